@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/test/sim/checks"
 )
 
 const (
@@ -79,6 +80,7 @@ type agent struct {
 	recovered   bool
 	renewedAt   lease.Instant
 	resetAt     lease.Instant
+	checks      checks.Watcher
 	actions     window // for the checker
 }
 
@@ -121,7 +123,11 @@ func (m *machine) startAgent() {
 	w.post(a.p, w.between(time.Millisecond, 30*time.Millisecond), "recover actions", func() {
 		a.recoverActions(func() { a.mail(func() { a.recovered = true }) })
 	})
-	w.post(a.p, w.soon(), "connect to deadman", a.keepDeadman)
+	if a.checks.Once = w.bug.is(BugReportOnce); n.witness {
+		pulse(a)
+	} else {
+		w.post(a.p, w.soon(), "connect to deadman", a.keepDeadman)
+	}
 	w.post(a.p, pace, "tick", a.onTick)
 	a.wake()
 }
@@ -221,6 +227,7 @@ func (a *agent) onTick() {
 	a.tick++
 	a.pass()
 	a.ownMeasures()
+	reportConditions(a)
 	a.w.post(a.p, pace, "tick", a.onTick)
 }
 
@@ -258,7 +265,7 @@ func (a *agent) pass() {
 }
 
 func (a *agent) isUrgent(v *state.State, now lease.Instant) bool {
-	if a.armed && now.Sub(max(a.requested, a.armedAt)) >= a.softLimit()-2*pace || a.incarnation == 0 || a.dm == nil {
+	if a.armed && now.Sub(max(a.requested, a.armedAt)) >= a.softLimit()-2*pace || a.incarnation == 0 || a.dm == nil && !a.n.witness {
 		return true
 	}
 	if a.leading() != nil {
@@ -280,6 +287,9 @@ func (a *agent) leads(term uint64, first lease.Instant) {
 	l.book.Committed(first)
 	a.s.lead, a.lead = l, l
 	a.w.stats.Leads++
+	if pair := a.view().Definition.ServingNodes(); len(pair) == 2 { // of two nodes one leads
+		a.lastLeader = pair[1-min(a.n.index, 1)]
+	}
 	a.det.Lead(a.lastLeader, l.since)
 	a.w.note("leads", a.name, "term %d", term)
 	a.wake()
@@ -317,7 +327,7 @@ func (a *agent) followPass(now lease.Instant) {
 		a.lastLeader = s.leader
 	}
 	ago := now.Sub(s.contact)
-	if s.contact == 0 || s.leader == "" || !s.votesHere() || ago < hurryAfter(a.params) {
+	if s.contact == 0 || s.leader == "" || a.n.witness || !s.votesHere() || ago < hurryAfter(a.params) {
 		a.suspectLeader, a.hurried = 0, false
 		return
 	}
@@ -398,6 +408,12 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 		}
 	} else if a.incarnation == 0 || a.unknown {
 		a.beginIntroduction()
+	}
+	if a.n.witness {
+		if a.knownIncarnation(v) != 0 && v.Node(a.name).Dead != nil && !a.introducing {
+			a.doLocal(v, nodeplan.LocalAction{Kind: nodeplan.DoNewLife})
+		}
+		return
 	}
 	a.caughtUp = a.caughtUp || nodeplan.CaughtUp(v, a.grant)
 	local := a.localView(now)

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -10,6 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
+	"github.com/holdfast-ha/holdfast/test/sim/plant"
+	"github.com/holdfast-ha/holdfast/test/sim/rest"
 )
 
 // A Bug is a fault planted in the model by removing the defence against an attack. It must be caught.
@@ -25,12 +26,17 @@ type Bug struct {
 	// Local changes the input to the node's own rule.
 	Local func(*agent, *state.State, *lease.Grant, nodeplan.LocalView) (*state.State, *lease.Grant, nodeplan.LocalView)
 	// Entry changes the command that is applied.
-	Entry func(*world, *state.State, *state.Command) *state.Command
+	Entry func(*state.State, *state.Command) *state.Command
 	// Class is the class of all deadmans. If it is empty, the seed decides.
 	Class lease.Class
 	Nodes int // if 0, the seed decides
 	// Define changes the run's initial definition.
 	Define func(*cluster.Definition)
+	// Overlook changes the definition that the planner sees.
+	Overlook func(*cluster.Definition)
+	// AtRest means that the bug shows only when the cluster has come to rest, so its runs are short and go on until then.
+	AtRest bool
+	Check  string // the check that must catch it; if empty, any may
 }
 
 // The names under which the model checks for a bug.
@@ -54,13 +60,27 @@ const (
 	BugLateFact       = "a late short fact is taken"
 	BugUpgrade        = "an upgrade drops the stored settings"
 	BugOldHost        = "a switch is used during a migration"
+	BugWitnessLeads   = "a witness keeps the lead"
+	BugWitnessNeeded  = "a witness has a node's vote"
+	BugReportOnce     = "a condition is reported once"
 )
 
 func (b *Bug) is(name string) bool { return b != nil && b.Name == name }
 
 // answered returns the same kind of run without the planted fault.
 func (b *Bug) answered() *Bug {
-	return &Bug{Name: "none", Faults: b.Faults, Only: b.Only, Class: b.Class, Nodes: b.Nodes, Define: b.Define}
+	return &Bug{Name: "none", Faults: b.Faults, Only: b.Only, Class: b.Class, Nodes: b.Nodes, Define: b.Define, AtRest: b.AtRest}
+}
+
+// view returns the state as the planner sees it.
+func (b *Bug) view(v *state.State) *state.State {
+	if b == nil || b.Overlook == nil {
+		return v
+	}
+	copied := *v
+	copied.Definition = v.Definition.Clone()
+	b.Overlook(copied.Definition)
+	return &copied
 }
 
 // suppressed reports whether a check is disabled for the planted bug.
@@ -70,15 +90,15 @@ func (w *world) suppressed(check string) bool {
 
 // Bugs lists all planted bugs.
 var Bugs = []*Bug{
-	{Name: BugNoProof, Attack: "P2", Faults: []string{"cut node", "isolate and stop"}, Quiet: []string{"proof", "held"}, Entry: lostIsDead},
+	{Name: BugNoProof, Attack: "P2", Faults: []string{"cut node", "isolate and stop"}, Quiet: []string{"proof", "held"}, Entry: plant.LostIsDead},
 	{Name: BugGrantAfterDoom, Attack: "A9", Faults: []string{"cut at armed", "operator moves", "operator moves"}, Only: true, Quiet: []string{"doom"}, Nodes: 3,
 		Class: lease.Independent},
 	{Name: BugNoKillTimer, Attack: "A3", Faults: []string{"stop in the pet"}, Quiet: []string{"pet"}},
 	{Name: BugNoHardLimit, Attack: "P7", Faults: []string{"cut node"}},
 	{Name: BugElectionT0, Attack: "A11", Faults: []string{"vote, then cut"}, Only: true, Quiet: []string{"progress"}, Nodes: 3, Class: lease.Independent},
 	{Name: BugTrustLocal, Attack: "A1", Faults: []string{"crash and lag"}, Quiet: []string{"list", "start"}, Local: trustLocal},
-	{Name: BugStaleNonce, Attack: "A6", Faults: []string{"boot repeated"}, Quiet: []string{"boot", "held"}, Entry: anyBoot},
-	{Name: BugNoSubject, Attack: "A9", Faults: []string{"report repeated"}, Quiet: []string{"proof", "subject"}, Entry: anyReport},
+	{Name: BugStaleNonce, Attack: "A6", Faults: []string{"boot repeated"}, Quiet: []string{"boot", "held"}, Entry: plant.AnyBoot},
+	{Name: BugNoSubject, Attack: "A9", Faults: []string{"report repeated"}, Quiet: []string{"proof", "subject"}, Entry: plant.AnyReport},
 	{Name: BugNoTombstone, Attack: "A7", Faults: []string{"report held back", "operator moves"}, Quiet: []string{"tombstone"}},
 	{Name: BugLateArming, Attack: "A5", Faults: []string{"stop at an unarmed start", "operator moves"}, Quiet: []string{"start", "calm"}, Local: pretendArmed, Class: lease.Independent},
 	{Name: BugClassProcess, Attack: "A4", Faults: []string{"isolate and stop"}, Quiet: []string{"class"}, Class: lease.Process},
@@ -86,20 +106,32 @@ var Bugs = []*Bug{
 	{Name: BugNoConfirm, Attack: "A11", Faults: []string{"pair, restart, isolate"}, Nodes: 3},
 	{Name: BugSettings, Attack: "A4", Faults: []string{"definition and restart"}, Only: true, Quiet: []string{"armed", "pet"},
 		Class: lease.Independent, Define: unswitched},
-	{Name: BugSilentLocks, Attack: "M06", Faults: []string{"cut node"}, Entry: silenceEndsLocks},
+	{Name: BugSilentLocks, Attack: "M06", Faults: []string{"cut node"}, Entry: plant.SilenceEndsLocks},
 	{Name: BugStuckLeader, Attack: "B6", Faults: []string{"loop of the leader"}},
 	{Name: BugLateFact, Attack: "A4", Faults: []string{"late short fact"}, Only: true, Quiet: []string{"armed", "pet"}, Class: lease.Independent,
-		Define: unswitched, Entry: anyFact},
+		Define: unswitched, Entry: plant.AnyFact},
 	{Name: BugUpgrade, Attack: "A4", Faults: []string{"upgrade"}, Only: true, Quiet: []string{"armed", "pet"}, Class: lease.Independent,
 		Define: unswitched, Nodes: 3},
 	{Name: BugOldHost, Attack: "P1", Faults: []string{"migration"}, Only: true, Class: lease.Independent, Define: switched},
+	{Name: BugWitnessLeads, Faults: []string{"newest entry on the witness"}, Only: true, Nodes: 2, Define: witnessed(false), Check: checkWitness},
+	{Name: "the log takes a witness for a node", Faults: []string{"crash of a holder"}, Only: true, Nodes: 2, Define: witnessed(false),
+		Entry: plant.NoWitness, AtRest: true, Check: checkWitness},
+	{Name: BugWitnessNeeded, Faults: []string{"condition fails"}, Only: true, Nodes: 2, Define: witnessed(false), AtRest: true, Check: checkHarmless},
+	{Name: BugReportOnce, Faults: []string{"common cause", "loss", "cut leader"}, Only: true, Nodes: 2, Define: witnessed(true), AtRest: true,
+		Check: rest.Required},
+	{Name: "conditions are overlooked", Faults: []string{"condition fails"}, Only: true, Nodes: 2, Define: witnessed(false), AtRest: true,
+		Overlook: func(d *cluster.Definition) { d.Conditions = nil }, Check: rest.Passing},
+	{Name: "required is overlooked", Faults: []string{"common cause"}, Only: true, Nodes: 2, Define: witnessed(true), AtRest: true,
+		Overlook: func(d *cluster.Definition) { d.Conditions[0].Required = false }, Check: rest.Required},
+	{Name: "apart is overlooked", Faults: []string{"crash of a holder"}, Only: true, Nodes: 2, Define: witnessed(false), AtRest: true,
+		Overlook: func(d *cluster.Definition) { d.Dependencies = nil }, Check: rest.Apart},
 }
 
 // apply applies an entry as a replica does. Only here can a planted bug change the meaning of the log.
 func (w *world) apply(before *state.State, e *entry) (*state.State, state.Result) {
 	c := e.cmd
 	if w.bug != nil && w.bug.Entry != nil {
-		if c = w.bug.Entry(w, before, c); c == nil {
+		if c = w.bug.Entry(before, c); c == nil {
 			return before, state.Result{Index: e.index, Refused: "left out"}
 		}
 	}
@@ -108,47 +140,6 @@ func (w *world) apply(before *state.State, e *entry) (*state.State, state.Result
 		w.follow(e, after)
 	}
 	return after, r
-}
-
-// lostIsDead treats silence as proof of death.
-func lostIsDead(_ *world, _ *state.State, c *state.Command) *state.Command {
-	if l := c.NodeLost; l != nil {
-		return &state.Command{At: c.At, By: c.By, Proof: &state.Proof{Node: l.Node, Incarnation: l.Incarnation, Kind: state.ProofOperator,
-			Sentence: "it is silent"}}
-	}
-	return c
-}
-
-// anyReport applies a report about a group to whichever instance of it the node holds now.
-func anyReport(_ *world, s *state.State, c *state.Command) *state.Command {
-	r := c.Report
-	if r == nil {
-		return c
-	}
-	i := s.Instance(r.Group, r.Node)
-	n := s.Node(r.Node)
-	if !i.Held || n == nil || i.Incarnation != n.Incarnation {
-		return c
-	}
-	same := *r
-	same.Incarnation, same.Generation = i.Incarnation, i.Generation
-	return &state.Command{At: c.At, By: c.By, Report: &same}
-}
-
-// anyBoot treats a boot message as the newest, whenever it was sent.
-func anyBoot(w *world, s *state.State, c *state.Command) *state.Command {
-	b := c.NodeBoot
-	if b == nil {
-		return c
-	}
-	n := s.Node(b.Node)
-	if n == nil || n.BootID == b.BootID || n.Incarnation == b.Replaces {
-		return c
-	}
-	w.spawned++
-	late := *b
-	late.Replaces, late.BootID = n.Incarnation, fmt.Sprint(b.BootID, "-late", w.spawned)
-	return &state.Command{At: c.At, By: c.By, NodeBoot: &late}
 }
 
 // trustLocal acts if there is a lease and the node's own state says that a group is ours. It ignores the grant's list,
@@ -203,14 +194,8 @@ func switched(d *cluster.Definition) {
 	}
 }
 
-// anyFact treats a numbered Armed fact as the newest, whenever it was sent.
-func anyFact(_ *world, s *state.State, c *state.Command) *state.Command {
-	if c.Armed == nil || c.Armed.Number == 0 {
-		return c
-	}
-	late := *c.Armed
-	late.Number = max(late.Number, s.Node(late.Fact.Node).ArmedNumber+1)
-	return &state.Command{At: c.At, By: c.By, Armed: &late}
+func witnessed(required bool) func(*cluster.Definition) {
+	return func(d *cluster.Definition) { unswitched(d); draw.Witness(d); draw.Pair(d, required) }
 }
 
 func withoutMigrations(v *state.State) *state.State {

@@ -201,6 +201,9 @@ func (b *ledger) acquire(c *state.Acquire, r state.Result, before *state.State) 
 	w := b.w
 	s := lease.Subject{Node: c.Node, Incarnation: c.Incarnation}
 	nodes := b.holders[c.Group]
+	if w.byName[c.Node].witness {
+		w.fail(checkWitness, "%s was given to %s", c.Group, c.Node)
+	}
 	if b.dead[s] || b.newest[c.Node] != c.Incarnation {
 		w.fail("P2 proof before start", "%s was given to %s %d, which is over", c.Group, c.Node, c.Incarnation)
 	}
@@ -406,6 +409,9 @@ func (b *ledger) at(group string, index uint64) map[string]share {
 // making progress.
 func (w *world) checkGrant(l *leadership, g *lease.Grant, arrived time.Duration) {
 	s := lease.Subject{Node: g.Node, Incarnation: g.Incarnation}
+	if l.a.n.witness {
+		w.fail(checkWitness, "%s grants a lease to %s", l.a.name, g.Node)
+	}
 	for _, h := range g.Hold {
 		x, ok := w.book.at(h.Group, g.Applied)[g.Node]
 		switch {

@@ -7,7 +7,7 @@
 // by file, with the names of the functions that are modelled. A fault in the real glue that the model does not share is not
 // found here: that is for the tests that run real agents.
 //
-// The checkers (check_*.go) know nothing of how state, scheduler or lease work. They keep their own ledger of the log and look at
+// The checkers (check_*.go, package rest) know nothing of how state, scheduler or lease work. They keep their own ledger of the log and look at
 // what really runs on the machines. So that they are known to see, faults are planted in the model (bugs.go), one kind after the
 // other, and a kind that is not caught fails the test.
 //

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -84,15 +85,20 @@ func (w *world) inject() {
 	w.after(w.fbetween(100*time.Millisecond, 2600*time.Millisecond), "fault", w.inject)
 }
 
+// extraFaults are drawn only in clusters with conditions.
+var extraFaults = []string{"crash of the witness", "cut witness", "newest entry on the witness", "condition fails", "condition flaps", "common cause",
+	"stray report of a condition"}
+
 func (w *world) choose() *fault {
-	if w.bug != nil && (w.bug.Only || w.fr.IntN(3) > 0) {
-		name := w.bug.Faults[w.fr.IntN(len(w.bug.Faults))]
-		for i := range faults {
-			if faults[i].name == name {
-				return &faults[i]
-			}
-		}
-		panic("no fault " + name)
+	named := func(list []string) *fault {
+		name := draw.Pick(w.fr, list...)
+		return &faults[slices.IndexFunc(faults, func(f fault) bool { return f.name == name })]
+	}
+	switch {
+	case w.bug != nil && (w.bug.Only || w.fr.IntN(3) > 0):
+		return named(w.bug.Faults)
+	case len(w.def0.Conditions) > 0 && w.fr.IntN(3) == 0:
+		return named(extraFaults)
 	}
 	k := w.fr.IntN(faultWeights)
 	for i := range faults {
@@ -443,6 +449,15 @@ func allFaults() []fault {
 		{"upgrade", 3, upgrade},
 		{"late short fact", 2, lateShortFact},
 		{"migration", 2, migration},
+
+		// Witnesses and conditions. They have no weight, because most clusters have none; see choose.
+		{"crash of the witness", 0, witnessFault(crash)},
+		{"cut witness", 0, witnessFault(func(n *node) bool { n.w.sever([]*node{n}, n.w.others(n), true, n.w.longer()); return true })},
+		{"newest entry on the witness", 0, witnessFault(leaveNewestEntryWith)},
+		{"condition fails", 0, conditionFault(1, onHolder)},
+		{"condition flaps", 0, conditionFault(4, onHolder)},
+		{"common cause", 0, conditionFault(1, func(w *world) []*node { return w.nodes })},
+		{"stray report of a condition", 0, conditionFault(1, withStrayReport)},
 
 		// The attacks, as they were designed.
 		{"cut at armed", 2, cutAtArmed},

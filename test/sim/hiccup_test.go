@@ -10,11 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-func (w *world) runFor(d time.Duration) {
-	for end := w.now + d; w.now < end && w.failed == nil && w.step(); {
-	}
-}
-
 // suspend stops a whole machine, as a hypervisor does. Its clock may stop too.
 func (w *world) suspend(m *machine, d time.Duration) {
 	if w.fr.IntN(2) == 0 {

@@ -188,6 +188,8 @@ func (a *agent) carryRequest(l *link, nonce lease.Nonce, at lease.Instant) {
 				switch {
 				case over:
 				case !ok:
+				case x.grant != nil && a.n.witness:
+					over = true
 				case x.grant != nil:
 					over = true
 					a.takeGrant(l, at, x.grant)
@@ -353,7 +355,7 @@ func (a *agent) findings(l *leadership, v *state.State, now lease.Instant) []lea
 }
 
 func (a *agent) plan(l *leadership, v *state.State, now lease.Instant) []leader.Proposal {
-	res, ok := l.duties.Plan(v, now, a.w.wall(a.n))
+	res, ok := l.duties.Plan(a.w.bug.view(v), now, a.w.wall(a.n))
 	if !ok {
 		return nil
 	}
@@ -482,7 +484,7 @@ func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(p
 
 // reconcileVoters makes the right members vote, one change at a time, as the daemon's reconcileVoters does.
 func (a *agent) reconcileVoters(l *leadership, v *state.State) {
-	if a.changingVoters || v.Definition == nil {
+	if a.changingVoters || v.Definition == nil || a.w.bug.is(BugWitnessNeeded) {
 		return
 	}
 	var list []consensus.Member
@@ -493,10 +495,10 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 		self := name == a.name
 		c := a.s.heardOf[name]
 		fresh := c != 0 && now.Sub(c) < time.Second
-		list = append(list, consensus.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank,
+		list = append(list, consensus.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank, Witness: v.Definition.IsWitness(name),
 			Dead: n.Dead != nil && !fresh, Alive: self || n.Alive() || fresh, CaughtUp: self || fresh && a.s.match[name]+16 >= last})
 	}
-	changes := consensus.PlanVoters(list, len(v.Definition.Nodes))
+	changes := consensus.PlanVoters(list, len(v.Definition.ServingNodes()))
 	if len(changes) == 0 {
 		return
 	}

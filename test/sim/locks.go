@@ -129,15 +129,3 @@ func (k *lockLedger) ended(b *ledger, e *entry, before *state.State) {
 		}
 	}
 }
-
-// silenceEndsLocks treats a node's silence as the end of its programs.
-func silenceEndsLocks(_ *world, s *state.State, c *state.Command) *state.Command {
-	if l := c.NodeLost; l != nil && s.Locks != nil {
-		for _, id := range sortedKeys(s.Locks.Sessions) {
-			if s.Locks.Sessions[id].Node == l.Node {
-				return &state.Command{At: c.At, By: c.By, LockClose: &state.LockClose{Session: id, Node: l.Node}}
-			}
-		}
-	}
-	return c
-}

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
+	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
 // operators send commands on any node, and remember which were acknowledged (pkg/agent/operate).
@@ -44,7 +45,7 @@ func (o *operators) give(a *agent, c *state.Command, done func(refused string)) 
 	o.ids++
 	c.ID, c.By = fmt.Sprint("op", o.ids), "operator"
 	id, limit := c.ID, o.w.now+forwardLimit
-	o.w.note("operator", a.name, "%s: %s %s", id, c.Kind(), describe(c))
+	o.w.note("operator", a.name, "%s: %s %s", id, c.Kind(), trace.Describe(c))
 	var try func()
 	try = func() {
 		if o.w.now >= limit {
@@ -201,25 +202,6 @@ func (o *operators) confirmDown(v *state.State, n *node) *state.Command {
 	return &state.Command{Proof: &state.Proof{Node: n.name, Kind: state.ProofOperator, Sentence: "the operator confirms that it is down"}}
 }
 
-func describe(c *state.Command) string {
-	switch {
-	case c.MoveGroup != nil:
-		return c.MoveGroup.Group + " to " + c.MoveGroup.Node
-	case c.OnlineGroup != nil:
-		return c.OnlineGroup.Group
-	case c.OfflineGroup != nil:
-		return c.OfflineGroup.Group
-	case c.NodeServices != nil:
-		return fmt.Sprint(c.NodeServices.Nodes, c.NodeServices.Start, c.NodeServices.Stop)
-	case c.SetDefinition != nil:
-		s := c.SetDefinition.Definition.Settings
-		return fmt.Sprint("profile ", s.Profile, ", mode ", s.DeadmanMode)
-	case c.Proof != nil:
-		return c.Proof.Node
-	}
-	return ""
-}
-
 // noteEntry adds the relevant details of a committed entry to the trace.
 func (w *world) noteEntry(e *entry) {
 	c, refused := e.cmd, e.res.Refused
@@ -243,6 +225,6 @@ func (w *world) noteEntry(e *entry) {
 	case c.Disarmed != nil:
 		w.note("log", c.Disarmed.Node, "%d disarmed %d", e.index, c.Disarmed.Incarnation)
 	default:
-		w.note("log", "", "%d %s %s", e.index, c.Kind(), describe(c))
+		w.note("log", "", "%d %s %s", e.index, c.Kind(), trace.Describe(c))
 	}
 }

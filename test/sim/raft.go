@@ -68,6 +68,8 @@ type server struct {
 	leader  string        // as far as it knows
 	contact lease.Instant // of the leader
 	began   lease.Instant // of the candidacy
+	started lease.Instant // of the process
+	refused lease.Instant // when a candidate last had a shorter log
 	token   int           // of the election timer
 	votes   map[string]bool
 	pre     bool
@@ -100,7 +102,7 @@ const (
 
 func newServer(a *agent) *server {
 	d := &a.n.disk.raft
-	s := &server{a: a, w: a.w, disk: d, top: d.term, shown: d.term, commit: d.snap, view: d.snapOf,
+	s := &server{a: a, w: a.w, disk: d, top: d.term, shown: d.term, commit: d.snap, view: d.snapOf, started: a.m.clock(),
 		confirmed: lease.NewConfirmations(a.m.clock())}
 	if a.w.bug.is(BugVoterAge) {
 		s.confirmed = lease.NewConfirmations(a.m.origin) // anything this process cannot know counts as old as the boot
@@ -168,20 +170,11 @@ func (s *server) loseLead(why string) {
 	}
 	list := s.waiting
 	s.waiting = nil
-	for _, i := range sortedIndexes(list) {
+	for _, i := range sortedKeys(list) {
 		f := list[i]
 		s.w.post(s.a.p, s.w.soon(), "proposal lost", func() { f(state.Result{}, 0, errUnknown) })
 	}
 	s.armElection()
-}
-
-func sortedIndexes[V any](m map[uint64]V) []uint64 {
-	out := make([]uint64, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
 }
 
 // armElection makes the server check for a leader after its timeout.
@@ -220,7 +213,7 @@ func (s *server) armElectionAfter(d time.Duration) {
 
 // campaign asks for votes or, in a pre-vote, whether it would get them.
 func (s *server) campaign(pre bool) {
-	if !s.votesHere() || s.hung {
+	if !s.votesHere() || s.hung || pre && !s.mayStand() {
 		return
 	}
 	s.role, s.pre, s.votes = candidate, pre, map[string]bool{s.a.name: true}
@@ -258,7 +251,11 @@ func (s *server) unlessHung(f func()) {
 
 func (s *server) votedFor(from *agent, pre bool, term, lastIndex, lastTerm uint64) {
 	myIndex, myTerm := s.disk.last()
-	ok := term >= s.disk.term && (lastTerm > myTerm || lastTerm == myTerm && lastIndex >= myIndex)
+	complete := lastTerm > myTerm || lastTerm == myTerm && lastIndex >= myIndex
+	if !complete {
+		s.refused = s.now()
+	}
+	ok := term >= s.disk.term && complete
 	switch {
 	case (pre || from.s.asked != term) && (s.role == leading || s.leader != "" && s.leader != from.name && s.now().Sub(s.contact) < s.a.params.RaftHeartbeat):
 		ok = false // it has a leader
@@ -320,6 +317,10 @@ func (s *server) won(pre bool, term uint64) {
 		if s.w.bug.is(BugElectionT0) {
 			first = min(won, began)
 		}
+		if s.a.n.witness && !s.w.bug.is(BugWitnessLeads) {
+			s.passLeadOn(t)
+			return
+		}
 		s.a.leads(t, first)
 	})
 	s.beat(term)
@@ -348,6 +349,10 @@ func (s *server) append(e *entry, done func(state.Result, uint64, error)) {
 
 // propose models Node.Propose.
 func (s *server) propose(c *state.Command, done func(state.Result, error)) {
+	if s.a.n.witness && !s.w.bug.is(BugWitnessLeads) {
+		done(state.Result{}, errNotLeader)
+		return
+	}
 	s.append(&entry{cmd: c}, func(r state.Result, _ uint64, err error) { done(r, err) })
 }
 
@@ -399,13 +404,17 @@ func (s *server) standDown() {
 		return a == nil || a.s.hung || s.now().Sub(s.heardOf[v]) > s.a.params.RaftHeartbeat
 	})
 	if len(writers) >= s.majority() {
-		s.a.send(draw.Pick(s.w.r, writers...), "stand", func(dst *agent) {
-			if dst.s.role != leading && !dst.s.hung {
-				dst.s.leader, dst.s.asked = "", dst.s.disk.term+1
-				dst.s.campaign(false)
-			}
-		})
+		s.askToStand(draw.Pick(s.w.r, writers...))
 	}
+}
+
+func (s *server) askToStand(node string) {
+	s.a.send(node, "stand", func(dst *agent) {
+		if dst.s.role != leading && !dst.s.hung {
+			dst.s.leader, dst.s.asked = "", dst.s.disk.term+1
+			dst.s.campaign(false)
+		}
+	})
 }
 
 // lostMajority models raft's leader lease. None of our leases depends on it, so the loss may go unnoticed.
@@ -595,7 +604,7 @@ func (s *server) commitTo(c uint64) {
 // snapshot saves the state. It occasionally goes through the codec, which the product always does.
 func (s *server) snapshot() {
 	s.disk.snap, s.disk.snapOf = s.commit, s.view
-	if s.w.seq%16 == 0 {
+	if s.w.queue.Pushed()%16 == 0 {
 		s.w.checkCodec(s.view)
 	}
 }

@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -9,22 +11,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
 // Stats counts what runs have done.
 type Stats struct {
-	Runs, Steps                                         int
-	Simulated                                           time.Duration
-	Boots, Fired, KillTimer, Fenced, Orphans, Starts    int
-	Messages, Lost, Repeated                            int
-	Elections, Leads, StoodDown, VoterChanges           int
-	Grants, NotCarried, Plans, Failovers, Acknowledged  int
-	Refused, Snapshots, Entries                         int
-	Faults, Commands, Proofs, Local, Resets, Unexplored map[string]int
-	Events                                              map[string]int // steps by kind
-	Settled                                             time.Duration  // the longest time from the end of the faults to a settled cluster
-	Unplaceable                                         int
+	Runs, Steps                                           int
+	Simulated                                             time.Duration
+	Boots, Fired, KillTimer, Fenced, Orphans, Starts      int
+	Messages, Lost, Repeated                              int
+	Elections, Leads, StoodDown, HandedOver, VoterChanges int
+	Grants, NotCarried, Plans, Failovers, Acknowledged    int
+	Refused, Snapshots, Entries                           int
+	Faults, Commands, Proofs, Local, Resets, Unexplored   map[string]int
+	Events                                                map[string]int // steps by kind
+	Settled                                               time.Duration  // the longest time from the end of the faults to a settled cluster
+	Unplaceable                                           int
 
 	Watch func(line string) // called with each line of the trace, if set
 }
@@ -42,7 +45,7 @@ func Run(o Options, stats *Stats) *Violation {
 	w := newWorld(o, stats)
 	for w.steps < o.Steps && w.failed == nil && w.step() {
 	}
-	if w.failed == nil && o.Bug == nil { // a planted bug must break a safety promise
+	if w.failed == nil && (o.Bug == nil || o.Bug.AtRest) { // other planted bugs must break a safety promise
 		w.heal()
 	}
 	w.ops.check()
@@ -80,7 +83,12 @@ func newWorld(o Options, stats *Stats) *world {
 			count = o.Bug.Nodes
 		}
 	}
-	w.def0 = draw.Definition(w.fr, count)
+	// Half of the clusters have conditions and witnesses. A source of their own leaves the other runs as they are.
+	if xr := rand.New(rand.NewPCG(o.Seed, 4)); o.Bug == nil && xr.IntN(2) == 0 {
+		w.def0 = draw.WithExtras(xr, count)
+	} else {
+		w.def0 = draw.Definition(w.fr, count)
+	}
 	if o.Bug != nil {
 		w.def0.Settings.DeadmanMode = "a"
 		if o.Bug.Define != nil {
@@ -89,9 +97,10 @@ func newWorld(o Options, stats *Stats) *world {
 	}
 	w.book, w.truth, w.ops = newLedger(w), newTruth(w), &operators{w: w}
 	w.newest = state.New()
-	old := w.fr.IntN(5) == 0 && o.Bug == nil || o.Bug != nil && slices.Contains(o.Bug.Faults, "upgrade")
+	old := w.fr.IntN(5) == 0 && o.Bug == nil && formats.OfDefinition(w.def0) <= 9 || o.Bug != nil && slices.Contains(o.Bug.Faults, "upgrade")
 	for i := range w.def0.Nodes {
 		n := &node{w: w, name: w.def0.Nodes[i].Name, index: i, class: lease.Independent, netDown: map[string]bool{}, late: map[string]time.Duration{}, again: map[string]time.Duration{},
+			witness: w.def0.Nodes[i].Witness, failing: map[string]bool{},
 			snapEvery: 5 + w.fr.IntN(60), unheld: w.fr.IntN(8) == 0, remembers: w.fr.IntN(4) == 0}
 		if w.fr.IntN(7) == 0 {
 			n.class = lease.Process
@@ -110,7 +119,7 @@ func newWorld(o Options, stats *Stats) *world {
 		w.nodes = append(w.nodes, n)
 		w.names = append(w.names, n.name)
 		w.byName[n.name] = n
-		w.cut = append(w.cut, make([]int, count))
+		w.cut = append(w.cut, make([]int, len(w.def0.Nodes)))
 	}
 	w.found()
 	for _, n := range w.nodes {
@@ -134,6 +143,9 @@ func (w *world) found() {
 	}
 	if len(w.names) >= 5 {
 		voters = w.names[:5]
+	}
+	if w.bug.is(BugWitnessNeeded) {
+		voters = voters[1:]
 	}
 	list := []*entry{{voters: voters}, {cmd: &state.Command{Create: &state.Create{ClusterID: "sim", Definition: w.def0}}}}
 	for i, n := range w.names {
@@ -205,15 +217,19 @@ func (w *world) heal() {
 	limit := w.now + 3*time.Minute
 	quiet := 0
 	for w.failed == nil {
-		next := w.now + time.Second
-		for w.now < next && w.failed == nil && w.step() {
-		}
+		w.runFor(time.Second)
 		why := w.unsettled()
 		if why == "" {
-			if quiet++; quiet < 3 {
+			if quiet++; quiet < 3 || len(w.book.def.Conditions) > 0 && time.Duration(quiet)*time.Second < noticeTime {
 				continue
 			}
-			if w.minds {
+			if promise, text := atRest(w).Check(); promise != "" {
+				w.fail(promise, "%s", text)
+				return
+			}
+			if w.minds || w.bug != nil {
+				w.minds = true // no more repairs
+				loseWitness(w)
 				return
 			}
 			w.stats.Settled = max(w.stats.Settled, w.now-w.healed)
@@ -258,7 +274,7 @@ func (w *world) wish(c *state.Command, next func()) {
 
 // wishServices requests a node's services until they run.
 func (w *world) wishServices(node string) {
-	if n := w.newest.Node(node); n.Services != state.ServicesOn && w.now < w.healed+10*time.Minute {
+	if n := w.newest.Node(node); !w.byName[node].witness && n.Services != state.ServicesOn && w.now < w.healed+10*time.Minute {
 		w.wish(&state.Command{NodeServices: &state.NodeServices{Nodes: []string{node}, Start: state.StartAuto}}, func() { w.wishServices(node) })
 	}
 }
@@ -283,7 +299,7 @@ func (w *world) wishGroup(group string, more int) {
 		c = &state.Command{UnmanageGroup: &state.UnmanageGroup{Group: group, Anew: true}}
 	case g.Suspended:
 		c, more = &state.Command{ResumeGroup: &state.ResumeGroup{Group: group}}, more+1
-	case unmanaged(g):
+	case has(g, state.Unmanaged):
 		c, more = &state.Command{ManageGroup: &state.ManageGroup{Group: group}}, more+1
 	case more > 0:
 		c = &state.Command{OnlineGroup: &state.OnlineGroup{Group: group, Anew: true}}
@@ -326,7 +342,7 @@ func (w *world) repair() {
 		if x.Quarantined != "" {
 			give(&state.Command{ClearNode: &state.ClearNode{Node: name}})
 		}
-		if x.Alive() && x.Services != state.ServicesOn && x.Services != state.ServicesStopping {
+		if x.Alive() && !w.byName[name].witness && x.Services != state.ServicesOn && x.Services != state.ServicesStopping {
 			give(&state.Command{NodeServices: &state.NodeServices{Nodes: []string{name}, Start: state.StartAuto}})
 		}
 		// In mode e a human resets a node that the cluster has declared dead, or that must give up its lease.
@@ -349,9 +365,9 @@ func (w *world) repair() {
 		switch {
 		case g.Suspended:
 			give(&state.Command{ResumeGroup: &state.ResumeGroup{Group: name}})
-		case unmanaged(g):
+		case has(g, state.Unmanaged):
 			give(&state.Command{ManageGroup: &state.ManageGroup{Group: name}})
-		case g.Phase == state.PhaseError || inError(g):
+		case g.Phase == state.PhaseError || has(g, state.Error):
 			give(&state.Command{ClearGroup: &state.ClearGroup{Group: name}})
 		case g.Offline || len(g.OfflineOn) > 0 || inst == nil:
 			give(&state.Command{OnlineGroup: &state.OnlineGroup{Group: name}})
@@ -361,35 +377,19 @@ func (w *world) repair() {
 }
 
 // heldBy lists the groups that a node holds according to the log.
-func (w *world) heldBy(v *state.State, node string) string {
+func heldBy(v *state.State, node string) string {
 	out := ""
 	for _, g := range v.GroupNames() {
 		if i := v.Instance(g, node); i.Held {
 			out += fmt.Sprintf("%s %s since %d by %d; ", g, i.State, i.Since, i.Incarnation)
 		}
 	}
-	if out == "" {
-		return "nothing"
-	}
-	return out
+	return cmp.Or(out, "nothing")
 }
 
-func inError(g *state.Group) bool {
-	for _, i := range g.Instances {
-		if i.State == state.Error {
-			return true
-		}
-	}
-	return false
-}
-
-func unmanaged(g *state.Group) bool {
-	for _, i := range g.Instances {
-		if i.State == state.Unmanaged {
-			return true
-		}
-	}
-	return false
+// has reports whether an instance of the group is in that state.
+func has(g *state.Group, s state.InstanceState) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(g.Instances)), func(i *state.Instance) bool { return i.State == s })
 }
 
 // unsettled describes what has not settled yet, or returns "" if everything has.
@@ -401,10 +401,10 @@ func (w *world) unsettled() string {
 	if w.now < w.ops.arrives {
 		return "a command is still on its way"
 	}
-	v := w.newest
+	v := w.bug.view(w.newest)
 	for _, name := range v.NodeNames() {
-		if n := v.Node(name); !n.Up() {
-			return fmt.Sprintf("node %s is not up: %s (%s), dead %v, lost %v, holds %s", name, n.Services, n.StopMode, n.Dead, n.Lost != nil, w.heldBy(v, name))
+		if n := v.Node(name); !n.Up() && !(n.Alive() && w.byName[name].witness) {
+			return fmt.Sprintf("node %s is not up: %s (%s), dead %v, lost %v, holds %s", name, n.Services, n.StopMode, n.Dead, n.Lost != nil, heldBy(v, name))
 		}
 	}
 	wall := w.wall(l)
@@ -421,6 +421,9 @@ func (w *world) unsettled() string {
 
 func (w *world) groupUnsettled(v *state.State, name string, wall time.Time) string {
 	g, d := v.Group(name), v.Definition.Group(name)
+	if g.Suspended {
+		return fmt.Sprintf("group %s is suspended", name)
+	}
 	online := 0
 	for _, node := range d.Nodes {
 		i := v.Instance(name, node)
@@ -440,7 +443,7 @@ func (w *world) groupUnsettled(v *state.State, name string, wall time.Time) stri
 		return ""
 	}
 	x := scheduler.Admit(v, &state.Command{OnlineGroup: &state.OnlineGroup{Group: name}}, wall)
-	if x.Refused != "" {
+	if x.Refused != "" || atRest(w).Barred(name) {
 		w.stats.Unplaceable++
 		return ""
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"hash/fnv"
@@ -83,10 +84,11 @@ var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_gro
 // If the model never issues a command, a full run would search for it twenty times as long, and then fail.
 func TestEachCommandIsModelledOrListed(t *testing.T) {
 	files, _ := filepath.Glob("*.go") // the pattern is valid
+	checks, _ := filepath.Glob("checks/*.go")
 	planner, _ := filepath.Glob("../../pkg/scheduler/*.go")
 	leader, _ := filepath.Glob("../../pkg/leader/*.go")
 	var source strings.Builder
-	for _, name := range slices.Concat(files, planner, leader) {
+	for _, name := range slices.Concat(files, checks, planner, leader) {
 		if text, err := os.ReadFile(name); err == nil && !strings.HasSuffix(name, "_test.go") {
 			source.Write(text)
 		}
@@ -114,9 +116,12 @@ func (s *Stats) missing() []string {
 		}
 	}
 	for _, f := range faults {
-		if f.weight > 0 && s.Faults[f.name] == 0 {
+		if (f.weight > 0 || slices.Contains(extraFaults, f.name)) && s.Faults[f.name] == 0 {
 			out = append(out, "fault "+f.name)
 		}
+	}
+	if s.HandedOver == 0 {
+		out = append(out, "a witness that hands over")
 	}
 	for _, k := range []state.ProofKind{state.ProofTime, state.ProofNeverArmed, state.ProofFenced, state.ProofOperator} {
 		if s.Proofs[string(k)] == 0 {
@@ -143,7 +148,7 @@ func (s *Stats) text() string {
 	fmt.Fprintf(&b, "runs %d, simulated %v, log entries %d (%d refused), snapshots checked %d\n", s.Runs, s.Simulated.Round(time.Second), s.Entries, s.Refused, s.Snapshots)
 	fmt.Fprintf(&b, "steps: %s\n", counts(s.Events))
 	fmt.Fprintf(&b, "boots %d, watchdogs fired %d, kill timers %d, fenced %d, orphans %d\n", s.Boots, s.Fired, s.KillTimer, s.Fenced, s.Orphans)
-	fmt.Fprintf(&b, "elections %d, terms with a leader %d, stood down %d, changes of voters %d\n", s.Elections, s.Leads, s.StoodDown, s.VoterChanges)
+	fmt.Fprintf(&b, "elections %d, terms with a leader %d, stood down %d, hand-overs by witnesses %d, changes of voters %d\n", s.Elections, s.Leads, s.StoodDown, s.HandedOver, s.VoterChanges)
 	fmt.Fprintf(&b, "messages %d, lost %d, repeated %d; grants taken %d, requests not carried %d\n", s.Messages, s.Lost, s.Repeated, s.Grants, s.NotCarried)
 	fmt.Fprintf(&b, "starts %d, failovers by proof %d, plans %d, commands acknowledged %d\n", s.Starts, s.Failovers, s.Plans, s.Acknowledged)
 	fmt.Fprintf(&b, "longest time from the last fault to rest %v, groups that nothing could take %d\n", s.Settled.Round(time.Second), s.Unplaceable)
@@ -172,19 +177,25 @@ const plantedSeeds, cleanSeeds = 400, 3
 func TestSimCatchesPlantedBugs(t *testing.T) {
 	for _, b := range Bugs {
 		t.Run(b.Name, func(t *testing.T) {
-			began, stats := time.Now(), NewStats()
+			began, stats, steps := time.Now(), NewStats(), runSteps
+			if b.AtRest || b.Check != "" { // a few faults are enough for these
+				steps = runSteps / 5
+			}
 			for seed := uint64(1); ; seed++ {
 				if seed > plantedSeeds {
 					t.Fatalf("%s (%s): not caught by %d seeds, %d steps", b.Name, b.Attack, plantedSeeds, stats.Steps)
 				}
-				if v := Run(Options{Seed: seed, Steps: runSteps, Bug: b}, stats); v != nil {
-					t.Logf("%s (%s): caught with seed %d after %d steps in %v: %s", b.Name, b.Attack, seed, stats.Steps,
+				if v := Run(Options{Seed: seed, Steps: steps, Bug: b}, stats); v != nil {
+					if b.Check != "" && v.Check != b.Check {
+						t.Errorf("%s: seed %d breaks another promise than %q: %s", b.Name, seed, b.Check, v)
+					}
+					t.Logf("%s (%s): caught with seed %d after %d steps in %v: %s", b.Name, cmp.Or(b.Attack, b.Check), seed, stats.Steps,
 						time.Since(began).Round(time.Millisecond), v)
 					break
 				}
 			}
 			for seed := uint64(1); seed <= cleanSeeds; seed++ {
-				o := Options{Seed: seed, Steps: runSteps, Bug: b.answered()}
+				o := Options{Seed: seed, Steps: steps, Bug: b.answered()}
 				if v := Run(o, NewStats()); v != nil {
 					t.Errorf("%s: seed %d without the planted fault: %s\n%s", b.Name, seed, v, strings.Join(v.Trace, "\n"))
 				}

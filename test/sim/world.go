@@ -1,14 +1,18 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/test/sim/queue"
 	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
@@ -30,8 +34,7 @@ type world struct {
 	r      *rand.Rand // the world's own random source
 	fr     *rand.Rand // picks faults and their times; separate, so that dropping the last ones does not change the first
 	now    time.Duration
-	seq    uint64
-	queue  eventQueue
+	queue  queue.Queue[*event]
 	steps  int
 	trace  trace.Ring
 	stats  *Stats
@@ -109,8 +112,6 @@ type proc struct {
 // event is something that happens at a point in time. It belongs either to a process, which must be alive then, or to
 // the world itself, or it is a message for whichever agent runs on a node when it arrives.
 type event struct {
-	at      time.Duration
-	seq     uint64
 	p       *proc
 	epoch   int
 	to      *node
@@ -119,55 +120,7 @@ type event struct {
 	receive func(*agent)
 }
 
-// eventQueue is a binary heap by (at, seq).
-type eventQueue []*event
-
-func (q eventQueue) before(i, j int) bool {
-	return q[i].at < q[j].at || q[i].at == q[j].at && q[i].seq < q[j].seq
-}
-
-func (q *eventQueue) push(e *event) {
-	*q = append(*q, e)
-	h := *q
-	for i := len(h) - 1; i > 0; {
-		up := (i - 1) / 2
-		if !h.before(i, up) {
-			break
-		}
-		h[i], h[up] = h[up], h[i]
-		i = up
-	}
-}
-
-func (q *eventQueue) pop() *event {
-	h := *q
-	e := h[0]
-	last := len(h) - 1
-	h[0], h[last] = h[last], nil
-	h = h[:last]
-	*q = h
-	for i := 0; ; {
-		c := 2*i + 1
-		if c >= len(h) {
-			break
-		}
-		if c+1 < len(h) && h.before(c+1, c) {
-			c++
-		}
-		if !h.before(c, i) {
-			break
-		}
-		h[i], h[c] = h[c], h[i]
-		i = c
-	}
-	return e
-}
-
-func (w *world) schedule(e *event, after time.Duration) {
-	w.seq++
-	e.at, e.seq = w.now+max(after, 0), w.seq
-	w.queue.push(e)
-}
+func (w *world) schedule(e *event, after time.Duration) { w.queue.Push(w.now+max(after, 0), e) }
 
 // post schedules fn in the process after a delay, if the process is still alive then.
 func (w *world) post(p *proc, after time.Duration, kind string, fn func()) {
@@ -183,9 +136,9 @@ func (w *world) after(d time.Duration, kind string, fn func()) { w.post(nil, d, 
 
 // step runs the next event. It returns false if there is none.
 func (w *world) step() bool {
-	for len(w.queue) > 0 {
-		e := w.queue.pop()
-		w.now = e.at
+	for w.queue.Len() > 0 {
+		at, e := w.queue.Pop()
+		w.now = at
 		p, epoch := e.p, e.epoch
 		var to *agent
 		if e.to != nil {
@@ -213,6 +166,11 @@ func (w *world) step() bool {
 		return true
 	}
 	return false
+}
+
+func (w *world) runFor(d time.Duration) {
+	for end := w.now + d; w.now < end && w.failed == nil && w.step(); {
+	}
 }
 
 // pause stops a process, as SIGSTOP does.
@@ -313,6 +271,8 @@ type node struct {
 	longest    time.Duration // the longest timeout that its watchdog accepts
 	grain      time.Duration // its watchdog rounds timeouts up to a multiple of this
 	netDown    map[string]bool
+	failing    map[string]bool // by condition
+	witness    bool
 	snapEvery  int
 	unheld     bool                     // only its deadman holds the watchdog's descriptor
 	late       map[string]time.Duration // delay for the next message of each kind
@@ -370,7 +330,9 @@ func (w *world) boot(n *node) {
 	w.note("boot", n.name, "%s", m.bootID)
 	w.stats.Boots++
 	w.book.machines[m.bootID] = m
-	w.post(m.kernel, w.between(10*time.Millisecond, 80*time.Millisecond), "start deadman", func() { m.startDeadman(false) })
+	if !n.witness {
+		w.post(m.kernel, w.between(10*time.Millisecond, 80*time.Millisecond), "start deadman", func() { m.startDeadman(false) })
+	}
 	w.post(m.kernel, w.between(20*time.Millisecond, 300*time.Millisecond), "start agent", m.startAgent)
 }
 
@@ -437,20 +399,8 @@ func (w *world) bootIfOff(n *node, m *machine) {
 	w.boot(n)
 }
 
-func sortedKeys[V any](m map[string]V) []string {
-	out := make([]string, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	sortStrings(out)
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	out := slices.AppendSeq(make([]K, 0, len(m)), maps.Keys(m))
+	slices.Sort(out)
 	return out
-}
-
-// sortStrings sorts short lists without allocating.
-func sortStrings(s []string) {
-	for i := 1; i < len(s); i++ {
-		for j := i; j > 0 && s[j] < s[j-1]; j-- {
-			s[j], s[j-1] = s[j-1], s[j]
-		}
-	}
 }

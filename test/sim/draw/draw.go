@@ -53,9 +53,10 @@ func one(r *rand.Rand, nodes int) *cluster.Definition {
 
 func randomGroup(r *rand.Rand, d *cluster.Definition, i int) cluster.ResourceGroup {
 	g := cluster.ResourceGroup{Name: fmt.Sprintf("g%d", i+1)}
-	for _, k := range r.Perm(len(d.Nodes)) {
+	nodes := d.ServingNodes()
+	for _, k := range r.Perm(len(nodes)) {
 		if len(g.Nodes) == 0 || r.IntN(5) > 0 {
-			g.Nodes = append(g.Nodes, d.Nodes[k].Name)
+			g.Nodes = append(g.Nodes, nodes[k])
 		}
 	}
 	g.Startup = Pick(r, cluster.OnlineOnHomeNode, cluster.OnlineOnFirstAvailable, cluster.OnlineOnFirstAvailable, cluster.OnlineOnFirstAvailable,
@@ -113,6 +114,9 @@ func randomDependencies(r *rand.Rand, d *cluster.Definition) {
 
 // Changed returns the definition with a random change.
 func Changed(r *rand.Rand, old *cluster.Definition) *cluster.Definition {
+	if len(old.Conditions) > 0 && r.IntN(3) == 0 {
+		return try(r, old.Clone(), changeCondition)
+	}
 	for range 20 {
 		d := old.Clone()
 		switch r.IntN(7) {
@@ -164,9 +168,9 @@ func Timings(r *rand.Rand, old *cluster.Definition) *cluster.Definition {
 	case 0:
 		d.Settings.Profile, d.Settings.DeadmanMode = Pick(r, "default", "fast", "careful"), Pick(r, "a", "a", "e")
 	case 1:
-		if d.FenceDevices = nil; len(old.FenceDevices) < len(d.Nodes) {
-			for i := range d.Nodes {
-				d.FenceDevices = append(d.FenceDevices, Switch(d.Nodes[i].Name))
+		if d.FenceDevices = nil; len(old.FenceDevices) < len(d.ServingNodes()) {
+			for _, n := range d.ServingNodes() {
+				d.FenceDevices = append(d.FenceDevices, Switch(n))
 			}
 		}
 	default:

@@ -4,6 +4,8 @@ package trace
 import (
 	"fmt"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 const size = 90
@@ -39,4 +41,26 @@ func (r *Ring) Lines() []string {
 		out = append(out, r.list[i%size].String())
 	}
 	return out
+}
+
+// Describe names what a command is about.
+func Describe(c *state.Command) string {
+	switch {
+	case c.MoveGroup != nil:
+		return c.MoveGroup.Group + " to " + c.MoveGroup.Node
+	case c.OnlineGroup != nil:
+		return c.OnlineGroup.Group
+	case c.OfflineGroup != nil:
+		return c.OfflineGroup.Group
+	case c.NodeServices != nil:
+		return fmt.Sprint(c.NodeServices.Nodes, c.NodeServices.Start, c.NodeServices.Stop)
+	case c.SetDefinition != nil:
+		s := c.SetDefinition.Definition.Settings
+		return fmt.Sprint("profile ", s.Profile, ", mode ", s.DeadmanMode)
+	case c.ConditionState != nil:
+		return fmt.Sprint(c.ConditionState.Condition, " on ", c.ConditionState.Node, " passes: ", c.ConditionState.Passing)
+	case c.Proof != nil:
+		return c.Proof.Node
+	}
+	return ""
 }

@@ -1,0 +1,124 @@
+// Package rest checks where groups run once a simulated cluster has come to rest, with all nodes up. It compares the
+// definition with what is true on the machines, and shares no code with the scheduler. From the state it takes only what
+// excuses a placement: an operator's choice, and nodes that a failure has marked.
+package rest
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// The names of the promises.
+const (
+	Required = "required condition"
+	Passing  = "passing node"
+	Apart    = "apart"
+)
+
+// A Cluster is a cluster at rest.
+type Cluster struct {
+	State   *state.State
+	Runs    func(group, node string) bool
+	Failing func(condition, node string) bool // for the conditions that nodes check
+}
+
+// Check returns the first broken promise and a sentence, or two empty strings.
+func (c Cluster) Check() (promise, text string) {
+	d := c.State.Definition
+	for i := range d.ResourceGroups {
+		g := &d.ResourceGroups[i]
+		at := c.where(g)
+		if at == "" || g.Concurrent() {
+			continue
+		}
+		if name := c.failure(g, at, true); name != "" {
+			return Required, fmt.Sprintf("%s runs on %s, where %s fails", g.Name, at, name)
+		}
+		if name := c.failure(g, at, false); name != "" && g.Fallover != cluster.FalloverBringOffline {
+			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.open(g, n) }); k >= 0 {
+				return Passing, fmt.Sprintf("%s stays on %s, where %s fails, and %s passes", g.Name, at, name, g.Nodes[k])
+			}
+		}
+	}
+	for _, x := range d.Dependencies {
+		if len(x.Apart) == 0 {
+			continue
+		}
+		first, second := d.Group(x.Apart[0]), d.Group(x.Apart[1])
+		at := c.where(second)
+		if o := c.State.Group(second.Name).Override; at == "" || at != c.where(first) || o != nil && o.Node == at || c.stops(second.Name, first.Name) {
+			continue
+		}
+		for _, n := range second.Nodes {
+			if c.open(second, n) && !c.partnerOn(second.Name, n) {
+				return Apart, fmt.Sprintf("%s runs beside %s on %s, and %s could take it", second.Name, first.Name, at, n)
+			}
+		}
+	}
+	return "", ""
+}
+
+// Barred reports whether a required condition keeps the group off all its nodes, or one that it needs is offline for
+// that reason.
+func (c Cluster) Barred(group string) bool {
+	d := c.State.Definition
+	g := d.Group(group)
+	for _, x := range d.Dependencies {
+		if x.Child == group && c.Barred(x.Parent) || x.Start == group && c.Barred(x.After) {
+			return true
+		}
+	}
+	barred := slices.DeleteFunc(slices.Clone(g.Nodes), func(n string) bool { return c.failure(g, n, true) == "" })
+	return len(barred) > 0 && !slices.ContainsFunc(g.Nodes, func(n string) bool { return !slices.Contains(barred, n) && !c.taken(g, n) })
+}
+
+// where returns the first node that runs the group, or "".
+func (c Cluster) where(g *cluster.ResourceGroup) string {
+	if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.Runs(g.Name, n) }); k >= 0 {
+		return g.Nodes[k]
+	}
+	return ""
+}
+
+// failure returns a condition of the group that fails on the node, or "".
+func (c Cluster) failure(g *cluster.ResourceGroup, node string, onlyRequired bool) string {
+	for _, name := range g.Conditions {
+		x := c.State.Definition.Condition(name)
+		if (x.Required || !onlyRequired) && (x.Group != "" && !c.Runs(x.Group, node) || x.Group == "" && c.Failing(name, node)) {
+			return name
+		}
+	}
+	return ""
+}
+
+// open reports whether nothing speaks against moving the group to the node.
+func (c Cluster) open(g *cluster.ResourceGroup, node string) bool {
+	return c.failure(g, node, false) == "" && !c.taken(g, node)
+}
+
+// taken reports whether something other than a condition speaks against the node.
+func (c Cluster) taken(g *cluster.ResourceGroup, node string) bool {
+	st := c.State.Group(g.Name)
+	return st.Marks[node] != nil || slices.Contains(st.OfflineOn, node) || slices.ContainsFunc(c.State.Definition.Dependencies, func(x cluster.Dependency) bool {
+		return x.DifferentNodes != nil && c.otherOn(x.Groups(), g.Name, node)
+	})
+}
+
+func (c Cluster) partnerOn(group, node string) bool {
+	return slices.ContainsFunc(c.State.Definition.Dependencies, func(x cluster.Dependency) bool { return c.otherOn(x.Apart, group, node) })
+}
+
+// otherOn reports whether the group is in the set, and another member runs on the node.
+func (c Cluster) otherOn(set []string, group, node string) bool {
+	return slices.Contains(set, group) && slices.ContainsFunc(set, func(o string) bool { return o != group && c.Runs(o, node) })
+}
+
+// stops reports whether the stop of a group takes the other one with it.
+func (c Cluster) stops(group, other string) bool {
+	return group == other || slices.ContainsFunc(c.State.Definition.Dependencies, func(x cluster.Dependency) bool {
+		return x.Parent == group && c.stops(x.Child, other) || x.Stop == group && c.stops(x.After, other)
+	})
+}
