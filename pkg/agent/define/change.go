@@ -78,7 +78,8 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // a definition that already has it still loads
 		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}
-	if err := keepsVotes(view.Definition, d, defs.Servers()); err != nil {
+	answers := func(node string) bool { return view.Node(node).Alive() }
+	if err := keepsVotes(view.Definition, d, defs.Servers(), answers); err != nil {
 		return err
 	}
 	if view.Definition != nil && view.Definition.Name != d.Name {
