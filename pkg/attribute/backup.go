@@ -26,7 +26,8 @@ func storeClass() Class {
 
 func backupClass() Class {
 	type B = cluster.Backup
-	return newClass(Class{Name: "backup", Doc: "a backup that the cluster makes regularly: of FILES, of VOLUME_GROUPS, by a COMMAND of your own, or without these of whole nodes"},
+	return newClass(Class{Name: "backup", Doc: "a backup that the cluster makes regularly: of FILES, of VOLUME_GROUPS, by a COMMAND of your own, or without these of whole nodes",
+		checkElements: keepsSubject},
 		func(d *cluster.Definition) *[]B { return &d.Backups }, func(b *B) *string { return &b.Name },
 		text(Attribute{Name: "AT", Doc: `when it runs, as in cron, in TIME_ZONE, for example "0 2 * * *" (each day at 02:00); default: only with clmgr start backup`}, func(b *B) *string { return &b.At }),
 		field[B]{Attribute{Name: "STORE", Kind: KindName, Refers: "store", Doc: "the store for its images, or a directory or URL that becomes one; default: the only store"},
@@ -76,6 +77,24 @@ func backupClass() Class {
 			Doc: "what makes an image a failure until you accept it: all (data is missing, or most files change unusually), size (data is missing), none"},
 			func(b *B) *backup.Guard { return &b.Guard }, nil),
 	)
+}
+
+// keepsSubject refuses to turn a backup of some files into one of whole machines, or one of hosts into one of the
+// nodes, or the reverse, by the way.
+func keepsSubject(before, after *cluster.Definition, name string) error {
+	was, is := before.Backup(name), after.Backup(name)
+	switch {
+	case is.Whole() && !was.Whole():
+		return because(ErrIncorrect, "backup %s: FILES and VOLUME_GROUPS would be empty, which means whole machines. If you want that, "+
+			"use FILES= VOLUME_GROUPS=", name)
+	case was.Whole() && !is.Whole():
+		return because(ErrIncorrect, "backup %s: it has whole machines. To limit it, give the whole list with FILES= or VOLUME_GROUPS=", name)
+	case len(is.Hosts) == 0 && len(was.Hosts) > 0:
+		return because(ErrIncorrect, "backup %s: HOSTS would be empty, which means the cluster's nodes. If you want that, use HOSTS=", name)
+	case len(was.Hosts) == 0 && len(is.Hosts) > 0:
+		return because(ErrIncorrect, "backup %s: it has the cluster's nodes. To back up other machines instead, use HOSTS=HOST,...", name)
+	}
+	return nil
 }
 
 // setStore names the store of a job. A path or URL becomes a store, which is named after its last part.

@@ -53,6 +53,8 @@ type Class struct {
 	rename func(d *cluster.Definition, from, to string)
 	// settle runs on the object after its attributes were set, before defaults are filled.
 	settle func(d *cluster.Definition, name string)
+	// checkElements refuses a += or -= that would change the meaning of the whole object. It may be nil.
+	checkElements func(before, after *cluster.Definition, name string) error
 }
 
 // Kind says what an attribute's value is, for completion and help.
@@ -306,6 +308,11 @@ func (c *Class) ModifyWithNotes(d *cluster.Definition, name string, set []Assign
 	}
 	if err := c.assign(work, name, rest); err != nil {
 		return nil, err
+	}
+	if c.checkElements != nil && slices.ContainsFunc(set, func(s Assignment) bool { return s.Op != "" }) {
+		if err := c.checkElements(d, work, name); err != nil {
+			return nil, err
+		}
 	}
 	notes = append(notes, c.dropped(d, work, name, set)...)
 	if to != "" && to != name {

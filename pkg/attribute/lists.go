@@ -153,7 +153,9 @@ func (e *listEdit) remove(element string, at int) {
 			keys[i] = e.attr.key(x)
 		}
 		e.note("does not have %s%s", cluster.Shortened(key), cluster.DidYouMean(key, keys))
-	case element != key && element != e.now[at] && !cluster.Secret(key):
+	case element != key && element != e.now[at] && cluster.Secret(key):
+		e.note("keeps %s, because secrets are not compared. To remove it, use %s-=%s", key, e.attr.Name, key)
+	case element != key && element != e.now[at]:
 		e.note("does not have %s, but %s", e.attr.printable(element), e.attr.printable(e.now[at]))
 	default:
 		e.now = slices.Delete(e.now, at, at+1)

@@ -46,6 +46,7 @@ func TestAddAndRemoveListElements(t *testing.T) {
 		{"app", "app", "PARAMS-=port:81", "password:*** port:80 'title:a b'", "but port:80"},
 		{"app", "app", "PARAMS=port:1", "port:1", "drops password, title"},
 		{"fence_device", "f", `PARAMS+=x:"1 2"`, `ip:"a,b",password:***,x:"1 2"`, ""},
+		{"fence_device", "f", "PARAMS-=password:wrong", `ip:"a,b",password:***`, "PARAMS-=password"},
 		{"fence_device", "f", "PARAMS-=ip", "password:***", ""},
 		{"node", "n1", "ADDRESSES-=10.0.0.1/24", "", ""},
 		{"file_collection", "fc", "FILES-=/c|FILES+=/d", "/a b,/d", ""},
@@ -94,5 +95,27 @@ func TestDependencySetGainsAMember(t *testing.T) {
 	}
 	if len(d.Dependencies) != 2 || strings.Join(d.Dependencies[0].SameNode, ",") != "a,b,c" {
 		t.Errorf("%+v", d.Dependencies)
+	}
+}
+
+func TestElementsDoNotChangeWhatABackupIsOf(t *testing.T) {
+	for _, c := range []struct {
+		job            cluster.Backup
+		words, refusal string
+	}{
+		{cluster.Backup{Files: []string{"/etc"}}, "FILES-=/etc", "whole machines"},
+		{cluster.Backup{VolumeGroups: []string{"vg"}}, "VOLUME_GROUPS-=vg", "whole machines"},
+		{cluster.Backup{}, "FILES+=/etc", "give the whole list"},
+		{cluster.Backup{Hosts: []string{"h"}}, "HOSTS-=h", "the cluster's nodes"},
+		{cluster.Backup{}, "HOSTS+=h", "the cluster's nodes"},
+		{cluster.Backup{Files: []string{"/etc"}}, "FILES-=/etc|FILES+=/home", ""},
+		{cluster.Backup{Files: []string{"/etc"}}, "FILES=", ""},
+	} {
+		c.job.Name = "b"
+		d := &cluster.Definition{Backups: []cluster.Backup{c.job}}
+		err := classOf("backup").Modify(d, "b", typedChanges(strings.Split(c.words, "|")...))
+		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%s: %v", c.words, err)
+		}
 	}
 }
