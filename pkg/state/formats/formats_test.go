@@ -1,0 +1,25 @@
+package formats
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+func TestWhatOlderDaemonsCannotPlaceNeedsFormat10(t *testing.T) {
+	chain := []cluster.Dependency{{Parent: "c", Child: "d"}, {Parent: "a", Child: "b"}, {Parent: "b", Child: "c"}}
+	for name, c := range map[string]struct {
+		d    cluster.Definition
+		want int
+	}{
+		"three levels": {cluster.Definition{Dependencies: chain[1:]}, 1},
+		"four levels":  {cluster.Definition{Dependencies: chain}, 10},
+		"a condition":  {cluster.Definition{Conditions: []cluster.Condition{{Name: "c"}}}, 10},
+		"a witness":    {cluster.Definition{Nodes: []cluster.Node{{Name: "w", Witness: true}}}, 10},
+		"a pair":       {cluster.Definition{Dependencies: []cluster.Dependency{{Apart: []string{"a", "b"}}}}, 10},
+	} {
+		if got := OfDefinition(&c.d); got != c.want {
+			t.Errorf("%s: format %d, want %d", name, got, c.want)
+		}
+	}
+}
