@@ -36,7 +36,7 @@ func oneOf(attr, v string, allowed ...string) (string, error) {
 }
 
 // serviceNodes returns the nodes named in a start or stop of services. An empty list means all.
-func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target) ([]string, *api.Status, error) {
+func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target, op api.Op) ([]string, *api.Status, error) {
 	var nodes []string
 	if t.Class.Name == "node" {
 		nodes = t.Names
@@ -49,7 +49,7 @@ func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target) ([
 	if err != nil {
 		return nil, nil, err
 	}
-	return nodes, st, cmp.Or(t.ClusterName(st), goal.RefuseWitness(st, t.What(), nodes))
+	return nodes, st, cmp.Or(t.ClusterName(st), goal.RefuseWitness(st, t.What(), string(op), nodes))
 }
 
 func startServices(ctx context.Context, s *session.Session, t *grammar.Target) error {
@@ -73,7 +73,7 @@ func startServices(ctx context.Context, s *session.Session, t *grammar.Target) e
 	default:
 		return exit.Fail(exit.Incorrect, "option -o: %q is not valid; use home, available or manual (or json for the output)", s.Options["o"])
 	}
-	nodes, before, err := serviceNodes(ctx, s, t)
+	nodes, before, err := serviceNodes(ctx, s, t, r.Op)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 		}
 		r.Manage = m
 	}
-	nodes, _, err := serviceNodes(ctx, s, t)
+	nodes, _, err := serviceNodes(ctx, s, t, r.Op)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ var conditionScenarios = []scenario{
 	{"two nodes and a witness", func(st *api.Status) { proxied(st) }, api.SeverityOK, "",
 		"All is well: 2 of 2 groups online, 2 of 2 nodes up, the witness answers, one more failure is survived", ""},
 	{"witness away", func(st *api.Status) { proxied(st); st.Nodes[2].State, st.Cluster.Quorum.Alive = api.NodeDead, 2 }, api.SeverityWarning, "witness_down",
-		"the witness node3 does not answer, so nothing is taken over if a node fails now", "clmgr query node node3"},
+		"the witness node3 does not answer, so the failure of a node would now stop all groups", "clmgr query node node3"},
 	{"witness cut off", func(st *api.Status) {
 		proxied(st)
 		st.Cluster.LocalNode, st.Cluster.AgeSeconds, st.Cluster.Quorum.Unheard = "node3", new(20.0), []string{"node1", "node2"}

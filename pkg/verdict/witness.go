@@ -14,7 +14,7 @@ func witnessDown(j *judge) {
 		}
 		what := "the witness " + n.Name + " does not answer"
 		if q := &j.st.Cluster.Quorum; q.Spare() == 0 {
-			what += ", so nothing is taken over if a node fails now"
+			what += ", so the failure of a node would now stop all groups"
 		}
 		j.add(api.Problem{Object: n.Name, What: what, Why: n.Reason, Since: n.Since, Command: "clmgr query node " + n.Name,
 			Advice: fmt.Sprintf("Check that the machine, its network and its daemon (%s) work; it returns by itself. To see what is known about it", WitnessUnit(j.st))})

@@ -73,7 +73,7 @@ func (bd *Board) forget(s *api.Status) {
 	}
 	for k := range s.Conditions {
 		for x, r := range s.Conditions[k].Nodes { // even its own reports may not have reached the log
-			s.Conditions[k].Nodes[x] = api.ConditionResult{Node: r.Node, State: api.ConditionUnknown, Reason: "its state was \"" + r.State + "\" " + when}
+			s.Conditions[k].Nodes[x] = api.ConditionResult{Node: r.Node, State: api.ConditionUnknown, Reason: "last known state: " + r.State + ", " + when}
 		}
 	}
 	for k := range s.Groups {

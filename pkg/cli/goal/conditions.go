@@ -32,7 +32,7 @@ func NewFailures(before, st *api.Status) []string {
 	for i := range st.Conditions {
 		c := &st.Conditions[i]
 		failing := c.Where(api.ConditionFails)
-		if len(failing) == 0 || before != nil && failedBefore(before.Condition(c.Name), c) {
+		if len(failing) == 0 || verdict.Selects(c) || before != nil && failedBefore(before.Condition(c.Name), c) {
 			continue
 		}
 		text := "condition " + failures(c, failing)
@@ -46,7 +46,7 @@ func NewFailures(before, st *api.Status) []string {
 				}
 			}
 		}
-		out = append(out, text)
+		out = append(out, console.Printable(text))
 	}
 	return out
 }

@@ -35,10 +35,10 @@ func TestClusterStartsAndStopsWithoutWaitingForWitness(t *testing.T) {
 
 func TestServicesOfWitnessAreRefusedWithItsUnit(t *testing.T) {
 	st := withWitness(api.ConditionPasses, api.ConditionPasses)
-	if err := RefuseWitness(st, "offline node", []string{"node1", "wit"}); err == nil || !strings.Contains(err.Error(), "holdfast-witness@shop") {
+	if err := RefuseWitness(st, "offline node", "stop", []string{"node1", "wit"}); err == nil || !strings.Contains(err.Error(), "systemctl stop holdfast-witness@shop") {
 		t.Errorf("with the witness: %v", err)
 	}
-	if err := RefuseWitness(st, "offline node", []string{"node1"}); err != nil {
+	if err := RefuseWitness(st, "offline node", "stop", []string{"node1"}); err != nil {
 		t.Errorf("without the witness: %v", err)
 	}
 }

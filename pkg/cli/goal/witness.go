@@ -13,12 +13,12 @@ func serving(st *api.Status, names []string) []*api.Node {
 	return slices.DeleteFunc(Chosen(st, names), func(n *api.Node) bool { return n.Witness })
 }
 
-// RefuseWitness returns an error if a start or stop of cluster services names a witness.
-func RefuseWitness(st *api.Status, what string, names []string) error {
+// RefuseWitness returns an error if a start or stop of cluster services names a witness. verb is start or stop.
+func RefuseWitness(st *api.Status, what, verb string, names []string) error {
 	for _, name := range names {
 		if n := st.Node(name); n != nil && n.Witness {
 			return exit.Fail(exit.Failed, "%s: nothing was done, because %s is a witness and has no cluster services. It votes whenever its daemon runs. "+
-				"To start or stop the daemon, run on %s: systemctl start|stop %s", what, name, name, verdict.WitnessUnit(st))
+				"To %s the daemon, run on %s: systemctl %s %s", what, name, verb, name, verb, verdict.WitnessUnit(st))
 		}
 	}
 	return nil

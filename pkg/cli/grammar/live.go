@@ -1,6 +1,7 @@
 package grammar
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -125,7 +126,7 @@ var LiveAttributes = map[string][]liveAttribute{
 			return g.Override.Node
 		})},
 		{"GENERATION", "counts the acquisitions of the group", ofGroup(func(g *api.Group) string { return strconv.FormatUint(g.Generation, 10) })},
-		{"REASON", "the last decision about it", ofGroup(func(g *api.Group) string { return g.Sentence })},
+		{"REASON", "the last decision about it, or why it has never started", ofGroup(func(g *api.Group) string { return cmp.Or(g.Sentence, g.Why) })},
 		{"PENDING_CHANGES", "changes of the definition that are not yet done where the group runs, or that failed", ofGroup(func(g *api.Group) string {
 			return strings.Join(goal.ChangesOf(g, nil), "; ")
 		})},

@@ -251,7 +251,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 				}
 			}
 			if failures := goal.NewFailures(s.Before, st); len(failures) > 0 && !reply.Already {
-				out += "; but " + strings.Join(failures, "; ")
+				out += "\nBut " + strings.Join(failures, "; ")
 			}
 			return out
 		},
