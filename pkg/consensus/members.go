@@ -15,7 +15,7 @@ func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 	})
 }
 
-// AddVoter promotes a non-voter. The caller chooses the server and checks that it has caught up (see PlanVoters).
+// AddVoter promotes a non-voter. The caller chooses the server and checks that it has caught up (see package voting).
 func (n *Node) AddVoter(ctx context.Context, id string) error {
 	if _, known := n.member(id); !known {
 		return fmt.Errorf("give server %s a vote: it is not a member yet; add it without a vote first", id)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -92,15 +92,15 @@ func (w *world) chooseVoters() {
 		return
 	}
 	for range w.def.Nodes { // each round makes all changes that are due, so this is only a bound
-		changes := consensus.PlanVoters(w.members(), len(w.def.ServingNodes()))
+		changes := voting.PlanVoters(w.members(), len(w.def.ServingNodes()))
 		if len(changes) == 0 {
 			return
 		}
 		for _, c := range changes {
 			switch {
 			case c.ID == cluster.RepositoryVoter:
-				v.RepositoryVotes = c.Op == consensus.Promote
-			case c.Op == consensus.Promote:
+				v.RepositoryVotes = c.Op == voting.Promote
+			case c.Op == voting.Promote:
 				v.Nodes = append(v.Nodes, c.ID)
 			default:
 				v.Nodes = slices.DeleteFunc(v.Nodes, func(n string) bool { return n == c.ID })
@@ -110,19 +110,19 @@ func (w *world) chooseVoters() {
 }
 
 // members describes the servers of the log. The first voter that can lead does.
-func (w *world) members() []consensus.Member {
-	var out []consensus.Member
+func (w *world) members() []voting.Member {
+	var out []voting.Member
 	v, led := w.votes, false
 	for rank := range w.def.Nodes {
 		n := &w.def.Nodes[rank]
 		up, votes := w.answers(n.Name), slices.Contains(v.Nodes, n.Name)
 		leads := !led && up && votes && !n.Witness
 		led = led || leads
-		out = append(out, consensus.Member{ID: n.Name, Rank: rank, Voter: votes, Leader: leads, Alive: up, CaughtUp: up,
+		out = append(out, voting.Member{ID: n.Name, Rank: rank, Voter: votes, Leader: leads, Alive: up, CaughtUp: up,
 			Witness: n.Witness, Dead: w.s.Nodes[n.Name].Dead != nil})
 	}
 	if v.RepositoryVotes || v.RepositoryAnswers {
-		out = append(out, consensus.Member{ID: cluster.RepositoryVoter, Repository: true, Voter: v.RepositoryVotes,
+		out = append(out, voting.Member{ID: cluster.RepositoryVoter, Repository: true, Voter: v.RepositoryVotes,
 			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers, Dead: !v.RepositoryAnswers})
 	}
 	return out

@@ -74,6 +74,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/powervs", ""},
 	{"pkg/consensus", "pkg/cluster pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall"},
 	{"pkg/consensus/stall", ""},
+	{"pkg/consensus/voting", ""},
 	{"pkg/consensus/boltcheck", ""},
 	{"pkg/gossip", "pkg/cluster pkg/lease"},
 	{"pkg/repository/...", "pkg/cluster pkg/lease pkg/durable pkg/repository/... pkg/host"},
@@ -98,7 +99,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/decisions", parts},
 	{"pkg/agent/recovery", parts + " pkg/consensus pkg/durable pkg/peer"},
 	{"pkg/agent/volume", parts + " pkg/agent/grants pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
-	{"pkg/agent/voters", parts},
+	{"pkg/agent/voters", parts + " pkg/consensus/voting"},
 	{"pkg/agent/introduction", parts},
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a separate process, and the code that starts it
@@ -168,7 +169,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/client", "pkg/api pkg/durable"},
 
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
-	{"pkg/scenario", "pkg/api pkg/cluster pkg/config pkg/consensus pkg/lease pkg/scheduler pkg/state pkg/detector"},
+	{"pkg/scenario", "pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs

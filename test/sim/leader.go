@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -487,7 +487,7 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 	if a.changingVoters || v.Definition == nil || a.w.bug.is(BugWitnessNeeded) {
 		return
 	}
-	var list []consensus.Member
+	var list []voting.Member
 	last, _ := a.s.disk.last()
 	now := a.now()
 	for rank, name := range v.NodeNames() {
@@ -495,10 +495,10 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 		self := name == a.name
 		c := a.s.heardOf[name]
 		fresh := c != 0 && now.Sub(c) < time.Second
-		list = append(list, consensus.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank, Witness: v.Definition.IsWitness(name),
+		list = append(list, voting.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank, Witness: v.Definition.IsWitness(name),
 			Dead: n.Dead != nil && !fresh, Alive: self || n.Alive() || fresh, CaughtUp: self || fresh && a.s.match[name]+16 >= last})
 	}
-	changes := consensus.PlanVoters(list, len(v.Definition.ServingNodes()))
+	changes := voting.PlanVoters(list, len(v.Definition.ServingNodes()))
 	if len(changes) == 0 {
 		return
 	}
@@ -511,7 +511,7 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 			return
 		}
 		voters := slices.Clone(a.s.voters)
-		if changes[i].Op == consensus.Demote {
+		if changes[i].Op == voting.Demote {
 			voters = slices.DeleteFunc(voters, func(v string) bool { return v == changes[i].ID })
 		} else {
 			voters = append(voters, changes[i].ID)

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -158,7 +159,7 @@ func (v *Voters) giveVotes(ctx context.Context, led *member.Term) error {
 		}
 		c := changes[0]
 		step := v.needs.Log.AddVoter
-		if c.Op == consensus.Demote {
+		if c.Op == voting.Demote {
 			step = v.needs.Log.Demote
 		}
 		if err := step(ctx, c.ID); err != nil {
@@ -170,8 +171,8 @@ func (v *Voters) giveVotes(ctx context.Context, led *member.Term) error {
 }
 
 // plan returns the votes to change, based on the log's current servers.
-func (v *Voters) plan(led *member.Term, view *state.State) []consensus.VoterChange {
-	var members []consensus.Member
+func (v *Voters) plan(led *member.Term, view *state.State) []voting.VoterChange {
+	var members []voting.Member
 	for _, s := range v.needs.Log.Configuration() {
 		if !member.IsRepository(s.ID) {
 			members = append(members, v.node(view, s))
@@ -180,11 +181,11 @@ func (v *Voters) plan(led *member.Term, view *state.State) []consensus.VoterChan
 		if inUse := member.RepositoryServer(view.Definition); s.ID == inUse || inUse == "" {
 			alive := inUse != "" && v.needs.Volume.Alive(s.ID)
 			silent := v.Now().Sub(max(led.Began, v.needs.Log.Followers()[s.ID].Contact))
-			members = append(members, consensus.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID),
+			members = append(members, voting.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID),
 				Dead: inUse == "" || silent >= repositoryPatience})
 		}
 	}
-	return consensus.PlanVoters(members, len(view.Definition.ServingNodes()))
+	return voting.PlanVoters(members, len(view.Definition.ServingNodes()))
 }
 
 // repositoryPatience is how long the repository voter may be silent before a witness takes its vote. It moves to another
@@ -192,7 +193,7 @@ func (v *Voters) plan(led *member.Term, view *state.State) []consensus.VoterChan
 const repositoryPatience = 10 * time.Second
 
 // node describes a node's server as input for the plan.
-func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
+func (v *Voters) node(view *state.State, s consensus.Server) voting.Member {
 	name := member.NodeOf(s.ID)
 	rank := len(view.Definition.Nodes)
 	for i := range view.Definition.Nodes {
@@ -202,7 +203,7 @@ func (v *Voters) node(view *state.State, s consensus.Server) consensus.Member {
 	}
 	// A newcomer that has not introduced itself yet is alive if it is receiving the log.
 	n, self, answers := view.Node(name), s.ID == v.needs.RaftID, v.answers(s.ID)
-	return consensus.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
+	return voting.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
 		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID), Witness: view.Definition.IsWitness(name)}
 }
 
