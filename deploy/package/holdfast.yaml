@@ -42,6 +42,7 @@ contents:
   - {dst: /usr/share/doc/holdfast/examples, type: dir, file_info: {mode: 0755}}
   - {src: deploy/examples/node.yaml, dst: /usr/share/doc/holdfast/examples/node.yaml, file_info: {mode: 0644}}
   - {src: deploy/examples/cluster.yaml, dst: /usr/share/doc/holdfast/examples/cluster.yaml, file_info: {mode: 0644}}
+  - {src: deploy/examples/haproxy.yaml, dst: /usr/share/doc/holdfast/examples/haproxy.yaml, file_info: {mode: 0644}}
   - {src: deploy/examples/types, dst: /usr/share/doc/holdfast/examples/types, type: tree}
   - {dst: /usr/share/doc/holdfast/examples/notify, type: dir, file_info: {mode: 0755}}
   - {src: deploy/examples/notify/syslog, dst: /usr/share/doc/holdfast/examples/notify/syslog, file_info: {mode: 0755}}
