@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state/firing"
 )
 
 func (t *tx) create(c *Create) {
@@ -143,8 +144,8 @@ func (t *tx) replaceVolume(c *ReplaceVolume) {
 // unsafeDefinition describes what a new definition would hide or duplicate, or returns "" if it is safe.
 func (s *State) unsafeDefinition(d *cluster.Definition, keep bool) string {
 	for _, name := range s.NodeNames() {
-		if n := s.Nodes[name]; d.IsWitness(name) && n != nil && (n.takesPart() || s.holdsAnything(name)) {
-			return "node " + name + " cannot become a witness: stop its cluster services first"
+		if n := s.Nodes[name]; d.Node(name) != nil && d.IsWitness(name) != s.Definition.IsWitness(name) && (n.RaftID != "" || n.takesPart() || s.holdsAnything(name)) {
+			return "node " + name + " has joined, so WITNESS cannot change: delete the node and add it again"
 		} else if d.Node(name) == nil && n != nil {
 			switch {
 			case n.Alive() && n.Services != ServicesOff:
@@ -303,7 +304,7 @@ func (t *tx) fitTimers(old, d *cluster.Definition) {
 				continue
 			}
 		}
-		now[rule.Name] = &Timer{Name: rule.Name, Due: NextFiring(rule, t.at())}
+		now[rule.Name] = &Timer{Name: rule.Name, Due: firing.Next(rule, t.at())}
 	}
 	t.s.Timers, t.ownMaps.timers = now, true
 }
@@ -366,6 +367,9 @@ func (t *tx) newEpoch(c *NewEpoch) {
 		}
 		if slices.Contains(c.Dead, name) {
 			t.die(name, n.Incarnation, ProofOperator, "named dead when the configuration was forced")
+			continue
+		}
+		if t.s.Definition.IsWitness(name) { // it can have neither armed nor started anything
 			continue
 		}
 		w := t.node(name)

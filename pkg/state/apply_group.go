@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state/firing"
 )
 
 // acquire enforces promises P1 and P2; see the package comment.
@@ -357,7 +358,7 @@ func (t *tx) timerFired(c *TimerFired) {
 		if t.at().After(after) {
 			after = t.at() // missed firings count as one
 		}
-		t.timers()[c.Timer] = &Timer{Name: c.Timer, Fired: c.Due, Due: NextFiring(*rule, after)}
+		t.timers()[c.Timer] = &Timer{Name: c.Timer, Fired: c.Due, Due: firing.Next(*rule, after)}
 		t.event(EventTimer, "", "", "the fallback timer %s has fired", c.Timer)
 	}
 }

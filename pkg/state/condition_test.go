@@ -116,3 +116,16 @@ func TestGroupConditionFollowsItsInstance(t *testing.T) {
 		want(passing, true)
 	}
 }
+
+func TestReportsEndWithBoot(t *testing.T) {
+	l := newLog(t, withConditions(nil))
+	l.up("a", "b")
+	l.ok(proxyOn("a", true, ""))
+	if l.s.needs() != 10 {
+		t.Errorf("a state with a report needs format %d", l.s.needs())
+	}
+	l.boot("a", "a-boot2", 1, true)
+	if _, known := l.condition("proxy", "a"); known {
+		t.Error("the report of the last boot still counts")
+	}
+}

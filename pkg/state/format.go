@@ -78,7 +78,7 @@ func (s *State) needs() int {
 	if s.Locks != nil {
 		least = max(least, 3)
 	}
-	if s.startsAnew() {
+	if startsAnew(s) {
 		least = max(least, 8)
 	}
 	for _, g := range s.Groups {
@@ -104,7 +104,7 @@ func (s *State) needs() int {
 }
 
 // startsAnew reports whether a group is being released that older daemons would wrongly expect to stay offline.
-func (s *State) startsAnew() bool {
+func startsAnew(s *State) bool {
 	for _, g := range s.Groups {
 		for _, i := range g.Instances {
 			if i.Cause == CauseAnew {

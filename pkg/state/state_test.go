@@ -482,36 +482,6 @@ func TestTokensWorkOnce(t *testing.T) {
 	l.refused(Command{TokenUse: &TokenUse{Hash: hash, Node: "n4"}})
 }
 
-func TestNextFiring(t *testing.T) {
-	at := func(s string) time.Time {
-		v, err := time.Parse("2006-01-02 15:04", s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
-	for _, c := range []struct {
-		timer       cluster.FallbackTimer
-		after, want string
-	}{
-		{cluster.FallbackTimer{Repeats: "daily", Hour: 2}, "2026-01-05 09:00", "2026-01-06 02:00"},
-		{cluster.FallbackTimer{Repeats: "daily", Hour: 2}, "2026-01-05 02:00", "2026-01-06 02:00"},
-		{cluster.FallbackTimer{Repeats: "daily", Hour: 9, Minute: 1}, "2026-01-05 09:00", "2026-01-05 09:01"},
-		{cluster.FallbackTimer{Repeats: "weekly", DayOfWeek: 0, Hour: 2}, "2026-01-05 09:00", "2026-01-11 02:00"},
-		{cluster.FallbackTimer{Repeats: "weekly", DayOfWeek: 1, Hour: 9}, "2026-01-05 09:00", "2026-01-12 09:00"},
-		{cluster.FallbackTimer{Repeats: "monthly", DayOfMonth: 31}, "2026-02-01 00:00", "2026-03-31 00:00"},
-		{cluster.FallbackTimer{Repeats: "yearly", Month: 2, DayOfMonth: 29}, "2026-01-05 09:00", "2028-02-29 00:00"},
-		{cluster.FallbackTimer{Repeats: "never", Year: 2027, Month: 3, DayOfMonth: 1, Hour: 4}, "2026-01-05 09:00", "2027-03-01 04:00"},
-	} {
-		if got := NextFiring(c.timer, at(c.after)); !got.Equal(at(c.want)) {
-			t.Errorf("%+v after %s: %v, want %s", c.timer, c.after, got, c.want)
-		}
-	}
-	if got := NextFiring(cluster.FallbackTimer{Repeats: "never", Year: 2025, Month: 3, DayOfMonth: 1}, t0); !got.IsZero() {
-		t.Errorf("a moment in the past fires at %v", got)
-	}
-}
-
 // A9: late messages about a removed node do not affect a new node with the same name.
 func TestA9ReusedNodeNameContinuesIncarnations(t *testing.T) {
 	l := newLog(t, three())

@@ -1,4 +1,5 @@
-package state
+// Package firing computes when a fallback timer fires.
+package firing
 
 import (
 	"time"
@@ -7,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/zone"
 )
 
-// NextFiring returns when the timer next fires after the given time, in UTC, or zero if it never fires again. A monthly
+// Next returns when the timer next fires after the given time, in UTC, or zero if it never fires again. A monthly
 // or yearly timer skips months that do not have its day.
-func NextFiring(t cluster.FallbackTimer, after time.Time) time.Time {
+func Next(t cluster.FallbackTimer, after time.Time) time.Time {
 	z := zone.Of(t.TimeZone)
 	y, m, d := z.Reading(after).Date()
 	on := func(y int, m time.Month, d int) time.Time {
