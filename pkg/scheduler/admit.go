@@ -211,10 +211,26 @@ func (m *model) admitDependencies(g *group, move bool) Admission {
 			return refused("group ", name, " cannot be brought online, because it starts after ", up.def.Name, ", which is not online")
 		}
 	}
-	if move || m.isActive(g) {
-		return m.admitStop(g, "moved")
+	if !move && !m.isActive(g) {
+		return Admission{}
 	}
-	return Admission{}
+	a := m.admitStop(g, "moved")
+	if a.Refused != "" {
+		a.Refused += stopFirst(m, g)
+	}
+	return a
+}
+
+// stopFirst returns the commands that make way for a group's move, and that undo this afterwards.
+func stopFirst(m *model, g *group) string {
+	var names []string
+	for _, i := range stoppedWith(m, g) {
+		if o := &m.groups[i]; m.isOnline(o) || m.isActive(o) {
+			names = append(names, o.def.Name)
+		}
+	}
+	list := strings.Join(names, ",")
+	return ". Before the move, run clmgr offline resource_group " + list + "; after it, clmgr online resource_group " + list
 }
 
 // admitStop refuses to stop a group that others depend on.

@@ -346,6 +346,26 @@ func (c *checks) expected(f finding, startup bool) bool {
 	return false
 }
 
+// contested reports whether an optional move should wait, because a group that must not share the node may want it as
+// soon as the group that it follows is online there. The move could otherwise end where it began.
+func (c *checks) contested(g *group, k int) bool {
+	for _, mb := range g.member {
+		for _, i := range c.m.setOf[mb.set] {
+			rival := &c.m.groups[i]
+			if rival == g || rival.unit < 0 || !inList(rival, k) || !inUse(rival) {
+				continue
+			}
+			for _, f := range c.findings(c.m.units[rival.unit].groups, k) {
+				if f.outcome == pending && !f.condition.Reported() {
+					c.m.note(g, "it does not move yet, because "+f.String()+", and "+rival.def.Name+" may then need that node")
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
 // dragFollowers stops the groups that require an instance which is about to stop.
 func (c *checks) dragFollowers(named *group) (changed bool) {
 	for _, i := range named.followers {

@@ -357,7 +357,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	voluntary := cause != "" && cause != state.CauseMove
 	if voluntary { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
-			if cause != "" && m.tooDear(&m.groups[i]) {
+			if cause != "" && (m.tooDear(&m.groups[i]) || m.checks.contested(&m.groups[i], c.node)) {
 				cause = ""
 			}
 		}

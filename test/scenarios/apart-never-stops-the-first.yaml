@@ -7,17 +7,17 @@ cluster:
     - {name: ascs, nodes: [node1, node2], startup: OFAN, fallback: NFB}
   dependencies:
     - {apart_if_possible: [ascs, ers]}
-    - {parent: ers, child: ascs}
+    - {stop: ers, after: ascs}
 steps:
   - do: online cluster
     expect:
-      ers: {node1: ONLINE, node2: OFFLINE}
+      ascs: {node1: ONLINE, node2: OFFLINE}
+      ers: {node1: OFFLINE, node2: ONLINE}
+  - do: crash node1
+    expect:
       ascs: {node1: OFFLINE, node2: ONLINE}
-  - do: crash node2
+      ers: {node1: OFFLINE, node2: ONLINE}
+  - do: join node1
     expect:
-      ers: {node1: ONLINE, node2: OFFLINE}
-      ascs: {node1: ONLINE, node2: OFFLINE}
-  - do: join node2
-    expect:
-      ers: {node1: ONLINE, node2: OFFLINE}
-      ascs: {node1: ONLINE, node2: OFFLINE}
+      ascs: {node1: OFFLINE, node2: ONLINE}
+      ers: {node1: OFFLINE, node2: ONLINE}
