@@ -43,6 +43,9 @@ mkdir -p $root/mnt/outside $root/mnt/shared $root/run/old $root/var/lib/holdfast
 mount --bind $dir/outside $root/mnt/outside
 mount --bind $room/shared $root/mnt/shared
 mount $state $root/var/lib/holdfast
+# A witness keeps its state here. On the overlay its inodes would change at each boot, and its store would look like a copy.
+install -d -m 700 $dir/private $root/var/lib/private
+mount --bind $dir/private $root/var/lib/private
 if [ ! -e $dir/installed ]; then
     masked="console-getty.service getty@.service exim4.service proc-sys-fs-binfmt_misc.automount systemd-udevd.service
         systemd-timesyncd.service apt-daily.timer"
