@@ -1,4 +1,4 @@
-// Package firing computes when a fallback timer fires.
+// Package firing computes when a fallback timer fires next, from its rule and its time zone. It reads no clock.
 package firing
 
 import (
