@@ -4,7 +4,6 @@ package whatif
 import (
 	"context"
 	"reflect"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -46,8 +45,7 @@ func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Stat
 	out := api.WhatIf{Losses: []api.Loss{}}
 	for _, l := range losses {
 		if l.Node != "" { // the others are about groups that run nowhere now
-			why := strings.TrimPrefix(strings.Join(append([]string{l.Why}, l.Failing...), "; "), "; ")
-			out.Losses = append(out.Losses, api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: why})
+			out.Losses = append(out.Losses, api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why})
 		}
 	}
 	s.view, s.votes, s.made, s.answer = view, votes, time.Now(), out
