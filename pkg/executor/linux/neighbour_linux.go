@@ -43,7 +43,9 @@ func openWire(i *netInterface, protocol uint16) (*wire, error) {
 	return w, nil
 }
 
-func (w *wire) close() { _ = unix.Close(w.fd) }
+// close does not wait, because the kernel takes tens of milliseconds to release such a socket, and the move of an
+// address would be that much slower.
+func (w *wire) close() { go func() { _ = unix.Close(w.fd) }() }
 
 // joinMulticast makes the interface receive frames to a multicast address.
 func (w *wire) joinMulticast(mac net.HardwareAddr) error {
