@@ -256,7 +256,7 @@ func repair(c *api.Condition, where string) string {
 	case api.ConditionProcess:
 		return "Start " + join(c.Checks) + " on " + where
 	case api.ConditionPing:
-		return "Repair the network between " + strings.Join(c.Checks, " or ") + " and " + where
+		return "Make " + strings.Join(c.Checks, " or ") + " reachable from " + where
 	case api.ConditionGroup:
 		return "Get " + join(c.Checks) + " to run on " + where
 	}

@@ -121,7 +121,7 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	}
 	on := g.OnlineOn()
 	for _, n := range g.Nodes {
-		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && len(o.status.Failing(g, n)) == 0 {
+		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && o.barsMove(g, on[0], n) == nil {
 			out = append(out, orderOf(o.status, url.Values{"op": {"move"}, "n": {g.Name}, "to": {n}}))
 		}
 	}

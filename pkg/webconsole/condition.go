@@ -1,6 +1,8 @@
 package webconsole
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -45,11 +47,9 @@ func (o *one) conditionRow(c *api.Condition, r *api.ConditionResult, where strin
 	if r.Since != nil && r.State != api.ConditionPasses {
 		f.State += " since " + o.since(r.Since)
 	}
+	f.Note = cmp.Or(r.Reason, f.Note)
 	if c.Required {
-		f.Note += ", required"
-	}
-	if r.Reason != "" {
-		f.Note += ": " + r.Reason
+		f.Note += "; the condition is required"
 	}
 	return o.aged(f)
 }
@@ -62,9 +62,19 @@ func (o *one) barredMoves(g *api.Group) []string {
 	}
 	var out []string
 	for _, node := range g.Nodes {
-		if failing := o.status.Failing(g, node); node != on[0] && len(failing) > 0 {
-			out = append(out, "It cannot move to "+node+", because condition "+failing[0].Failure(node)+".")
+		if c := o.barsMove(g, on[0], node); c != nil {
+			out = append(out, "It cannot move to "+node+", because condition "+c.Failure(node)+".")
 		}
 	}
 	return out
+}
+
+// barsMove returns a condition that makes a node worse for a group than its holder, or nil.
+func (o *one) barsMove(g *api.Group, holder, to string) *api.Condition {
+	for _, c := range o.status.Failing(g, to) {
+		if !slices.Contains(o.status.Failing(g, holder), c) {
+			return c
+		}
+	}
+	return nil
 }

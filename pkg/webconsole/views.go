@@ -133,6 +133,8 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 			w := row{Sign: well, Page: "group", Name: l.Group, State: "runs on " + strings.Join(l.To, ", "), Note: l.Why}
 			if len(l.To) == 0 {
 				w.Sign, w.State = bad, "runs on no node"
+			} else if g := o.status.Group(l.Group); g != nil && len(o.status.Failing(g, l.To[0])) > 0 {
+				w.Sign, w.State = warning, w.State+", where a condition fails"
 			}
 			f.Groups = append(f.Groups, w)
 		}

@@ -79,7 +79,7 @@ func coming(st *api.Status, g *api.Group, node string) string {
 		if target := g.On(node); target != nil && target.Failure != "" {
 			return g.Name + " runs on " + i.Node + ", because it failed on " + node + ": " + target.Failure
 		}
-		if why := barred(st, g, node); why != "" {
+		if why := barred(st, g, node); why != "" && st.Cluster.State != api.ClusterUnstable {
 			return g.Name + " could not be moved" + to + ", because " + why
 		}
 		return "moving " + g.Name + to + ": it still runs on " + i.Node
@@ -92,7 +92,7 @@ func coming(st *api.Status, g *api.Group, node string) string {
 			return "waiting for " + GroupIs(st, g.Name, i.Node)
 		}
 	}
-	if why := barred(st, g, node); why != "" && g.Queued == nil {
+	if why := barred(st, g, node); why != "" && st.Cluster.State != api.ClusterUnstable {
 		return g.Name + " could not be started, because " + why + ". It starts by itself when the condition passes"
 	}
 	where, why := "", whyOffline(g)
