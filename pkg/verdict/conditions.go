@@ -99,7 +99,7 @@ func conditionFailed(j *judge) {
 				What:   fmt.Sprintf("condition %s fails on %s, so %s cannot move there", c.Name, join(nodes), some(names)),
 				Advice: repair(c, join(nodes)) + "; the cluster notices that by itself. To see the condition", Command: query(c)}
 			if Selects(c) {
-				p.Code, p.Severity, p.Advice = "condition_selects", api.SeverityInfo, "That is normal if the script picks one node, such as a database's leader. To see the condition"
+				p.Code, p.Severity, p.Advice = "condition_selects", api.SeverityInfo, "No repair is needed if the script is meant to pick one node, such as the leader of a database. To see the condition"
 			}
 			j.addCondition(p, names, nodes)
 		}
