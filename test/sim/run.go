@@ -194,7 +194,9 @@ func (w *world) heal() {
 	for _, n := range w.nodes {
 		n.exec, n.fence, n.lagUntil, n.wallOffset, n.unreset, n.offUntil = execFaults{}, fenceFaults{}, 0, 0, false, w.now
 		n.disk.full = false
-		clear(n.netDown)
+		for net := range n.netDown {
+			n.netDown[net] = false // only a known network is reported
+		}
 		for _, m := range append([]*machine{n.m}, n.old...) {
 			w.resume(m.agentP)
 			if m.dead != nil {
@@ -207,6 +209,9 @@ func (w *world) heal() {
 			}
 			if m.agent != nil {
 				m.agent.stuckUntil = min(m.agent.stuckUntil, w.now)
+				if m.agent.s.hung {
+					m.agent.s.hang(0)
+				}
 			}
 		}
 		if !n.m.up {

@@ -37,7 +37,7 @@ func (c Cluster) Check() (promise, text string) {
 		if name := c.failure(g, at, true); name != "" {
 			return Required, fmt.Sprintf("%s runs on %s, where %s fails", g.Name, at, name)
 		}
-		if name := c.failure(g, at, false); name != "" && g.Fallover != cluster.FalloverBringOffline {
+		if name := c.failure(g, at, false); name != "" && g.Fallover != cluster.FalloverBringOffline && !c.pinned(g.Name) {
 			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.open(g, n) }); k >= 0 {
 				return Passing, fmt.Sprintf("%s stays on %s, where %s fails, and %s passes", g.Name, at, name, g.Nodes[k])
 			}
@@ -49,7 +49,8 @@ func (c Cluster) Check() (promise, text string) {
 		}
 		first, second := d.Group(x.Apart[0]), d.Group(x.Apart[1])
 		at := c.where(second)
-		if o := c.State.Group(second.Name).Override; at == "" || at != c.where(first) || o != nil && o.Node == at || c.stops(second.Name, first.Name) {
+		if o := c.State.Group(second.Name).Override; at == "" || at != c.where(first) || o != nil && o.Node == at ||
+			c.stops(second.Name, first.Name) || c.pinned(second.Name) {
 			continue
 		}
 		for _, n := range second.Nodes {
@@ -119,6 +120,14 @@ func (c Cluster) otherOn(set []string, group, node string) bool {
 // stops reports whether the stop of a group takes the other one with it.
 func (c Cluster) stops(group, other string) bool {
 	return group == other || slices.ContainsFunc(c.State.Definition.Dependencies, func(x cluster.Dependency) bool {
-		return x.Parent == group && c.stops(x.Child, other) || x.Stop == group && c.stops(x.After, other)
+		return x.Parent == group && c.stops(x.Child, other)
+	})
+}
+
+// pinned reports whether the group, or a descendant, may stop only after a group that runs and would not stop with it.
+func (c Cluster) pinned(group string) bool {
+	d := c.State.Definition
+	return slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool {
+		return x.Stop != "" && c.stops(group, x.Stop) && !c.stops(group, x.After) && c.where(d.Group(x.After)) != ""
 	})
 }
