@@ -106,6 +106,13 @@ func conditionFailed(j *judge) {
 	})
 }
 
+// onlyStandbyFails reports whether a warning about a condition already says that a group has lost its only standby.
+func (j *judge) onlyStandbyFails(g *api.Group) bool {
+	return len(g.Nodes) == 2 && slices.ContainsFunc(j.also[subject{aGroup, g.Name}], func(p api.Problem) bool {
+		return p.Code == "condition_failed" && p.Command == g.NoTakeover.Command
+	})
+}
+
 // Selects reports whether a condition may be meant to fail on standbys. That is so for a required script which passes
 // somewhere, such as one that asks whether the node has a database's leader.
 func Selects(c *api.Condition) bool {

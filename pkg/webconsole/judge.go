@@ -168,8 +168,8 @@ func (o *one) groupRow(g *api.Group) row {
 		r.State += ", application failed"
 	}
 	if on := on[api.GroupOnline]; len(on) == 1 {
-		for _, c := range o.status.Failing(g, on[0]) {
-			r.State += ", condition " + c.Name + " fails"
+		if failing := o.status.Failing(g, on[0]); len(failing) > 0 {
+			r.State += ", condition " + failing[0].Name + " fails"
 		}
 	}
 	if worst := verdict.Worst(o.verdict.About("resource_group", g.Name)); r.Sign == well && worst != api.SeverityOK {

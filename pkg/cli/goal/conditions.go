@@ -1,6 +1,7 @@
 package goal
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,7 +24,7 @@ func FirstChecks(st *api.Status) []string {
 			out = append(out, "waiting for the first check of condition "+st.Conditions[i].Name+" on "+console.Join(nodes))
 		}
 	}
-	return out
+	return firstFew(out)
 }
 
 // NewFailures describes the conditions that fail for a group on a node, and did not before. before may be nil.
@@ -48,7 +49,16 @@ func NewFailures(before, st *api.Status) []string {
 		}
 		out = append(out, console.Printable(text))
 	}
-	return out
+	return firstFew(out)
+}
+
+// firstFew shortens a list of sentences about conditions, of which a group may have hundreds.
+func firstFew(list []string) []string {
+	const named = 3
+	if len(list) <= named+1 {
+		return list
+	}
+	return append(list[:named:named], fmt.Sprintf("and %d more conditions", len(list)-named))
 }
 
 func failedBefore(old, c *api.Condition) bool {

@@ -1,6 +1,7 @@
 package goal
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,5 +71,13 @@ func TestChangeReportsOnlyNewFailures(t *testing.T) {
 	}
 	if got := NewFailures(st, st); len(got) > 0 {
 		t.Errorf("an old failure is blamed on the change: %q", got)
+	}
+}
+
+func TestManyFailuresAreCounted(t *testing.T) {
+	st := withWitness(api.ConditionFails, api.ConditionFails)
+	st.Conditions = slices.Repeat(st.Conditions, 256)
+	if got := NewFailures(nil, st); len(got) != 4 || got[3] != "and 253 more conditions" {
+		t.Errorf("%q", got)
 	}
 }
