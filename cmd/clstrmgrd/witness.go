@@ -20,11 +20,14 @@ func restrictWitness(log *slog.Logger) {
 		log.Info("the kernel does not enforce that this witness runs no programs", "error", err)
 	}
 	go func() {
-		for host.ShedProgram() == nil {
+		for host.ShedProgram(mappedLimit) == nil {
 			time.Sleep(shedEvery)
 		}
 	}()
 }
 
-// shedEvery is how often a witness lets go of the parts of the program that it has stopped using.
-const shedEvery = time.Minute
+const (
+	// mappedLimit leaves 10 of a witness's 25 MiB for its data. An idle witness uses 13 MiB of the program.
+	mappedLimit = 15 << 20
+	shedEvery   = 250 * time.Millisecond
+)

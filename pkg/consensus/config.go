@@ -75,7 +75,7 @@ type Config struct {
 	// Progress is the longest time that the leader goes without a commit before it writes an empty entry. Default 1 s.
 	Progress time.Duration
 	// SnapshotThreshold is the number of entries after which a snapshot is taken. TrailingLogs is the number of older
-	// entries kept after a snapshot. Both default to 2048.
+	// entries kept after a snapshot. Both default to 2048, and to less on a witness.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	// SnapshotInterval is how often the threshold is checked; default 60 s.
@@ -143,6 +143,11 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.IsWitness == nil {
 		c.IsWitness = func(string) bool { return false }
+	}
+	if c.Witness { // the log's file is mapped, and a witness must stay small
+		setDefault(&c.SnapshotThreshold, 512)
+		setDefault(&c.TrailingLogs, 256)
+		setDefault(&c.SnapshotInterval, 10*time.Second)
 	}
 	setDefault(&c.CommitTimeout, time.Second)
 	setDefault(&c.Progress, time.Second)

@@ -5,4 +5,4 @@ package host
 import "errors"
 
 // ShedProgram does nothing on this system.
-func ShedProgram() error { return errors.ErrUnsupported }
+func ShedProgram(int) error { return errors.ErrUnsupported }
