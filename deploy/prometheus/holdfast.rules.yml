@@ -44,7 +44,7 @@ groups:
           description: Leases run out and no group moves until a majority of the voters can reach each other.
 
       - alert: HoldfastNoFailureSurvived
-        expr: max(holdfast_quorum_spare) <= 0 and on () count(count by (node) (holdfast_node_up)) > 1
+        expr: max(holdfast_quorum_spare) <= 0 and on () count(count by (node) (holdfast_node_up unless on (node) holdfast_node_witness)) > 1
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -103,3 +103,12 @@ func TestDeadNodeExplainsUnknownConditionAndSharedNode(t *testing.T) {
 		t.Errorf("%+v", causes)
 	}
 }
+
+func TestSingleNodeWithWitnessMissesNoVote(t *testing.T) {
+	st := well()
+	st.Nodes, st.Groups, st.Cluster.Quorum = st.Nodes[:2], nil, api.Quorum{Have: true, Voters: 1, Needed: 1, Alive: 1}
+	st.Nodes[1].Witness, st.Nodes[1].Voter = true, false
+	if v := Judge(st); len(v.Problems) > 0 {
+		t.Errorf("%+v", v.Problems)
+	}
+}

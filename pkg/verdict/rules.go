@@ -485,7 +485,7 @@ func quorumRisk(j *judge) {
 			what, advice = what[:k], strings.TrimSuffix(what[k+2:], ": "+c.Quorum.Command)
 		}
 		j.add(api.Problem{Object: c.Name, What: what, Advice: advice, Command: c.Quorum.Command})
-	case len(j.st.Nodes) > 1 && c.Quorum.Have && c.Quorum.Spare() == 0:
+	case len(j.st.ServingNodes()) > 1 && c.Quorum.Have && c.Quorum.Spare() == 0:
 		p := api.Problem{Object: c.Name, What: "the cluster does not survive another failure: if one more vote is lost, it stops all groups",
 			Why:    fmt.Sprintf("%d of %d votes answer, which is the minimum", c.Quorum.Alive, c.Quorum.Voters),
 			Advice: "Bring back the missing votes. To see which they are", Command: "clmgr query cluster"}

@@ -137,7 +137,7 @@ func calm(v *Verdict, st *api.Status) string {
 
 // Counts summarises the cluster in numbers: "2 of 2 groups online, 3 of 3 nodes up, one more failure is survived".
 func Counts(st *api.Status) string {
-	if st.Cluster.Quorum.Sentence != "" && len(st.Nodes) > 1 {
+	if st.Cluster.Quorum.Sentence != "" && len(st.ServingNodes()) > 1 {
 		return numbers(st) + ", " + st.Cluster.Quorum.Sentence
 	}
 	return numbers(st)
