@@ -258,7 +258,7 @@ func TestFailureDuringDiskStallGetsSecondTry(t *testing.T) {
 	inRig(t, definition(touchy), func(r *rig) {
 		r.start()
 		stall.Watch(stall.New(stall.NodeLimit, func() {
-			time.Sleep(20 * s)
+			<-time.After(20 * s)
 			r.with(func() { r.hung["/check"] = false })
 		}))
 		defer stall.Watch(nil)
