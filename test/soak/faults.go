@@ -29,17 +29,20 @@ func (r *round) crash(n *node) {
 }
 
 func (r *round) cut() {
-	n := r.anyNode()
+	r.cutOff(r.anyNode())
+	r.linger()
+}
+
+func (r *round) cutOff(n *node) {
 	cable, what := machines.Unplugged, "the cable of %s is pulled"
-	// These machines have no gateway, so two nodes cannot tell which of them is behind a silent port.
-	if r.dice.IntN(2) == 0 && len(r.nodes) > 2 {
+	// These machines have no gateway, so two nodes without a witness cannot tell which of them is behind a silent port.
+	if r.dice.IntN(2) == 0 && len(r.machines) > 2 {
 		cable, what = machines.Silent, "the switch port of %s goes silent"
 	}
 	r.note("  "+what, n.Name)
 	r.lose(n)
 	r.insist(func() error { return n.SetCable(cable) })
 	r.hardware = append(r.hardware, func() { r.insist(func() error { return n.SetCable(machines.Connected) }) })
-	r.linger()
 }
 
 // inject runs a command that causes a fault.

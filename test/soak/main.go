@@ -12,6 +12,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"strings"
@@ -30,6 +31,8 @@ type options struct {
 	bin, units    string
 	logs, subnet  string
 	printCommands bool
+	withWitness   bool
+	released      bool // the programs know neither witnesses nor conditions
 }
 
 func main() {
@@ -43,6 +46,7 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().Unix()), "decides the steps")
 	flag.DurationVar(&o.length, "for", 30*time.Minute, "no round begins after this time")
 	flag.IntVar(&o.nodes, "nodes", 0, "2 or 3 (default: 2 for an even seed, 3 for an odd one)")
+	flag.BoolVar(&o.withWitness, "witness", false, "two nodes have a witness, and no repository disk (default: if the seed is a multiple of 4)")
 	flag.IntVar(&o.from, "from", 1, "the first round")
 	flag.StringVar(&o.steps, "steps", "", "use only these kinds of steps, with commas between them: "+strings.Join(stepNames(), ", "))
 	flag.StringVar(&o.bin, "bin", "bin", "the directory of the programs under test")
@@ -53,6 +57,13 @@ func main() {
 	flag.Parse()
 	if o.nodes == 0 {
 		o.nodes = 2 + int(o.seed%2)
+	}
+	help, _ := exec.Command(filepath.Join(o.bin, "clstrmgrd"), "--help").CombinedOutput() // a missing program is reported later
+	o.released = !strings.Contains(string(help), "-witness")
+	chosen := false
+	flag.Visit(func(f *flag.Flag) { chosen = chosen || f.Name == "witness" })
+	if !chosen {
+		o.withWitness = o.nodes == 2 && o.seed%4 == 0 && !o.released
 	}
 	err := run(o)
 	if err == nil {
@@ -69,7 +80,14 @@ func run(o options) (err error) {
 	if o.nodes != 2 && o.nodes != 3 {
 		return fmt.Errorf("the soak runs on 2 or 3 nodes, not on %d", o.nodes)
 	}
-	kinds, err := chooseSteps(o.steps)
+	count, cluster := o.nodes, fmt.Sprintf("%d nodes", o.nodes)
+	if o.withWitness {
+		if o.nodes != 2 || o.released {
+			return errors.New("a witness needs two nodes, and programs that know witnesses")
+		}
+		count, cluster = 3, cluster+" and a witness"
+	}
+	kinds, err := chooseSteps(o)
 	if err != nil {
 		return err
 	}
@@ -78,18 +96,18 @@ func run(o options) (err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	room, err := machines.New(machines.Options{Machines: o.nodes, Subnet: o.subnet, Isolated: true, Disks: disks()})
+	room, err := machines.New(machines.Options{Machines: count, Subnet: o.subnet, Isolated: true, Disks: disks()})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, room.Close()) }()
-	fmt.Printf("soak: seed %d, %d nodes, %v, the programs in %s\n", o.seed, o.nodes, o.length, o.bin)
+	fmt.Printf("soak: seed %d, %s, %v, the programs in %s\n", o.seed, cluster, o.length, o.bin)
 	s := newSoak(ctx, o, room)
 	if err := s.run(kinds); err != nil {
 		s.report(err)
 		return err
 	}
-	fmt.Printf("ok: seed %d, %d nodes, no finding: %d rounds, %d operations judged, %d crashes after \"All is well\"\n",
-		o.seed, o.nodes, s.rounds, s.operations, s.trials)
+	fmt.Printf("ok: seed %d, %s, no finding: %d rounds, %d operations judged, %d crashes after \"All is well\"\n",
+		o.seed, cluster, s.rounds, s.operations, s.trials)
 	return nil
 }

@@ -28,6 +28,9 @@ func (s *soak) report(cause error) {
 	}
 	fmt.Println(strings.Join(s.history[first:], "\n"))
 	again := fmt.Sprintf("make soak SEED=%d NODES=%d FOR=%v BIN=%s", s.seed, len(s.nodes), s.length, s.bin)
+	if len(s.nodes) == 2 {
+		again += fmt.Sprintf(" WITNESS=%t", s.withWitness)
+	}
 	if s.steps != "" {
 		again += " STEPS=" + s.steps
 	}
@@ -54,7 +57,7 @@ func (s *soak) saveLogs() (string, error) {
 		errs = append(errs, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
 	save("steps", s.transcript.String())
-	for _, n := range s.nodes {
+	for _, n := range s.machines {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		state, err := n.Run(ctx, "sh", "-c", stateScript)
 		cancel()

@@ -39,6 +39,7 @@ install -D -t "$1/usr/sbin" "$2/clstrmgrd" "$2/cldeadman"
 install -D -t "$1/usr/bin" "$2/clmgr"
 install -D -t "$1/usr/lib/holdfast" "$3/holdfast-services"
 install -m 644 -t "$1/usr/lib/systemd/system" "$3"/holdfast.service "$3"/holdfast-deadman.service "$3"/holdfast-shutdown.service
+[ ! -e "$3/holdfast-witness@.service" ] || install -m 644 -t "$1/usr/lib/systemd/system" "$3/holdfast-witness@.service"
 install -D -m 644 "$3/session.conf" "$1/usr/lib/systemd/system/session-.scope.d/50-holdfast.conf"
 for name in web db shop; do install "$4" "$1/opt/soak/$name"; done
 chmod -R u=rwX,go=rX "$1"
@@ -103,8 +104,15 @@ func (s *soak) definition() string {
 	for _, n := range s.nodes {
 		text += fmt.Sprintf("  - {name: %s, addresses: {lan: %s/24}}\n", n.Name, n.Address())
 	}
-	if len(s.nodes) == 2 {
+	if s.witness != nil {
+		text += fmt.Sprintf("  - {name: %s, addresses: {lan: %s/24}, witness: true}\n", s.witness.Name, s.witness.Address())
+	} else if len(s.nodes) == 2 {
 		text += "repositories: [{name: repository, device: " + machines.DiskPath("repository") + "}]\n"
+	}
+	var conditions map[service]string
+	if !s.released {
+		text += "conditions: [{name: well, script: /opt/soak/check}, {name: client, ping: [" + s.address(254) + "]}]\n"
+		conditions = map[service]string{web: ", conditions: [well]", db: ", conditions: [client]"}
 	}
 	addresses, groups := "service_ips:\n", "resource_groups:\n"
 	for i, v := range services {
@@ -115,7 +123,7 @@ func (s *soak) definition() string {
 		if v.disk {
 			groups += ", file_systems: [" + v.name + "_fs]"
 		}
-		groups += "}\n"
+		groups += conditions[v] + "}\n"
 	}
 	return text + addresses + groups
 }
@@ -140,15 +148,19 @@ func (s *soak) found() error {
 		s.insist(func() error { return n.Booted(s.ctx) })
 		s.must(n, "mkdir -p /srv/db /srv/db2 /srv/shop /srv/shop2; systemctl enable --now holdfast-deadman holdfast")
 	}
+	if s.witness != nil {
+		s.insist(func() error { return s.witness.Booted(s.ctx) })
+		s.must(s.witness, "systemctl enable --now holdfast-witness@soak")
+	}
 	first := s.nodes[0]
 	tokens := tokenWord.FindAllString(s.must(first, "clmgr add cluster FILE="+machines.SharedDir+"/cluster.yaml"), -1)
-	if len(tokens) != len(s.nodes)-1 {
-		return fmt.Errorf("clmgr add cluster has printed %d tokens for %d nodes", len(tokens), len(s.nodes))
+	if len(tokens) != len(s.machines)-1 {
+		return fmt.Errorf("clmgr add cluster has printed %d tokens for %d nodes", len(tokens), len(s.machines))
 	}
 	for i, token := range tokens {
-		s.must(s.nodes[i+1], "clmgr join cluster "+token)
+		s.must(s.machines[i+1], "clmgr join cluster "+token)
 	}
-	if len(s.nodes) == 2 {
+	if len(s.machines) == 2 {
 		s.must(first, "clmgr -f format repository")
 	}
 	s.must(first, "clmgr online cluster")

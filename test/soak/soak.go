@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,11 +23,13 @@ const patience = 5 * time.Minute
 // once, so steps need not check for errors.
 type soak struct {
 	options
-	ctx   context.Context
-	fail  context.CancelCauseFunc
-	room  *machines.Room
-	nodes []*node
-	judge *judge.Judge
+	ctx      context.Context
+	fail     context.CancelCauseFunc
+	room     *machines.Room
+	machines []*node // the nodes and the witness
+	nodes    []*node
+	witness  *node // or nil
+	judge    *judge.Judge
 
 	clock    atomic.Int64 // see now
 	hindered atomic.Bool  // a node is missing or a group is suspended
@@ -50,7 +53,11 @@ func newSoak(ctx context.Context, o options, room *machines.Room) *soak {
 	s := &soak{options: o, room: room, settings: map[string]int{}}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	for _, m := range room.Machines {
-		s.nodes = append(s.nodes, &node{Machine: m})
+		s.machines = append(s.machines, &node{Machine: m})
+	}
+	s.nodes = slices.Clip(s.machines[:o.nodes])
+	if o.withWitness {
+		s.witness = s.machines[o.nodes]
 	}
 	var names []string
 	for _, v := range services {
@@ -68,7 +75,7 @@ func (s *soak) run(kinds []step) error {
 		return err
 	}
 	background.Go(s.watchHoldings)
-	for _, n := range s.nodes {
+	for _, n := range s.machines {
 		background.Go(func() { s.firmware(n) })
 	}
 	if err := s.found(); err != nil {

@@ -30,6 +30,9 @@ var allSteps = []step{
 	{"reboot", 2, (*round).reboot, false},
 	{"crash", 2, func(r *round) { r.crash(r.anyNode()); r.linger() }, false},
 	{"cut", 2, (*round).cut, false},
+	{"check-fails", 3, (*round).checkFails, false},
+	{"check-fails-everywhere", 1, (*round).checkFailsEverywhere, true},
+	{"lose-witness", 4, (*round).loseWitness, false},
 	{"kill-application", 2, (*round).killApplication, false},
 	{"kill-daemon", 2, (*round).killDaemon, false},
 	{"move-name", 2, (*round).moveName, false},
@@ -45,16 +48,22 @@ func stepNames() []string {
 	return names
 }
 
-// chooseSteps returns the steps in a list of names, or all of them for an empty list.
-func chooseSteps(list string) ([]step, error) {
-	if list == "" {
-		return allSteps, nil
+// chooseSteps returns the steps that the options name, or else all that this cluster allows.
+func chooseSteps(o options) ([]step, error) {
+	impossible := func(s step) bool {
+		return s.name == "lose-witness" && !o.withWitness || strings.HasPrefix(s.name, "check-") && o.released
+	}
+	if o.steps == "" {
+		return slices.DeleteFunc(slices.Clone(allSteps), impossible), nil
 	}
 	var chosen []step
-	for name := range strings.SplitSeq(list, ",") {
+	for name := range strings.SplitSeq(o.steps, ",") {
 		i := slices.Index(stepNames(), name)
 		if i < 0 {
 			return nil, fmt.Errorf("there is no step %q; the steps are %s", name, strings.Join(stepNames(), ", "))
+		}
+		if impossible(allSteps[i]) {
+			return nil, fmt.Errorf("the step %s needs a witness or conditions, which this cluster lacks", name)
 		}
 		chosen = append(chosen, allSteps[i])
 	}

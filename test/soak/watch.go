@@ -40,7 +40,7 @@ var localAddress = regexp.MustCompile(`-- (\S+)\n +/32 host LOCAL`)
 func (s *soak) holdings(adopted map[string]bool) []judge.Holding {
 	var all []judge.Holding
 	running := processes(s.room.Shared)
-	for _, n := range s.nodes {
+	for _, n := range s.machines {
 		pid := n.Init()
 		if pid == 0 {
 			continue
