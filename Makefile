@@ -95,8 +95,8 @@ test-all: ## every test at its full size, with all lab tests: before a release
 race: ## the tests of the packages that have goroutines, under the race detector (needs a C compiler); ALL=yes: of all packages
 	@./test/run.sh race $(ALL)
 
-soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and faults at random on systemd machines (root): SEED=n, FOR=30m, NODES=2|3, BIN=other programs
-	@$(GO) run ./test/soak -bin $(BIN) -for $(or $(FOR),30m) $(if $(SEED),-seed $(SEED)) $(if $(NODES),-nodes $(NODES)) $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
+soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and faults at random on systemd machines (root): SEED=n, FOR=30m, NODES=2|3, WITNESS=true|false, BIN=other programs
+	@$(GO) run ./test/soak -bin $(BIN) -for $(or $(FOR),30m) $(if $(SEED),-seed $(SEED)) $(if $(NODES),-nodes $(NODES)) $(if $(WITNESS),-witness=$(WITNESS)) $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 docs: ## write the pages, manuals and completion files that are made from the tables anew
 	$(GO) test ./pkg/cli -run "^TestGenerated$$" -count=1 -args -update
@@ -131,6 +131,11 @@ bench: ## the benchmarks of the packages
 
 measure: build ## the tables of docs/measurements.md, in about twenty minutes: RUNS=n of each (default 5), CASE=Crash/fast or CASE=Bears; a quiet machine, root
 	@GO="$(GO)" $(GO) run ./test/measure -runs $(or $(RUNS),5) -case '$(CASE)'
+
+compare: build ## the same faults to Holdfast and to keepalived, for docs/measurements.md, in about eight minutes: ROUNDS=n (default 3); a quiet machine, root
+	@mkdir -p $(CACHE)/tests
+	@set -o pipefail; $(GO) test ./test/e2e -run '^TestBesideKeepalived$$' -count=1 -v -parallel 6 -timeout 0 -rounds $(or $(ROUNDS),3) | \
+	  tee $(CACHE)/tests/compare.log | sed -n '/^[0-9]* rounds on /,/^The witness had/p' || { echo "It failed: see $(CACHE)/tests/compare.log"; exit 1; }
 
 aix-selftest: ## pack tests that are built for AIX, and one script that runs them there, into dist/
 	@GO='$(GO)' ./deploy/package/aix-selftest.sh $(DIST) $(PACKAGE_VERSION)
@@ -175,4 +180,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure compare agents-table fuzz mutate cross verify clean
