@@ -25,6 +25,8 @@ missing_tools() {
   tool exportfs nfs-kernel-server "NFS exports"
   tool mariadbd mariadb-server "the recipe for MariaDB"
   tool redis-server redis-server "the recipe for Redis"
+  tool haproxy haproxy "an address in front of haproxy, and the page on two nodes without a shared disk"
+  tool keepalived keepalived "the comparison with keepalived (make compare)"
   tool ipmi_sim openipmi "fencing of a simulated management board"
   tool ipmitool ipmitool "the same"
   tool gpg gnupg "the signature of a release"
