@@ -3,8 +3,6 @@ package agent
 import "github.com/holdfast-ha/holdfast/pkg/agent/conditions"
 
 // openConditions wires up package conditions.
-func (m *member) openConditions() { m.conditions = conditions.New(m.Member, m.checker()) }
-
-func (m *member) checker() conditions.Checker {
-	return conditions.Checker{Node: m.Name(), Runner: m.opt.Runner, Processes: m.opt.Processes, Pinger: m.nics}
+func (m *member) openConditions() {
+	m.conditions = conditions.New(m.Member, conditions.Checker{Node: m.Name(), Runner: m.opt.Runner, Processes: m.opt.Processes, Pinger: m.nics})
 }
