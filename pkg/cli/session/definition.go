@@ -212,11 +212,12 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 		return s.Do(ctx, what, api.Request{Op: api.OpClear, Groups: groups}, g)
 	}
 	version := reply.DefinitionVersion
-	inError := map[string]bool{}
+	inError, busy := map[string]bool{}, map[string]bool{}
 	if s.Before != nil {
 		for i := range s.Before.Groups {
 			g := &s.Before.Groups[i]
 			inError[g.Name] = len(goal.ErrorsOf(s.Before, g)) > 0
+			busy[g.Name] = busyWithOtherWork(g, what)
 		}
 	}
 	ours := func(c *api.InstanceChange) bool { return c.Version == version }
@@ -232,7 +233,9 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			}
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] && !reply.Already {
-					out = append(out, goal.ErrorsOf(st, g)...)
+					if !busy[g.Name] {
+						out = append(out, goal.ErrorsOf(st, g)...)
+					}
 					out = append(out, goal.ChangesNow(g, ours)...)
 				}
 			}
@@ -268,7 +271,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 				out = append(out, goal.ChangesNow(g, ours)...)
 			}
 			for i := range st.Groups {
-				if g := &st.Groups[i]; !inError[g.Name] {
+				if g := &st.Groups[i]; !inError[g.Name] && !busy[g.Name] {
 					out = append(out, goal.ErrorsOf(st, g)...)
 				}
 			}
@@ -280,6 +283,14 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			}
 			return "the definition was changed, but then " + strings.Join(out, "; ")
 		},
+	})
+}
+
+// busyWithOtherWork reports whether a group that the command does not name was already starting or stopping. If that
+// fails, as when a broken group is tried again, the change is not the cause.
+func busyWithOtherWork(g *api.Group, what string) bool {
+	return !slices.Contains(strings.Fields(what), g.Name) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+		return i.State == api.GroupAcquiring || i.State == api.GroupReleasing
 	})
 }
 
