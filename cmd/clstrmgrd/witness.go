@@ -19,15 +19,30 @@ func restrictWitness(log *slog.Logger) {
 	if err := host.ForbidPrograms(witness.ErrNoPrograms); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		log.Info("the kernel does not enforce that this witness runs no programs", "error", err)
 	}
-	go func() {
-		for host.ShedProgram(mappedLimit) == nil {
-			time.Sleep(shedEvery)
-		}
-	}()
+	go staySmall()
 }
 
 const (
-	// mappedLimit leaves 10 of a witness's 25 MiB for its data. An idle witness uses 13 MiB of the program.
-	mappedLimit = 15 << 20
-	shedEvery   = 250 * time.Millisecond
+	// residentLimit leaves room below 25 MiB for what a request touches before the next look.
+	residentLimit = 22 << 20
+	lookEvery     = 250 * time.Millisecond
+	freeEvery     = 10 * time.Second // a collection costs far more than the program's pages
 )
+
+// staySmall gives back the memory that is not in use, whenever the process has grown beyond residentLimit.
+func staySmall() {
+	var freed time.Time
+	for ; ; time.Sleep(lookEvery) {
+		size, err := host.ResidentSize()
+		if err == nil && size > residentLimit {
+			if time.Since(freed) >= freeEvery {
+				debug.FreeOSMemory()
+				freed = time.Now()
+			}
+			err = host.ShedProgram()
+		}
+		if err != nil {
+			return // it is only larger
+		}
+	}
+}

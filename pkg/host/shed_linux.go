@@ -10,21 +10,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ShedProgram unmaps the pages of this program's code and constants, if more than limit bytes of files are mapped. Those
-// that are still needed come back from the page cache when they are next used. Most were touched only once, by the
-// initialisation of a package or a rare request, or are the neighbours that the kernel maps with each page.
-func ShedProgram(limit int) error {
+// ResidentSize returns how many bytes of this process are in memory, including the files that it has mapped.
+func ResidentSize() (int, error) {
 	statm, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
-		return err
+		return 0, err
 	}
-	var size, resident, ofFiles int
-	if _, err := fmt.Sscan(string(statm), &size, &resident, &ofFiles); err != nil {
-		return fmt.Errorf("read /proc/self/statm: %w", err)
+	var size, resident int
+	if _, err := fmt.Sscan(string(statm), &size, &resident); err != nil {
+		return 0, fmt.Errorf("read /proc/self/statm: %w", err)
 	}
-	if ofFiles*os.Getpagesize() <= limit {
-		return nil
-	}
+	return resident * os.Getpagesize(), nil
+}
+
+// ShedProgram unmaps the pages of this program's code and constants. Those that are still needed come back from the page
+// cache when they are next used. Most were touched only once, by the initialisation of a package or a rare request, or
+// are the neighbours that the kernel maps with each page.
+func ShedProgram() error {
 	areas, err := programAreas()
 	for _, a := range areas {
 		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, a.start, a.end-a.start, unix.MADV_DONTNEED); errno != 0 {

@@ -11,7 +11,7 @@ var variable = 1 // its first value is in the program's file
 
 func TestShedProgramKeepsVariables(t *testing.T) {
 	variable = 2
-	if err := ShedProgram(0); err != nil || variable != 2 {
+	if err := ShedProgram(); err != nil || variable != 2 {
 		t.Fatalf("the variable is %d, %v", variable, err)
 	}
 	areas, _ := programAreas()

@@ -4,5 +4,8 @@ package host
 
 import "errors"
 
+// ResidentSize is not known on this system.
+func ResidentSize() (int, error) { return 0, errors.ErrUnsupported }
+
 // ShedProgram does nothing on this system.
-func ShedProgram(int) error { return errors.ErrUnsupported }
+func ShedProgram() error { return errors.ErrUnsupported }
