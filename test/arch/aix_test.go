@@ -35,6 +35,8 @@ var speaksOfBoth = map[string]string{
 	"pkg/scheduler/rework/uses.go":      "the names of logical volumes on both systems",
 	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",
 	"pkg/host/gateway.go":               "AIX has no such tables, and so no default probe target",
+	"pkg/verify/collect/routes.go":      "without the table the route is unknown",
+	"pkg/client/witness.go":             "witnesses have a unit only under systemd; elsewhere none is found",
 	"pkg/archive/busy.go":               "without the file it asks ps",
 	"pkg/worker/backups/files.go":       "a list of passing mount points; it opens none of them",
 	"pkg/executor/lvmsnapshot/pause.go": "snapshots of Linux's LVM",

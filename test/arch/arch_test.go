@@ -43,13 +43,15 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/update", ""},
 	{"pkg/rebuild", ""},
 	{"pkg/cluster/order", ""},
-	{"pkg/cluster", "pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/zone"},
+	{"pkg/cluster/condition", ""},
+	{"pkg/cluster", "pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/zone"},
 	{"pkg/detector", "pkg/lease"},
-	{"pkg/attribute", "pkg/backup pkg/cluster pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
+	{"pkg/attribute", "pkg/backup pkg/cluster pkg/cluster/condition pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
 
 	{layer, "Decisions: Who may hold which group, and where it goes next; as pure as the terms"},
 	{"pkg/state/clients", ""},
 	{"pkg/state/concern", ""},
+	{"pkg/state/firing", "pkg/cluster pkg/zone"},
 	{"pkg/state/formats", "pkg/cluster"},
 	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
 	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/... pkg/zone"},
@@ -106,7 +108,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
 	{"pkg/agent/inspect", parts + " pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
-	{"pkg/agent/preflight", parts + " pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
+	{"pkg/agent/conditions", parts + " pkg/executor pkg/monitor pkg/stall"},
+	{"pkg/agent/witness", parts + " pkg/deadman"},
+	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
 	{"pkg/agent/define", parts + " pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
@@ -173,6 +177,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
+	{"pkg/lab/demo", ""},
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 
 	{layer, "Commands: What people and monitoring use; they reach the daemon only through the API"},
@@ -182,13 +187,13 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
 	{"pkg/cli/exit", "pkg/api pkg/attribute"},
 	{"pkg/cli/console", "pkg/api"},
-	{"pkg/cli/goal", "pkg/api pkg/cli/console"},
+	{"pkg/cli/goal", "pkg/api pkg/cli/console pkg/cli/exit pkg/verdict"},
 	{"pkg/cli/session", "pkg/api pkg/client pkg/verdict pkg/attribute pkg/cluster pkg/config pkg/scenario pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/scrub"},
 	{"pkg/cli/grammar", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/verify pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session"},
 	{"pkg/cli/check", "pkg/api pkg/verdict pkg/attribute pkg/cluster " + cliBase},
 	{"pkg/cli/compat", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/config " + cliBase},
 	{"pkg/cli/cspoc", "pkg/api pkg/client pkg/attribute pkg/cluster " + cliBase},
-	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/lease"},
+	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/identity pkg/lease"},
 	{"pkg/cli/discover", "pkg/cluster pkg/config pkg/executor pkg/executor/fence pkg/executor/ocf " + cliBase}, // reads agents where clmgr runs
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
 	{"pkg/cli/drill", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
@@ -200,12 +205,12 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Programs"},
 	{"cmd/fence_powervs", "pkg/powervs"},
 	{"cmd/clworker", "pkg/worker/... pkg/host"},
-	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
+	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
 	{"cmd/clmgr", "pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
 	{"cmd/clstat", "pkg/api pkg/client pkg/verdict pkg/host"},
 	{"cmd/clsnmp", "pkg/api pkg/client pkg/snmp/..."},
-	{"cmd/cllab", "pkg/lab pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
+	{"cmd/cllab", "pkg/lab/... pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 	{"test/...", "pkg/... test/..."},
 	{"deploy", "pkg/config pkg/metrics"},
 }
@@ -252,7 +257,7 @@ var importers = map[string][]string{
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
-	"pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
