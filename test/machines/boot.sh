@@ -1,5 +1,6 @@
 # The first process of a machine, until it becomes systemd. The environment has: room and dir, the directories of the room and of
-# the machine; name; state, the disk of its state directory; cgroup; isolated; disks, a list of NAME=DEVICE; script, this text.
+# the machine; name; state and private, the disks of its state directories; cgroup; isolated;
+# disks, a list of NAME=DEVICE; script, this text.
 set -e
 root=$dir/root
 if [ -z "$inside" ]; then
@@ -21,7 +22,7 @@ if [ -n "$isolated" ]; then
     [ ! -e $root/proc/sysrq-trigger ] || mount --bind /dev/null $root/proc/sysrq-trigger
     mount -t tmpfs -o mode=700 tmpfs $root/root # the host's login scripts can make "su -" slow, or hang on a lock
     mount -t tmpfs -o mode=755 tmpfs $root/dev
-    cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty $state $root/dev
+    cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty $state $private $root/dev
     mkdir -p $root/dev/pts $root/dev/shm $root/dev/disk/by-id
     mount -t devpts -o newinstance,ptmxmode=666 devpts $root/dev/pts
     ln -s pts/ptmx $root/dev/ptmx
@@ -44,8 +45,9 @@ mount --bind $dir/outside $root/mnt/outside
 mount --bind $room/shared $root/mnt/shared
 mount $state $root/var/lib/holdfast
 # A witness keeps its state here. On the overlay its inodes would change at each boot, and its store would look like a copy.
-install -d -m 700 $dir/private $root/var/lib/private
-mount --bind $dir/private $root/var/lib/private
+mkdir -p $root/var/lib/private
+mount $private $root/var/lib/private
+chmod 700 $root/var/lib/private
 if [ ! -e $dir/installed ]; then
     masked="console-getty.service getty@.service exim4.service proc-sys-fs-binfmt_misc.automount systemd-udevd.service
         systemd-timesyncd.service apt-daily.timer"

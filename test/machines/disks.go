@@ -39,20 +39,28 @@ func (r *Room) attach(image string) (string, error) {
 	return device, nil
 }
 
+// localDisk creates a file system for this machine alone, and returns its device.
+func (m *Machine) localDisk(name, fsType string) (string, error) {
+	image := filepath.Join(m.Dir, name)
+	if err := makeImage(image, 320<<20); err != nil { // mkfs.xfs needs at least 300 MiB
+		return "", err
+	}
+	if err := run("mkfs."+fsType, "-q", image); err != nil {
+		return "", err
+	}
+	return m.room.attach(image)
+}
+
 // attachDisks gives the machine its devices, which it keeps across boots.
 func (m *Machine) attachDisks() (err error) {
 	m.StateType = "ext4"
 	if _, err := exec.LookPath("mkfs.xfs"); err == nil && m.Index%2 == 1 {
 		m.StateType = "xfs"
 	}
-	image := filepath.Join(m.Dir, "disk")
-	if err := makeImage(image, 320<<20); err != nil { // mkfs.xfs needs at least 300 MiB
+	if m.state, err = m.localDisk("disk", m.StateType); err != nil {
 		return err
 	}
-	if err := run("mkfs."+m.StateType, "-q", image); err != nil {
-		return err
-	}
-	if m.state, err = m.room.attach(image); err != nil {
+	if m.private, err = m.localDisk("private", "ext4"); err != nil {
 		return err
 	}
 	for disk := range m.room.options.Disks {

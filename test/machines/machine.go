@@ -41,6 +41,7 @@ type Machine struct {
 
 	room     *Room
 	state    string
+	private  string // the disk of /var/lib/private
 	devices  map[string]string
 	watchdog labWatchdog
 
@@ -151,7 +152,7 @@ func (m *Machine) firstProcess() *exec.Cmd {
 	}
 	cmd := exec.Command("/bin/sh", "-c", bootScript)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "script=" + bootScript, "room=" + m.room.dir, "dir=" + m.Dir,
-		"name=" + m.Name, "state=" + m.state, "cgroup=" + m.cgroup(), "disks=" + strings.Join(disks, " ")}
+		"name=" + m.Name, "state=" + m.state, "private=" + m.private, "cgroup=" + m.cgroup(), "disks=" + strings.Join(disks, " ")}
 	if m.room.options.Isolated {
 		cmd.Env = append(cmd.Env, "isolated=yes")
 	}
