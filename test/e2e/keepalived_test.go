@@ -187,7 +187,7 @@ func (c *comparison) faults(t *testing.T) (rows, columns []string) {
 
 const withWitness, withThree = "two nodes and a witness", "three nodes"
 
-// speed starts parallel subtests that measure Holdfast alone. It returns the rows.
+// speed starts subtests that measure Holdfast alone. It returns the rows.
 func (c *comparison) speed(t *testing.T) (rows []string) {
 	for _, k := range []struct {
 		name, check  string
@@ -208,8 +208,14 @@ func (c *comparison) speed(t *testing.T) (rows []string) {
 				s.nodes, s.witness = 3, false
 			}
 			t.Run(k.name+","+column, func(t *testing.T) {
-				t.Parallel()
+				if k.crash {
+					t.Parallel()
+				}
 				p := beginProxies(t, s, k.check)
+				if !k.crash { // these times are the shortest, so they are taken alone, with a faster client
+					p.askEvery(10 * time.Millisecond)
+					p.settle()
+				}
 				for range 2**rounds - 1 { // these are short, so they get more rounds
 					f := proxyKilled
 					if k.crash {

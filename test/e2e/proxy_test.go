@@ -86,10 +86,19 @@ resource_groups:
 func (p *proxyLab) open() {
 	p.t.Helper()
 	check(p.t, os.WriteFile(p.SharedPath("haproxy.cfg"), []byte(haproxyConfig), 0o644))
-	var err error
-	p.probe, err = p.StartProbe(target, lab.ProbeOptions{})
-	check(p.t, err)
+	p.askEvery(25 * time.Millisecond) // several labs with faster clients would keep two cores busy
 	p.settle()
+}
+
+// askEvery starts a new client, which counts a gap of three intervals as an outage.
+func (p *proxyLab) askEvery(interval time.Duration) {
+	p.t.Helper()
+	if p.probe != nil {
+		p.outages()
+	}
+	var err error
+	p.probe, err = p.StartProbe(target, lab.ProbeOptions{Interval: interval, Threshold: 3 * interval})
+	check(p.t, err)
 }
 
 // settle starts what a boot has left stopped, waits until the next fault can be borne, and returns the address's node.
