@@ -7,16 +7,17 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/witness"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
+
+var errNoPrograms = errors.New("this node is a witness, which runs no programs")
 
 // restrictWitness keeps the process small, and from running programs. It is not locked in memory, because no lease of
 // its own could run out while it waits for a page.
 func restrictWitness(log *slog.Logger) {
 	runtime.GOMAXPROCS(1) // each processor has caches of its own
 	debug.SetGCPercent(50)
-	if err := host.ForbidPrograms(witness.ErrNoPrograms); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err := host.ForbidPrograms(errNoPrograms); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		log.Info("the kernel does not enforce that this witness runs no programs", "error", err)
 	}
 	go staySmall()

@@ -263,7 +263,7 @@ func (m *member) start(ctx context.Context) {
 	m.progress.passed(m.Now()) // requests are carried before the loop's first pass
 	if m.opt.Node.Witness {
 		m.startPulse()
-		m.Go(m.volume.FollowLeader)
+		m.Go(m.volume.Hearsay.Follow)
 	} else {
 		m.startServing(ctx)
 	}

@@ -2,37 +2,38 @@ package volume
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// A witness does not open the volume, so it shows what the leader says of it.
-
 // rpcStatus asks a node for its status of the volume in use.
 const rpcStatus = "volume-status"
 
-func (vo *Volume) serveStatus(context.Context, string, []byte) (*api.Repository, error) {
-	return vo.Status(vo.View(), true), nil
+// Hearsay is what the leader says of the volume in use. A witness shows that, because it does not open the volume.
+type Hearsay struct {
+	*member.Member
+	status atomic.Pointer[api.Repository]
 }
 
-// FollowLeader keeps the leader's status of the volume, until ctx is done. A witness runs it instead of Start.
-func (vo *Volume) FollowLeader(ctx context.Context) {
+// Follow keeps asking the leader, until ctx is done. A witness runs it instead of Volume.Start.
+func (h *Hearsay) Follow(ctx context.Context) {
 	for sleep.For(ctx, Rest) == nil {
-		if member.RepositoryServer(vo.View().Definition) == "" {
+		if member.RepositoryServer(h.View().Definition) == "" {
 			continue
 		}
 		ask, cancel := context.WithTimeout(ctx, Rest)
-		_, r, _ := member.AskLeader[*api.Repository](ask, vo.Member, rpcStatus, nil) // without an answer nothing is known
+		_, r, _ := member.AskLeader[*api.Repository](ask, h.Member, rpcStatus, nil) // without an answer nothing is known
 		cancel()
-		vo.hearsay.Store(r)
+		h.status.Store(r)
 	}
 }
 
-// heardOf returns the leader's status of a volume, or nil if there is none.
-func (vo *Volume) heardOf(uuid string) *api.Repository {
-	if r := vo.hearsay.Load(); r != nil && r.UUID == uuid {
+// of returns the leader's status of a volume, or nil if there is none.
+func (h *Hearsay) of(uuid string) *api.Repository {
+	if r := h.status.Load(); r != nil && r.UUID == uuid {
 		return new(*r)
 	}
 	return nil

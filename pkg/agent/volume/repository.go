@@ -319,7 +319,7 @@ func (vo *Volume) EndVoter() {
 
 // Alive reports whether the voter answers, as far as this node knows.
 func (vo *Volume) Alive(server string) bool {
-	if r := vo.heardOf(strings.TrimPrefix(server, member.RepositoryPrefix)); r != nil {
+	if r := vo.Hearsay.of(strings.TrimPrefix(server, member.RepositoryPrefix)); r != nil {
 		return r.Alive
 	}
 	if vo.Term() != nil {

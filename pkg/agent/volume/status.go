@@ -15,7 +15,7 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 		return nil
 	}
 	def, server := view.Definition.Repository(), member.RepositoryServer(view.Definition)
-	if r := vo.heardOf(def.UUID); r != nil {
+	if r := vo.Hearsay.of(def.UUID); r != nil {
 		return r
 	}
 	r := &api.Repository{Name: def.Name, Device: def.Device, UUID: def.UUID, Alive: vo.Alive(server)}

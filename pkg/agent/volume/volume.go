@@ -35,7 +35,7 @@ const (
 // Volume manages this node's use of the repository volumes.
 type Volume struct {
 	*member.Member
-	hearsay atomic.Pointer[api.Repository] // on a witness: the leader's status of the volume
+	Hearsay Hearsay
 
 	needs Needs
 
@@ -133,14 +133,14 @@ func New(own *member.Member, needs Needs) *Volume {
 	m := &Volume{Member: own, needs: needs, formatting: make(chan struct{}, 1)}
 	m.repo.changed, m.repo.runs, m.repo.words = make(chan struct{}, 1), map[string]*voterRun{}, map[string]string{}
 	m.disk.init(m.Now())
-	m.cut.Volume = m
+	m.cut.Volume, m.Hearsay.Member = m, own
 	m.Members, m.Spares = &Members{Member: own, needs: &m.needs}, &Spares{Member: own, needs: &m.needs, volume: m}
 	m.loadVolume()
 	member.Serve(own, rpcMemberCert, m.serveMemberCert)
 	member.Serve(own, rpcIntroduce, m.Members.serveIntroduce)
 	member.Serve(own, rpcKeepMembers, m.Members.serveKeepMembers)
 	member.Serve(own, rpcDiskFits, serveDiskFits)
-	member.Serve(own, rpcStatus, m.serveStatus)
+	member.Serve(own, rpcStatus, func(context.Context, string, []byte) (*api.Repository, error) { return m.Status(m.View(), true), nil })
 	member.Serve(own, rpcLook, m.serveLook)
 	member.Serve(own, rpcVolumes, m.Spares.serveVolumes)
 	return m

@@ -5,16 +5,12 @@ package witness
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
-
-// ErrNoPrograms is the result of every attempt to run a program on a witness.
-var ErrNoPrograms = errors.New("this node is a witness, which runs no programs")
 
 // A Pulse makes a witness's lease requests, as the deadman does on other nodes. The leader takes them as signs of life,
 // and the grants show the witness that its view is current. They permit nothing, because a witness never arms.
