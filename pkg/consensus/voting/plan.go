@@ -91,18 +91,31 @@ type votePlan struct {
 	changes []VoterChange
 }
 
-// countAsNode adds the witnesses that vote to the nodes or, if all of those are dead, also the first that could.
+// countAsNode adds the witness that votes to the nodes and, if there is no living one, the first that could.
 func (p *votePlan) countAsNode(witnesses []Member) {
 	if len(witnesses) > 0 {
 		p.nodes++
 	}
-	votes := slices.ContainsFunc(witnesses, func(m Member) bool { return livingVoter(&m) })
-	for _, m := range witnesses {
-		if m.Voter || !votes && fit(&m) {
-			p.members = append(p.members, m)
-			votes = votes || !m.Voter
+	holder, next := p.soleVoter(witnesses)
+	if holder != nil {
+		p.members = append(p.members, *holder)
+	}
+	if next != nil && (holder == nil || holder.Dead) {
+		p.members = append(p.members, *next)
+	}
+}
+
+// soleVoter leaves a vote to only one of the candidates; an interrupted plan may have left two. It returns that one, and
+// the first that could take its place. Either may be nil.
+func (p *votePlan) soleVoter(candidates []Member) (holder, next *Member) {
+	all := &votePlan{members: candidates}
+	holder, next = cmp.Or(all.first(livingVoter), all.first(isVoter)), all.first(fit)
+	for i := range candidates {
+		if m := &candidates[i]; m.Voter && m != holder {
+			p.demote(m, "%s votes in the place of %s", holder.ID, m.ID)
 		}
 	}
+	return holder, next
 }
 
 // target returns the desired number of voters for that many members.
@@ -229,20 +242,15 @@ func (p *votePlan) grow() {
 // The repository comes first, because it also works when all networks fail. A vote moves only while both nodes are
 // alive, because the four voters in between need three of them.
 func (p *votePlan) thirdVote(candidates []Member) *Member {
-	all := &votePlan{members: candidates}
-	holder, next := cmp.Or(all.first(livingVoter), all.first(isVoter)), all.first(fit)
+	holder, next := p.soleVoter(candidates)
 	if holder == nil {
 		return next
 	}
 	pair := p.count(isVoter) == 2 && p.count(func(m *Member) bool { return livingVoter(m) && m.Alive }) == 2
 	if pair && next != nil && (holder.Dead || next.Repository) {
 		p.promote(next, "%s takes the third vote from %s", next.ID, holder.ID)
-		holder = next
-	}
-	for i := range candidates {
-		if m := &candidates[i]; m.Voter && m != holder {
-			p.demote(m, "%s has the third vote", holder.ID)
-		}
+		p.demote(holder, "%s has the third vote", next.ID)
+		return next
 	}
 	return holder
 }
