@@ -123,7 +123,12 @@ func (p pairs) obstacle(members []int, k int) obstacle {
 	if other := p.on(members, k); other != nil {
 		return obstacle{bar: barApart, other: other.def.Name}
 	}
-	if other := p.find(members, inTransit); other != nil {
+	// A partner that stops for this very move must not bar it, or it would be stopped and started for ever.
+	moves := func(other *group, first bool) bool {
+		return inTransit(other, first) &&
+			!slices.ContainsFunc(members, func(i int) bool { return slices.Contains(stoppedWith(p.m, &p.m.groups[i]), other.index) })
+	}
+	if other := p.find(members, moves); other != nil {
 		return obstacle{bar: barPartnerMoves, other: other.def.Name}
 	}
 	return obstacle{}
