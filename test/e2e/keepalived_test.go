@@ -98,7 +98,11 @@ func (c *comparison) cell(row, column string) string {
 		if list[len(list)-1] == 0 {
 			return "none"
 		}
-		return fmt.Sprintf("%.2f s (%.2f)", list[len(list)/2], list[len(list)-1])
+		median := "none"
+		if m := list[len(list)/2]; m > 0 {
+			median = fmt.Sprintf("%.2f s", m)
+		}
+		return fmt.Sprintf("%s (%.2f)", median, list[len(list)-1])
 	}
 	switch {
 	case len(outages) == 0:
