@@ -118,11 +118,11 @@ func (p *proxyLab) settle() (holder string) {
 	} else {
 		p.conditionIs("proxy", api.ConditionPasses, p.serving()...)
 		p.conditionIs("router", api.ConditionPasses, p.serving()...)
-		p.online(group)
+		holder = p.online(group)
 	}
 	p.await("one node has the address", func() string {
 		on := p.addressOn()
-		if len(on) != 1 {
+		if len(on) != 1 || holder != "" && on[0] != holder { // the watcher may be a look behind
 			return fmt.Sprintf("it is on %v", on)
 		}
 		holder = on[0]
