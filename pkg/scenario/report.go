@@ -19,6 +19,8 @@ type Report struct {
 	Name  string        `json:"name"`
 	OK    bool          `json:"ok"`
 	Steps []*StepReport `json:"steps"`
+
+	surprises []string // of steps that expect nothing, for the last line of the text
 }
 
 // A StepReport is the result of one step.
@@ -34,6 +36,7 @@ type StepReport struct {
 	// NoMajority says why the cluster cannot decide anything after this step. It is empty if it can.
 	NoMajority string `json:"no_majority,omitempty"`
 
+	notes    []string      // for the text
 	holdsOff bool          // the planner may act on this step only after a while
 	due      time.Duration // when that is; 0 if nothing is due
 
@@ -148,19 +151,24 @@ func (r *Report) Text(out io.Writer) error {
 			fmt.Fprintf(&b, "%srefused: %s\n", head, s.Refused)
 		case s.due > 0:
 			fmt.Fprintf(&b, "%sthe cluster decides again in %s; to see that, add the step 'wait %s'\n", head, seconds(s.due),
-				(s.due + time.Second - 1).Truncate(time.Second))
-		case len(s.other) == 0 && s.NoMajority == "":
+				wholeSeconds(s.due))
+		case len(s.other) == 0 && s.NoMajority == "" && len(s.notes) == 0:
 			fmt.Fprintf(&b, "%snothing has to be done\n", head)
 		}
 		if s.NoMajority != "" && !slices.Contains(s.Failed, s.NoMajority) {
 			fmt.Fprintf(&b, "%s%s\n", head, s.NoMajority)
+		}
+		for _, note := range s.notes {
+			fmt.Fprintf(&b, "%s%s\n", head, note)
 		}
 		s.table(&b)
 		for _, f := range s.Failed {
 			fmt.Fprintf(&b, "%sFAILED: %s\n", head, f)
 		}
 	}
-	if r.OK {
+	if r.OK && len(r.surprises) > 0 {
+		fmt.Fprintf(&b, "the cluster keeps its majority, but %s\n", strings.Join(r.surprises, "; "))
+	} else if r.OK {
 		fmt.Fprintf(&b, "everything happened as expected in %d steps\n", len(r.Steps))
 	} else {
 		fmt.Fprintf(&b, "something did not happen as expected; see the lines with FAILED\n")

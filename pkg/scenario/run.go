@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"time"
 
@@ -52,6 +53,7 @@ func Run(doc *config.Scenario, more ...string) (*Report, error) {
 	for i, step := range doc.Steps {
 		s := &StepReport{Step: i + 1, Do: step.Do, Failed: w.step.Failed}
 		w.play(s, actions[i])
+		s.notes = w.silences()
 		s.expect(step)
 		r.add(s)
 	}
@@ -77,13 +79,23 @@ func Live(st *state.State, now time.Time, steps []string, votes *Votes) (*Report
 
 // ask plays steps that expect nothing, except that the cluster keeps its majority.
 func (r *Report) ask(w *world, steps []string, actions []action) {
+	w.proves = true
 	for i, do := range steps {
 		s := &StepReport{Step: len(r.Steps) + 1, Do: do, Failed: w.step.Failed}
 		w.play(s, actions[i])
-		if s.NoMajority != "" {
+		if s.notes = w.silences(); s.NoMajority != "" {
 			s.Failed = append(s.Failed, s.NoMajority)
 		}
+		if s.Refused != "" {
+			r.surprises = append(r.surprises, fmt.Sprintf("step %d was refused", s.Step))
+		}
 		r.add(s)
+	}
+	for _, g := range groupNames(w.def) {
+		serves := func(n string) bool { s := w.s.Shown(g, n).State; return s == state.Online || s == state.Unmanaged }
+		if len(steps) > 0 && !w.s.Groups[g].Offline && !slices.ContainsFunc(w.def.Group(g).Nodes, serves) {
+			r.surprises = append(r.surprises, g+" is not online in the end")
+		}
 	}
 }
 

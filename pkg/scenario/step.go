@@ -41,6 +41,8 @@ var verbs = map[string]func(p *parser, args []string) action{
 	"network-up":       networkVerb(true),
 	"condition-fails":  conditionVerb(false),
 	"condition-passes": conditionVerb(true),
+	"repository-down":  repositoryVerb(false),
+	"repository-up":    repositoryVerb(true),
 	"measure":          (*parser).measure,
 	"wait":             (*parser).wait,
 }
@@ -127,6 +129,9 @@ func (p *parser) count(args []string, least, most int, usage string) bool {
 
 func (p *parser) node(name string) bool {
 	if p.def.Node(name) == nil {
+		if slices.ContainsFunc(p.def.Repositories, func(r cluster.Repository) bool { return r.Name == name }) {
+			p.fail("%s is a repository volume; use repository-down %[1]s or repository-up %[1]s", name)
+		}
 		p.fail("no node %q is defined%s; the nodes are %s", clip(name), cluster.DidYouMean(name, nodeNames(p.def)), strings.Join(nodeNames(p.def), ", "))
 		return false
 	}

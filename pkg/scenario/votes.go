@@ -50,6 +50,30 @@ func foundingVotes(d *cluster.Definition) *Votes {
 	return &Votes{Nodes: d.ServingNodes()[:1], RepositoryAnswers: usable || d.Undecided()}
 }
 
+// repositoryVerb reads: repository-down NAME | repository-up NAME.
+func repositoryVerb(answers bool) func(*parser, []string) action {
+	return func(p *parser, args []string) action {
+		if !p.count(args, 1, 1, "VERB REPOSITORY") {
+			return nil
+		}
+		used := p.def.Repository()
+		if k := slices.IndexFunc(p.def.Repositories, func(r cluster.Repository) bool { return !r.Lost }); used == nil && k >= 0 {
+			used = &p.def.Repositories[k]
+		}
+		if used == nil {
+			return p.fail("the cluster has no repository volume")
+		}
+		if used.Name != args[0] {
+			return p.fail("the repository volume in use is %s, not %q", used.Name, clip(args[0]))
+		}
+		return func(w *world) {
+			if w.votes != nil {
+				w.votes.RepositoryAnswers = answers
+			}
+		}
+	}
+}
+
 // countVotes makes the world count votes from now on. It does not change v.
 func (w *world) countVotes(v *Votes) {
 	if v != nil {

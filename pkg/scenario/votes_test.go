@@ -48,6 +48,10 @@ func TestVotesDecideWhetherAGroupIsTakenOver(t *testing.T) {
 		{"two nodes and a repository", clusterFile(2, withRepository), "crash n1", "n2"},
 		{"the repository votes for a dead node", clusterFile(3, withRepository), "crash n1, crash n2", "n3"},
 		{"but not for a silent one", clusterFile(3, withRepository), "lose n3, crash n1", ""},
+		{"the repository alone", clusterFile(2, withRepository), "repository-down repo", "n1"},
+		{"the repository and a node", clusterFile(2, withRepository), "repository-down repo, crash n1", ""},
+		{"the repository returns", clusterFile(2, withRepository), "repository-down repo, crash n1, repository-up repo", "n2"},
+		{"time proves nothing without a majority", clusterFile(3, withRepository), "lose n1, lose n2, wait 10m", ""},
 		{"a witness", clusterFile(2, withWitness), "crash n1", "n2"},
 		{"the witness alone", clusterFile(2, withWitness), "crash wit", "n1"},
 		{"the witness and a node", clusterFile(2, withWitness), "crash wit, crash n2", ""},
@@ -160,6 +164,27 @@ func TestMistakesInStepsAreExplained(t *testing.T) {
 func TestOutputNamesTheWaitThatShowsAMove(t *testing.T) {
 	_, out, _ := simulateText(watched, false, "online cluster", "condition-fails gateway n1", "wait 3s")
 	if !strings.Contains(out, "add the step 'wait 3s'") || !strings.Contains(out, "wait 3s: acquire web on n2") {
+		t.Error(out)
+	}
+}
+
+func TestTimeProvesASilentNodeDead(t *testing.T) {
+	const fence = "fence_devices: [{name: f, agent: /usr/sbin/fence_ipmilan, nodes: [n1]}]\n"
+	for _, c := range []struct{ more, wait, want string }{
+		{"", "8s", "wait 8s: the groups of n1 wait until its death is proven; to see that, add the step 'wait 1s'"},
+		{"", "8s", "but web is not online in the end"},
+		{"", "9s", "wait 9s: acquire web on n2"},
+		{fence, "5s", "'wait 1s'"},
+		{fence, "6s", "wait 6s: acquire web on n2"},
+		{"settings: {deadman_mode: e}\n", "1h", "wait 1h: the groups of n1 wait until an operator confirms"},
+	} {
+		_, out, errs := simulateText(c.more+clusterFile(2, withWitness), false, "online cluster", "lose n1", "wait "+c.wait)
+		if !strings.Contains(out, c.want) || strings.Contains(out, "FAILED") {
+			t.Errorf("the report lacks %q:\n%s%s", c.want, out, errs)
+		}
+	}
+	_, out, _ := simulateText(strings.Replace(small, "crash node1", "lose node1", 1), false)
+	if !strings.Contains(out, "a scenario needs the step 'prove node1'") {
 		t.Error(out)
 	}
 }

@@ -25,18 +25,21 @@ type world struct {
 	check *checker
 	step  *StepReport // the current step
 	votes *Votes      // if nil, there is always a majority
+	// proves lets time prove a silent node dead. A scenario says itself when that happens.
+	proves bool
 	// stuck is set if planning did not terminate. Nothing more is done then.
 	stuck bool
 }
 
 // machine is a simulated node: what it really runs, whatever the log says.
 type machine struct {
-	boots    int
-	alive    bool // it runs; it may be silent
-	silent   bool
-	running  map[string]uint64 // group -> generation
-	netsDown map[string]bool
-	failing  map[string]bool // by condition
+	boots       int
+	alive       bool // it runs; it may be silent
+	silent      bool
+	silentSince time.Time
+	running     map[string]uint64 // group -> generation
+	netsDown    map[string]bool
+	failing     map[string]bool // by condition
 }
 
 func newMachine() *machine {
@@ -66,6 +69,7 @@ func liveWorld(s *state.State, now time.Time) *world {
 		n := s.Nodes[name]
 		m := newMachine()
 		m.alive, m.silent = n.Incarnation > 0 && n.Dead == nil, n.Lost != nil
+		m.silentSince = now
 		for c, result := range n.Conditions {
 			m.failing[c] = !result.Passing
 		}
@@ -177,7 +181,7 @@ func (w *world) lose(name string) {
 	if !m.alive || m.silent {
 		return
 	}
-	m.silent = true
+	m.silent, m.silentSince = true, w.now
 	w.must(state.Command{NodeLost: &state.NodeLost{Node: name, Incarnation: w.s.Nodes[name].Incarnation, Sentence: "no sign of life on any path"}})
 }
 
@@ -234,7 +238,11 @@ func (w *world) measure(node string, ms state.Measures) {
 func (w *world) wait(d time.Duration) {
 	end := w.now.Add(d)
 	for !w.stuck {
+		proof := w.proveSilent()
 		next := w.settle()
+		if next.IsZero() || !proof.IsZero() && proof.Before(next) {
+			next = proof
+		}
 		if next.IsZero() || next.After(end) {
 			break
 		}
