@@ -38,6 +38,9 @@ func WithExtras(r *rand.Rand, members int) *cluster.Definition {
 			d.Dependencies = append(d.Dependencies, cluster.Dependency{Apart: []string{someGroup(r, d).Name, someGroup(r, d).Name}})
 		})
 	}
+	for range r.IntN(3) {
+		d = try(r, d, rivals)
+	}
 	return d
 }
 
@@ -67,6 +70,27 @@ func chain(r *rand.Rand, d *cluster.Definition) {
 		d.Dependencies = append(d.Dependencies, cluster.Dependency{Parent: parent, Child: g.Name})
 		parent = g.Name
 	}
+}
+
+// rivals makes one group depend on another, and also keeps the two apart. A move of the one then stops the other, which
+// changes where it may go.
+func rivals(r *rand.Rand, d *cluster.Definition) {
+	first, second := someGroup(r, d), someGroup(r, d)
+	if r.IntN(2) == 0 { // each is at home on the other's only standby, so they have to change places
+		first.Nodes = slices.Clone(first.Nodes[:min(2, len(first.Nodes))])
+		second.Nodes = slices.Clone(first.Nodes)
+		slices.Reverse(second.Nodes)
+		for _, g := range []*cluster.ResourceGroup{first, second} {
+			g.Fallback, g.FallbackAt = cluster.FallbackToHigherPriority, ""
+		}
+	}
+	a, b := first.Name, second.Name
+	order := Pick(r, cluster.Dependency{Parent: a, Child: b}, cluster.Dependency{Parent: a, Child: b}, cluster.Dependency{Start: b, After: a})
+	d.Dependencies = append(d.Dependencies, order, Pick(r,
+		cluster.Dependency{Apart: []string{a, b}},
+		cluster.Dependency{DifferentNodes: &cluster.DifferentNodes{High: []string{a}, Low: []string{b}}},
+		cluster.Dependency{DifferentNodes: &cluster.DifferentNodes{High: []string{b}, Low: []string{a}}},
+		cluster.Dependency{DifferentNodes: &cluster.DifferentNodes{Intermediate: []string{a, b}}}))
 }
 
 // condition gives a group a new condition, or one that another group has.
