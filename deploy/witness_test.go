@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
@@ -24,7 +25,7 @@ func TestWitnessUnitStandsAlone(t *testing.T) {
 	if socket := "/run/" + u["Service.RuntimeDirectory"][0] + "/clstrmgrd.sock"; socket != client.WitnessSocket("%i") {
 		t.Errorf("clmgr does not look for %s", socket)
 	}
-	longest := client.WitnessInstance(strings.Repeat("x", 64))
+	longest := api.WitnessInstance(strings.Repeat("x", 64))
 	if user := strings.Replace(u["Service.User"][0], "%i", longest, 1); len(user) > 31 || !strings.Contains(user, longest) {
 		t.Errorf("the user is %s", user)
 	}

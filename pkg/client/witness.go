@@ -8,13 +8,6 @@ import (
 // witnessRunDir has the run directory of each instance of the unit holdfast-witness@.
 const witnessRunDir = "/run/holdfast-witness"
 
-// WitnessInstance returns the name of the instance of holdfast-witness@ for a cluster. The unit makes a user's name of
-// it, so it has no dots and at most 27 characters.
-func WitnessInstance(cluster string) string {
-	name := strings.ReplaceAll(cluster, ".", "_")
-	return name[:min(len(name), 27)]
-}
-
 // WitnessSocket returns the socket of an instance of holdfast-witness@.
 func WitnessSocket(instance string) string {
 	return filepath.Join(witnessRunDir, instance, "clstrmgrd.sock")

@@ -22,7 +22,7 @@ func witnessDown(j *judge) {
 }
 
 // WitnessUnit returns the name of the systemd unit that runs a witness of the cluster.
-func WitnessUnit(st *api.Status) string { return "holdfast-witness@" + st.Cluster.Name }
+func WitnessUnit(st *api.Status) string { return "holdfast-witness@" + api.WitnessInstance(st.Cluster.Name) }
 
 // witnessAlone comes before noQuorum, whose advice is useless here: a witness cannot continue alone.
 func witnessAlone(j *judge) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
@@ -30,8 +31,9 @@ func sameKind(d *cluster.Definition, req *identity.JoinRequest) error {
 		return fmt.Errorf("node %s is to run groups, but this daemon runs as a witness. The token was not used. Join with the ordinary daemon "+
 			"(systemctl enable --now holdfast), or use the token of a witness", req.Node)
 	}
-	return fmt.Errorf("node %s is a witness, but this daemon does not run as one. The token was not used. Start a witness "+
-		"(systemctl enable --now holdfast-witness@%s, or clstrmgrd --witness %[2]s), and join again", req.Node, d.Name)
+	return fmt.Errorf("node %s is a witness, but this daemon does not run as one. The token was not used. Stop this one "+
+		"(systemctl disable --now holdfast holdfast-deadman), start a witness (systemctl enable --now holdfast-witness@%s, or "+
+		"clstrmgrd --witness %[2]s), and join again", req.Node, api.WitnessInstance(d.Name))
 }
 
 // storeKind records the kind under which this daemon becomes a member.

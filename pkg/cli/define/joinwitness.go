@@ -14,7 +14,7 @@ import (
 
 // startWitness returns the command that starts a cluster's witness.
 func startWitness(cluster string) string {
-	return "systemctl enable --now holdfast-witness@" + client.WitnessInstance(cluster)
+	return "systemctl enable --now holdfast-witness@" + api.WitnessInstance(cluster)
 }
 
 // chooseDaemon points the session at this machine's witness of the token's cluster, if one runs and the user has named
@@ -28,7 +28,7 @@ func chooseDaemon(s *session.Session, token string) (withoutWitness string) {
 	if err != nil {
 		return "" // the daemon says what is wrong with it
 	}
-	socket := client.WitnessSocket(client.WitnessInstance(t.ClusterName))
+	socket := client.WitnessSocket(api.WitnessInstance(t.ClusterName))
 	if _, err := os.Lstat(socket); errors.Is(err, fs.ErrNotExist) {
 		return t.ClusterName
 	}
