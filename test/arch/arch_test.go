@@ -111,7 +111,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/conditions", parts + " pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/witness", parts + " pkg/deadman"},
 	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
-	{"pkg/agent/define", parts + " pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor"},
+	{"pkg/agent/define", parts + " pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor pkg/scenario"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
