@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/checks"
+	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
 const (
@@ -81,7 +82,7 @@ type agent struct {
 	renewedAt   lease.Instant
 	resetAt     lease.Instant
 	checks      checks.Watcher
-	actions     window // for the checker
+	actions     trace.Window // for the checker
 }
 
 // groupState models the Group of pkg/agent/groups.

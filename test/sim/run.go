@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
+	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
 // Stats counts what runs have done.
@@ -75,7 +76,7 @@ func Shrink(o Options, v *Violation) (Options, *Violation) {
 
 func newWorld(o Options, stats *Stats) *world {
 	w := &world{opt: o, bug: o.Bug, stats: stats, r: rand.New(rand.NewPCG(o.Seed, 1)), fr: rand.New(rand.NewPCG(o.Seed, 2)),
-		byName: map[string]*node{}, wall0: time.Date(2026, 3, 2, 8, 59, 20, 0, time.UTC)}
+		byName: map[string]*node{}, stops: map[string]trace.Window{}, wall0: time.Date(2026, 3, 2, 8, 59, 20, 0, time.UTC)}
 	count := draw.Pick(w.fr, 1, 3, 3, 3, 3, 4, 5, 5, 6, 7)
 	if o.Bug != nil {
 		count = draw.Pick(w.fr, 3, 3, 4, 5)

@@ -51,9 +51,10 @@ type world struct {
 	truth         *truth
 	ops           *operators
 	traps         []*trap
-	canon         []*entry // committed, by index
-	entries       window   // for the storm checker
-	refused       window
+	canon         []*entry     // committed, by index
+	entries       trace.Window // for the storm checker
+	refused       trace.Window
+	stops         map[string]trace.Window
 	newest        *state.State
 	sticky        bool // leaders do not notice that they have lost their followers
 	calm          bool // no more faults
