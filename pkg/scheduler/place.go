@@ -1,15 +1,12 @@
 package scheduler
 
 import (
-	"fmt"
-	"math"
 	"slices"
-	"sort"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/measure"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -476,7 +473,7 @@ func (m *model) candidates(members []int, in *intent, s *situation) (list []int,
 		case cluster.FalloverBringOffline:
 			return nil, "its failover policy BO does not move it to another node"
 		case cluster.FalloverUsingDNP:
-			return m.byMeasure(g), ""
+			return measure.Rank(g.def, g.list, func(k int) state.Measures { return m.nodes[k].st.Measures }), ""
 		}
 	}
 	return g.list, ""
@@ -611,7 +608,7 @@ func (m *model) whyHere(k int, in intent, s situation) string {
 	case s.startup:
 		return n + " is the first available node"
 	case in.fallover == cluster.FalloverUsingDNP:
-		return n + " is the best node by dynamic node priority" + m.measureWords(in.lead, k)
+		return n + " is the best node by dynamic node priority" + measure.Words(in.lead.def, m.nodes[k].st.Measures)
 	}
 	return n + " is the next available node"
 }
@@ -721,64 +718,4 @@ func (m *model) evict(low *group, k int, high *group) {
 				why: high.def.Name + " has the higher tier in their different-nodes set, and needs " + m.nodes[k].name}
 		}
 	}
-}
-
-// byMeasure lists the group's nodes by dynamic node priority, the best first; nodes whose measure is not known come last.
-func (m *model) byMeasure(g *group) []int {
-	list := append([]int(nil), g.list...)
-	sort.SliceStable(list, func(a, b int) bool {
-		x, okX := m.measure(g, list[a])
-		y, okY := m.measure(g, list[b])
-		if okX != okY {
-			return okX
-		}
-		return okX && x > y
-	})
-	return list
-}
-
-// measure returns the node's metric under the group's policy, signed so that higher is better.
-func (m *model) measure(g *group, k int) (float64, bool) {
-	ms := m.nodes[k].st.Measures
-	get := func(v *float64, sign float64) (float64, bool) {
-		if v == nil {
-			return 0, false
-		}
-		return sign * *v, true
-	}
-	switch g.def.NodePriorityPolicy {
-	case cluster.PriorityCPU:
-		return get(ms.CPU, 1)
-	case cluster.PriorityMemory:
-		return get(ms.Memory, 1)
-	case cluster.PriorityDisk:
-		return get(ms.Disk, -1)
-	case cluster.PriorityLeast, cluster.PriorityMost:
-		v, ok := ms.Script[g.def.Name]
-		if !ok {
-			v, ok = ms.Script[""]
-		}
-		if g.def.NodePriorityPolicy == cluster.PriorityMost {
-			return v, ok
-		}
-		return -v, ok && v != 0 // the lowest answer that is not zero
-	}
-	return 0, false
-}
-
-func (m *model) measureWords(g *group, k int) string {
-	v, ok := m.measure(g, k)
-	if !ok {
-		return " (no node has reported a measurement)"
-	}
-	number := strconv.FormatFloat(math.Abs(v), 'f', -1, 64) // no "-0"
-	switch g.def.NodePriorityPolicy {
-	case cluster.PriorityCPU:
-		return fmt.Sprintf(" (cpu: %s %% idle)", number)
-	case cluster.PriorityMemory:
-		return fmt.Sprintf(" (mem: %s MiB free)", number)
-	case cluster.PriorityDisk:
-		return fmt.Sprintf(" (disk: %s %% busy)", number)
-	}
-	return fmt.Sprintf(" (%s: its script answers %s)", g.def.NodePriorityPolicy, number)
 }

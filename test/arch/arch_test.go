@@ -59,7 +59,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state/envelope", ""},
 	{"pkg/scheduler/nodeplan", "pkg/cluster pkg/lease pkg/state pkg/scheduler"},
 	{"pkg/scheduler/rework", "pkg/cluster pkg/state"},
-	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/rework"},
+	{"pkg/scheduler/measure", "pkg/cluster pkg/state"},
+	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/measure pkg/scheduler/rework"},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
 	{layer, "Helpers: Small jobs that any layer may need"},
@@ -257,7 +258,7 @@ var importers = map[string][]string{
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
-	"pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
