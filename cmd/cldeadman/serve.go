@@ -50,6 +50,10 @@ type daemon struct {
 // serve runs the deadman: it acquires the device, reports readiness and enters the loop.
 func serve(o options, warnings []wire.Warning) error {
 	lock, err := lockSocket(o.socket)
+	if errors.Is(err, errKept) {
+		fmt.Fprintln(os.Stderr, "cldeadman:", err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -132,6 +136,17 @@ func (d *daemon) firstTimeout() (time.Duration, error) {
 	return t, nil
 }
 
+// errKept means that systemd has taken back a deadman that refused to stop.
+var errKept = errors.New("the running deadman was kept, because groups may run here. To replace it: systemctl kill --signal=KILL holdfast-deadman")
+
+// keepPredecessor gives the service back to the deadman that has the lock. Without that, each start of the unit would
+// wait in vain, and so hold up a restart of the daemon until the lease has ended. The device is not touched.
+func keepPredecessor(lock int) bool {
+	owner := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(uintptr(lock), unix.F_GETLK, &owner) == nil && owner.Type != unix.F_UNLCK &&
+		holder.HandBack(int(owner.Pid), errKept.Error()) == nil
+}
+
 // lockSocket makes sure that this is the only deadman of the socket. The lock ends with the process.
 func lockSocket(socket string) (int, error) {
 	if err := os.MkdirAll(filepath.Dir(socket), 0o700); err != nil {
@@ -146,6 +161,10 @@ func lockSocket(socket string) (int, error) {
 		err := unix.FcntlFlock(uintptr(fd), unix.F_SETLK, &how)
 		if err == nil {
 			return fd, nil
+		}
+		if keepPredecessor(fd) {
+			unix.Close(fd)
+			return -1, errKept
 		}
 		if time.Now().After(until) {
 			unix.Close(fd)

@@ -111,7 +111,7 @@ func (m *Migrations) Begin(ctx context.Context, who api.Caller, r api.Request) (
 	l, why := m.await(ctx, r.Node, res.Index)
 	switch {
 	case l.Old:
-		why = "it still runs the deadman of an older version. Restart that there: systemctl restart holdfast-deadman " +
+		why = "it still runs the deadman of an older version. Replace that there: systemctl kill --signal=KILL holdfast-deadman " +
 			"(on AIX, stop cluster services and reboot)"
 	case why == "" && l.Bears < lease.MigrationTolerance:
 		why = "its watchdog cannot count to two minutes. Move its groups away instead: clmgr offline node " + r.Node + " MANAGE=move"

@@ -42,3 +42,6 @@ func (*Systemd) Drop(string) error { return ErrUnsupported }
 
 // Ready always fails.
 func (*Systemd) Ready() error { return ErrUnsupported }
+
+// HandBack always fails.
+func HandBack(int, string) error { return ErrUnsupported }

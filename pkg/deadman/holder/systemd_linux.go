@@ -107,6 +107,23 @@ func (s *Systemd) Drop(label string) error {
 // Ready tells systemd that the service is up.
 func (s *Systemd) Ready() error { return s.notify("READY=1") }
 
+// HandBack makes an earlier process of this service its main process again, and reports the service as started. It
+// fails unless systemd runs both processes in one unit.
+func HandBack(pid int, status string) error {
+	own, err := os.ReadFile("/proc/self/cgroup")
+	if err != nil {
+		return err
+	}
+	if other, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup"); err != nil || string(other) != string(own) {
+		return fmt.Errorf("process %d does not belong to this service", pid)
+	}
+	s := &Systemd{socket: os.Getenv("NOTIFY_SOCKET")}
+	if err := s.notify("MAINPID=" + strconv.Itoa(pid) + "\nREADY=1\nSTATUS=" + status); err != nil {
+		return err
+	}
+	return s.barrier()
+}
+
 // notify sends a message to the service manager, with at most one descriptor.
 func (s *Systemd) notify(text string, fds ...int) error {
 	name := s.socket
