@@ -107,6 +107,20 @@ func TestGroupStaysWhileProcessIsMissingEverywhere(t *testing.T) {
 	})
 }
 
+func TestRestartOfProcessOnAllNodesMovesNothing(t *testing.T) {
+	withCondition(t, "processes: [haproxy]", func(r *rig, proxies map[string]*proxy) {
+		for round := range 6 { // at different phases of the checks
+			proxies["n2"].stop()
+			r.keepsG1("n1", 100*time.Millisecond)
+			proxies["n1"].stop()
+			r.keepsG1("n1", 300*time.Millisecond)
+			proxies["n2"].start()
+			proxies["n1"].start()
+			r.keepsG1("n1", 8*time.Second+time.Duration(round)*370*time.Millisecond)
+		}
+	})
+}
+
 func TestGroupLeavesNodeThatLostRouter(t *testing.T) {
 	withCondition(t, "ping: [10.1.0.254]", func(r *rig, _ map[string]*proxy) {
 		r.router.ignore("n1", "n2")

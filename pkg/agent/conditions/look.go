@@ -58,7 +58,12 @@ func (l *looker) run(ctx context.Context, due time.Time) {
 
 func (l *looker) count(r result) {
 	c := l.condition
-	if !r.unknown && l.tally.add(r, c.FallAfter(state.Tolerance(l.View(), l.Name())), c.RiseAfter(), time.Now()) {
+	rise := c.RiseAfter()
+	// If all nodes restart a process together, the group must not leave its node only because another has risen first.
+	if len(c.Processes) > 0 && l.tally.failing() && holdsGroupWith(l.View(), l.Name(), c.Name) {
+		rise = 1
+	}
+	if !r.unknown && l.tally.add(r, c.FallAfter(state.Tolerance(l.View(), l.Name())), rise, time.Now()) {
 		l.tell(verdict{passing: r.passed(), why: r.why})
 		l.Log().Info("condition", "condition", c.Name, "passing", r.passed(), "detail", r.why)
 	}
