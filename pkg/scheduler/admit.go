@@ -385,6 +385,13 @@ func (m *model) admitOffline(name, node string) Admission {
 		if g.st.Offline && !m.isActive(g) && g.status != stuck {
 			return Admission{Already: true}
 		}
+		for r, inst := range g.insts {
+			if k := g.list[r]; inst != nil && inst.Held && (node == "" || node == m.nodes[k].name) {
+				if follower, why := m.checks.outstays(g, k); follower != "" {
+					return refused("group ", name, " cannot be brought offline on node ", m.nodes[k].name, ", because ", follower, " requires it there and ", why)
+				}
+			}
+		}
 		if g.def.Concurrent() && node != "" && m.servesElsewhere(g, node) {
 			return Admission{}
 		}

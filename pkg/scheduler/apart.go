@@ -123,6 +123,9 @@ func (p pairs) obstacle(members []int, k int) obstacle {
 	if other := p.on(members, k); other != nil {
 		return obstacle{bar: barApart, other: other.def.Name}
 	}
+	if other := p.find(members, func(other *group, _ bool) bool { return p.needs(other, k) }); other != nil {
+		return obstacle{bar: barPartnerMoves, other: other.def.Name}
+	}
 	// A partner that stops for this very move must not bar it, or it would be stopped and started for ever.
 	moves := func(other *group, first bool) bool {
 		return inTransit(other, first) &&
@@ -132,6 +135,16 @@ func (p pairs) obstacle(members []int, k int) obstacle {
 		return obstacle{bar: barPartnerMoves, other: other.def.Name}
 	}
 	return obstacle{}
+}
+
+// needs reports whether a partner that has not been placed yet is about to start on the node, for want of another.
+func (p pairs) needs(g *group, k int) bool {
+	if g.status != free || g.target >= 0 || notWanted(g) != "" || !p.m.ready(g) {
+		return false
+	}
+	one := []int{g.index}
+	in := p.m.purpose(one, g)
+	return p.m.choose(one, in, -1).node == k && p.m.choose(one, in, k).node < 0
 }
 
 // inTransit reports whether a partner is on its way to being online.
@@ -195,8 +208,11 @@ func (p pairs) separate(members []int, lead *group, at int) (c choice, why strin
 			continue
 		}
 		o, of := m.obstacle(members, k, situation{leaving: at, fallback: true})
-		if o.bar == barNone && m.anyMark(members, k) {
+		if o.bar == barNone && avoids(m, members, k) {
 			o, of = obstacle{bar: barMarked}, m.markedMember(members, k)
+		}
+		if f, soon := m.checks.coming([]int{first.index}, k); soon && o.bar == barNone {
+			return stays(f.String() + ", and " + first.def.Name + " may then move there")
 		}
 		if o.bar == barNone {
 			return choice{node: k, members: members}, "it stays apart from " + first.def.Name + ", which is online on " + here + ", and " + m.nodes[k].name + " can take it"

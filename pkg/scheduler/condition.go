@@ -81,6 +81,9 @@ func (c *checks) index() {
 			g.conditions = append(g.conditions, d)
 			if at, ok := m.grpIdx[d.Group]; ok {
 				m.groups[at].followers = append(m.groups[at].followers, i)
+				if d.Required {
+					m.groups[at].requirers, g.requires = append(m.groups[at].requirers, i), append(g.requires, at)
+				}
 			}
 		}
 		g.retries = g.retries || c.reopens(g)
@@ -127,6 +130,9 @@ func (c *checks) look(g *group, d *cluster.Condition, k int) finding {
 	r := slices.Index(named.list, k)
 	if r < 0 || named.insts == nil || !m.nodes[k].st.Alive() {
 		return f
+	}
+	if named.paused && m.runs(named, r, named.insts[r]) && !m.v.Instance(d.Group, f.node).Failed {
+		f.outcome = passes
 	}
 	switch inst := named.insts[r]; {
 	case f.outcome != fails && named.leaves != nil && named.leaves[r].cause != "":
@@ -241,7 +247,7 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 	if len(found) == 0 {
 		return to, "", false
 	}
-	to = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, calm: true, picky: true}, at)
+	to = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, picky: true, optional: true}, at)
 	if to.node < 0 {
 		m.note(found[0].group, "it stays on "+found[0].node+" although "+found[0].String()+", because "+to.why)
 		return to, "", true
@@ -270,7 +276,7 @@ func (c *checks) objection(members []int, k int, asked uint64) (obstacle, *group
 		return o, of
 	}
 	for _, other := range of.list {
-		if b, _ := m.obstacle(members, other, strict); b.bar == barNone && (other == of.holder || !m.anyMark(members, other)) ||
+		if b, _ := m.obstacle(members, other, strict); b.bar == barNone && (other == of.holder || !avoids(m, members, other)) ||
 			slices.ContainsFunc(c.findings(members, other), func(f finding) bool { return f.outcome == fails && f.Index > asked }) {
 			return o, of
 		}
@@ -293,12 +299,10 @@ func (c *checks) awaited(members []int, in intent, chosen int) string {
 	if c.hasty || !c.any(members) {
 		return ""
 	}
-	here := c.findings(members, chosen)
-	for _, f := range here {
-		if f.outcome == pending && !f.condition.Reported() {
-			return "it waits, because " + f.String()
-		}
+	if f, ok := c.coming(members, chosen); ok {
+		return "it waits, because " + f.String()
 	}
+	here := c.findings(members, chosen)
 	s := situation{leaving: -1, displace: in.displace}
 	nodes, _ := m.candidates(members, &in, &s)
 	switch {
@@ -346,24 +350,14 @@ func (c *checks) expected(f finding, startup bool) bool {
 	return false
 }
 
-// contested reports whether an optional move should wait, because a group that must not share the node may want it as
-// soon as the group that it follows is online there. The move could otherwise end where it began.
-func (c *checks) contested(g *group, k int) bool {
-	for _, mb := range g.member {
-		for _, i := range c.m.setOf[mb.set] {
-			rival := &c.m.groups[i]
-			if rival == g || rival.unit < 0 || !inList(rival, k) || !inUse(rival) {
-				continue
-			}
-			for _, f := range c.findings(c.m.units[rival.unit].groups, k) {
-				if f.outcome == pending && !f.condition.Reported() {
-					c.m.note(g, "it does not move yet, because "+f.String()+", and "+rival.def.Name+" may then need that node")
-					return true
-				}
-			}
+// coming returns a condition of the members whose group is about to be online on the node.
+func (c *checks) coming(members []int, k int) (finding, bool) {
+	for _, f := range c.findings(members, k) {
+		if f.outcome == pending && !f.condition.Reported() {
+			return f, true
 		}
 	}
-	return false
+	return finding{}, false
 }
 
 // dragFollowers stops the groups that require an instance which is about to stop.
@@ -382,8 +376,32 @@ func (c *checks) dragFollowers(named *group) (changed bool) {
 	return changed
 }
 
-// leavesFirst returns a follower that is leaving the node, for which the named group's stop there waits.
+// outstays returns a follower that requires the named group on the node and that the cluster cannot stop there, with
+// its state and the command that gives it back to the cluster. It may still use what the named group provides.
+func (c *checks) outstays(named *group, k int) (name, why string) {
+	for _, i := range named.requirers {
+		g := &c.m.groups[i]
+		if g.holder != k || !g.inst.Held {
+			continue
+		}
+		switch name = g.def.Name; {
+		case g.st.Suspended:
+			return name, "is suspended; first run clmgr resume resource_group " + name
+		case g.status == stuck:
+			return name, "could not be stopped; repair it, then run clmgr clear resource_group " + name
+		case g.status == unmanaged:
+			return name, "is UNMANAGED; first run clmgr manage resource_group " + name
+		}
+	}
+	return "", ""
+}
+
+// leavesFirst returns a follower for which the named group's stop on the node waits. The reset of a node does not wait
+// for one that cannot be stopped, because the reset is what stops it.
 func (c *checks) leavesFirst(named *group, k int) string {
+	if name, why := c.outstays(named, k); name != "" && !c.m.nodes[k].evac {
+		return name + ", which " + why
+	}
 	for _, i := range named.followers {
 		g := &c.m.groups[i]
 		if g.holder == k && c.m.isActive(g) && c.m.isStopping(g) && !slices.Contains(stoppedWith(c.m, g), named.index) {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -316,8 +317,12 @@ func (m *model) goesOn(u *unit, p parts, at int) ([]int, bool) {
 		if c := g.st.Intent.Cause; !ok || k == at || c == state.CauseParent || c == state.CauseDependency {
 			continue
 		}
+		left := m.v.Instance(g.def.Name, g.st.Intent.From).Since
+		if !slices.ContainsFunc(p.staying, func(j int) bool { return m.groups[j].inst.Since < left }) {
+			continue // the rest has moved since, so that move is over
+		}
 		all := append(append([]int(nil), p.staying...), p.wanted...)
-		if o, _ := m.obstacle(all, k, situation{leaving: -1, displace: true}); o.bar != barNone || m.anyMark(u.groups, k) {
+		if o, _ := m.obstacle(all, k, situation{leaving: -1, displace: true}); o.bar != barNone || avoids(m, u.groups, k) {
 			continue
 		}
 		for _, j := range p.staying {
@@ -357,7 +362,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	voluntary := cause != "" && cause != state.CauseMove
 	if voluntary { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
-			if cause != "" && (m.tooDear(&m.groups[i]) || m.checks.contested(&m.groups[i], c.node)) {
+			if cause != "" && (m.tooDear(&m.groups[i]) || contested(m, &m.groups[i], c.node)) {
 				cause = ""
 			}
 		}
@@ -506,11 +511,18 @@ func (m *model) together() {
 	}
 }
 
-// tooDear reports whether an optional move would stop a group that must be offline first, or that must not be touched.
+// tooDear reports whether an optional move would stop a group that must be offline first, that must not be touched, or
+// that could not start again.
 func (m *model) tooDear(g *group) bool {
 	for _, t := range g.stopTargets {
 		if m.isActive(&m.groups[t]) {
 			m.note(g, "it stays on "+m.nodes[g.holder].name+", because it could stop only after "+m.groups[t].def.Name)
+			return true
+		}
+	}
+	for _, t := range g.targets {
+		if up := &m.groups[t]; !m.isOnline(up) && !underWay(m, up) && (up.st.Intent == nil || up.st.Intent.To == "") {
+			m.note(g, "it stays on "+m.nodes[g.holder].name+", because it could start again only after "+up.def.Name)
 			return true
 		}
 	}

@@ -80,6 +80,8 @@ type group struct {
 
 	conditions []*cluster.Condition
 	followers  []int     // groups with a condition that names this one
+	requirers  []int     // those for which the condition is required
+	requires   []int     // groups that its own required conditions name
 	partners   []partner // groups from which it stays apart if possible
 
 	target  int    // the planned node, or -1
@@ -90,6 +92,7 @@ type group struct {
 	leaves  []leaving // for concurrent groups, by position in the list
 	retries bool      // no node could take it, and it is retried automatically
 	blocked bool      // waits for a parent or a start-after target that nobody brings online
+	paused  bool      // has stopped for another group's move, and is placed as if it still ran
 	awaits  bool      // waits to learn whether its conditions pass
 }
 

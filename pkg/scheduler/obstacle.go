@@ -235,7 +235,7 @@ func (m *model) canEvict(low, high *group) bool {
 
 // standsOn reports whether g needs other online before it starts, directly or through others.
 func (m *model) standsOn(g, other *group) bool {
-	return slices.Contains(reachable(m, g, func(x *group) [2][]int { return [2][]int{x.parents, x.targets} }), other.index)
+	return slices.Contains(startedBefore(m, g), other.index)
 }
 
 // ready reports whether everything that the group needs before it starts is online and stays so.

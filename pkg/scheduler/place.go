@@ -13,7 +13,7 @@ import (
 // place finds a node for each unit that needs or wants one, the most important first, and then for what was displaced.
 func (m *model) place() {
 	var displaced []int
-	for _, u := range m.order {
+	for _, u := range moversFirst(m) {
 		displaced = append(displaced, m.placeUnit(u)...)
 	}
 	for rounds := 0; len(displaced) > 0 && rounds < 3*len(m.units)+3; rounds++ { // a displaced unit may displace a lower one
@@ -138,10 +138,11 @@ func (m *model) placeUnit(at int) []int {
 		return nil
 	case len(p.staying)+len(p.leaving) > 0:
 		return m.placeRunning(u, p)
-	case len(p.wanted) > 0 && p.moving:
+	case p.moving:
 		for _, i := range p.wanted {
 			m.groups[i].wait = "the groups of its same-node set are being moved"
 		}
+		return keepRoom(m, u, p)
 	case len(p.wanted) > 0:
 		return m.placeFree(p.wanted)
 	}
@@ -190,6 +191,9 @@ func (m *model) placeFree(wanted []int) []int {
 	if wait := m.checks.awaited(wanted, in, c.node); wait != "" {
 		for _, i := range wanted {
 			m.groups[i].awaits, m.groups[i].wait = true, wait
+			if _, soon := m.checks.coming(wanted, c.node); soon && m.displacedTier(wanted, c.node) < 0 {
+				m.reserve(&m.groups[i], c.node)
+			}
 		}
 		return nil
 	}
@@ -335,6 +339,7 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 		g := &m.groups[i]
 		if to := g.st.Intent; to != nil && to.To != "" && in.to == "" {
 			in.to, in.from = to.To, to.From
+			in.dragged = to.Cause == state.CauseParent || to.Cause == state.CauseDependency
 		}
 		if g.st.Phase == state.PhaseRecover || g.st.Phase == state.PhaseActive {
 			in.phase = state.PhaseRecover
@@ -351,7 +356,9 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 			state.CauseDependency, state.CauseFallback, state.CauseApart:
 			in.fallover = cluster.FalloverToNextPriority // it was released cleanly in order to move
 		case state.CauseCondition: // it does not move, but starts again where it was
-			in.to, in.from = lead.st.Intent.From, lead.st.Intent.From
+			if in.to == "" { // unless the policy of its same-node set has moved it
+				in.to, in.from = lead.st.Intent.From, lead.st.Intent.From
+			}
 		}
 	}
 	return in
@@ -373,10 +380,12 @@ type intent struct {
 	lead     *group
 	override string // the operator's placement
 	to, from string // the move intended by its release
+	dragged  bool   // that release was for the sake of another group
 	displace bool
 	retry    bool // no node could take it before; marks count less, and no group is disturbed
 	alone    bool // only the most important member, because no node can take all
 	calm     bool // only unmarked nodes where it disturbs no other group
+	optional bool // only nodes that the members do not avoid
 	picky    bool // only nodes that pass all conditions
 }
 
@@ -423,8 +432,11 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		if first == "" || !ok {
 			continue
 		}
-		if m.marked(members, k, in.alone) != unmarked {
+		if mk := m.marked(members, k, in.alone); mk == marked || mk == markedOld && (first != in.to || first == in.override) {
 			continue
+		}
+		if first != in.override && first == in.from && in.dragged && m.pairs.firstOn(members, k) != nil {
+			continue // it would have to move away at once
 		}
 		there := s
 		there.picky = s.picky && first != in.override // see objection
@@ -501,7 +513,7 @@ func (m *model) pick(members, candidates []int, in intent, s situation) choice {
 			if mk == marked && (s.request || s.retry && !m.setTried(members)) {
 				mk = markedOld
 			}
-			if mk != worst || in.calm && m.anyMark(members, k) {
+			if mk != worst || in.calm && m.anyMark(members, k) || in.optional && avoids(m, members, k) {
 				continue
 			}
 			if o, _ := m.obstacle(members, k, s); o.bar != barNone {
@@ -565,11 +577,25 @@ func (m *model) marked(members []int, k int, alone bool) marking {
 }
 
 // anyMark reports whether any member, or any group of their same-node set, has failed on the node. Such a node is never
-// the target of a voluntary move.
+// the target of a fallback.
 func (m *model) anyMark(members []int, k int) bool {
 	for _, i := range m.units[m.groups[members[0]].unit].groups {
 		st := m.groups[i].st
 		if st.Marks[m.nodes[k].name] != nil || contains(st.Tried, m.nodes[k].name) {
+			return true
+		}
+	}
+	return false
+}
+
+// avoids is like anyMark, but forgets an application's failure once the failure window has passed. It applies to moves
+// that mend something, as opposed to a fallback.
+func avoids(m *model, members []int, k int) bool {
+	for _, i := range m.units[m.groups[members[0]].unit].groups {
+		st := m.groups[i].st
+		mk := st.Marks[m.nodes[k].name]
+		if mk != nil && (mk.Kind != state.MarkApplication || m.now.Sub(mk.At) < m.window()) || contains(st.Tried, m.nodes[k].name) {
+			m.wakeForMarks([]int{i}, k)
 			return true
 		}
 	}

@@ -89,10 +89,7 @@ func Plan(v *state.State, now time.Time) Result {
 // decide builds the plan, step by step.
 func (m *model) decide() {
 	m.mustLeave()  // groups that must stop, wherever they go next
-	m.occupy()     // loads and exclusions from groups that stay
-	m.place()      // a node for each group that needs or wants one
-	m.swaps()      // groups that can fall back only by swapping nodes
-	m.together()   // groups that must stop because another stops
+	arrange(m)     // where each group goes
 	m.releases()   // dependants first
 	m.acquires()   // dependencies first
 	m.giveUps()    // failed groups that no node can take

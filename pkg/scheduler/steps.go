@@ -226,6 +226,15 @@ func (m *model) startsAfter(g *group, k int) string {
 			return "it starts after " + up.def.Name + " is online"
 		}
 	}
+	if wait := returnsTooSoon(m, g, k); wait != "" {
+		return wait
+	}
+	// A group that a condition names may have been told to stop since this one was placed.
+	for _, f := range m.checks.findings([]int{g.index}, k) {
+		if f.outcome == fails && f.condition.Required {
+			return "it waits, because " + f.String()
+		}
+	}
 	for _, c := range g.children {
 		if ch := &m.groups[c]; m.isActive(ch) && !ch.st.Suspended && !m.isOnline(g) {
 			return "it starts after its child " + ch.def.Name + " has stopped"
