@@ -254,11 +254,15 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 	}
 	for _, f := range found {
 		// The end of a common cause, too, is noticed by one node first.
-		since := f.Since
+		since, period := f.Since, holdOff(f.condition)
 		if there := c.look(f.group, f.condition, to.node).Since; there.After(since) {
+			// A process that was restarted on both nodes at once is back here too, and needs one more check to count.
+			if d := f.condition; len(d.Processes) > 0 && there.Sub(since) <= time.Duration(d.RiseAfter()+1)*d.Every() {
+				period = d.Every() + d.Every()/10
+			}
 			since = there
 		}
-		if !c.within(since, holdOff(f.condition)) {
+		if !c.within(since, period) {
 			return to, f.String(), true
 		}
 	}
