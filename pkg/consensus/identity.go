@@ -49,6 +49,8 @@ type Place struct {
 	UUID  string `json:"uuid,omitempty"`
 	Inode uint64 `json:"inode"`
 	Born  int64  `json:"born,omitempty"` // the directory's creation time in nanoseconds, if the system provides one
+
+	overlay bool // the directory is on an overlay file system, which numbers its device and directories anew at each mount
 }
 
 // sameFileSystem compares the file systems of two places whose machine, inode and time of birth agree. One thing that agrees is enough:
@@ -155,6 +157,7 @@ func (id *Identity) check(clusterID, serverID, machineID string) error {
 		return bad("the server", id.ServerID, serverID)
 	case was.MachineID != now.MachineID:
 		return bad("the machine id", was.MachineID, now.MachineID)
+	case now.overlay && now.Born != 0 && was.Born == now.Born: // a copy was born later
 	case was.Inode != now.Inode:
 		return bad("the directory's inode", was.Inode, now.Inode)
 	case was.Born != 0 && now.Born != 0 && was.Born != now.Born:

@@ -18,6 +18,7 @@ func placeOf(dir, machineID string) (Place, error) {
 	p := Place{MachineID: machineID, Device: uint64(st.Dev), Inode: uint64(st.Ino)}
 	var fs unix.Statfs_t
 	if err := unix.Statfs(dir, &fs); err == nil {
+		p.overlay = fs.Type == unix.OVERLAYFS_SUPER_MAGIC
 		if v := fs.Fsid.Val; v[0] != 0 || v[1] != 0 {
 			p.FileSystem = fsID(uint64(uint32(v[0])) | uint64(uint32(v[1]))<<32)
 		}
