@@ -110,6 +110,7 @@ func TestTwoNodesWithoutSharedDisk(t *testing.T) {
 	allWell()
 
 	typed(node1, "clmgr add resource_group web2 ADDRESS="+second+" CHECK=haproxy", "")
+	typed(node1, "clmgr modify resource_group web2 CONDITIONS+=router", "")
 	typed(node1, "clmgr add dependency APART=web,web2", "yes")
 	node1.serves(first, node2)
 	node2.serves(second, node1)
