@@ -18,11 +18,7 @@ type Admission struct {
 }
 
 func refused(parts ...string) Admission {
-	s := ""
-	for _, p := range parts {
-		s += p
-	}
-	return Admission{Refused: s}
+	return Admission{Refused: strings.Join(parts, "")}
 }
 
 // Admit decides whether an operator's request makes sense in the state. Requests of other kinds are admitted, and Apply

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -32,9 +33,9 @@ func (w *planWorld) settle() []Decision {
 	w.t.Helper()
 	var all []Decision
 	for range 500 {
-		r := rehearsal{s: w.s, now: start}
-		r.finish()
-		w.s, w.index = r.s, r.s.Index
+		r := rehearsal.Run{State: w.s, Now: start}
+		r.Finish()
+		w.s, w.index = r.State, r.State.Index
 		plan := Plan(w.s, start).Decisions
 		if len(plan) == 0 {
 			return all

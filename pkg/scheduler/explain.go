@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/votes"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -23,6 +25,9 @@ type NodeVerdict struct {
 	Can    bool   `json:"can"`
 	Reason string `json:"reason"`
 }
+
+// Votes is a count of the cluster's votes, which explanations take into account.
+type Votes = votes.Count
 
 // Explain explains one group. For an undefined group it returns one sentence that says so.
 func Explain(v *state.State, name string, now time.Time) Explanation {
@@ -57,7 +62,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 	}
 	m.votes = votes
 	if votes != nil && (!votes.Have || votes.Stalled != "") { // the log may be out of date
-		for _, s := range m.standing(g) {
+		for _, s := range record.Standing(v, g.def) {
 			say("last known state: " + s)
 		}
 		why := cmp.Or(votes.Stalled, "this node cannot reach a majority of the votes")
@@ -67,7 +72,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 		}
 		return out
 	}
-	for _, s := range m.standing(g) {
+	for _, s := range record.Standing(v, g.def) {
 		say(s)
 	}
 	say(Forecast(v, name, now))
@@ -104,28 +109,6 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 	return out
 }
 
-// standing says where the group is, and since which decision.
-func (m *model) standing(g *group) []string {
-	var out []string
-	for _, k := range g.list {
-		n := m.nodes[k].name
-		inst := g.st.Instances[n]
-		if inst == nil || inst.State == state.Offline && !inst.Held {
-			continue
-		}
-		shown := m.v.Shown(g.def.Name, n)
-		s := g.def.Name + " is " + string(shown.State) + " on " + n
-		if shown.Sentence != "" {
-			s += ": " + shown.Sentence
-		}
-		out = append(out, s)
-	}
-	if len(out) == 0 {
-		out = append(out, g.def.Name+" is offline on all nodes")
-	}
-	return out
-}
-
 // conditions describes the lasting effects of operator requests, failures and timers.
 func (m *model) conditions(g *group) []string {
 	var out []string
@@ -142,57 +125,16 @@ func (m *model) conditions(g *group) []string {
 	if g.st.Suspended {
 		out = append(out, "it is suspended, so the cluster does not touch it and no other node takes it over. To end this: clmgr resume resource_group "+g.def.Name)
 	}
-	for _, k := range g.list {
-		n := m.nodes[k].name
-		if mk := g.st.Marks[n]; mk != nil && !(g.status == online && g.holder == k) { // a failure is irrelevant on the node where the group runs again
-			what := "its application failed on "
-			if mk.Kind == state.MarkAcquisition {
-				what = "it could not be started on "
-			}
-			s := what + n + " at " + mk.At.UTC().Format(time.RFC3339)
-			if mk.Sentence != "" {
-				s += " (" + mk.Sentence + ")"
-			}
-			out = append(out, s+". It does not fall back there until "+n+" joins again or you run clmgr clear resource_group "+g.def.Name)
-		}
+	runsOn := ""
+	if g.status == online {
+		runsOn = m.nodes[g.holder].name
 	}
-	for _, k := range g.list {
-		if i := g.st.Instances[m.nodes[k].name]; i != nil {
-			out = append(out, troubles(g.def.Name, m.nodes[k].name, i)...)
-		}
-	}
+	out = append(out, record.Troubles(g.def, g.st, runsOn)...)
 	if until := g.st.SettleUntil; g.status == free && !until.IsZero() && m.now.Before(until) {
 		out = append(out, "timer: it waits for a better node (settling time) until "+until.UTC().Format(time.RFC3339))
 	}
 	if t := m.v.Timers[g.def.FallbackAt]; t != nil && !t.Due.IsZero() {
 		out = append(out, "timer: it can fall back when "+t.Name+" fires at "+t.Due.UTC().Format(time.RFC3339))
-	}
-	return out
-}
-
-// troubles describes the unhealthy applications of an ONLINE instance.
-func troubles(group, node string, i *state.Instance) []string {
-	var names, out []string
-	for name := range i.Apps {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		a := i.Apps[name]
-		s := "its application " + name + " has not been running on " + node + " since " + a.At.UTC().Format(time.RFC3339)
-		switch a.Trouble {
-		case state.TroubleRestarting:
-			s += "; " + node + " is starting it again"
-		case state.TroubleUnwatched:
-			s = "its application " + name + " is not monitored on " + node
-		}
-		if a.Sentence != "" {
-			s += " (" + a.Sentence + ")"
-		}
-		if a.Trouble == state.TroubleFailed {
-			s += ". Repair it, then: clmgr clear resource_group " + group
-		}
-		out = append(out, s)
 	}
 	return out
 }

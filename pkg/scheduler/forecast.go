@@ -1,11 +1,9 @@
 package scheduler
 
 import (
-	"fmt"
-	"math"
-	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -50,7 +48,7 @@ func (o *Outlook) Forecast(name string) string {
 	if n == nil || n.Lost == nil || n.Dead != nil || inst.Incarnation != n.Incarnation {
 		return ""
 	}
-	when, certain := provenBy(v, n, inst, now)
+	when, certain := proof.When(v, n, inst, now)
 	if g.Suspended {
 		return name + " is suspended, so no other node takes it over: clmgr resume resource_group " + name
 	}
@@ -66,39 +64,6 @@ func (o *Outlook) Forecast(name string) string {
 		return name + " will start on " + to + " as soon as it is certain that " + node + " is down; " + when
 	}
 	return name + " will start on " + to + " " + when
-}
-
-// provenBy says when the silent node's death will be proven. certain is false if time alone does not prove it.
-func provenBy(v *state.State, n *state.Node, inst *state.Instance, now time.Time) (when string, certain bool) {
-	confirm := "if you know that it is off, clmgr confirm node_down " + n.Name
-	devices := len(v.Definition.FenceLevelsOf(n.Name)) > 0
-	switch {
-	case inst.Outside || n.Forced || n.Armed == nil || !n.Armed.TimeProves():
-		if failure := fenceFailure(v, n); failure != "" {
-			return failure + "; " + confirm, false
-		}
-		if devices {
-			return "a fence device is told to switch it off; " + confirm, false
-		}
-		return "switch it off; " + confirm, false
-	}
-	lease := "when " + n.Name + "'s lease has run out"
-	left := n.Lost.At.Add(n.Armed.Expiry()).Sub(now)
-	if left <= 0 {
-		return "at once: " + n.Name + "'s lease has run out", true
-	}
-	return fmt.Sprintf("in at most %d s, %s", int(math.Ceil(left.Seconds())), lease), true
-}
-
-// fenceFailure returns the latest failure to fence a silent node, or "" if there was none since it fell silent.
-func fenceFailure(v *state.State, n *state.Node) string {
-	const recent = 64 // bounded, because this runs for each group and failed fencing repeats
-	for _, e := range slices.Backward(v.Events(max(v.LastEvent(), recent) - recent)) {
-		if e.Name == state.EventNodeFenceFailed && e.Node == n.Name && e.Index > n.Lost.Index {
-			return e.Sentence
-		}
-	}
-	return ""
 }
 
 // after plans as if the node's death were proven, and returns where the group would start or why it could not.

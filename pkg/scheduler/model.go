@@ -190,15 +190,8 @@ func networks(d *cluster.ResourceGroup, ofIP map[string]string) []string {
 	if d.Network != "" {
 		out = append(out, d.Network)
 	}
-next:
 	for _, ip := range d.ServiceIPs {
-		net := ofIP[ip]
-		for _, o := range out {
-			if o == net {
-				continue next
-			}
-		}
-		if net != "" {
+		if net := ofIP[ip]; net != "" && !slices.Contains(out, net) {
 			out = append(out, net)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -83,7 +83,7 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 	case barNetwork:
 		return n.name + " has lost network " + o.other
 	case barTried:
-		return "it could not be started on " + n.name + failure(g, n.name)
+		return "it could not be started on " + n.name + record.Failure(g.st, n.name)
 	case barMarked:
 		if k := g.st.Marks[n.name]; k != nil && k.Kind == state.MarkAcquisition {
 			return "its start failed on " + n.name
@@ -107,31 +107,6 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return o.other + " is not online yet, and the two should not be down together"
 	}
 	return n.name + " can take it"
-}
-
-// failure returns why the group failed on the node in the current recovery chain, as the end of a sentence.
-func failure(g *group, node string) string {
-	why := causeOn(g, node)
-	if why == "" {
-		return ""
-	}
-	// One sentence names the causes of all nodes, each once, and the log keeps 512 bytes of it.
-	causes := map[string]bool{why: true}
-	for _, other := range g.st.Tried {
-		causes[causeOn(g, other)] = true
-	}
-	return " (" + shorten.Middle(why, max(360/len(causes), 120)) + ")"
-}
-
-// causeOn returns the node's own report of why the group failed there.
-func causeOn(g *group, node string) string {
-	if mk := g.st.Marks[node]; mk != nil && mk.Kind == state.MarkApplication {
-		return mk.Sentence
-	}
-	if i := g.st.Instances[node]; i != nil {
-		return i.Sentence
-	}
-	return ""
 }
 
 // situation is the purpose of a placement, which decides which bars apply.

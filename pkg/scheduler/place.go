@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/measure"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -654,7 +655,7 @@ func (m *model) nobody(members, candidates []int, in intent, s situation) choice
 			m.wakeForMarks(members, k)
 		}
 		sentence := m.sentence(of, &m.nodes[k], o)
-		if cause := failure(of, m.nodes[k].name); o.bar == barTried && cause != "" { // often it is the same on all nodes
+		if cause := record.Failure(of.st, m.nodes[k].name); o.bar == barTried && cause != "" { // often it is the same on all nodes
 			if at, ok := vain[cause]; ok {
 				why[at] = strings.TrimSuffix(why[at], cause) + ", " + m.nodes[k].name + cause
 				continue

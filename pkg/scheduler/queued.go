@@ -3,6 +3,7 @@ package scheduler
 import (
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -29,12 +30,12 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 	if len(v.Definition.Conditions) > 0 {
 		plan = hastyPlan(v, now)
 	}
-	out, r := map[string]Start{}, rehearsal{s: v, now: now}
+	out, r := map[string]Start{}, rehearsal.Run{State: v, Now: now}
 	// In the longest chain each group stops after the one before it, and then starts after it.
 	for range 2*len(v.Definition.ResourceGroups) + 2 {
-		before := r.s
+		before := r.State
 		for _, d := range plan.Decisions {
-			if _, known := out[d.Group]; r.apply(d.Command()) && d.Op == OpAcquire && !known {
+			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == OpAcquire && !known {
 				start := Start{Node: d.Node, Reason: waits[d.Group]}
 				if start.Reason == "" {
 					start.Reason = d.Reason
@@ -42,10 +43,10 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 				out[d.Group] = start
 			}
 		}
-		if r.finish(); r.s == before {
+		if r.Finish(); r.State == before {
 			break
 		}
-		plan = hastyPlan(r.s, now)
+		plan = hastyPlan(r.State, now)
 	}
 	return out
 }
@@ -56,39 +57,4 @@ func hastyPlan(v *state.State, now time.Time) Result {
 	m.checks.hasty = true
 	m.decide()
 	return m.res
-}
-
-// A rehearsal applies commands to a state without logging them.
-type rehearsal struct {
-	s   *state.State
-	now time.Time
-}
-
-// apply reports whether the state accepted the command.
-func (r *rehearsal) apply(c state.Command) bool {
-	c.At = r.now
-	next, res := state.Apply(r.s, state.Entry{Index: r.s.Index + 1, Term: r.s.Term, Command: &c})
-	if res.Refused != "" {
-		return false
-	}
-	r.s = next
-	return true
-}
-
-// finish completes every start and stop in progress on a responsive node.
-func (r *rehearsal) finish() {
-	for _, g := range r.s.Definition.ResourceGroups {
-		for _, node := range g.Nodes {
-			i := r.s.Instance(g.Name, node)
-			if !i.Held || i.State != state.Acquiring && i.State != state.Releasing || !r.s.Node(node).Alive() {
-				continue
-			}
-			outcome := state.OutcomeOnline
-			if i.State == state.Releasing {
-				outcome = state.OutcomeReleased
-			}
-			r.apply(state.Command{Report: &state.Report{Node: node, Incarnation: i.Incarnation, Group: g.Name,
-				Generation: i.Generation, Outcome: outcome, Applied: r.s.Index}})
-		}
-	}
 }

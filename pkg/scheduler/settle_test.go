@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -97,7 +98,7 @@ func TestRandomMixesSettle(t *testing.T) {
 			w := &mixWorld{planWorld: newPlanWorld(t, randomCluster(r))}
 			for step := range 30 {
 				c := randomStep(r, w.s)
-				if tried := (rehearsal{s: w.s, now: start}); step > 0 && Admit(w.s, &c, start).Refused == "" && tried.apply(c) {
+				if tried := (rehearsal.Run{State: w.s, Now: start}); step > 0 && Admit(w.s, &c, start).Refused == "" && tried.Apply(c) {
 					w.do(c)
 					w.story = append(w.story, asJSON(c))
 				}

@@ -1,6 +1,9 @@
 package scheduler
 
-import "github.com/holdfast-ha/holdfast/pkg/state"
+import (
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
 
 // StartsSoon reports whether a group on a silent node will start elsewhere unaided, because the node's lease is running
 // out or a fence device is at work. Forecast says the same in words.
@@ -18,6 +21,6 @@ func (o *Outlook) StartsSoon(name string) bool {
 	if to, _ := o.after(n, name); to == "" {
 		return false
 	}
-	_, certain := provenBy(v, n, inst, now)
+	_, certain := proof.When(v, n, inst, now)
 	return certain || n.Fencing != nil && n.Fencing.Running && n.Fencing.Incarnation == n.Incarnation
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -63,9 +65,9 @@ type gapFinder struct {
 // crash finds the gaps that the crash of one node shows.
 func (f *gapFinder) crash(k int) {
 	n := f.before.nodes[k].st
-	r := rehearsal{s: f.before.v, now: f.before.now}
-	r.apply(state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "rehearsal"}})
-	after := newModel(r.s, r.now)
+	r := rehearsal.Run{State: f.before.v, Now: f.before.now}
+	r.Apply(state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "rehearsal"}})
+	after := newModel(r.State, r.Now)
 	// A node is no standby if it fails a condition that the crashed node passed, even though it would take the group.
 	after.checks.hasty, after.checks.insist = true, map[string]bool{}
 	for i := range after.def.Conditions {
@@ -91,22 +93,12 @@ func (f *gapFinder) crash(k int) {
 			if gap, lasts := f.explain(after, g, k); lasts {
 				f.gaps[g.def.Name] = gap
 			}
-		case !provable(f.before.v, n, was.inst):
+		case !proof.Unaided(f.before.v, n, was.inst):
 			f.gaps[g.def.Name] = Gap{Node: n.Name, Why: "the cluster could not be sure that " + n.Name +
 				" is off, because its watchdog does not guarantee that and no fence device for it answers",
 				Advice: "Give it a watchdog device or a working fence device. To see what is missing", Command: "clmgr verify cluster"}
 		}
 	}
-}
-
-// provable reports whether the death of the node that holds the instance would be proven without an operator.
-func provable(v *state.State, n *state.Node, inst *state.Instance) bool {
-	if !inst.Outside && !n.Forced && n.Armed != nil && n.Armed.TimeProves() {
-		return true
-	}
-	return slices.ContainsFunc(v.Definition.FenceLevelsOf(n.Name), func(level []*cluster.FenceDevice) bool {
-		return !slices.ContainsFunc(level, func(d *cluster.FenceDevice) bool { return v.FenceChecks[d.Name].Failed != "" })
-	})
 }
 
 // doomed returns why a start on the node would fail, or "" if it is expected to work.

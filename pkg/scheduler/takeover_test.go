@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -120,9 +121,9 @@ func TestGaps(t *testing.T) {
 
 func TestFailedStartKeepsItsCause(t *testing.T) {
 	const cause = `"ocf-exit-reason:In PostgreSQL 12 and later, recovery.conf is no longer supported; remove it from the data directory"`
-	g := &group{st: &state.Group{Tried: []string{"n1"}, Instances: map[string]*state.Instance{
-		"n1": {Sentence: strings.Repeat("ocf_agent pg could not be acquired: ", 10) + cause}}}}
-	if got := failure(g, "n1"); !strings.HasPrefix(got, " (ocf_agent pg") || !strings.HasSuffix(got, cause+")") {
+	g := &state.Group{Tried: []string{"n1"}, Instances: map[string]*state.Instance{
+		"n1": {Sentence: strings.Repeat("ocf_agent pg could not be acquired: ", 10) + cause}}}
+	if got := record.Failure(g, "n1"); !strings.HasPrefix(got, " (ocf_agent pg") || !strings.HasSuffix(got, cause+")") {
 		t.Errorf("%q", got)
 	}
 }

@@ -1,14 +1,15 @@
-package scheduler
+// Package votes predicts whether a failure would cost the majority.
+package votes
 
 import (
 	"fmt"
 	"slices"
 )
 
-// Votes is a count of the cluster's votes. The planner does not need it, because it plans for a leader, which has a
+// A Count is a count of the cluster's votes. The planner does not need it, because it plans for a leader, which has a
 // majority. Predicting the effect of a failure does, because the failure may cost the majority, and then nothing is
 // decided and nothing moves.
-type Votes struct {
+type Count struct {
 	Have   bool     // a working majority is known to exist
 	Total  int      // servers that vote
 	Alive  int      // voters that answer
@@ -19,10 +20,10 @@ type Votes struct {
 }
 
 // Needed returns how many voters must answer.
-func (v *Votes) Needed() int { return v.Total/2 + 1 }
+func (v *Count) Needed() int { return v.Total/2 + 1 }
 
 // Without describes the votes left after losing the nodes, or returns "" if they are enough to decide.
-func (v *Votes) Without(nodes ...string) string {
+func (v *Count) Without(nodes ...string) string {
 	if v == nil || v.Total == 0 {
 		return ""
 	}

@@ -1,0 +1,45 @@
+// Package backoff says when a group that no node could take is tried again.
+package backoff
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// pauses are the pauses after the first, the second, ... time that no node could take a group. The last one is repeated.
+var pauses = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute}
+
+// calm is how long after a failure the backoff resets for a group that has been online since. It does not reset for a
+// group that keeps starting and then failing quickly.
+const calm = 30 * time.Minute
+
+// After returns the next retry after a failure that happens now. was describes the earlier failures, or is nil.
+func After(was *state.Retry, now time.Time) *state.Retry {
+	r := &state.Retry{Tries: 1, Failed: now.UTC()}
+	if was != nil && (!was.At.IsZero() || now.Sub(was.Failed) < calm) {
+		r.Tries += was.Tries
+	}
+	r.At = r.Failed.Add(pauses[min(r.Tries, len(pauses))-1])
+	return r
+}
+
+// Due reports whether it is time for the next retry. Clocks differ and can be set, so a failure far in the future is
+// treated as past.
+func Due(r *state.Retry, now time.Time) bool {
+	return !now.Before(r.At) || now.Before(r.Failed.Add(-time.Minute))
+}
+
+// Never reports whether only an operator or a joining node restarts the group, as BO prescribes after an
+// application failure.
+func Never(d *cluster.ResourceGroup, g *state.Group) bool {
+	if d.Fallover != cluster.FalloverBringOffline {
+		return false
+	}
+	return slices.ContainsFunc(d.Nodes, func(n string) bool {
+		mk := g.Marks[n]
+		return mk != nil && mk.Kind == state.MarkApplication
+	})
+}

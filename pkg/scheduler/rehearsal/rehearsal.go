@@ -1,0 +1,43 @@
+// Package rehearsal tries out commands, to predict what the cluster will do.
+package rehearsal
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// A Run applies commands to a state without logging them.
+type Run struct {
+	State *state.State
+	Now   time.Time
+}
+
+// Apply reports whether the state accepted the command.
+func (r *Run) Apply(c state.Command) bool {
+	c.At = r.Now
+	next, res := state.Apply(r.State, state.Entry{Index: r.State.Index + 1, Term: r.State.Term, Command: &c})
+	if res.Refused != "" {
+		return false
+	}
+	r.State = next
+	return true
+}
+
+// Finish completes every start and stop in progress on a responsive node.
+func (r *Run) Finish() {
+	for _, g := range r.State.Definition.ResourceGroups {
+		for _, node := range g.Nodes {
+			i := r.State.Instance(g.Name, node)
+			if !i.Held || i.State != state.Acquiring && i.State != state.Releasing || !r.State.Node(node).Alive() {
+				continue
+			}
+			outcome := state.OutcomeOnline
+			if i.State == state.Releasing {
+				outcome = state.OutcomeReleased
+			}
+			r.Apply(state.Command{Report: &state.Report{Node: node, Incarnation: i.Incarnation, Group: g.Name,
+				Generation: i.Generation, Outcome: outcome, Applied: r.State.Index}})
+		}
+	}
+}
