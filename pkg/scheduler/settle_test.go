@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// About one cluster in 3,000 still shows a single needless stop, mostly because a more important group takes the room
-// of one that is moving. None may show planning that does not end.
+// About one cluster in 3,000 still shows a single needless stop, for example because a more important group takes
+// the capacity that a moving one had aimed at. None may show planning that does not end.
 var mixes = flag.Uint64("mixes", 300, "the number of random clusters in TestRandomMixesSettle")
 
 // randomCluster mixes conditions with every policy and every kind of dependency.

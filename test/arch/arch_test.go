@@ -64,6 +64,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler/proof", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/record", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/rehearsal", "pkg/state"},
+	{"pkg/scheduler/sequence", "pkg/cluster"},
 	{"pkg/scheduler/votes", ""},
 	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/..."},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
@@ -263,7 +264,7 @@ var importers = map[string][]string{
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
-	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/votes",
+	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
 	"pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
