@@ -61,6 +61,8 @@ backups:
   - {name: ba1, at: "0 2 * * *", files: [/etc], before: /ha/before}
 repositories:
   - {name: repo1, device: /dev/hdisk2}
+conditions:
+  - {name: co1, script: /ha/condition}
 resource_groups:
   - {name: rg1, nodes: [node1, node2], service_ips: [svc1], file_systems: [fs1], applications: [app1]}
   - {name: rg2, nodes: [node2, node3]}
