@@ -189,6 +189,7 @@ func TestClusterFileFaults(t *testing.T) {
 		{"empty", "", []string{"f:1:1: the file is empty"}},
 		{"only comments", "# nothing\n", []string{"f:1:1: the file is empty"}},
 		{"second document", base + "---\nname: d\n", []string{"f:3:1: a second document begins here"}},
+		{"second document after a comment", base + "---\n# more\nname: d\n", []string{"f:3:1: a second document begins here"}},
 		{"document after the end", base + "...\nname: d\n", []string{"f:4:1: a second document begins here"}},
 		{"tab", "name: c\nnodes:\n\t- a\n", []string{"f:3:1: a tab cannot indent"}},
 		{"open list", base + "networks: [a, b\n", []string{"f:3:...: the list that begins here has no ]"}},

@@ -98,7 +98,7 @@ func screen(r *report, data []byte) (string, bool) {
 	}
 	data = bytes.ReplaceAll(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 	text := string(data)
-	line, marks := 1, 0
+	line, offset, marks := 1, 0, 0
 	begun, ended := false, false // whether a document has started, and ended
 	for l := range strings.SplitSeq(text, "\n") {
 		for i, c := range l {
@@ -113,6 +113,8 @@ func screen(r *report, data []byte) (string, bool) {
 		marker := l == "---" || strings.HasPrefix(l, "--- ") || strings.HasPrefix(l, "---\t")
 		content := strings.TrimSpace(l) != "" && !strings.HasPrefix(strings.TrimSpace(l), "#")
 		switch {
+		case begun && !ended && strings.TrimRight(l, " \t") == "---" && onlyComments(text[offset+len(l):]):
+			return text[:offset], true // templates often end each document with a separator
 		case marker && begun || ended && content:
 			r.add(place{line, 1}, "", "a second document begins here, but a file may have only one")
 			return "", false
@@ -129,9 +131,19 @@ func screen(r *report, data []byte) (string, bool) {
 			r.add(place{line, 1}, "", tooMany, maxTokens)
 			return "", false
 		}
-		line++
+		line, offset = line+1, offset+len(l)+1
 	}
 	return text, true
+}
+
+// onlyComments reports whether a text has nothing but comments and empty lines.
+func onlyComments(text string) bool {
+	for l := range strings.SplitSeq(text, "\n") {
+		if l = strings.TrimSpace(l); l != "" && !strings.HasPrefix(l, "#") {
+			return false
+		}
+	}
+	return true
 }
 
 const tooMany = "the file is too large; it has more than %d words and signs up to this place"
