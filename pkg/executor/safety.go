@@ -113,10 +113,22 @@ func splitPath(path string) []string {
 
 func missing(path, component string, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%w: %s does not exist (part of %s)", ErrUnsafe, component, path)
+		return absentError{path, component}
 	}
 	return fmt.Errorf("%w: %w", ErrUnsafe, err)
 }
+
+// An absentError counts as ErrUnsafe, because the program is not run, but does not call a missing file unsafe.
+type absentError struct{ path, component string }
+
+func (e absentError) Error() string {
+	if e.component == e.path {
+		return e.path + " does not exist"
+	}
+	return e.component + " does not exist (part of " + e.path + ")"
+}
+
+func (absentError) Unwrap() error { return ErrUnsafe }
 
 func checkOwner(path string) error {
 	info, err := os.Lstat(path)

@@ -267,7 +267,7 @@ func repair(c *api.Condition, where string) string {
 	case api.ConditionGroup:
 		return "Get " + join(c.Checks) + " to run on " + where
 	}
-	return "Repair what " + join(c.Checks) + " checks on " + where
+	return "Make " + join(c.Checks) + " succeed on " + where
 }
 
 func query(c *api.Condition) string { return "clmgr query condition " + c.Name }

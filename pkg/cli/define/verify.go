@@ -2,6 +2,7 @@ package define
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
@@ -48,6 +50,10 @@ func VerifyCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 	r, err := s.Client.Verify(ctx, ask)
 	if ask.YAML != "" && (api.CodeOf(err) == api.CodeNotConfigured || api.CodeOf(err) == api.CodeForbidden) {
 		return checkText(ctx, s, api.DefinitionText{YAML: ask.YAML, File: ask.File})
+	}
+	if away, ok := errors.AsType[*client.UnreachableError](err); ok && ask.YAML != "" && away.NeverSent() {
+		s.Warn("%s is a valid cluster file, but only a daemon can verify it against the nodes. To try it without one: clmgr simulate %[1]s 'online cluster'",
+			ask.File)
 	}
 	if err != nil {
 		return s.WithConcerns(ctx, err)

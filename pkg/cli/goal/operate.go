@@ -156,7 +156,10 @@ func notOnline(st *api.Status, g *api.Group, node string) []string {
 	}
 	var out []string
 	for k := range g.Instances {
-		if i := &g.Instances[k]; i.State == api.GroupAcquiring || i.State == api.GroupReleasing {
+		switch i := &g.Instances[k]; i.State {
+		case api.GroupAcquiring:
+			out = append(out, coming(st, g, i.Node))
+		case api.GroupReleasing:
 			out = append(out, going(st, g, i))
 		}
 	}

@@ -68,3 +68,10 @@ func TestStopGoalWithFailedGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestInstanceThatStillStartsIsNotSaidToStop(t *testing.T) {
+	st, g := status(api.Instance{Node: "node1", State: api.GroupOnline}, api.Instance{Node: "node2", State: api.GroupAcquiring})
+	if got := notOnline(st, g, ""); len(got) != 1 || got[0] != "starting app_rg on node2" {
+		t.Errorf("got %q", got)
+	}
+}
