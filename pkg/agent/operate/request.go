@@ -107,7 +107,10 @@ func inOrder(view *state.State, r api.Request) []string {
 	if view.Definition == nil || r.Op != api.OpOnline && r.Op != api.OpOffline {
 		return r.Groups
 	}
-	return scheduler.InOrder(view.Definition, r.Groups, r.Op == api.OpOffline)
+	if r.Op == api.OpOffline {
+		return scheduler.InOrder(view.Definition, followersFirst(view.Definition, r.Groups), true)
+	}
+	return scheduler.InOrder(view.Definition, r.Groups, false)
 }
 
 // heard returns why an operator may not confirm that a node is down while this node hears it, or "" if the confirmation

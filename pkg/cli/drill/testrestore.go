@@ -67,7 +67,8 @@ func (r *testRun) putBack(ctx context.Context, try func(error)) bool {
 			continue
 		}
 		step := func(op api.Op, node string, g goal.Goal) {
-			_, err := r.do(ctx, "restore "+was.Name, api.Request{Op: op, Groups: []string{was.Name}, Node: node}, g)
+			_, err := r.do(ctx, "restore "+was.Name, api.Request{Op: op, Groups: []string{was.Name}, Node: node,
+				Force: op == api.OpOffline}, g) // its followers ran without it before, or are put back too
 			well = well && err == nil
 			try(err)
 		}
