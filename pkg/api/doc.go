@@ -27,6 +27,7 @@ const (
 	PathOpenAPI    = "/v1/openapi.json"         // GET -> the description of all this, an OpenAPI 3.1 document
 	PathEvents     = "/v1/events"               // GET ?since=ID&limit=N -> EventList; with follow a stream (StreamLost, StreamEnd)
 	PathDefinition = "/v1/definition"           // GET ?staged=yes (what is staged, if anything is) -> Definition; PUT DefinitionChange -> Reply
+	PathTrial      = "/v1/definition/trial"     // POST TrialRequest -> Diff (changes nothing)
 	PathPreflight  = "/v1/definition/preflight" // POST PreflightRequest -> Preflight (changes nothing)
 	PathDiff       = "/v1/definition/diff"      // POST DefinitionText -> Diff (a read: changes nothing)
 	PathCheck      = "/v1/definition/check"     // POST DefinitionText -> CheckReport (a read)

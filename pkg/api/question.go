@@ -84,7 +84,19 @@ func (d *DefinitionChange) Record() string {
 
 // Record names the version.
 func (r *StagedRequest) Record() string {
-	return fmt.Sprintf("version %d of the staged definition", r.Version)
+	s := fmt.Sprintf("version %d of the staged definition", r.Version)
+	if r.Force {
+		s += " force"
+	}
+	return s
+}
+
+// Record names the definition whose conditions are tried.
+func (r *TrialRequest) Record() string {
+	if r.Staged {
+		return "try the conditions of the staged definition"
+	}
+	return strings.TrimSpace("try the conditions of a definition " + Printable(bounded(r.File, 200)))
 }
 
 // Record names the cluster.

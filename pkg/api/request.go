@@ -156,7 +156,7 @@ type DefinitionChange struct {
 	BaseVersion uint64 `json:"base_version"`
 	File        string `json:"file,omitempty"`
 	Comment     string `json:"comment,omitempty"` // for the history, as "modify resource_group app_rg"
-	Force       bool   `json:"force,omitempty"`   // accept warnings
+	Force       bool   `json:"force,omitempty"`   // accept warnings, and that a required condition takes a group offline
 	// Stage keeps the definition until a sync instead of making it active. StagedVersion is then the one that it was
 	// made from.
 	Stage         bool   `json:"stage,omitempty"`
@@ -167,7 +167,11 @@ type DefinitionChange struct {
 type StagedRequest struct {
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
+	Force   bool   `json:"force,omitempty"` // activate it even if a required condition takes a group offline
 }
+
+// A TrialRequest asks for a Diff for which the nodes try the conditions that running groups would gain.
+type TrialRequest DefinitionText
 
 // A Diff lists the changes that a definition would make.
 type Diff struct {
@@ -178,6 +182,9 @@ type Diff struct {
 	// service.
 	Effects    []string `json:"effects,omitempty"`
 	Disruptive []string `json:"disruptive,omitempty"`
+	// Untried names the new or edited conditions of running groups that have not been tried. Disruptive lacks what
+	// their failure would do.
+	Untried []string `json:"untried,omitempty"`
 }
 
 // A Change is one difference.

@@ -185,6 +185,11 @@ func (c *Client) Diff(ctx context.Context, t api.DefinitionText) (api.Diff, erro
 	return ask(ctx, c, api.CallDiff, t)
 }
 
+// Trial is like Client.Diff, but the nodes first try the conditions that Diff lists as untried.
+func Trial(ctx context.Context, c *Client, t api.DefinitionText) (api.Diff, error) {
+	return ask(ctx, c, api.CallTrial, api.TrialRequest(t))
+}
+
 // Check verifies a definition given as text.
 func (c *Client) Check(ctx context.Context, t api.DefinitionText) (api.CheckReport, error) {
 	return ask(ctx, c, api.CallCheck, t)

@@ -42,6 +42,11 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err := defs.feasible(ctx, view, d); err != nil {
 		return api.Reply{}, err
 	}
+	if !c.Force {
+		if err := defs.keepsOnline(ctx, view, d); err != nil {
+			return api.Reply{}, err
+		}
+	}
 	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err

@@ -32,6 +32,15 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 // Diff reports what a text would change. Only an administrator learns whether its secrets match those in use, because
 // anyone else could use that to guess them.
 func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
+	return defs.diff(who, text, func(*state.State, *cluster.Definition) trial { return nil })
+}
+
+// Trial is like Diff, but the nodes first try the conditions that running groups would gain.
+func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialRequest) (api.Diff, error) {
+	return defs.diff(who, api.DefinitionText(q), func(view *state.State, d *cluster.Definition) trial { return defs.try(ctx, view, d) })
+}
+
+func (defs *Definitions) diff(who api.Caller, text api.DefinitionText, try func(*state.State, *cluster.Definition) trial) (api.Diff, error) {
 	view := defs.View()
 	var d *cluster.Definition
 	if text.Staged {
@@ -48,10 +57,10 @@ func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.Defini
 	if view.Definition == nil {
 		return api.Diff{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
 	}
-	return defs.diffFor(who, view, d), nil
+	return defs.diffFor(who, view, d, try(view, d)), nil
 }
 
-func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition) api.Diff {
+func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition, tried trial) api.Diff {
 	if !who.Role.Allows(api.RoleAdmin) {
 		d = withSecretsOf(d, view.Definition)
 	}
@@ -62,9 +71,17 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 	out.Same = len(out.Changes) == 0
 	out.Effects, out.Disruptive = effectsOf(view, d)
 	fresh := d.Clone()
-	if defs.needs.KeepVolumeIDs(view.Definition, fresh) == nil { // a file may omit the volume ids
-		out.Disruptive = append(out.Disruptive, MovesBy(view, fresh, defs.Wall())...)
+	if defs.needs.KeepVolumeIDs(view.Definition, fresh) != nil { // a file may omit the volume ids
+		return out
 	}
+	after := tried.reportedIn(withDefinition(view, fresh, defs.Wall()))
+	if after == nil {
+		return out // a refused change moves nothing
+	}
+	gained := gains(view, d)
+	out.Untried = untried(slices.DeleteFunc(slices.Clone(gained), func(x gain) bool { return tried[x.holder] != nil }))
+	out.Effects = append(out.Effects, failingGains(gained, after)...)
+	out.Disruptive = append(out.Disruptive, movesBetween(view, after, defs.Wall())...)
 	return out
 }
 

@@ -30,12 +30,12 @@ application_controllers: [{name: app, start_script: /s, stop_script: /t, monitor
 	_, all := nodes(t)
 	m, now := all["n1"], view("hunter2")
 	viewer, admin := api.Caller{User: "mary", UID: 1001, Role: api.RoleView}, api.Caller{User: "root", Role: api.RoleAdmin}
-	right := m.diffFor(viewer, now, view("hunter2").Definition)
-	wrong := m.diffFor(viewer, now, view("hunter3").Definition)
+	right := m.diffFor(viewer, now, view("hunter2").Definition, nil)
+	wrong := m.diffFor(viewer, now, view("hunter3").Definition, nil)
 	if !right.Same || !reflect.DeepEqual(right, wrong) {
 		t.Errorf("a viewer can tell a right secret from a wrong one:\n%+v\n%+v", right, wrong)
 	}
-	if d := m.diffFor(admin, now, view("hunter3").Definition); d.Same || len(d.Changes) != 1 || strings.Contains(d.Changes[0].To, "hunter") {
+	if d := m.diffFor(admin, now, view("hunter3").Definition, nil); d.Same || len(d.Changes) != 1 || strings.Contains(d.Changes[0].To, "hunter") {
 		t.Errorf("an administrator is not told of another secret, or is told the secret: %+v", d)
 	}
 }

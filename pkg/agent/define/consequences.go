@@ -11,14 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// MovesBy describes which running groups a change of the definition would stop or move. It uses the real code: it
-// applies the definition to the state, in memory only, and runs the planner on the result. Moves that would be planned
-// without the change are left out.
-func MovesBy(view *state.State, d *cluster.Definition, now time.Time) []string {
-	after := withDefinition(view, d.Clone(), now)
-	if after == nil {
-		return nil // a refused change moves nothing
-	}
+// movesBetween describes which running groups a change of the definition would stop or move. It uses the real code: it
+// runs the planner on the state after the change. Moves that would be planned without the change are left out.
+func movesBetween(view, after *state.State, now time.Time) []string {
 	anyway := scheduler.Releases(view, now)
 	var out []string
 	for _, x := range scheduler.Releases(after, now) {

@@ -59,6 +59,11 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 		if err := defs.feasible(ctx, view, fresh); err != nil {
 			return api.Reply{}, err
 		}
+		if !r.Force {
+			if err := defs.keepsOnline(ctx, view, fresh); err != nil {
+				return api.Reply{}, err
+			}
+		}
 		if err := defs.keepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
 			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
 		}

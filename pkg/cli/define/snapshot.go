@@ -214,7 +214,7 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 	if now.Staged {
 		return exit.Fail(exit.Failed, "%s: there are staged changes, and a restore would discard them. First run clmgr sync cluster or clmgr undo", what)
 	}
-	plan, err := s.Client.Diff(short, text)
+	plan, err := s.Plan(short, text)
 	if err != nil {
 		return err
 	}
@@ -242,6 +242,7 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 	if err := s.Confirm(what, plan, name); err != nil {
 		return err
 	}
+	s.Force = force
 	reply, err := applyText(ctx, s, what, text, now)
 	if err != nil {
 		return err

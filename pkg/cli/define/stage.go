@@ -19,7 +19,7 @@ import (
 var SyncAttrs = []grammar.Argument{
 	{"VERIFY", "yes|no", "verify before the activation (default yes)"},
 	{"FIX", "yes|no", "repair problems that can be repaired safely (default no)"},
-	{"FORCE", "yes|no", "continue even if the verification finds errors (default no). -f is the same"},
+	{"FORCE", "yes|no", "continue even if the verification finds errors, or a new condition takes a group offline (default no). -f is the same"},
 	{"DEFAULT_TESTS", "yes|no", "no: run only your own verification methods (default yes)"},
 	{"METHODS", "name[,name]", "run only these of your own verification methods (default: all)"},
 	{"CHANGES_ONLY", "yes|no", "accepted, but clmgr always verifies everything"},
@@ -73,11 +73,28 @@ func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) 
 	}
 	s.Before = st
 	r := api.StagedRequest{ID: client.NewID(), Version: now.StagedVersion}
+	// Daemons that know no conditions would refuse the field Force.
+	if d, faults := session.Decode("the definition", []byte(now.YAML)); len(faults) == 0 && len(d.Conditions) > 0 {
+		r.Force = force
+		announceStops(ctx, s)
+	}
 	reply, err := session.Send(ctx, s, t.What(), func(ctx context.Context) (api.Reply, error) { return s.Client.Sync(ctx, r) })
 	if err != nil {
 		return err
 	}
 	return s.Changed(ctx, t.What(), reply, fmt.Sprintf("the staged changes are active on all nodes, as version %d of the definition", reply.DefinitionVersion))
+}
+
+// announceStops shows the plan of a sync that would stop or move a group.
+func announceStops(ctx context.Context, s *session.Session) {
+	if s.Form == session.FormJSON {
+		return
+	}
+	ctx, cancel := s.Limited(ctx)
+	defer cancel()
+	if plan, err := s.Plan(ctx, api.DefinitionText{Staged: true}); err == nil && len(plan.Disruptive) > 0 {
+		_ = s.ShowPlan(plan) // only JSON can fail
+	}
 }
 
 func syncFlags(s *session.Session) (verifyFirst, force bool, err error) {
@@ -165,7 +182,7 @@ func Apply(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return exit.Fail(exit.Failed, "%s: there are staged changes, and this file would discard them. First run clmgr sync cluster or clmgr "+
 			"undo, or use --stage to stage the file, too", what)
 	}
-	plan, err := s.Client.Diff(short, text)
+	plan, err := s.Plan(short, text)
 	if err != nil {
 		return err
 	}

@@ -63,6 +63,9 @@ func counts(d api.Diff) (add, change, remove int) {
 func disruption(d api.Diff) string {
 	switch len(d.Disruptive) {
 	case 0:
+		if len(d.Untried) > 0 {
+			return "a service may stop if a new condition fails"
+		}
 		return "no service stops"
 	case 1:
 		return "1 service stops (!!)"

@@ -379,6 +379,9 @@ func (s *Session) PrintDiff(w io.Writer, d api.Diff) {
 	for _, e := range d.Effects {
 		fmt.Fprintln(w, console.Printable("=> "+e))
 	}
+	for _, name := range d.Untried {
+		fmt.Fprintln(w, console.Printable("=> condition "+name+" has not been tried yet; if it fails, its groups may move or stop"))
+	}
 	for _, e := range d.Disruptive {
 		fmt.Fprintln(w, console.Printable("!! "+e))
 	}

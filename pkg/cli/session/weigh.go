@@ -12,7 +12,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/client"
 )
+
+// Plan returns what a definition would do. Its new conditions are tried if the user may have that done and the change
+// is not merely staged; otherwise the plan names them as untried.
+func (s *Session) Plan(ctx context.Context, text api.DefinitionText) (api.Diff, error) {
+	plan, err := s.Client.Diff(ctx, text)
+	if err != nil || len(plan.Untried) == 0 || s.Staged {
+		return plan, err
+	}
+	if tried, err := client.Trial(ctx, s.Client, text); err == nil {
+		return tried, nil
+	}
+	return plan, nil
+}
 
 // weigh shows what a change of the definition would stop or move, and asks for confirmation if a user can answer. In a
 // script the change proceeds. It returns the text shown, so that a change that is retried after a concurrent one
@@ -21,7 +35,7 @@ func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, 
 	if s.Staged {
 		return "", nil // nothing stops before the sync
 	}
-	plan, err := s.Client.Diff(ctx, api.DefinitionText{YAML: yaml})
+	plan, err := s.Plan(ctx, api.DefinitionText{YAML: yaml})
 	if err != nil {
 		return "", nil // the change itself will hit the same error and report it
 	}
