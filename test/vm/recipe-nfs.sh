@@ -54,7 +54,7 @@ start_writer() {
 grows() { T=20 on 3 "a=\$(stat -c %s /mnt/files/$file) && sleep 1 && [ \$(stat -c %s /mnt/files/$file) -gt \$a ]"; }
 stop_writer() {
   on 3 "kill \$(cat /root/writer) 2>/dev/null; until grep -q ^acknowledged /root/$file; do sleep 0.2; done; cat /root/$file" | while read -r l; do say "      $l"; done
-  is "$(on 3 "n=\$(awk '/^acknowledged/ {print \$2}' /root/$file); seq \$n | cmp - <(head -n \$n /mnt/files/$file) && echo whole")" whole "no acknowledged line is lost"
+  is "$(on 3 "n=\$(awk '/^acknowledged/ {print \$2}' /root/$file); seq \$n >/root/want && head -n \$n /mnt/files/$file | cmp /root/want - && echo whole")" whole "no acknowledged line is lost"
 }
 settled() {
   eventually "all is well on n$1" well "$1"
