@@ -22,15 +22,15 @@ func (a *Agent) auditLog() *slog.Logger { return a.host.AuditLog() }
 func (m *member) openInspection() {
 	m.Concerns.Raise("node_file", inspect.NodeFileConcerns(m.opt.Node, m.Name()))
 	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),
-		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
+		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: m.opt.dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
 		Fencing: m.fencing, Watchdog: m.watchdog, Board: m.shown, Daemon: m.a, Rings: &m.rings, Log: &m.raft, Links: &m.links}
-	if n := m.opt.Network; n != nil && n.Dial != nil {
-		needs.Dial = n.Dial
-	}
 	m.inspection = inspect.New(m.Member, needs)
 }
 
-func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+func (o *Options) dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	if n := o.Network; n != nil && n.Dial != nil {
+		return n.Dial(ctx, address)
+	}
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 

@@ -34,6 +34,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/migration"
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
+	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
 	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
@@ -269,6 +270,7 @@ func (m *member) start(ctx context.Context) {
 	}
 	m.Go(m.space.Keep)
 	m.Go(m.inspection.KeepVerifying)
+	m.Go((&paths.Watch{Member: m.Member, Port: m.opt.Node.Port, Dial: m.opt.dialTCP}).Keep)
 	m.features.Start(m.links.Peer)
 	m.locks.Start(ctx)
 	go func() {

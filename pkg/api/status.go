@@ -271,12 +271,17 @@ type Quorum struct {
 	Unheard []string `json:"unheard,omitempty"`
 	// RefusedBy are the nodes that do not let this one in: it was removed, or restored from an older copy.
 	RefusedBy []string `json:"refused_by,omitempty"`
+	// Bridge is the member through which alone the other voters reach each other, so its failure is not survived.
+	Bridge string `json:"bridge,omitempty"`
 }
 
 // Spare returns how many more votes may fail before quorum is lost, or -1 if it is lost already.
 func (q *Quorum) Spare() int {
 	if !q.Have {
 		return -1
+	}
+	if q.Bridge != "" {
+		return 0
 	}
 	return max(0, q.Alive-q.Needed)
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -241,6 +242,8 @@ func (p *Peer) Refused() Refused {
 func (p *Peer) refuse(remote string, err error) {
 	r := &p.refused
 	switch {
+	case errors.Is(err, io.EOF): // it only tested the path, as the other members do regularly
+		return
 	case errors.Is(err, identity.ErrRevoked):
 		r.void.Add(1)
 	case errors.Is(err, identity.ErrNotMember):

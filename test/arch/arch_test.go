@@ -122,6 +122,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
+	{"pkg/agent/paths", parts},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
 	{"pkg/agent/timings", parts},
@@ -135,7 +136,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
 	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/executor pkg/executor/fence"},
-	{"pkg/agent/status", parts + " pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
+	{"pkg/agent/status", parts + " pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
 	{"pkg/agent/scripts", parts + " pkg/executor"},
 	{"pkg/agent/scripts/scriptstest", "pkg/executor"},
 	{"pkg/agent", "pkg/..."},

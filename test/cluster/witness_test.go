@@ -110,6 +110,26 @@ func TestWitnessConfirmedDownComesBackWithoutReboot(t *testing.T) {
 	})
 }
 
+// expectBridge checks that every member names the cut pair once, and knows that the third one must not fail.
+func (r *rig) expectBridge(cut [2]string) {
+	r.t.Helper()
+	third := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == cut[0] || n == cut[1] })[0]
+	for _, name := range []string{"n1", "n2", "n3"} {
+		st := r.machines[name].agent().Status()
+		var got []string
+		for _, p := range st.Problems {
+			if p.Code != "verification_failed" { // these machines have no interfaces to show
+				got = append(got, p.What)
+			}
+		}
+		want := []string{cut[0] + " has no direct connection to " + cut[1],
+			"if " + third + " fails, the cluster stops, because the other votes reach each other only through it"}
+		if st.Severity != api.SeverityWarning || st.Cluster.Quorum.Spare() != 0 || !slices.Equal(got, want) {
+			r.fatal("%s says %s, %d spare votes: %q", name, st.Severity, st.Cluster.Quorum.Spare(), got)
+		}
+	}
+}
+
 func TestCutOfOneLinkBesideWitnessChangesNoGroup(t *testing.T) {
 	inBubbleWith(t, witnessed, func(r *rig) { r.lan.SetDistance("n3", 10*time.Millisecond) }, func(r *rig) {
 		for _, link := range [][2]string{{"n1", "n2"}, {"n1", "n3"}, {"n2", "n3"}} {
@@ -120,8 +140,9 @@ func TestCutOfOneLinkBesideWitnessChangesNoGroup(t *testing.T) {
 			if dead := r.sentences(since, state.EventNodeDead); len(dead) > 0 {
 				r.fatal("%v", dead)
 			}
+			r.expectBridge(link)
 			r.lan.Heal()
-			time.Sleep(5 * time.Second)
+			r.await(5*time.Second, "the repair is noticed", func() bool { return new(r.status().Cluster.Quorum).Spare() == 1 })
 		}
 		r.within(0, "the cut of one link")
 	})

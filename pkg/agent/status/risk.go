@@ -2,9 +2,11 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -30,6 +32,11 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command st
 		if n := view.Node(d.Nodes[i].Name); n == nil || n.RaftID == "" {
 			return fmt.Sprintf("node %s has not joined the cluster: its token comes from clmgr add token %s", d.Nodes[i].Name, d.Nodes[i].Name), "clmgr add token " + d.Nodes[i].Name
 		}
+	}
+	if q.Bridge != "" {
+		const verify = "clmgr verify cluster"
+		return fmt.Sprintf("if %s fails, the cluster stops, because the other votes reach each other only through it. Repair the paths that "+
+			"the verification names: %s", q.Bridge, verify), verify
 	}
 	if len(d.Nodes) != 2 || len(d.ServingNodes()) != 2 {
 		return "", ""
@@ -60,6 +67,21 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command st
 			"repository, clmgr format repository, clmgr replace repository", repo.Name, repo.Device, "a node"), "clmgr query repository " + repo.Name
 	}
 	return "", ""
+}
+
+// bridge returns the member whose failure would leave enough votes, but no path between them. A repository volume that
+// votes needs no network.
+func (bd *Board) bridge(view *state.State, q *api.Quorum) string {
+	voters := member.VotersOf(bd.Servers())
+	if q.Spare() <= 0 || slices.ContainsFunc(voters, member.IsRepository) {
+		return ""
+	}
+	nodes := make([]string, len(voters))
+	for i, id := range voters {
+		nodes[i] = member.NodeOf(id)
+	}
+	broken, _ := paths.Separate(view, bd.Concerns.All(view))
+	return broken.Bridge(view, nodes, q.Needed)
 }
 
 // onlyVoter returns the node that is the only voter, or "" if several servers vote.

@@ -15,8 +15,8 @@ func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
 		StoreCalls: st.StoreCalls, SlowestStoreCall: st.SlowestStoreCall, Rounds: st.Rounds, RoundsFailed: st.RoundsFailed}}
 	shown := bd.Status()
 	cl := &shown.Cluster
-	if out.Raft.Spare = cl.Quorum.Alive - cl.Quorum.Needed; !cl.Quorum.Have {
-		out.Raft.Spare = -1
+	if out.Raft.Spare = cl.Quorum.Alive - cl.Quorum.Needed; !cl.Quorum.Have || cl.Quorum.Bridge != "" {
+		out.Raft.Spare = cl.Quorum.Spare()
 	}
 	if cl.Repository != nil {
 		v := &metrics.Volume{Answers: cl.Repository.Alive}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -46,8 +47,8 @@ func (bd *Board) Status() api.Status {
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
-		concerns := bd.Concerns.All(view)
-		s.Concerns = problems(concerns, bd.Name())
+		broken, concerns := paths.Separate(view, bd.Concerns.All(view))
+		s.Concerns = problems(append(broken.Merged(), concerns...), bd.Name())
 		unwatched(&s)
 		bd.takeovers(&s, view, concerns)
 	}
@@ -124,7 +125,8 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 		}
 	}
 	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, bd.unheard(), bd.needs.Links.RefusedBy()
-	switch spare := q.Alive - q.Needed; {
+	q.Bridge = bd.bridge(view, &q)
+	switch spare := q.Spare(); {
 	case !q.Have:
 		q.Sentence = "no quorum is known from here: nothing can be decided"
 	case spare <= 0:

@@ -1,0 +1,91 @@
+package paths
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// Broken holds the reports of broken paths between living members.
+type Broken []concern.Raised
+
+// Separate takes the reports of broken paths out of a cluster's concerns. It drops those that a silent member explains.
+func Separate(view *state.State, all []concern.Raised) (broken Broken, rest []concern.Raised) {
+	for _, r := range all {
+		switch {
+		case r.Source != source:
+			rest = append(rest, r)
+		case view.Node(r.Node).Alive() && view.Node(r.Object).Alive():
+			broken = append(broken, r)
+		}
+	}
+	return broken, rest
+}
+
+// Merged returns the reports as an operator should read them. Both ends report a path, and one bad port breaks many,
+// so the paths are listed once, under the member that has most of them.
+func (b Broken) Merged() (list []concern.Raised) {
+	for left := slices.Clone(b); len(left) > 0; {
+		first, hub, others := left[0], "", []string(nil)
+		for _, r := range left {
+			for _, node := range []string{r.Node, r.Object} {
+				if ends := left.otherEnds(r.Code, node); len(ends) > len(others) {
+					first, hub, others = r, node, ends
+				}
+			}
+		}
+		left = slices.DeleteFunc(left, func(r concern.Raised) bool { return r.Code == first.Code && (r.Node == hub || r.Object == hub) })
+		first.Node, first.Object, first.What = "", hub, sentence(first.Code, hub, strings.Join(others, ", "))
+		list = append(list, first)
+	}
+	return list
+}
+
+func (b Broken) otherEnds(code, node string) (ends []string) {
+	for _, r := range b {
+		switch {
+		case r.Code != code:
+		case r.Node == node:
+			ends = append(ends, r.Object)
+		case r.Object == node:
+			ends = append(ends, r.Node)
+		}
+	}
+	slices.Sort(ends)
+	return slices.Compact(ends)
+}
+
+// Bridge returns a member without which the others could not gather the needed votes, because they reach each other only
+// through it. It returns "" if there is none.
+func (b Broken) Bridge(view *state.State, voters []string, needed int) string {
+	cut := map[[2]string]bool{}
+	for _, r := range b {
+		if r.Code == codeCut {
+			cut[[2]string{r.Node, r.Object}], cut[[2]string{r.Object, r.Node}] = true, true
+		}
+	}
+	if len(cut) == 0 {
+		return ""
+	}
+	alive := slices.DeleteFunc(slices.Clone(view.NodeNames()), func(node string) bool { return !view.Node(node).Alive() })
+	for _, lost := range alive {
+		left := slices.DeleteFunc(slices.Clone(alive), func(node string) bool { return node == lost })
+		couldLead := func(leader string) bool {
+			votes := 0
+			for _, voter := range voters {
+				// Messages pass through one other member at most. A member is never cut from itself.
+				relays := func(via string) bool { return !cut[[2]string{leader, via}] && !cut[[2]string{via, voter}] }
+				if slices.Contains(left, voter) && slices.ContainsFunc(left, relays) {
+					votes++
+				}
+			}
+			return votes >= needed && slices.Contains(voters, leader) && !view.Definition.IsWitness(leader)
+		}
+		if !slices.ContainsFunc(left, couldLead) {
+			return lost
+		}
+	}
+	return ""
+}
