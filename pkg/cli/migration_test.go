@@ -86,6 +86,9 @@ func understood(t *testing.T, line string) (string, error) {
 		return "", err
 	}
 	if tg.SetsAttributes() && tg.Class != nil && a.Name != "query" {
+		if a.Name == "modify" && tg.Class.Name == "resource_group" {
+			s.Take("CHECK") // as ModifyObject does: it stands for a condition
+		}
 		err = tg.KnownAttributes(s.Set)
 	}
 	return notices.String(), err
