@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cli"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/smit"
 )
@@ -35,8 +36,11 @@ func run() int {
 		Columns:  width(os.Stdout),
 		Version:  buildVersion(),
 		Simulate: simulate,
-		Drill:    drill,
-		Smit:     smit.Main,
+
+		Witnesses: client.WitnessSockets,
+
+		Drill: drill,
+		Smit:  smit.Main,
 	}, os.Args[1:])
 }
 

@@ -133,6 +133,11 @@ func check(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		}
 		return err
 	}
+	if st.Cluster.State == api.ClusterNotConfigured {
+		if err := s.BesideWitness(); err != nil {
+			return err
+		}
+	}
 	v := verdict.Judge(&st)
 	if strings.EqualFold(format, "checkmk") {
 		if len(t.Names) > 0 || node != "" {

@@ -27,7 +27,7 @@ func (s *Session) Definition(ctx context.Context) (*cluster.Definition, uint64, 
 	text, err := s.Client.Definition(ctx)
 	if err != nil {
 		if api.CodeOf(err) == api.CodeNotConfigured {
-			return nil, 0, ErrNoCluster()
+			return nil, 0, noCluster(s)
 		}
 		return nil, 0, err
 	}
@@ -411,7 +411,7 @@ func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Defini
 	text, err := read(ctx)
 	if err != nil {
 		if api.CodeOf(err) == api.CodeNotConfigured {
-			return nil, text, ErrNoCluster()
+			return nil, text, noCluster(s)
 		}
 		return nil, text, err
 	}

@@ -54,6 +54,8 @@ type Env struct {
 	// Confirm tells the user the consequence and asks whether to continue. If it is nil, the answer is read from Stdin,
 	// provided there is a Terminal.
 	Confirm func(consequence string) bool
+	// Witnesses returns the sockets of the witnesses that run on this machine. It may be nil.
+	Witnesses func() []string
 
 	Hopeless, Calmness time.Duration // see the constants; tests use shorter times
 	Glass              func(ctx context.Context, e Env, args []string) (status int, complaint string)

@@ -36,7 +36,7 @@ func (s *Session) Look(ctx context.Context, groups, nodes []string) (*api.Status
 		return nil, err
 	}
 	if st.Cluster.State == api.ClusterNotConfigured {
-		return nil, ErrNoCluster()
+		return nil, noCluster(s)
 	}
 	if len(st.Nodes) == 0 { // the daemon has just started: a name it does not know may still exist
 		if st, err = s.awaitDefinition(ctx); err != nil {
