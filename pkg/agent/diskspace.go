@@ -7,5 +7,5 @@ import (
 // openSpace wires up package diskspace.
 func (m *member) openSpace() {
 	m.space = diskspace.New(m.Member, diskspace.Needs{Dir: m.opt.Node.StateDir, Reserve: m.a.reserve, Metrics: m.opt.Metrics,
-		Voters: m.voters, Operator: m.operations})
+		Witness: m.opt.Node.Witness, Voters: m.voters, Operator: m.operations})
 }

@@ -114,6 +114,7 @@ func (w *watch) judge(now lease.Instant, found Level) bool {
 type Needs struct {
 	Dir     string // the state directory
 	Reserve int64  // bytes to set aside in it
+	Witness bool   // this member holds no groups, and never leads
 	Metrics *metrics.Metrics
 
 	Voters   Voters
@@ -221,11 +222,15 @@ func (k *Keeper) Keep(ctx context.Context) {
 func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	k.level.Store(int32(is))
 	event, text := eventDiskRestored, "there is space again on the disk with the state directory of node "+k.Name()
+	low, full := "the node hands over its groups", "it hands over the leadership and its groups to nodes with space, and ends when its reserve is used up"
+	if k.needs.Witness {
+		low, full = "the cluster may lose the vote of this witness", "free some space, because the witness ends and its vote is lost when its reserve is used up"
+	}
 	switch is {
 	case Low:
-		event, text = eventDiskLow, r.sentence(k.Name(), dir)+"; free some space, or the node hands over its groups"
+		event, text = eventDiskLow, r.sentence(k.Name(), dir)+"; free some space, or "+low
 	case Full:
-		event, text = eventDiskFull, r.sentence(k.Name(), dir)+"; it hands over the leadership and its groups to nodes with space, and ends when its reserve is used up"
+		event, text = eventDiskFull, r.sentence(k.Name(), dir)+"; "+full
 	}
 	if is == Enough {
 		k.warning.Store(nil)

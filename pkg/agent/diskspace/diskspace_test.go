@@ -2,6 +2,7 @@ package diskspace
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,4 +103,16 @@ func viewIndex(v *state.State) uint64 {
 		return 0
 	}
 	return v.Index
+}
+
+func TestWitnessWithFullDiskSpeaksOfItsVote(t *testing.T) {
+	for _, witness := range []bool{false, true} {
+		k := New(membertest.New(t, "n1").Member("n1"), Needs{Witness: witness})
+		for _, level := range []Level{Low, Full} {
+			text := k.show(level, Room{size: 1 << 30, inodes: -1}, "/state").Sentence
+			if strings.Contains(text, "its groups") == witness || strings.Contains(text, "vote") != witness {
+				t.Errorf("witness %v: %q", witness, text)
+			}
+		}
+	}
 }

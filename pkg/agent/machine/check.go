@@ -129,7 +129,11 @@ func (c *systemCheck) directories() {
 			continue
 		}
 		if room.Level() != diskspace.Enough {
-			c.add(d.key, Notable, "only %d MiB are free in %s. Free some space, because a node with a full disk hands over its groups", room.Free>>20, d.path)
+			why := "a node with a full disk hands over its groups"
+			if c.Node.Witness {
+				why = "a witness with a full disk cannot vote"
+			}
+			c.add(d.key, Notable, "only %d MiB are free in %s. Free some space, because %s", room.Free>>20, d.path, why)
 		}
 	}
 }
