@@ -62,6 +62,8 @@ type Options struct {
 	Features []feature.Feature
 	// FlushLog writes Logger's queued records to disk before a reset. It waits for a limited time. It may be nil.
 	FlushLog func()
+	// FindWorker returns the path of clworker, or why it cannot be run. If it is nil, a verification does not look.
+	FindWorker func() (string, error)
 
 	Clock          lease.Clock
 	BootID         string // defaults to machine.ReadBootID
@@ -243,7 +245,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		return err
 	}
 	if err := a.Membership.Start(ctx); err != nil {
-		return err
+		return joining.AdviseWitness(a.opt.Node, err)
 	}
 	defer a.stopMember()
 	front, err := a.openDoor()

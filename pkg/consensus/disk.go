@@ -21,9 +21,9 @@ const (
 	snapshotsDir = "snapshots" // FileSnapshotStore's own name for it
 )
 
-// howToReplace tells the operator what to do with a store that cannot be trusted.
-const howToReplace = "this node's copy of the log cannot be trusted. Keep a copy of the directory for the support, remove the directory, " +
-	"and join the node to the cluster again: the other nodes have the data"
+// ErrUntrusted ends each error about a store that cannot be trusted, and tells the operator what to do.
+var ErrUntrusted = errors.New("this node's copy of the log cannot be trusted. Keep a copy of the directory for the support, remove the directory, " +
+	"and join the node to the cluster again: the other nodes have the data")
 
 // A logFile stores the log, the term and the vote. It is implemented by raft-boltdb or, on AIX, by a store with the
 // same layout.
@@ -85,14 +85,14 @@ func findIdentity(cfg Config, path string, entries bool) (*Identity, error) {
 	id, err := LoadIdentity(cfg.Dir)
 	switch {
 	case errors.Is(err, ErrNoIdentity) && entries:
-		return nil, fmt.Errorf("%w, but it holds a log; %s", err, howToReplace)
+		return nil, fmt.Errorf("%w, but it holds a log; %w", err, ErrUntrusted)
 	case errors.Is(err, ErrNoIdentity) && !cfg.Existing:
 		return nil, nil
 	case err != nil:
 		return nil, err
 	}
 	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
-		return nil, fmt.Errorf("the log %s is missing or empty, although this server has already been a member; %s", path, howToReplace)
+		return nil, fmt.Errorf("the log %s is missing or empty, although this server has already been a member; %w", path, ErrUntrusted)
 	}
 	return id, id.check(cfg.ClusterID, cfg.ID, cfg.MachineID)
 }
@@ -104,7 +104,7 @@ func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint6
 	}
 	if d.identity == nil {
 		if t.highest() > 0 {
-			return fmt.Errorf("open the log %s: %w, but it holds a term; %s", path, ErrNoIdentity, howToReplace)
+			return fmt.Errorf("open the log %s: %w, but it holds a term; %w", path, ErrNoIdentity, ErrUntrusted)
 		}
 		// Create the record after the log file: a crash in between just starts afresh, whereas a record without a log
 		// means data loss.
@@ -158,7 +158,7 @@ func openBolt(path string, fresh bool) (store logFile, err error) {
 }
 
 func damaged(path string, err error) error {
-	return fmt.Errorf("the log %s is damaged: %w; %s", path, err, howToReplace)
+	return fmt.Errorf("the log %s is damaged: %w; %w", path, err, ErrUntrusted)
 }
 
 // newestSnapshot returns the index of the newest readable snapshot, or 0 if there is none.

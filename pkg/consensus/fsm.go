@@ -63,7 +63,7 @@ var _ raft.FSM = (*machine)(nil)
 
 func (m *machine) Apply(l *raft.Log) any {
 	if err := checkCommand(l); err != nil {
-		m.fail(fmt.Sprintf("cannot apply the log: %v; %s", err, howToReplace))
+		m.fail(fmt.Sprintf("cannot apply the log: %v; %s", err, ErrUntrusted))
 		return applied{index: l.Index, term: l.Term, value: err}
 	}
 	out := applied{index: l.Index, term: l.Term}

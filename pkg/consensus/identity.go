@@ -127,14 +127,14 @@ func LoadIdentity(dir string) (*Identity, error) {
 	}
 	id := &Identity{path: path}
 	if len(b) > maxIdentity {
-		return nil, fmt.Errorf("read the identity record %s: it is larger than %d bytes; %s", path, maxIdentity, howToReplace)
+		return nil, fmt.Errorf("read the identity record %s: it is larger than %d bytes; %w", path, maxIdentity, ErrUntrusted)
 	}
 	if err := json.Unmarshal(b, id); err != nil {
-		return nil, fmt.Errorf("read the identity record %s: %w; %s", path, err, howToReplace)
+		return nil, fmt.Errorf("read the identity record %s: %w; %w", path, err, ErrUntrusted)
 	}
 	if id.Format != identityFormat || id.ServerID == "" || id.ClusterID == "" {
-		return nil, fmt.Errorf("read the identity record %s: it has format %d instead of %d, or names are missing; %s",
-			path, id.Format, identityFormat, howToReplace)
+		return nil, fmt.Errorf("read the identity record %s: it has format %d instead of %d, or names are missing; %w",
+			path, id.Format, identityFormat, ErrUntrusted)
 	}
 	return id, nil
 }
@@ -148,7 +148,7 @@ func (id *Identity) check(clusterID, serverID, machineID string) error {
 	}
 	was := id.Place
 	bad := func(what string, was, now any) error {
-		return fmt.Errorf("check the identity record %s: %s was %v and is now %v: %w; %s", id.path, what, was, now, ErrAmnesia, howToReplace)
+		return fmt.Errorf("check the identity record %s: %s was %v and is now %v: %w; %w", id.path, what, was, now, ErrAmnesia, ErrUntrusted)
 	}
 	switch {
 	case id.ClusterID != clusterID:
@@ -184,11 +184,11 @@ func (id *Identity) Matches(logged Boot) error {
 	case slices.Contains(known, logged), logged.Number < known[0].Number:
 		return nil
 	case logged.Number > newest:
-		return fmt.Errorf("check the boots of server %s: the log has boot %d, but this store has only boot %d: %w; %s",
-			id.ServerID, logged.Number, newest, ErrAmnesia, howToReplace)
+		return fmt.Errorf("check the boots of server %s: the log has boot %d, but this store has only boot %d: %w; %w",
+			id.ServerID, logged.Number, newest, ErrAmnesia, ErrUntrusted)
 	default:
-		return fmt.Errorf("check the boots of server %s: this store does not have the log's boot %d: %w; %s",
-			id.ServerID, logged.Number, ErrAmnesia, howToReplace)
+		return fmt.Errorf("check the boots of server %s: this store does not have the log's boot %d: %w; %w",
+			id.ServerID, logged.Number, ErrAmnesia, ErrUntrusted)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestA10CopiedStoreIsRefused(t *testing.T) {
 
 	copied := filepath.Join(base, "copy")
 	must(t, os.CopyFS(copied, os.DirFS(dir)))
-	if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) || !strings.Contains(err.Error(), "join the node") {
+	if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) || !errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), "join the node") {
 		t.Errorf("a copy: error %v, want ErrAmnesia", err)
 	}
 	for what, change := range map[string]func(*Config){

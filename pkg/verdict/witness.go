@@ -17,12 +17,14 @@ func witnessDown(j *judge) {
 			what += ", so the failure of a node would now stop all groups"
 		}
 		j.add(api.Problem{Object: n.Name, What: what, Why: n.Reason, Since: n.Since, Command: "clmgr query node " + n.Name,
-			Advice: fmt.Sprintf("Check that the machine, its network and its daemon (%s) work; it returns by itself. To see what is known about it", WitnessUnit(j.st))})
+			Advice: fmt.Sprintf("Check that the machine, its network and its daemon (%s) work; it returns by itself, unless its journal asks for a repair. To see what is known about it", WitnessUnit(j.st))})
 	})
 }
 
 // WitnessUnit returns the name of the systemd unit that runs a witness of the cluster.
-func WitnessUnit(st *api.Status) string { return "holdfast-witness@" + api.WitnessInstance(st.Cluster.Name) }
+func WitnessUnit(st *api.Status) string {
+	return "holdfast-witness@" + api.WitnessInstance(st.Cluster.Name)
+}
 
 // witnessAlone comes before noQuorum, whose advice is useless here: a witness cannot continue alone.
 func witnessAlone(j *judge) {

@@ -106,13 +106,19 @@ func (in *Input) routerBetween(a, b, network string) string {
 
 // checkWitnessUseful relies on a cluster having one, three or five votes, which nodes get before witnesses.
 func checkWitnessUseful(in *Input, h *hits) {
+	var earlier []string
 	in.eachWitness(func(w *cluster.Node) {
 		switch nodes := len(in.Definition.ServingNodes()); nodes {
 		case 2, 4:
+			if len(earlier) > 0 {
+				h.add(w.Name, "node "+w.Name, "only one witness votes at a time, so it and %s add only one vote together", strings.Join(earlier, " and ")).
+					as(api.SeverityInfo)
+			}
+			earlier = append(earlier, w.Name)
 		case 0, 1:
 			h.add(w.Name, "node "+w.Name, "only one node can run groups, so nothing can fail over")
 		default:
-			h.add(w.Name, "node "+w.Name, "%d nodes need no further vote, so it only stands by for that of a dead node", nodes).
+			h.add(w.Name, "node "+w.Name, "%d nodes need no further vote, so it has none, and only stands by for that of a dead node", nodes).
 				as(api.SeverityInfo)
 		}
 	})

@@ -144,3 +144,18 @@ func TestRepositoryServerMustBeOutsideCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondWitnessIsSaidToAddNoVote(t *testing.T) {
+	in := healthy()
+	witnessed(in)
+	in.Definition.Nodes = append(in.Definition.Nodes, cluster.Node{Name: "n4", Witness: true})
+	var about []string
+	for _, f := range verify.Run(in).Findings {
+		if f.Check == "V1806" {
+			about = append(about, f.Node)
+		}
+	}
+	if !slices.Equal(about, []string{"n4"}) {
+		t.Errorf("V1806 is about %q", about)
+	}
+}

@@ -3,6 +3,7 @@ package joining
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -470,4 +471,18 @@ func (d fakeDaemon) NewToken(ctx context.Context, who api.Caller, t api.NewToken
 		return api.JoinToken{}, err
 	}
 	return *token, nil
+}
+
+func TestRefusedStoreOfWitnessNamesTheCommands(t *testing.T) {
+	refused := fmt.Errorf("%w; %w", consensus.ErrAmnesia, consensus.ErrUntrusted)
+	witness := &config.Node{Name: "n3", Witness: true, RunDir: "/run/holdfast-witness/shop"}
+	err := AdviseWitness(witness, refused)
+	wants(t, err, "systemctl reset-failed holdfast-witness@shop; systemctl clean --what=state holdfast-witness@shop")
+	wants(t, err, "clmgr add token n3")
+	if !errors.Is(err, consensus.ErrAmnesia) {
+		t.Error("the cause is lost, so systemd would restart the daemon in a loop")
+	}
+	if AdviseWitness(witness, os.ErrPermission).Error() != os.ErrPermission.Error() || AdviseWitness(&config.Node{}, refused).Error() != refused.Error() {
+		t.Error("another error, or a node, gets the advice to delete its state")
+	}
 }

@@ -1,6 +1,7 @@
 package joining
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
@@ -60,4 +63,14 @@ func (m *Membership) checkKind(id *identity.Identity) error {
 	}
 	return fmt.Errorf("%w: %s belongs to %s, which runs groups in cluster %s, but the daemon was started as a witness. Remove witness: true "+
 		"from the node file, or give the witness another state_dir", ErrOtherKind, dir, id.Node, id.ClusterName)
+}
+
+// AdviseWitness adds the commands that replace the store of a witness to an error that refuses it. systemd cleans no
+// unit that runs or has failed.
+func AdviseWitness(n *config.Node, err error) error {
+	if !n.Witness || n.Instance() == "" || !errors.Is(err, consensus.ErrUntrusted) {
+		return err
+	}
+	return fmt.Errorf("%w. For this witness, run here: systemctl stop %[2]s; systemctl reset-failed %[2]s; systemctl clean --what=state %[2]s. "+
+		"Then run on a node: clmgr add token %[3]s, and here the two commands that it prints", err, "holdfast-witness@"+n.Instance(), cmp.Or(n.Name, "NAME"))
 }
