@@ -355,7 +355,7 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		s.Warn("%s", goal.Staleness(&st.Cluster))
 	}
 	for _, sentence := range e.Sentences {
-		fmt.Fprintln(s.Out, console.Printable(sentence))
+		fmt.Fprintln(s.Out, s.Env.Sentence(sentence))
 	}
 	for _, v := range e.Nodes {
 		can := "cannot take it"
@@ -366,7 +366,7 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		if i := goal.Instance(st, group, v.Node); i != nil { // shows UNKNOWN if this node cannot know
 			state = i.State
 		}
-		fmt.Fprintf(s.Out, "  %-15s %-10s %s%s\n", v.Node, state, can, goal.InBrackets(console.Printable(v.Reason)))
+		fmt.Fprintf(s.Out, "  %-15s %-10s %s%s\n", v.Node, state, can, goal.InBrackets(s.Env.Sentence(v.Reason)))
 	}
 	return s.WithConcerns(ctx, nil)
 }

@@ -504,3 +504,15 @@ func TestExplain(t *testing.T) {
 		t.Errorf("no such node: %d", got.status)
 	}
 }
+
+func TestExplainKeepsTimesForScripts(t *testing.T) {
+	l := newLab(t)
+	l.backend.OnExplain = func(g, _ string) (api.Explanation, error) {
+		return api.Explanation{Group: g, Sentences: []string{"gw has failed on node2 since 2020-01-05T09:00:00Z"}}, nil
+	}
+	for columns, want := range map[int]string{0: "since 2020-01-05T09:00:00Z", 200: "since 2020-01-05 09:00"} {
+		if got := l.call(t.Context(), session.Env{Name: "clmgr", Columns: columns, Location: time.UTC}, "explain", "rg1"); !strings.Contains(got.out, want) {
+			t.Errorf("%d columns: %q", columns, got.out)
+		}
+	}
+}

@@ -137,6 +137,7 @@ func TestFailingStandbyIsExplainedAndRefused(t *testing.T) {
 	w.online("web", "n1")
 	const why = "check has failed on n2 since 2026-01-05T09:00:00Z (no answer)"
 	w.says("web", why)
+	w.says("web", "if n1 fails, it moves to n2 as a last resort")
 	if Explain(w.s, "web", start).Nodes[1].Can {
 		t.Error("a rolling update would hand the group to n2")
 	}

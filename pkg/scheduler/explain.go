@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/votes"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -66,7 +67,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 			say("last known state: " + s)
 		}
 		why := cmp.Or(votes.Stalled, "this node cannot reach a majority of the votes")
-		say("the cluster cannot decide anything now, because " + why + then(votes.Remedy))
+		say("the cluster cannot decide anything now, because " + why + record.Then(votes.Remedy))
 		for _, k := range g.list {
 			out.Nodes = append(out.Nodes, NodeVerdict{Node: m.nodes[k].name, Reason: "the cluster cannot decide anything now"})
 		}
@@ -198,14 +199,6 @@ func missingFirst(m *model, g *group) string {
 	return ""
 }
 
-// then adds a sentence.
-func then(s string) string {
-	if s == "" {
-		return ""
-	}
-	return ". " + strings.ToUpper(s[:1]) + s[1:]
-}
-
 // wouldMove says what would take the group elsewhere.
 func (m *model) wouldMove(g *group, unfit Unfit) string {
 	if g.status != online || g.def.Concurrent() || g.st.Suspended {
@@ -218,13 +211,18 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 	c := m.choose(members, intent{phase: state.PhaseRecover, fallover: g.def.Fallover, lead: g, displace: true}, g.holder)
 	m.reserve(g, g.holder)
 	if lack := m.votes.Without(here); lack != "" {
-		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+then(m.votes.Remedy))
+		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+record.Then(m.votes.Remedy))
 	} else if lack := missingFirst(m, g); lack != "" {
 		out = append(out, "if "+here+" fails, no other node takes it over, because "+lack)
 	} else if c.node >= 0 && unfit.doomed(g, m.nodes[c.node].name) != "" {
 		out = append(out, "if "+here+" fails, the cluster tries "+m.nodes[c.node].name+" first, but "+unfit.doomed(g, m.nodes[c.node].name))
 	} else if c.node >= 0 {
-		out = append(out, "if "+here+" fails, it moves to "+m.nodes[c.node].name+" ("+c.why+")")
+		s := "if " + here + " fails, it moves to " + m.nodes[c.node].name
+		v := NodeVerdict{Can: true}
+		if m.checks.judge(g, c.node, &v); !v.Can {
+			s += " as a last resort"
+		}
+		out = append(out, s+" ("+c.why+")"+proof.Caveat(m.v, m.nodes[g.holder].st, g.inst))
 	} else {
 		out = append(out, "if "+here+" fails, it stays offline, because "+c.why)
 	}

@@ -141,3 +141,16 @@ func TestExplainDoesNotPromiseUnfitNode(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 }
+
+func TestExplainPromisesNoTakeoverThatNeedsAnOperator(t *testing.T) {
+	s := pair()
+	for _, unaided := range []bool{true, false} {
+		if !unaided {
+			s.Nodes["n1"].Armed = nil
+		}
+		said := strings.Join(Explain(s, "web", start).Sentences, "\n")
+		if strings.Contains(said, "only once an operator confirms that n1 is off") == unaided {
+			t.Errorf("with a watchdog: %v\n%s", unaided, said)
+		}
+	}
+}

@@ -3,6 +3,8 @@ package verdict
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -10,7 +12,18 @@ import (
 // noTakeover warns of groups that run now, but would be lost with their node.
 func noTakeover(j *judge) {
 	j.unprotected(false, func(groups string, t *api.NoTakeover) string {
+		if j.lastResort(t) {
+			return fmt.Sprintf("if %s fails, no node that passes the conditions could take over %s", t.Node, groups)
+		}
 		return fmt.Sprintf("no node could take over %s if %s fails", groups, t.Node)
+	})
+}
+
+// lastResort reports whether a standby is ruled out by a condition that is not required. A takeover still goes there if
+// there is no better node.
+func (j *judge) lastResort(t *api.NoTakeover) bool {
+	return slices.ContainsFunc(j.st.Conditions, func(c api.Condition) bool {
+		return !c.Required && len(c.Where(api.ConditionFails)) > 0 && slices.Contains(strings.Fields(t.Why), c.Name)
 	})
 }
 

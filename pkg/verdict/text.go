@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -37,14 +38,14 @@ func Next(p *api.Problem) string {
 }
 
 func lines(p *api.Problem, width int, place *time.Location, now time.Time) []Line {
-	what := p.What
+	what := LocalTimes(p.What, place, now)
 	if p.Since != nil {
 		what += " (since " + clock(p.Since.In(place), now.In(place)) + ")"
 	}
 	const indent = "  "
 	out := fold(string(p.Severity)+": "+what, "", indent, width, p.Severity)
 	if p.Why != "" && !strings.Contains(p.What, p.Why) {
-		out = append(out, fold("Cause: "+p.Why, indent, indent, width, p.Severity)...)
+		out = append(out, fold("Cause: "+LocalTimes(p.Why, place, now), indent, indent, width, p.Severity)...)
 	}
 	if p.Command == "" {
 		if p.Advice != "" {
@@ -56,6 +57,22 @@ func lines(p *api.Problem, width int, place *time.Location, now time.Time) []Lin
 		out = append(out, fold(p.Advice+":", indent, indent, width, p.Severity)...)
 	}
 	return append(out, Line{indent + indent + plain(p.Command), p.Severity}) // never broken, so that it can be copied
+}
+
+// moment matches a time as the daemon writes it into a sentence.
+var moment = regexp.MustCompile(`\b(since|at|until) \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// LocalTimes rewrites the times in a sentence for a person. The daemon writes UTC, because it does not know the reader's
+// time zone.
+func LocalTimes(sentence string, place *time.Location, now time.Time) string {
+	return moment.ReplaceAllStringFunc(sentence, func(found string) string {
+		word, stamp, _ := strings.Cut(found, " ")
+		t, err := time.Parse(time.RFC3339, stamp)
+		if err != nil {
+			return found
+		}
+		return word + " " + clock(t.In(place), now.In(place))
+	})
 }
 
 func clock(t, now time.Time) string {

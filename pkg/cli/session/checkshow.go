@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -32,4 +33,13 @@ func (s *Session) WithConcerns(ctx context.Context, err error) error {
 		Concerns(s.Out, &st, s.Env.Location)
 	}
 	return err
+}
+
+// Sentence prepares a sentence of the daemon for printing. On a terminal its times get the form of the verdict below
+// it; scripts keep RFC 3339.
+func (e *Env) Sentence(text string) string {
+	if e.Columns > 0 {
+		text = verdict.LocalTimes(text, e.Location, time.Now())
+	}
+	return console.Printable(text)
 }

@@ -54,3 +54,11 @@ func Unaided(v *state.State, n *state.Node, inst *state.Instance) bool {
 		return !slices.ContainsFunc(level, func(d *cluster.FenceDevice) bool { return v.FenceChecks[d.Name].Failed != "" })
 	})
 }
+
+// Caveat returns the clause that qualifies the promise of a takeover from the node, or "" if none is needed.
+func Caveat(v *state.State, n *state.Node, inst *state.Instance) string {
+	if Unaided(v, n, inst) {
+		return ""
+	}
+	return ", but only once an operator confirms that " + n.Name + " is off"
+}

@@ -3,6 +3,7 @@ package record
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -103,4 +104,12 @@ func causeOn(g *state.Group, node string) string {
 		return i.Sentence
 	}
 	return ""
+}
+
+// Then returns s as a further sentence, or "" if s is empty.
+func Then(s string) string {
+	if s == "" {
+		return ""
+	}
+	return ". " + strings.ToUpper(s[:1]) + s[1:]
 }
