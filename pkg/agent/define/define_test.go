@@ -1,6 +1,8 @@
 package define
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -121,5 +123,23 @@ func TestSnapshotsAreStoredOnAllNodes(t *testing.T) {
 	}
 	if _, err := all["n1"].AddSnapshot(t.Context(), boss, api.NewSnapshot{Name: "../x"}); api.CodeOf(err) != api.CodeInvalid {
 		t.Errorf("a name that is a path: %v", err)
+	}
+}
+
+func TestNextClusterDoesNotInheritAutomaticSnapshots(t *testing.T) {
+	_, all := nodes(t)
+	m := all["n1"]
+	m.KeepOld(m.View().Definition, 1)
+	if _, err := m.AddSnapshot(t.Context(), boss, api.NewSnapshot{Name: "mine"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := SetAutoAside(m.needs.SnapshotDir); err != nil {
+		t.Fatal(err)
+	}
+	if list := m.localSnapshots(); len(list) != 1 || list[0].Name != "mine" {
+		t.Errorf("snapshots: %+v", list)
+	}
+	if _, err := os.Stat(filepath.Join(m.needs.SnapshotDir, "former", "auto.1.yaml")); err != nil {
+		t.Errorf("the old snapshot is lost: %v", err)
 	}
 }

@@ -82,6 +82,23 @@ func (defs *Definitions) storeSnapshot(name string, b []byte) error {
 	return nil
 }
 
+// SetAutoAside moves the automatic snapshots in dir to its subdirectory "former", when the node leaves its cluster. The
+// next cluster counts its versions anew, and would take them for its own. Named snapshots stay, to be restored there.
+func SetAutoAside(dir string) error {
+	files, err := filepath.Glob(filepath.Join(dir, autoPrefix+"*.yaml"))
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	former := filepath.Join(dir, "former")
+	if err := os.MkdirAll(former, 0o700); err != nil {
+		return err
+	}
+	for _, file := range files {
+		err = errors.Join(err, os.Rename(file, filepath.Join(former, filepath.Base(file))))
+	}
+	return err
+}
+
 // trimAuto deletes all but the newest automatic snapshots.
 func (defs *Definitions) trimAuto() {
 	list := slices.DeleteFunc(defs.localSnapshots(), func(s api.Snapshot) bool { return !s.Auto })

@@ -28,6 +28,8 @@ type Needs struct {
 	// Dial replaces TCP, if set.
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	Daemon Daemon
+	// SetSnapshotsAside is called when this node has left its cluster. It may be nil.
+	SetSnapshotsAside func() error
 }
 
 // Daemon starts and stops this node's part in a cluster.
@@ -189,6 +191,11 @@ func (m *Membership) Hold() (release func(), ok bool) {
 func (m *Membership) withdraw() {
 	m.needs.Daemon.Stop()
 	m.forget()
+	if setAside := m.needs.SetSnapshotsAside; setAside != nil {
+		if err := setAside(); err != nil {
+			m.log.Error("cannot set the automatic snapshots of the former cluster aside; remove them by hand", "error", err)
+		}
+	}
 }
 
 // forget removes everything that ties this node to a cluster.
