@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -281,11 +282,17 @@ func (d *Dispatcher) dispatch(ctx context.Context, def *cluster.Definition, now 
 		if m.Type != cluster.MethodNotify || d.sending[m.Name] {
 			continue
 		}
-		if wait := d.paused[m.Name].Sub(now); wait > 0 {
+		at, due := d.queue.due(m.Name, now)
+		// Somebody is waiting for the result of a test, so it waits neither for older messages nor for the pause.
+		test := slices.IndexFunc(d.queue.Items, func(x Item) bool {
+			return x.Method == m.Name && x.Event == TestEvent && x.Tries == 0 && !x.Due.After(now)
+		})
+		if test >= 0 {
+			at = test
+		} else if wait := d.paused[m.Name].Sub(now); wait > 0 {
 			next = min(next, wait)
 			continue
 		}
-		at, due := d.queue.due(m.Name, now)
 		if at < 0 {
 			if !due.IsZero() {
 				next = min(next, due.Sub(now))

@@ -475,3 +475,31 @@ func TestQueueOfLaterTermIsContinued(t *testing.T) {
 		}
 	})
 }
+
+func TestTestMessageDoesNotWaitBehindFailingOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := trio(t, cluster.Method{Name: "people", Type: cluster.MethodNotify, Contacts: []string{"x@e", "y@e"}})
+		defer w.close()
+		w.mu.Lock()
+		w.fail = func(string, *Message) error { return errors.New("clworker cannot be run") }
+		w.mu.Unlock()
+		for range 10 {
+			w.happens("rg_error", "", "g")
+		}
+		time.Sleep(time.Minute)
+		if err := w.dispatchers["a"].Test(w.def, "people", "test-1", "root"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		q, _ := w.dispatchers["a"].Snapshot()
+		tries := map[string]int{}
+		for _, x := range q.Items {
+			if x.ID == "test-1" {
+				tries[x.Contact] = x.Tries
+			}
+		}
+		if tries["x@e"] != 1 || tries["y@e"] != 1 {
+			t.Errorf("attempts by contact: %v", tries)
+		}
+	})
+}
