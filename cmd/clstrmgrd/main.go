@@ -133,7 +133,7 @@ func serve(file string, node *config.Node, log *logs) int {
 	}
 	defer release()
 	a, err := agent.New(agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
-		Metrics: metrics.New(version), Features: features,
+		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path,
 		Ready: func() { _, _ = daemon.SdNotify(false, daemon.SdNotifyReady) },
 		Exit: func(reason string) {
 			log.Error("the daemon ends immediately", "reason", reason)

@@ -34,9 +34,15 @@ func (o *Options) dialTCP(ctx context.Context, address string) (net.Conn, error)
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 
-// lookWithTargets collects this node's facts for a verification, and adds whether its probe targets answer.
+// lookWithTargets collects this node's facts for a verification, and adds whether clworker is there and the probe
+// targets answer.
 func (m *member) lookWithTargets(ctx context.Context, o collect.Options) *verify.Facts {
 	f := m.opt.Inspect(ctx, o)
+	if find := m.opt.FindWorker; find != nil && !m.opt.Node.Witness {
+		if _, err := find(); err != nil {
+			f.Worker = err.Error()
+		}
+	}
 	if d := m.View().Definition; d != nil && len(d.ServingNodes()) == 2 && !m.opt.Node.Witness {
 		f.Targets = m.nics.CheckTargets(ctx)
 	}

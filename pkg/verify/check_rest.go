@@ -38,6 +38,8 @@ var securityChecks = []Check{
 		Why: "a program that you have added to the verification has found a problem", Fix: "read the program's output in the finding, and repair what it names"},
 	{ID: "V2702", Severity: api.SeverityError, Title: "secrets of notifications can be used", run: checkSecrets,
 		Why: "while this node leads the cluster, it cannot send this notification", Fix: "copy the file to the node; it must belong to root and have mode 0600"},
+	{ID: "V2703", Severity: api.SeverityWarning, Title: "clworker is installed", run: checkWorker,
+		Why: "backups, rebuilds, mail, webhooks and updates from an lpp_source fail on this node", Fix: "install the package again; no restart is needed"},
 }
 
 var capacityChecks = []Check{
@@ -252,6 +254,14 @@ func checkSecrets(in *Input, h *hits) {
 			if why := in.Nodes[n].Secrets[path]; why != "" {
 				h.add(n, path, "%s", why)
 			}
+		}
+	}
+}
+
+func checkWorker(in *Input, h *hits) {
+	for _, n := range in.nodeNames() {
+		if why := in.Nodes[n].Worker; why != "" {
+			h.add(n, "clworker", "%s", why)
 		}
 	}
 }

@@ -43,6 +43,9 @@ type Facts struct {
 	// if it can. Neither its contents nor its digest leave the node.
 	Secrets map[string]string `json:"secrets,omitempty"`
 
+	// Worker says why clworker cannot be run. It is empty if it can, or if the daemon is older.
+	Worker string `json:"worker,omitempty"`
+
 	// Servers has the addresses of the NFS servers from which repository files are mounted, by repository.
 	Servers map[string]string `json:"servers,omitempty"`
 

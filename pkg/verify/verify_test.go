@@ -410,6 +410,7 @@ var plants = map[string]plant{
 	"V2702": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Secrets = map[string]string{"/etc/key": "it can be read by others", "/etc/password": ""}
 	}},
+	"V2703": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Worker = "clworker cannot be run" }},
 	"V2801": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		space(n, func(s *verify.Space) { s.FreeMiB = 3 })
 	}},

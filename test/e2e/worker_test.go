@@ -35,6 +35,7 @@ func TestUnusableWorkerFailsJobsAndLeavesDaemonRunning(t *testing.T) {
 	for _, argv := range [][]string{
 		{program("clmgr"), "start", "backup", "conf"},
 		{program("clmgr"), "test", "method", "hook"},
+		{program("clmgr"), "verify", "cluster"},
 		{daemon, "--check"},
 		{daemon, "backup"},
 	} {
