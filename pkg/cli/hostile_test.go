@@ -172,6 +172,10 @@ func checkKept(t *testing.T, c *attribute.Class, name string, a attribute.Attrib
 	if err != nil || got != want {
 		t.Errorf("%s %s=%q: %q before the file, %q after it, %v", c.Name, a.Name, v, want, got, err)
 	}
+	if a.Name == "ARGS" { // it is read as a shell would, so the words must stay, and not their quotes
+		words, _ := cluster.SplitCommand(v)
+		v = cluster.JoinCommand(words)
+	}
 	if a.Kind == attribute.KindText && a.Refers == "" && strings.TrimSpace(v) != "" && want != strings.TrimSpace(v) && !strings.HasPrefix(a.Name, "PREFIX") {
 		t.Errorf("%s %s=%q: kept as %q", c.Name, a.Name, v, want)
 	}
