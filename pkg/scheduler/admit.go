@@ -133,7 +133,8 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 		}
 		a := m.admitPlace(g, k)
 		if found := m.checks.findings(m.units[g.unit].groups, k); a.Refused != "" && len(found) > 0 {
-			a.Refused += ". To see where the condition passes: clmgr query condition " + found[0].condition.Name
+			named := max(slices.IndexFunc(found, func(f finding) bool { return strings.HasSuffix(a.Refused, f.String()) }), 0)
+			a.Refused += ". To see where the condition passes: clmgr query condition " + found[named].condition.Name
 		}
 		return a
 	})

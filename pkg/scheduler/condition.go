@@ -9,8 +9,9 @@ import (
 )
 
 // A condition bars a node only while it fails there, and leaves no mark. A running group moves only to a node that
-// passes all its conditions, so it cannot go back and forth between nodes that fail different ones. A group that must
-// be placed anyway takes the node that fails the fewest, unless a condition is required.
+// fails a strict subset of the conditions that its own node fails. So one that fails everywhere does not disable the
+// others, and the group cannot go back and forth between nodes that fail different ones. A group that must be placed
+// anyway takes the node that fails the fewest, unless a condition is required.
 //
 // Such a move is an ordinary release followed by an ordinary start, which state.Apply refuses until the release is in
 // the log. So a wrong report can cost a move, but cannot give a group to two nodes.
@@ -57,6 +58,23 @@ func (f finding) String() string {
 	}
 	if f.Sentence != "" {
 		s += " (" + f.Sentence + ")"
+	}
+	return s
+}
+
+func (f finding) obstacle() (obstacle, *group) {
+	return obstacle{bar: barCondition, other: f.String(), condition: f.condition}, f.group
+}
+
+// sharedWith reports whether f is a failure that is also among the findings of another node.
+func (f finding) sharedWith(others []finding) bool {
+	return f.outcome == fails && slices.ContainsFunc(others, func(o finding) bool { return o.condition == f.condition && o.outcome == fails })
+}
+
+// betterThan returns a situation that admits only nodes which do strictly better than one with these findings.
+func (s situation) betterThan(found []finding) situation {
+	if len(found) > 0 {
+		s.picky, s.than, s.bears = true, found, against(found)-1
 	}
 	return s
 }
@@ -171,10 +189,15 @@ func against(found []finding) (sum int) {
 // obstacle returns the condition that keeps the members from the node, if there is one.
 func (c *checks) obstacle(members []int, k int, s situation) (obstacle, *group) {
 	found := c.findings(members, k)
+	for _, f := range found {
+		if s.than != nil && !f.sharedWith(s.than) {
+			return f.obstacle()
+		}
+	}
 	tooMany := (s.picky || s.fallback) && against(found) > s.bears
 	for _, f := range found {
 		if tooMany || f.condition.Required || f.outcome == fails && c.insist[f.condition.Name] {
-			return obstacle{bar: barCondition, other: f.String(), condition: f.condition}, f.group
+			return f.obstacle()
 		}
 	}
 	return obstacle{}, nil
@@ -247,11 +270,13 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 	if len(found) == 0 {
 		return to, "", false
 	}
-	to = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, picky: true, optional: true}, at)
+	to = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, than: found, optional: true}, at)
 	if to.node < 0 {
 		m.note(found[0].group, "it stays on "+found[0].node+" although "+found[0].String()+", because "+to.why)
 		return to, "", true
 	}
+	remaining := c.findings(members, to.node)
+	found = slices.DeleteFunc(found, func(f finding) bool { return f.sharedWith(remaining) })
 	for _, f := range found {
 		// The end of a common cause, too, is noticed by one node first.
 		since, period := f.Since, holdOff(f.condition)
@@ -271,18 +296,21 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 }
 
 // objection returns why the members do not go to a node that the operator asked for at a log index. A node that does
-// not pass is accepted only if no node passes, and nothing has begun to fail since the request.
+// not pass is accepted only if no node does better, and nothing has begun to fail since the request.
 func (c *checks) objection(members []int, k int, asked uint64) (obstacle, *group) {
 	m := c.m
-	strict := situation{leaving: -1, displace: true, picky: true}
-	o, of := c.obstacle(members, k, strict)
-	if o.bar == barNone {
-		return o, of
+	found := c.findings(members, k)
+	if len(found) == 0 {
+		return obstacle{}, nil
 	}
+	of, better := found[0].group, situation{leaving: -1, displace: true}.betterThan(found)
 	for _, other := range of.list {
-		if b, _ := m.obstacle(members, other, strict); b.bar == barNone && (other == of.holder || !avoids(m, members, other)) ||
-			slices.ContainsFunc(c.findings(members, other), func(f finding) bool { return f.outcome == fails && f.Index > asked }) {
-			return o, of
+		there := c.findings(members, other)
+		if b, _ := m.obstacle(members, other, better); b.bar == barNone && (other == of.holder || !avoids(m, members, other)) {
+			return c.obstacle(members, k, situation{picky: true, than: there})
+		}
+		if slices.ContainsFunc(there, func(f finding) bool { return f.outcome == fails && f.Index > asked }) {
+			return found[0].obstacle()
 		}
 	}
 	return obstacle{}, nil
@@ -425,7 +453,7 @@ func (c *checks) judge(g *group, k int, v *NodeVerdict) {
 		}
 	}
 	if len(found) > 0 {
-		v.Reason = "only if no node passes its conditions: " + found[0].String()
+		v.Reason = "only if no node passes more of its conditions: " + found[0].String()
 	}
 }
 

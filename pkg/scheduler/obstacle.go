@@ -119,6 +119,8 @@ type situation struct {
 	leaving  int  // a node that it must leave, or -1
 	picky    bool // conditions that are not required bar a node too, if they count for more than bears
 	bears    int
+	// than, unless nil, holds the findings of another node. Any finding but a failure that it shares bars a node.
+	than []finding
 }
 
 // obstacle says why the unit's wanted members cannot go to the node under the current plan. It ignores marks; see

@@ -387,7 +387,8 @@ type intent struct {
 	alone    bool // only the most important member, because no node can take all
 	calm     bool // only unmarked nodes where it disturbs no other group
 	optional bool // only nodes that the members do not avoid
-	picky    bool // only nodes that pass all conditions
+	// than, unless nil, admits only nodes that fail a strict subset of these conditions and pass the rest.
+	than []finding
 }
 
 // byMeasure reports whether dynamic node priority chooses the node.
@@ -413,14 +414,15 @@ func (in *intent) wasDynamic() bool {
 
 // choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
-	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, picky: in.picky}
-	if !in.picky {
-		for _, bears := range m.checks.levels(members, in.lead.list) {
-			s := s
-			s.picky, s.bears = true, bears
-			if c := chooseIn(m, members, in, s); c.node >= 0 {
-				return c
-			}
+	s := situation{leaving: leaving, displace: in.displace, retry: in.retry}.betterThan(in.than)
+	for _, bears := range m.checks.levels(members, in.lead.list) {
+		if s.picky && bears >= s.bears {
+			break
+		}
+		s := s
+		s.picky, s.bears = true, bears
+		if c := chooseIn(m, members, in, s); c.node >= 0 {
+			return c
 		}
 	}
 	return chooseIn(m, members, in, s)

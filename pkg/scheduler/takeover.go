@@ -146,8 +146,8 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 			return f.waits(m, g, gap.Node), f.atRest
 		}
 		reasons = append(reasons, why)
-		// A required condition may pass on one node at a time, such as "this database is the leader".
-		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion || b == barCondition && o.condition.Required)
+		// A required script may pass on one node at a time, such as "this database is the leader".
+		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion || b == barCondition && o.condition.Required && o.condition.Script != "")
 		if b == barCondition && gap.Condition == "" {
 			gap.Condition = o.condition.Name
 		}

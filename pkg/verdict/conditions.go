@@ -81,13 +81,17 @@ func conditionUnmet(j *judge) {
 	})
 }
 
-// aboutToLeave reports whether a failure is new, and another node passes all conditions of the group.
+// aboutToLeave reports whether a failure is new, and another node passes that condition and fails none that
+// the holder passes.
 func (j *judge) aboutToLeave(g *api.Group, c *api.Condition, holder string) bool {
 	since := c.On(holder).Since
 	if g.Suspended || since == nil || j.st.Time.Sub(*since).Seconds() > 2*c.IntervalSeconds+moveGrace.Seconds() {
 		return false
 	}
-	return slices.ContainsFunc(running(j.st, g.Nodes), func(node string) bool { return len(j.st.Failing(g, node)) == 0 })
+	here := j.st.Failing(g, holder)
+	return slices.ContainsFunc(running(j.st, g.Nodes), func(node string) bool {
+		return !slices.ContainsFunc(j.st.Failing(g, node), func(o *api.Condition) bool { return o == c || o.Required || !slices.Contains(here, o) })
+	})
 }
 
 // conditionFailed reports the failures on standbys.

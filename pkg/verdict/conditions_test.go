@@ -50,6 +50,12 @@ var conditionScenarios = []scenario{
 	}, api.SeverityOK, "condition_selects", "2 of 2 groups online", queryProxy},
 	{"condition has just failed on the holder", func(st *api.Status) { fails(proxied(st), time.Second, "node1") }, api.SeverityWarning, "condition_unmet",
 		"where app_rg runs; a move follows", queryProxy},
+	{"condition has just failed beside one that fails everywhere", func(st *api.Status) {
+		router := *fails(proxied(st), time.Minute, "node1", "node2")
+		router.Name, router.Kind = "router", api.ConditionPing
+		fails(proxied(st), time.Second, "node1")
+		st.Conditions, st.Groups[0].Conditions = append(st.Conditions, router), []string{"proxy", "router"}
+	}, api.SeverityWarning, "condition_unmet", "where app_rg runs; a move follows", queryProxy},
 	{"group does not leave a failed condition", func(st *api.Status) { fails(proxied(st), time.Minute, "node1") }, api.SeverityError, "condition_unmet",
 		"where app_rg runs; the service is probably down", "clmgr explain app_rg"},
 	{"condition fails everywhere", func(st *api.Status) { fails(proxied(st), time.Second, "node1", "node2") }, api.SeverityError, "condition_unmet",

@@ -38,8 +38,8 @@ func (c Cluster) Check() (promise, text string) {
 			return Required, fmt.Sprintf("%s runs on %s, where %s fails", g.Name, at, name)
 		}
 		if name := c.failure(g, at, false); name != "" && g.Fallover != cluster.FalloverBringOffline && !c.pinned(g.Name) {
-			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.open(g, n) }); k >= 0 {
-				return Passing, fmt.Sprintf("%s stays on %s, where %s fails, and %s passes", g.Name, at, name, g.Nodes[k])
+			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.better(g, n, at) && !c.taken(g, n) }); k >= 0 {
+				return Passing, fmt.Sprintf("%s stays on %s, where %s fails, and %s passes more", g.Name, at, name, g.Nodes[k])
 			}
 		}
 	}
@@ -87,12 +87,26 @@ func (c Cluster) where(g *cluster.ResourceGroup) string {
 // failure returns a condition of the group that fails on the node, or "".
 func (c Cluster) failure(g *cluster.ResourceGroup, node string, onlyRequired bool) string {
 	for _, name := range g.Conditions {
-		x := c.State.Definition.Condition(name)
-		if (x.Required || !onlyRequired) && (x.Group != "" && !c.Runs(x.Group, node) || x.Group == "" && c.Failing(name, node)) {
+		if (c.State.Definition.Condition(name).Required || !onlyRequired) && c.fails(name, node) {
 			return name
 		}
 	}
 	return ""
+}
+
+func (c Cluster) fails(condition, node string) bool {
+	if group := c.State.Definition.Condition(condition).Group; group != "" {
+		return !c.Runs(group, node)
+	}
+	return c.Failing(condition, node)
+}
+
+// better reports whether the node fails a strict subset of the group's conditions that the other node fails.
+func (c Cluster) better(g *cluster.ResourceGroup, node, other string) bool {
+	only := func(a, b string) bool {
+		return slices.ContainsFunc(g.Conditions, func(name string) bool { return c.fails(name, a) && !c.fails(name, b) })
+	}
+	return only(other, node) && !only(node, other)
 }
 
 // open reports whether nothing speaks against moving the group to the node.
