@@ -12,6 +12,12 @@ type Hider interface {
 	Hides(r Resource) string
 }
 
+// An Uncoverer is an Executor that can look beneath a resource that runs.
+type Uncoverer interface {
+	// Uncovers returns one of the files that a stop would bring back, or "" if it finds none.
+	Uncovers(r Resource) string
+}
+
 // maxEntries bounds the search of FileIn.
 const maxEntries = 10000
 

@@ -28,6 +28,42 @@ func (x realDirectories) Probe(context.Context, executor.Resource) executor.Resu
 	return executor.Result{Status: x.status}
 }
 
+// oldCopy stands in for an executor whose mounts all hide a file.
+type oldCopy struct{ realDirectories }
+
+func (oldCopy) Uncovers(r executor.Resource) string { return r.FileSystem.MountPoint + "/old" }
+
+func TestReleaseMustNotUncoverFilesForAnApplication(t *testing.T) {
+	define := func(change func(*cluster.Definition, *cluster.ResourceGroup)) *cluster.Definition {
+		d := membertest.Definition("n1")
+		d.ApplicationControllers = []cluster.ApplicationController{{Name: "app", StartScript: "/start", StopScript: "/stop"}}
+		d.FileSystems = []cluster.FileSystem{{Name: "data", Device: "/dev/sdb", MountPoint: "/none/data"}}
+		d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1"}, FileSystems: []string{"data"}, Applications: []string{"app"}}}
+		change(d, &d.ResourceGroups[0])
+		return d
+	}
+	for name, tc := range map[string]struct {
+		change func(*cluster.Definition, *cluster.ResourceGroup)
+		bad    bool
+	}{
+		"removed":                  {func(_ *cluster.Definition, g *cluster.ResourceGroup) { g.FileSystems = nil }, true},
+		"moved":                    {func(d *cluster.Definition, _ *cluster.ResourceGroup) { d.FileSystems[0].MountPoint = "/none/dat" }, true},
+		"moved up":                 {func(d *cluster.Definition, _ *cluster.ResourceGroup) { d.FileSystems[0].MountPoint = "/none" }, false},
+		"a new device":             {func(d *cluster.Definition, _ *cluster.ResourceGroup) { d.FileSystems[0].Device = "/dev/sdc" }, false},
+		"the application goes too": {func(_ *cluster.Definition, g *cluster.ResourceGroup) { g.FileSystems, g.Applications = nil, nil }, false},
+	} {
+		old := define(func(*cluster.Definition, *cluster.ResourceGroup) {})
+		w, err := Resolve(rework.Between(old, define(tc.change), "db"), "db", "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = w.Check(t.Context(), executor.Registry{executor.KindFileSystem: oldCopy{}, executor.KindApplication: realDirectories{}})
+		if (err != nil) != tc.bad || tc.bad && !strings.Contains(err.Error(), "/none/data/old") {
+			t.Errorf("%s: Check returned: %v", name, err)
+		}
+	}
+}
+
 func TestNewFileSystemMustNotHideFilesOfARunningApplication(t *testing.T) {
 	for _, tc := range []struct {
 		name                                 string

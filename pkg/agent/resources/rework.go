@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -44,6 +45,9 @@ func (w Rework) Check(ctx context.Context, executors executor.Registry) error {
 	ctx, cancel := stall.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	var errs []error
+	for _, p := range w.Stop {
+		errs = append(errs, w.checkUncovered(executors, p))
+	}
 	for _, p := range w.Start {
 		errs = append(errs, w.checkHidden(ctx, executors, p))
 		if len(w.Stop) > 0 && p.Checkable() {
@@ -71,6 +75,49 @@ func (w Rework) checkHidden(ctx context.Context, executors executor.Registry, p 
 	return fmt.Errorf("file system %s would hide files such as %s while %s is running. Stop the group first "+
 		"(clmgr offline resource_group %s), copy the files to the new disk if they are needed, and repeat the change",
 		r.Name, file, w.Parts[app].Name, r.Group)
+}
+
+// checkUncovered refuses to unmount a file system for good if a service would go on with the files beneath it. They are
+// usually the copy from before the cluster, so a database would serve old data and accept writes to it.
+func (w Rework) checkUncovered(executors executor.Registry, p *rework.Part) error {
+	r := w.Resource[p]
+	x, ok := executors[r.Kind].(executor.Uncoverer)
+	if !ok || p.Fate != rework.Gone {
+		return nil
+	}
+	user := w.nextUser(p)
+	if user == "" {
+		return nil
+	}
+	file := x.Uncovers(r)
+	covers := func(o *rework.Part) bool {
+		next := w.Resource[o]
+		if next.All != nil { // its mount points are unknown until it starts
+			return o.Fate == rework.Added
+		}
+		return o.Fate == rework.Added && next.FileSystem != nil && (strings.HasPrefix(file, next.FileSystem.MountPoint+"/") ||
+			r.FileSystem != nil && r.FileSystem.MountPoint == next.FileSystem.MountPoint)
+	}
+	if file == "" || slices.ContainsFunc(w.Start, covers) {
+		return nil
+	}
+	return fmt.Errorf("releasing %s would uncover this node's own files such as %s, and %s would go on with that old data. Stop the group first "+
+		"(clmgr offline resource_group %s), replace or remove those files on each node, and repeat the change", p.Name, file, user, r.Group)
+}
+
+// nextUser names something that may open files at a released part's place after the change, or returns "".
+func (w Rework) nextUser(p *rework.Part) string {
+	for _, o := range w.Start {
+		if r := w.Resource[o]; r.App != nil || r.Export != nil {
+			return o.Name
+		}
+	}
+	for _, d := range p.From.Dependencies {
+		if d.Parent == w.Resource[p].Group {
+			return "group " + d.Child
+		}
+	}
+	return ""
 }
 
 // checkOne validates new resources, and applications, whose programs may have disappeared while they ran. It skips the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mountopts"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 var _ executor.ContentChecker = (*FileSystems)(nil)
@@ -57,4 +58,25 @@ func (x *FileSystems) probeType(ctx context.Context, r executor.Resource, d devi
 // Hides implements executor.Hider.
 func (x *FileSystems) Hides(r executor.Resource) string {
 	return executor.FileIn(r.FileSystem.MountPoint)
+}
+
+// Uncovers implements executor.Uncoverer.
+func (x *FileSystems) Uncovers(r executor.Resource) string {
+	mounts, err := mtab.Read("self")
+	if point := pointOf(r.FileSystem, mounts); err == nil && mtab.On(point, mounts) != nil {
+		return executor.FileBeneath(point)
+	}
+	return ""
+}
+
+// Uncovers implements executor.Uncoverer.
+func (x *AllFileSystems) Uncovers(r executor.Resource) string {
+	devices, _ := x.devices(r.All.VolumeGroup) // without an answer, nothing is found
+	own, _, _ := mountsOf(devices)
+	for _, m := range own {
+		if file := executor.FileBeneath(m.Point); file != "" {
+			return file
+		}
+	}
+	return ""
 }
