@@ -30,6 +30,8 @@ type disk struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Root is the owner of its top directory, if that could be read.
 	Root *account `json:"root,omitempty"`
+	// Changed is when its top directory last changed, in Unix seconds, or 0 if that is unknown.
+	Changed int64 `json:"changed,omitempty"`
 	// Type and Point are the configured type and mount point.
 	Type  string `json:"type,omitempty"`
 	Point string `json:"point,omitempty"`
@@ -142,7 +144,7 @@ func (c *nodeCheck) device(ctx context.Context, r executor.Resource, found disk)
 	blank, fresh := collect.Emptiness(f.Device)
 	found.UUID, found.Blank, found.Fresh = collect.FileSystemOn(f.Device), blank && runtime.GOOS == "linux", fresh
 	if top := readTopDirectory(f.Device); top != nil {
-		found.Root, found.Unfinished = &top.owner, top.unfinished()
+		found.Root, found.Unfinished, found.Changed = &top.owner, top.unfinished(), top.changed
 	}
 	if x, ok := c.executors[r.Kind].(executor.ContentChecker); ok {
 		// A member of a RAID may be blank at its beginning, and have its signature at the end.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -81,7 +82,10 @@ func TestRootOwnerIsReadWithoutMounting(t *testing.T) {
 				t.Fatalf("%v: %s", err, out)
 			}
 			if got := readTopDirectory(image); got == nil || got.owner != (account{UID: "70777", GID: "888"}) || got.unfinished() {
-				t.Errorf("got %+v", got)
+				t.Fatalf("got %+v", got)
+			}
+			if changed := time.Unix(readTopDirectory(image).changed, 0); time.Since(changed).Abs() > 24*time.Hour {
+				t.Errorf("the new top directory has the time %v", changed)
 			}
 		})
 	}
@@ -103,9 +107,10 @@ func TestFailedCopyIsRecognizedAndCanBeCompleted(t *testing.T) {
 		}
 		return string(out)
 	}
+	command := moveCommand(image, source)
 	copyAndWant := func(text string, unfinished bool) {
 		t.Helper()
-		if out := run(copyCommand(image, source)); !strings.Contains(out, text) {
+		if out := run(command); !strings.Contains(out, text) {
 			t.Fatalf("want %q, got %s", text, out)
 		}
 		if top := readTopDirectory(image); top == nil || top.unfinished() != unfinished {
@@ -115,9 +120,12 @@ func TestFailedCopyIsRecognizedAndCanBeCompleted(t *testing.T) {
 	run("mkfs.ext4 -q " + image + " 8M && yes | head -c 16M >" + large)
 	copyAndWant("STOP", true)
 	run("echo small >" + large)
-	copyAndWant("The copy is complete.", false)
-	run("echo other >" + large)
-	copyAndWant("STOP", false) // a complete copy is never overwritten
+	copyAndWant("The copy is complete.\nThe original is now in "+source+".old", false)
+	run("grep small " + source + ".old/large && test -d " + source + " -a ! -e " + large)
+	copyAndWant("already been made", false)
+	run("rm -r " + source + ".old && echo other >" + large)
+	copyAndWant("no complete copy", false) // a complete copy is never overwritten
+	run("grep other " + large)
 }
 
 func TestLocalDataNamesTheProcessThatUsesIt(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -46,8 +47,8 @@ func TestCopyIsAdvisedOnlyWhereTheDataIs(t *testing.T) {
 	mounted.Steps = []api.PreflightStep{{Node: "b", Command: "umount /data"}}
 	agent.Running, agent.Unstoppable = true, true
 
-	wantSteps(t, "only b has files", []report{none, few}, "b: mkfs", "b: d=")
-	wantSteps(t, "it runs on b", []report{few, many.runningOn("b")}, "b: systemctl stop", "b: mkfs", "b: d=")
+	wantSteps(t, "only b has files", []report{none, few}, "b: mkfs", "b: if test")
+	wantSteps(t, "it runs on b", []report{few, many.runningOn("b")}, "b: systemctl stop", "b: mkfs", "b: if test", "a: mv /data /data.old")
 	wantSteps(t, "it runs nowhere", []report{few, many}, "a: #", "b: #")
 	wantSteps(t, "it runs on both", []report{few.runningOn("a"), many.runningOn("b")}, "a: systemctl stop", "b: systemctl stop", "a: #", "b: #")
 	wantSteps(t, "a new installation runs", []report{few.runningOn("a"), many}, "a: systemctl stop", "a: #", "b: #")
@@ -55,10 +56,10 @@ func TestCopyIsAdvisedOnlyWhereTheDataIs(t *testing.T) {
 	wantSteps(t, "a local file system, in doubt", []report{few, mounted}, "a: #", "b: #")
 	wantSteps(t, "no command stops the agent", []report{none, agent}, "b: #")
 	wantSteps(t, "another process", []report{none, many.withDisk(func(d *disk) { d.Local.Process = "db (pid 7)" })}, "b: #")
-	wantSteps(t, "an empty file system", []report{none.withDisk(fresh), few.withDisk(fresh)}, "b: d=")
+	wantSteps(t, "an empty file system", []report{none.withDisk(fresh), few.withDisk(fresh)}, "b: if test")
 	wantSteps(t, "b was not checked", []report{few.withDisk(fresh)}, "a: #")
 	unfinished := func(d *disk) { d.Blank, d.Unfinished, d.UUID = false, true, "u" }
-	wantSteps(t, "an interrupted copy", []report{none.withDisk(unfinished), few.withDisk(unfinished)}, ": #", "b: d=")
+	wantSteps(t, "an interrupted copy", []report{none.withDisk(unfinished), few.withDisk(unfinished)}, ": #", "b: if test")
 	wantSteps(t, "its source is gone", []report{none.withDisk(unfinished), none.withDisk(unfinished)}, ": #")
 	wantSteps(t, "no data at all", []report{none.withDisk(fresh), none.withDisk(fresh)})
 }
@@ -80,6 +81,26 @@ func TestOwnerIDComesFromTheData(t *testing.T) {
 	wantSteps(t, "the ids are taken", []report{taken, node(of8, "8", "18")}, "a: getent passwd", "a: #")
 	wantSteps(t, "the disk does not show it", []report{node(ofRoot, "7", "17"), node(ofRoot, "8", "17")}, "a: #", "b: #")
 	wantSteps(t, "no node has the disk's id", []report{node(of9, "7", "17"), node(of9, "7", "17")}, "a: #")
-	wantSteps(t, "the data is still on b", []report{node(blankDiskAnd(0), "7", "17"), node(blankDiskAnd(5), "8", "17")}, "b: mkfs", "b: d=", "a: usermod -u 8 db")
+	wantSteps(t, "the data is still on b", []report{node(blankDiskAnd(0), "7", "17"), node(blankDiskAnd(5), "8", "17")}, "b: mkfs", "b: if test", "a: usermod -u 8 db")
 	wantSteps(t, "the data may be on either", []report{node(blankDiskAnd(5), "7", "17"), node(blankDiskAnd(5), "8", "17")}, "a: #", "b: #", "a: #", "b: #")
+}
+
+func TestFilesThatAreNewerThanTheDiskBlockTheGroup(t *testing.T) {
+	for name, tc := range map[string]struct {
+		changed int64
+		local   localData
+		blocks  []bool
+	}{
+		"written after the copy":     {100, localData{Files: 3, Newest: time.Unix(101, 0)}, []bool{true}},
+		"the original of the copy":   {100, localData{Files: 3, Newest: time.Unix(100, 5)}, []bool{false}},
+		"the disk's time is unknown": {0, localData{Files: 3, Newest: time.Unix(101, 0)}, []bool{false}},
+		"only directories":           {100, localData{Files: 3, Newest: time.Unix(101, 0), OnlyDirectories: true}, nil},
+		"set aside":                  {100, localData{}, nil},
+	} {
+		c := comparison{group: &cluster.ResourceGroup{Nodes: []string{"a"}},
+			reports: map[string]report{"a": {Disks: map[string]disk{"/dev/x": {UUID: "u", Point: "/data", Changed: tc.changed, Local: tc.local}}}}}
+		if got := c.steps(); !slices.EqualFunc(got, tc.blocks, func(s api.PreflightStep, blocks bool) bool { return s.Blocks == blocks }) {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
 }

@@ -11,12 +11,16 @@ import (
 // walkLimit bounds the look at a directory, which may hold millions of files.
 const walkLimit = 3 * time.Second
 
+const timeLayout = "2006-01-02 15:04:05 UTC"
+
 // localData describes what a node has below a mount point, where the shared disk would hide it.
 type localData struct {
 	// Files counts directories too.
 	Files  int       `json:"files,omitempty"`
 	Bytes  int64     `json:"bytes,omitempty"`
 	Newest time.Time `json:"newest,omitzero"`
+	// OnlyDirectories says that none of them holds data.
+	OnlyDirectories bool `json:"only_directories,omitempty"`
 	// Partial says that the count was cut short.
 	Partial bool `json:"partial,omitempty"`
 	// Process names one that uses the files.
@@ -24,7 +28,7 @@ type localData struct {
 }
 
 func (l localData) String() string {
-	text := fmt.Sprintf("%d files, %.1f MiB, last changed %s", l.Files, float64(l.Bytes)/(1<<20), l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))
+	text := fmt.Sprintf("%d files, %.1f MiB, last changed %s", l.Files, float64(l.Bytes)/(1<<20), l.Newest.UTC().Format(timeLayout))
 	if l.Partial {
 		return "at least " + text
 	}
@@ -43,6 +47,7 @@ func readLocalData(ctx context.Context, dir string) localData {
 			l.Partial = l.Partial || err != nil
 			return ctx.Err()
 		}
+		l.OnlyDirectories = e.IsDir() && (l.OnlyDirectories || l.Files == 0)
 		l.Files++
 		if info, err := e.Info(); err == nil { // a running application may have removed it
 			l.Bytes += info.Size()

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"math"
 	"os"
 )
 
@@ -17,6 +18,8 @@ const (
 type topDirectory struct {
 	owner account
 	mode  uint16
+	// changed is its ctime in Unix seconds. A copy sets it last, so the disk has been written at least until then.
+	changed int64
 }
 
 // unfinished reports whether the directory has no permissions, which is how copyCommand marks an incomplete copy.
@@ -64,16 +67,20 @@ func extTopDirectory(r io.ReaderAt, super []byte) *topDirectory {
 	id := func(low, high int) string {
 		return fmt.Sprint(uint32(le.Uint16(inode[high:]))<<16 | uint32(le.Uint16(inode[low:])))
 	}
-	return &topDirectory{owner: account{UID: id(0x2, 0x78), GID: id(0x18, 0x7a)}, mode: le.Uint16(inode)}
+	return &topDirectory{owner: account{UID: id(0x2, 0x78), GID: id(0x18, 0x7a)}, mode: le.Uint16(inode), changed: int64(le.Uint32(inode[0xc:]))}
 }
 
 // xfsTopDirectory reads the inode sb_rootino. It is in the first allocation group, where its number is its position.
 func xfsTopDirectory(r io.ReaderAt, super []byte) *topDirectory {
 	be := binary.BigEndian
-	inode := readAt(r, int64(be.Uint32(super[60:]))*int64(be.Uint16(super[104:])), 16) // the low half, times sb_inodesize
+	inode := readAt(r, int64(be.Uint32(super[60:]))*int64(be.Uint16(super[104:])), 128) // the low half, times sb_inodesize
 	if string(inode[:2]) != "IN" || be.Uint16(inode[2:])&modeType != modeDirectory {
 		return nil
 	}
 	owner := account{UID: fmt.Sprint(be.Uint32(inode[8:])), GID: fmt.Sprint(be.Uint32(inode[12:]))}
-	return &topDirectory{owner: owner, mode: be.Uint16(inode[2:])}
+	changed := int64(be.Uint32(inode[48:]))
+	if inode[4] >= 3 && be.Uint64(inode[120:])&0x8 != 0 { // the flag bigtime: nanoseconds since the earliest 32-bit time
+		changed = int64(be.Uint64(inode[48:])/1e9) + math.MinInt32
+	}
+	return &topDirectory{owner: owner, mode: be.Uint16(inode[2:]), changed: changed}
 }

@@ -109,7 +109,7 @@ var (
 	// aCommand matches a line that a user may want to copy, other than a usage line or a table row. Such a line is not
 	// wrapped.
 	aCommand = regexp.MustCompile(`^\s*(?:[#$] )?(?:clmgr|systemctl|modprobe) [^\[|]*$|` +
-		`^  (?:# .{1,76}$|echo \S+ >|d=\$\(mktemp |mkdir -p |mkfs\.|umount \S*/|sed -i |usermod -u |groupmod -g |ip address |chfs -|(?:apt-get|dnf|yum|zypper) install )`)
+		`^  (?:# .{1,76}$|echo \S+ >|d=\$\(mktemp |if test -e |mv \S*/|mkdir -p |mkfs\.|umount \S*/|sed -i |usermod -u |groupmod -g |ip address |chfs -|(?:apt-get|dnf|yum|zypper) install )`)
 	// aMark matches a line prefix after which continuation lines are aligned: "ERROR: ", "fix: ", "- ".
 	aMark = regexp.MustCompile(`^\s*(?:[^\s:]{1,12}:|[-*]) +`)
 	aGap  = regexp.MustCompile(`\S {2,}`)
