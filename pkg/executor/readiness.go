@@ -49,6 +49,8 @@ type Report struct {
 type Warning struct {
 	Kind                 WarningKind
 	Why, Advice, Command string
+	// Down says that the application counts as running although its service is known not to run.
+	Down bool
 }
 
 // A WarningKind classifies a Warning.

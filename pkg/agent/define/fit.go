@@ -37,6 +37,9 @@ type fitRequest struct {
 	Definition *cluster.Definition `json:"definition,omitempty"`
 	Node       string              `json:"node,omitempty"`
 	Running    map[string]bool     `json:"running,omitempty"`
+	// Former has an entry for each application whose agent is new to its group: the agent that it replaces, or "". It is
+	// empty if the change is forced.
+	Former map[string]string `json:"former,omitempty"`
 }
 
 // fitAnswer lists the faults by application name.
@@ -55,6 +58,7 @@ func lookAtFit(ctx context.Context, executors executor.Registry, q fitRequest) f
 	for i := range q.Controllers {
 		if a := &q.Controllers[i]; groupOf(q.Definition, a.Name) != nil {
 			grouped[a.Name] = true
+			out.addUmbrella(ctx, executors, q, a)
 		} else {
 			out.addUngrouped(ctx, executors, a)
 		}
@@ -91,6 +95,42 @@ func (out fitAnswer) addUngrouped(ctx context.Context, executors executor.Regist
 	default:
 		out.Lacks[a.Name] = err.Error()
 	}
+}
+
+// addUmbrella refuses a unit that only starts others, if nothing would notice their failure, or if it replaces its only
+// part. That part has been taken from its umbrella for the cluster, so it would not start again.
+func (out fitAnswer) addUmbrella(ctx context.Context, executors executor.Registry, q fitRequest, a *cluster.ApplicationController) {
+	former, isNew := q.Former[a.Name]
+	x, ok := executors[executor.KindOf(a)].(executor.Preflighter)
+	if !isNew || !ok {
+		return
+	}
+	p := x.Preflight(ctx, executor.Resource{Kind: executor.KindOf(a), Name: a.Name, App: a})
+	watched := slices.ContainsFunc(q.Definition.MonitorsOf(a), func(m cluster.ApplicationMonitor) bool { return m.Type != "agent" })
+	if p.Umbrella && (!watched || len(p.Instead) == 1 && sameAgent(former, p.Instead[0])) {
+		out.Faults[a.Name] = fmt.Sprintf("application %s: %s. Use AGENT=%s, or override this with -f", a.Name, p.Why,
+			strings.ReplaceAll(strings.Join(p.Instead, " or AGENT="), ".service", ""))
+	}
+}
+
+// sameAgent reports whether two spellings name one agent.
+func sameAgent(a, b string) bool {
+	x, _ := cluster.ParseAgent(a) // what is no agent equals no agent
+	y, _ := cluster.ParseAgent(b)
+	return x == y
+}
+
+// formerAgents returns the Former of a fitRequest.
+func formerAgents(before, d *cluster.Definition) map[string]string {
+	former := map[string]string{}
+	for _, a := range d.ApplicationControllers {
+		if groupOf(before, a.Name) == nil {
+			former[a.Name] = ""
+		} else if old := before.ApplicationController(a.Name).Agent; !sameAgent(old, a.Agent) {
+			former[a.Name] = old
+		}
+	}
+	return former
 }
 
 // behindLink reports whether a file or its directory is a symbolic link.
@@ -148,11 +188,11 @@ func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error
 		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
 			strings.Join(behind, ", "))
 	}
-	return defs.fits(ctx, defs.View().Definition, d, c.File)
+	return defs.fits(ctx, defs.View().Definition, d, c.File, c.Force)
 }
 
 // fits asks this node and the other members. Each fault is reported with all the nodes that found it.
-func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition, file string) error {
+func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition, file string, force bool) error {
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
 	var mu sync.Mutex
@@ -174,6 +214,9 @@ func (defs *Definitions) fits(ctx context.Context, before, d *cluster.Definition
 			continue
 		}
 		q.Definition, q.Node, q.Running = d, node, readiness.Running(view, node)
+		if !force {
+			q.Former = formerAgents(before, d)
+		}
 		wg.Go(func() {
 			answer, err := member.Ask[fitAnswer](ctx, defs.Member, node, rpcFit, q)
 			if err != nil {

@@ -252,7 +252,7 @@ func (c *Checker) ofReport(it item, report executor.Report) []Finding {
 	})
 	for _, w := range report.Warnings {
 		if w.Kind != executor.NoProcess || !watched {
-			out = append(out, Finding{Kind: warningKinds[w.Kind], Resource: it.Resource, Why: w.Why, Advice: w.Advice, Command: w.Command})
+			out = append(out, Finding{Kind: warningKinds[w.Kind], Resource: it.Resource, Why: w.Why, Advice: w.Advice, Command: w.Command, Down: w.Down})
 		}
 	}
 	return out

@@ -33,6 +33,8 @@ type Finding struct {
 	Why, Advice, Command string
 	// Missing is the file that the node lacks, if that is the fault.
 	Missing string
+	// Down says that the application counts as running although its service is known not to run.
+	Down bool
 }
 
 // Check returns the number of the verification check that reports the finding.
@@ -99,6 +101,9 @@ func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool)
 		c.Advice = strings.Replace(c.Advice, "this node", node, 1)
 	case NotMonitored:
 		c.What = fmt.Sprintf("application %s is not monitored on %s", r.Name, node)
+		if f.Down {
+			c.What, c.Critical = fmt.Sprintf("application %s counts as running on %s, but its service is down", r.Name, node), true
+		}
 	default:
 		return c, false
 	}

@@ -103,7 +103,7 @@ func (x *Units) Survey(ctx context.Context, list []executor.Resource) []executor
 		}
 		reports[i] = executor.Report{Err: x.validate(list[i], u, related), Status: res.Status, Detail: res.Detail,
 			Names: asAgents(u.names), StopsToo: asAgents(slices.Concat(u.requiredBy, u.boundBy, u.parts)),
-			Warnings: slices.Concat(x.startWarnings(u, related), processWarnings(list[i], u))}
+			Warnings: slices.Concat(x.startWarnings(u, related), x.processWarnings(ctx, list[i], u))}
 	}
 	return reports
 }
@@ -217,16 +217,24 @@ func (x *Units) startWarnings(u unit, related map[string]unit) []executor.Warnin
 }
 
 // processWarnings finds a service that stays active whatever happens, because systemd has no process to watch.
-func processWarnings(r executor.Resource, u unit) []executor.Warning {
+func (x *Units) processWarnings(ctx context.Context, r executor.Resource, u unit) []executor.Warning {
 	if u.active != "active" || u.sub != "exited" {
 		return nil
 	}
 	w := executor.Warning{Kind: executor.NoProcess,
 		Why:    fmt.Sprintf("the unit %s is active (exited): systemd watches no process of it, and would not notice a failure", u.name),
 		Advice: "Add a monitor of type process or custom", Command: "clmgr help add application_monitor"}
+	if parts := x.partsOf(ctx, u); len(parts) > 0 {
+		list, err := x.showAll(ctx, surveyScope, askTimeout, parts)
+		u.parts = parts
+		w.Down = err == nil && !slices.ContainsFunc(list, func(p unit) bool { return p.active != "inactive" && p.active != "failed" })
+	}
 	if len(u.parts) > 0 {
 		w.Why += ". Its parts are " + strings.Join(u.parts, ", ")
 		w.Advice = "Use the unit that runs the service instead, or add a monitor of type process or custom"
+	}
+	if w.Down {
+		w.Why += ", and none of them runs"
 	}
 	if len(u.parts) == 1 {
 		w.Command = fmt.Sprintf("clmgr modify application_controller %s AGENT=systemd:%s", r.Name, u.parts[0])

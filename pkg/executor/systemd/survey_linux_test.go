@@ -118,7 +118,16 @@ func TestSurvey(t *testing.T) {
 		m.do(t, "disable", "umbrella")
 		m.do(t, "start", "umbrella", "postgresql@99-test")
 		got := survey(umbrella).Warnings
-		if len(got) != 1 || got[0].Kind != executor.NoProcess || !strings.Contains(got[0].Why, "postgresql@99-test.service") {
+		if len(got) != 1 || got[0].Kind != executor.NoProcess || got[0].Down || !strings.Contains(got[0].Why, "postgresql@99-test.service") {
+			t.Errorf("the umbrella has the warnings %+v", got)
+		}
+	})
+	t.Run("an umbrella whose part has stopped", func(t *testing.T) {
+		r := m.unit(t, "roof", "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true", "Wants=tile.service\n")
+		m.unit(t, "tile", sleeps, "PartOf=roof.service\n")
+		m.do(t, "start", "roof", "tile")
+		m.do(t, "stop", "tile")
+		if got := survey(r).Warnings; len(got) != 1 || !got[0].Down {
 			t.Errorf("the umbrella has the warnings %+v", got)
 		}
 	})
