@@ -103,6 +103,9 @@ type Config struct {
 	// starts it again, using the method or the start script.
 	Cleanup func(ctx context.Context, method string) error
 	Restart func(ctx context.Context, method string) error
+	// AwaitStorage blocks while the application lacks storage that it needs, or until the context is done. No restart is
+	// made or counted meanwhile. It may be nil.
+	AwaitStorage func(ctx context.Context)
 	// Report is called for each event, in order. It must not block.
 	Report func(Event)
 	// Running means that the application is known to be running already (it was adopted). It then gets only the

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -39,6 +40,20 @@ func TestSuspectApplicationIsReportedWhenHealthy(t *testing.T) {
 		w.Stop()
 		if got := f.seen(); len(got) != 1 || got[0] != "0s recovered" {
 			t.Errorf("it said %q", got)
+		}
+	})
+}
+
+func TestNoRestartIsMadeOrCountedWithoutStorage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fake{health: func(time.Duration) Outcome { return Outcome{Exit: 1, Err: errors.New("no database")} }}
+		conf := f.config(cluster.ApplicationMonitor{Name: "m", Type: TypeCustom, MonitorMethod: "/m"})
+		conf.Running, conf.AwaitStorage = true, func(ctx context.Context) { <-ctx.Done() }
+		w := Watch(t.Context(), conf)
+		time.Sleep(time.Hour)
+		w.Stop()
+		if got := f.seen(); len(got) != 1 || f.restarts != 0 {
+			t.Errorf("it made %d restarts, and said %q", f.restarts, got)
 		}
 	})
 }

@@ -241,6 +241,9 @@ func (w *Watcher) handle(ctx context.Context, f finding) bool {
 	m := &w.c.Monitors[f.monitor]
 	for {
 		w.report(f.monitor, f.kind, "", f.detail)
+		if w.awaitStorage(ctx) != nil {
+			return false
+		}
 		policy := &w.policies[f.monitor]
 		if policy.Failed(time.Now()) == GiveUp {
 			w.notify(ctx, m, f.detail)
@@ -272,10 +275,20 @@ func (w *Watcher) restart(ctx context.Context, m *cluster.ApplicationMonitor) er
 	if err := w.c.Cleanup(ctx, m.CleanupMethod); err != nil {
 		return fmt.Errorf("clean up before the restart: %w", err)
 	}
+	if err := w.awaitStorage(ctx); err != nil { // the pause and the cleanup take time
+		return err
+	}
 	if err := w.c.Restart(ctx, m.RestartMethod); err != nil {
 		return fmt.Errorf("start again: %w", err)
 	}
 	return nil
+}
+
+func (w *Watcher) awaitStorage(ctx context.Context) error {
+	if w.c.AwaitStorage != nil {
+		w.c.AwaitStorage(ctx)
+	}
+	return ctx.Err()
 }
 
 // notify runs the notify method in another goroutine, so that nothing waits for a mail to be sent.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
@@ -190,4 +191,31 @@ func TestLossesUnderFaults(t *testing.T) {
 			})
 		})
 	}
+}
+
+// An operator leaves a suspended group with its application stopped and its file system unmounted. Started like that,
+// a database would accept writes to the files beneath the mount point.
+func TestApplicationIsNotRestartedWithoutItsFileSystem(t *testing.T) {
+	inBubble(t, options{seed: 64}, func(r *rig) {
+		r.mustRedefine(func(d *cluster.Definition) {
+			*d.ApplicationController("g1_app") = cluster.ApplicationController{Name: "g1_app", Agent: "ocf:test:db"}
+		})
+		application, mounted := r.has("n1", executor.KindOCF, "g1_app"), r.has("n1", executor.KindFileSystem, "g1_fs")
+		r.await(looks, "the agent runs it", application)
+		time.Sleep(looks)
+		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
+		time.Sleep(time.Second)
+		r.lose("n1", executor.KindOCF, "g1_app")
+		r.lose("n1", executor.KindFileSystem, "g1_fs")
+		since := r.eventsSeen()
+		r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
+		r.await(looks, "the application runs", application)
+		if !mounted() {
+			t.Error("the application was started without its file system")
+		}
+		r.restoredOnce(since, "file system g1_fs")
+		if said := r.sentences(since, "server_restart"); len(said) > 0 {
+			t.Errorf("its monitor restarted it: %q", said)
+		}
+	})
 }

@@ -107,6 +107,10 @@ func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []ex
 			continue
 		}
 		err := ctx.Err()
+		if fs, found := gs.missingMount(ctx, r); found {
+			err = errors.New(SayResource(fs) + " is not mounted")
+			gs.Losses.LookAgain(fs.Kind)
+		}
 		if err == nil {
 			res := gs.needs.Worker.StartResource(ctx, t, r)
 			if err = res.Err; err == nil && res.Status != executor.Running {

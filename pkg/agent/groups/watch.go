@@ -112,6 +112,7 @@ func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running
 	w, r, key := g.Watch, p.resource, resources.Key(p.resource)
 	c := g.suspicious(gs.needs.Worker.MonitorConfig(view.Definition, r, w.Generation, running))
 	c.Memory = g.memoryOf(key)
+	c.AwaitStorage = func(ctx context.Context) { gs.awaitMounts(ctx, r) }
 	c.Report = func(e monitor.Event) {
 		gs.OnLoop(func() {
 			if g.Watch == w && w.posts[key] == p { // otherwise it has been replaced since
@@ -167,6 +168,7 @@ func (gs *Groups) ReconcileWatches(view *state.State) {
 		generation := g.Watch.Generation
 		gs.endWatch(g)
 		gs.beginWatch(view, name, generation, true)
+		gs.Losses.LookAgain(executor.KindFileSystem, executor.KindAllFileSystems) // the operator may have left one unmounted
 		gs.Shared.StatusChanged()
 	}
 }

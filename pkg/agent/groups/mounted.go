@@ -1,0 +1,56 @@
+package groups
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+// An application must not be restarted while a file system below it is not mounted. It would use the node's own files
+// beneath the mount point, and whatever it wrote there would be hidden by the next mount. Restoring the file system
+// restarts the application (restore.go).
+
+// mountProbeLimit keeps a file system that does not answer from delaying a restart for long.
+const mountProbeLimit = 2 * time.Second
+
+// missingMount returns a file system that the group acquires before the application, and that is known not to be
+// mounted. One that a change has yet to add does not count. It is safe for concurrent use.
+func (gs *Groups) missingMount(ctx context.Context, app executor.Resource) (missing executor.Resource, found bool) {
+	view := gs.View()
+	t, err := gs.needs.Worker.Target(view.Definition, app.Group, 0)
+	if err != nil {
+		return missing, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, mountProbeLimit)
+	defer cancel()
+	inst := view.Instance(app.Group, gs.Name())
+	for _, stage := range t.Stages() {
+		if slices.ContainsFunc(stage, func(r executor.Resource) bool { return lookKey(r) == lookKey(app) }) {
+			break
+		}
+		for _, r := range stage {
+			if (r.FileSystem != nil || r.All != nil) && !changing(&inst, r) && gs.needs.Worker.Step(ctx, r, resources.JobProbe).Status == executor.Stopped {
+				return r, true
+			}
+		}
+	}
+	return missing, false
+}
+
+// awaitMounts blocks until the application has its file systems, or the context is done.
+func (gs *Groups) awaitMounts(ctx context.Context, app executor.Resource) {
+	for {
+		r, found := gs.missingMount(ctx, app)
+		if !found {
+			return
+		}
+		gs.Losses.LookAgain(r.Kind)
+		if sleep.For(ctx, lookAgain) != nil {
+			return
+		}
+	}
+}
