@@ -193,29 +193,36 @@ func TestLossesUnderFaults(t *testing.T) {
 	}
 }
 
-// An operator leaves a suspended group with its application stopped and its file system unmounted. Started like that,
-// a database would accept writes to the files beneath the mount point.
+// An operator stops the application and unmounts its file system, perhaps while the group is suspended. Started like
+// that, a database would accept writes to the files beneath the mount point.
 func TestApplicationIsNotRestartedWithoutItsFileSystem(t *testing.T) {
-	inBubble(t, options{seed: 64}, func(r *rig) {
-		r.mustRedefine(func(d *cluster.Definition) {
-			*d.ApplicationController("g1_app") = cluster.ApplicationController{Name: "g1_app", Agent: "ocf:test:db"}
+	for _, suspend := range []bool{true, false} {
+		inBubble(t, options{seed: 64}, func(r *rig) {
+			r.mustRedefine(func(d *cluster.Definition) {
+				d.ApplicationMonitors = []cluster.ApplicationMonitor{{Name: "mon", Type: "agent", MonitorInterval: time.Second}}
+				*d.ApplicationController("g1_app") = cluster.ApplicationController{Name: "g1_app", Agent: "ocf:test:db", Monitors: []string{"mon"}}
+			})
+			application, mounted := r.has("n1", executor.KindOCF, "g1_app"), r.has("n1", executor.KindFileSystem, "g1_fs")
+			r.await(looks, "the agent runs it", application)
+			time.Sleep(looks)
+			if suspend {
+				r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
+				time.Sleep(time.Second)
+			}
+			since := r.eventsSeen()
+			r.lose("n1", executor.KindFileSystem, "g1_fs")
+			r.lose("n1", executor.KindOCF, "g1_app")
+			if suspend {
+				r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
+			}
+			r.await(looks, "the application runs", application)
+			if !mounted() {
+				r.t.Errorf("suspended %v: the application was started without its file system", suspend)
+			}
+			r.await(looks, "it is told", func() bool { return len(r.sentences(since, "resource_restored")) > 0 })
+			if said := r.sentences(since, "server_restart"); len(said) > 0 {
+				r.t.Errorf("suspended %v: its monitor restarted it: %q", suspend, said)
+			}
 		})
-		application, mounted := r.has("n1", executor.KindOCF, "g1_app"), r.has("n1", executor.KindFileSystem, "g1_fs")
-		r.await(looks, "the agent runs it", application)
-		time.Sleep(looks)
-		r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
-		time.Sleep(time.Second)
-		r.lose("n1", executor.KindOCF, "g1_app")
-		r.lose("n1", executor.KindFileSystem, "g1_fs")
-		since := r.eventsSeen()
-		r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
-		r.await(looks, "the application runs", application)
-		if !mounted() {
-			t.Error("the application was started without its file system")
-		}
-		r.restoredOnce(since, "file system g1_fs")
-		if said := r.sentences(since, "server_restart"); len(said) > 0 {
-			t.Errorf("its monitor restarted it: %q", said)
-		}
-	})
+	}
 }

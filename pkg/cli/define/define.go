@@ -67,8 +67,11 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 	}
 	what := strings.TrimSpace(t.What() + " " + t.Name())
 	var notes []string
+	sentence := ""
 	reply, patience, err := edit(ctx, s, what, func(d *cluster.Definition) (err error) {
+		before := d.Clone()
 		notes, err = t.Class.ModifyWithNotes(d, t.Name(), s.Set)
+		sentence = changedSentence(s.Before, before, d)
 		return err
 	})
 	if err != nil {
@@ -80,7 +83,6 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 		}
 	}
 	warnOfSplitNames(s)
-	sentence := " is changed and active on all nodes"
 	if reply.Already {
 		sentence = " has these values"
 	}
