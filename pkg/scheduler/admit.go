@@ -221,14 +221,19 @@ func (m *model) admitDependencies(g *group, move bool) Admission {
 
 // stopFirst returns the commands that make way for a group's move, and that undo this afterwards.
 func stopFirst(m *model, g *group) string {
+	list := inTheWay(m, g)
+	return ". Before the move, run clmgr offline resource_group " + list + "; after it, clmgr online resource_group " + list
+}
+
+// inTheWay lists the running groups that must stop before this one.
+func inTheWay(m *model, g *group) string {
 	var names []string
 	for _, i := range stoppedWith(m, g) {
 		if o := &m.groups[i]; m.isOnline(o) || m.isActive(o) {
 			names = append(names, o.def.Name)
 		}
 	}
-	list := strings.Join(names, ",")
-	return ". Before the move, run clmgr offline resource_group " + list + "; after it, clmgr online resource_group " + list
+	return strings.Join(names, ",")
 }
 
 // admitStop refuses to stop a group that others depend on.
@@ -365,7 +370,11 @@ func (m *model) admitOffline(name, node string) Admission {
 		if g.def.Concurrent() && node != "" && m.servesElsewhere(g, node) {
 			return Admission{}
 		}
-		return m.admitStop(g, "brought offline")
+		a := m.admitStop(g, "brought offline")
+		if a.Refused != "" {
+			a.Refused += ". First run clmgr offline resource_group " + inTheWay(m, g)
+		}
+		return a
 	})
 }
 
