@@ -269,7 +269,7 @@ func repair(c *api.Condition, where string) string {
 	case api.ConditionPing:
 		return "Make " + strings.Join(c.Checks, " or ") + " reachable from " + where
 	case api.ConditionGroup:
-		return "Get " + join(c.Checks) + " to run on " + where
+		return "Get " + join(c.Checks) + " to run on " + where + " (clmgr online resource_group " + strings.Join(c.Checks, ",") + ")"
 	}
 	return "Make " + join(c.Checks) + " succeed on " + where
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scenario"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -31,15 +33,47 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 				return "group " + name + " stays on " + holder + ", because " + why + anyway
 			}
 		}
-	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) < len(view.Definition.ServingNodes()) &&
-		(len(view.Definition.Conditions) > 0 || slices.ContainsFunc(concerns, func(c concern.Raised) bool { return c.Blocks })):
+	case r.Op == api.OpStop && r.Manage == api.ManageMove && len(r.Nodes) > 0 && othersRun(view, view.NodeNames(), r.Nodes):
+		if why := strandsGroup(view, concerns, r.Nodes, now); why != "" {
+			return why + anyway
+		}
+	}
+	return ""
+}
+
+// othersRun reports whether cluster services run on one of the nodes that does not stop.
+func othersRun(view *state.State, nodes, stopping []string) bool {
+	return slices.ContainsFunc(nodes, func(n string) bool { return view.Node(n).Up() && !slices.Contains(stopping, n) })
+}
+
+// strandsGroup says which group could not move if the nodes stopped one after the other, or returns "". It accepts the
+// stop of a group's last running node, and of a group that yields to another by definition.
+func strandsGroup(view *state.State, concerns concern.Board, nodes []string, now time.Time) string {
+	for _, node := range nodes {
+		p, err := scenario.Foresee(view, now, []*state.Command{{NodeServices: &state.NodeServices{Nodes: []string{node}, Stop: state.StopMove}}})
+		after := view // if the stop cannot be foreseen, only the gaps count
+		if err == nil {
+			after = p.After
+		}
 		gaps := scheduler.Gaps(view, now, concerns.Unready())
-		known := scheduler.Gaps(view, now, func(string, string) string { return "" }) // gaps that the operator has arranged
+		known := scheduler.Gaps(view, now, func(string, string) string { return "" })
 		for _, name := range slices.Sorted(maps.Keys(gaps)) {
-			if _, arranged := known[name]; (!arranged || gaps[name].Condition != "" && !gaps[name].ByDesign) && slices.Contains(r.Nodes, gaps[name].Node) {
-				return "cluster services of " + gaps[name].Node + " keep running, because group " + name + " could not move: " + gaps[name].Why + anyway
+			gap, g := gaps[name], view.Definition.Group(name)
+			if gap.Node != node || !othersRun(view, g.Nodes, nodes) {
+				continue
+			}
+			// A gap is about a crash. A planned move needs no proof of death, and the policy BO allows it.
+			_, foreseen := known[name]
+			stays := g.Fallover == cluster.FalloverBringOffline
+			stranded := len(api.Online(places(after, name))) == 0
+			if stranded && stays {
+				gap.Why = "no other node can take it (see clmgr explain " + name + ")"
+			}
+			if !foreseen || gap.Condition != "" || stranded && (stays || !gap.ByDesign) {
+				return "cluster services of " + node + " keep running, because group " + name + " could not move: " + gap.Why
 			}
 		}
+		view = after
 	}
 	return ""
 }

@@ -35,6 +35,11 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 			return out, nil
 		}
 	}
+	if r.Op == api.OpStop { // so that nobody is asked to confirm a stop that is then refused
+		if out.Refused = needlessStop(view, o.Concerns.All(view), r, o.Wall()); out.Refused != "" {
+			return out, nil
+		}
+	}
 	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)
 	if err != nil {
 		return out, err

@@ -23,10 +23,15 @@ func putVerdict(s *api.Status) {
 }
 
 // wanted returns the operator's intent for a group. The operator may have taken it offline, stopped cluster services on
-// all its nodes, or started them without acquiring anything.
+// all its nodes, or started them without acquiring anything. A group that was meant to move to the remaining nodes of
+// the cluster is still wanted, even if none of them is in its list.
 func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) string {
 	if g.Offline {
 		return api.GroupOffline
+	}
+	if !def.Concurrent() && (g.Phase == state.PhaseRecover || g.Phase == state.PhaseError) &&
+		slices.ContainsFunc(view.NodeNames(), func(node string) bool { return view.Node(node).Up() }) {
+		return api.GroupOnline
 	}
 	for _, node := range def.Nodes {
 		n := view.Node(node)

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+)
+
+// confirmStranded asks a user at a terminal before a stop that should move groups takes one out of service. Scripts go
+// on, because a group may be bound to its node on purpose. Whoever stops the last running nodes expects no move.
+func confirmStranded(ctx context.Context, s *session.Session, what string, r api.Request) error {
+	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || !s.AtTerminal() {
+		return nil
+	}
+	names := stranded(ctx, s, r)
+	if len(names) == 0 {
+		return nil
+	}
+	return s.Sure("No other node can take "+console.Join(names)+", so this causes an outage.", what)
+}
+
+// stranded lists the groups that a stop would end while other nodes keep running. It is empty if that is not known.
+func stranded(ctx context.Context, s *session.Session, r api.Request) (names []string) {
+	ctx, cancel := context.WithTimeout(ctx, previewPatience)
+	defer cancel()
+	st, err := s.Client.Status(ctx)
+	if err != nil || !slices.ContainsFunc(st.Nodes, func(n api.Node) bool {
+		return n.State == api.NodeNormal && !n.Witness && !slices.Contains(r.Nodes, n.Name)
+	}) {
+		return nil
+	}
+	p, err := s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Nodes: r.Nodes, Manage: r.Manage})
+	if err != nil {
+		return nil
+	}
+	for i := range p.Groups {
+		if p.Groups[i].Ends() {
+			names = append(names, p.Groups[i].Group)
+		}
+	}
+	return names
+}
