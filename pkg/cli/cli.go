@@ -68,8 +68,17 @@ func runMany(ctx context.Context, env session.Env, c *session.Command) int {
 		if status := runOne(ctx, env, c, one); status != exit.OK {
 			return status
 		}
+		c.Synced = c.Synced || c.Stage && isSync(one)
 	}
 	return exit.OK
+}
+
+func isSync(c *session.Command) bool {
+	if len(c.Words) == 0 {
+		return false
+	}
+	a, err := grammar.FindAction(c.Words[0])
+	return err == nil && a.Name == "sync"
 }
 
 // runOne runs one operation of -M.
@@ -93,7 +102,10 @@ func inherit(c *session.Command, from *session.Command) {
 	c.Force = c.Force || from.Force
 	c.Verbose = c.Verbose || from.Verbose
 	c.NoWait = c.NoWait || from.NoWait
+	c.Synced = from.Synced && !c.Stage
 	c.Stage = c.Stage || from.Stage
+	c.PlanOnly = c.PlanOnly || from.PlanOnly
+	c.Help = c.Help || from.Help
 	c.Yes = c.Yes || from.Yes
 	if c.Timeout == nil {
 		c.Timeout = from.Timeout

@@ -221,6 +221,9 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 	if plan.Version != 0 && plan.Version != now.Version {
 		return exit.Fail(exit.Failed, "%s: nothing was changed, because someone else is changing the definition right now. Try again", what)
 	}
+	if s.PlanOnly {
+		return s.ShowPlanOnly(what, plan)
+	}
 	if s.Form != session.FormJSON {
 		if err := s.ShowPlan(plan); err != nil {
 			return err

@@ -173,6 +173,9 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 	if err := CheckOptions(s, t); err != nil {
 		return err
 	}
+	if err := checkRestraint(s, t); err != nil {
+		return err
+	}
 	idleOptions(s, t)
 	if t.Operation.Verbatim {
 		s.Verbatim()
@@ -183,7 +186,10 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 			return err
 		}
 	}
-	return t.Operation.Run(ctx, s, t)
+	if err := t.Operation.Run(ctx, s, t); !errors.Is(err, session.ErrPlanShown) {
+		return err
+	}
+	return nil
 }
 
 // checkListChanges refuses += and -= where they would be taken for a plain =.

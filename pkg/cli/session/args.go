@@ -41,6 +41,7 @@ type Command struct {
 	Timeout  *time.Duration
 	NoWait   bool
 	Stage    bool     // the change waits for a sync
+	Synced   bool     // an earlier operation of -M was a sync, so Stage holds back only changes of the definition
 	Yes      bool     // go on without asking
 	PlanOnly bool     // show and do nothing
 	Newest   bool     // the output includes everything acknowledged before the call

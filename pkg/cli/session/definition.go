@@ -88,7 +88,7 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	if err := change(d); err != nil {
 		return api.Reply{}, nil, err
 	}
-	if d.Equal(before) {
+	if d.Equal(before) && !s.PlanOnly {
 		return api.Reply{Already: true, DefinitionVersion: now.Version}, nil, nil
 	}
 	if err := s.tellOfOthers(what, last, before); err != nil {
@@ -100,6 +100,9 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	text, err := Encode(d)
 	if err != nil {
 		return api.Reply{}, nil, fmt.Errorf("could not write the definition: %w", err)
+	}
+	if s.PlanOnly {
+		return api.Reply{}, nil, s.typedFaults(d, s.showEdit(ctx, what, string(text)))
 	}
 	shown := ""
 	if last != nil {

@@ -1,0 +1,87 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
+)
+
+// ErrPlanShown ends a command with --plan at the point where it would have changed something. It is not a failure.
+var ErrPlanShown = errors.New("nothing was changed (--plan)")
+
+// showEdit shows what a changed definition would do.
+func (s *Session) showEdit(ctx context.Context, what, yaml string) error {
+	plan, err := s.Plan(ctx, api.DefinitionText{YAML: yaml})
+	if err != nil {
+		return err
+	}
+	return s.ShowPlanOnly(what, plan)
+}
+
+// ShowPlanOnly prints the plan of a change of the definition, and returns ErrPlanShown.
+func (s *Session) ShowPlanOnly(what string, plan api.Diff) error {
+	if s.Form == FormJSON {
+		return s.planShown(what, console.WriteJSON(s.Out, plan))
+	}
+	s.writePlan(s.Out, plan)
+	return s.planShown(what, nil)
+}
+
+// showRequest shows what an operator's request would do. It fails if the cluster would refuse the request.
+func (s *Session) showRequest(ctx context.Context, what string, r api.Request) error {
+	if r.Placement != "" {
+		return exit.Fail(exit.Incorrect, "%s: --plan does not work with -o %s; nothing was done", what, r.Placement)
+	}
+	ctx, cancel := s.Limited(ctx)
+	defer cancel()
+	p, err := s.Preview(ctx, r)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: could not get the plan; nothing was done: %w", what, err)
+	case p.Refused != "" && s.Force:
+		return exit.Fail(exit.Failed, "%s: --plan cannot show what -f does. Without -f, this would be refused: %s", what, p.Refused)
+	case p.Refused != "":
+		return exit.Fail(exit.Failed, "%s: this would be refused: %s", what, p.Refused)
+	case s.Form == FormJSON:
+		return s.planShown(what, console.WriteJSON(s.Out, p))
+	}
+	fmt.Fprintln(s.Out, "Plan:")
+	if len(p.Steps)+len(p.Groups) == 0 {
+		fmt.Fprintln(s.Out, "  no group starts or stops")
+	}
+	s.PrintPreview(p)
+	return s.planShown(what, nil)
+}
+
+func (s *Session) planShown(what string, err error) error {
+	if err != nil {
+		return err
+	}
+	if s.Form != FormJSON {
+		fmt.Fprintf(s.Out, "%s: %v\n", console.Printable(what), ErrPlanShown)
+	}
+	return ErrPlanShown
+}
+
+// Preview asks what a request would do.
+func (s *Session) Preview(ctx context.Context, r api.Request) (api.Preview, error) {
+	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage})
+}
+
+// PrintPreview prints the steps of a preview, and where the groups are afterwards.
+func (s *Session) PrintPreview(p api.Preview) {
+	for _, step := range p.Steps {
+		fmt.Fprintln(s.Out, "  "+console.Printable(step.String()))
+	}
+	for _, g := range p.Groups {
+		text := g.String()
+		if g.Why != "" {
+			text += ": " + g.Why
+		}
+		fmt.Fprintln(s.Out, "  then "+console.Printable(text))
+	}
+}
