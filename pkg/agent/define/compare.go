@@ -53,6 +53,7 @@ func (defs *Definitions) diff(who api.Caller, text api.DefinitionText, try func(
 		if d, err = Decode(text.File, text.YAML); err != nil {
 			return api.Diff{}, err
 		}
+		keepSpelling(view, d)
 	}
 	if view.Definition == nil {
 		return api.Diff{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")

@@ -188,7 +188,9 @@ func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error
 		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
 			strings.Join(behind, ", "))
 	}
-	return defs.fits(ctx, defs.View().Definition, d, c.File, c.Force)
+	view := defs.View()
+	keepSpelling(view, d)
+	return defs.fits(ctx, view.Definition, d, c.File, c.Force)
 }
 
 // fits asks this node and the other members. Each fault is reported with all the nodes that found it.
