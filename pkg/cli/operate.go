@@ -127,6 +127,9 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 	}
 	r.Nodes = nodes
 	foretell(ctx, s, r)
+	if err := confirmStranded(ctx, s, t.What(), r); err != nil {
+		return err
+	}
 	return s.Do(ctx, t.What(), r, goal.StopGoal(nodes, r.Manage))
 }
 

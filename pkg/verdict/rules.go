@@ -303,8 +303,13 @@ func moving(step *api.PendingStep) string {
 func groupOffline(j *judge) {
 	j.eachGroup(func(g *api.Group) {
 		if g.Wanted == api.GroupOffline && !serves(g) {
-			j.add(api.Problem{Object: g.Name, What: g.Name + " is offline because an operator stopped it", Why: g.Sentence,
-				Advice: "Start it when it is needed again", Command: "clmgr online resource_group " + g.Name})
+			p := api.Problem{Object: g.Name, What: g.Name + " is offline because an operator stopped it", Why: g.Sentence,
+				Advice: "Start it when it is needed again", Command: "clmgr online resource_group " + g.Name}
+			if len(g.Nodes) > 0 && len(running(j.st, g.Nodes)) == 0 {
+				p.What = g.Name + " is offline because cluster services do not run on " + join(g.Nodes)
+				p.Advice, p.Command = "Start cluster services when it is needed again", "clmgr online node "+g.Nodes[0]
+			}
+			j.add(p)
 		}
 	})
 }
