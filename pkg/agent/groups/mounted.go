@@ -19,21 +19,21 @@ const mountProbeLimit = 2 * time.Second
 
 // missingMount returns a file system that the group acquires before the application, and that is known not to be
 // mounted. One that a change has yet to add does not count. It is safe for concurrent use.
-func (gs *Groups) missingMount(ctx context.Context, app executor.Resource) (missing executor.Resource, found bool) {
-	view := gs.View()
-	t, err := gs.needs.Worker.Target(view.Definition, app.Group, 0)
+func (l *Losses) missingMount(ctx context.Context, app executor.Resource) (missing executor.Resource, found bool) {
+	view := l.View()
+	t, err := l.needs.Worker.Target(view.Definition, app.Group, 0)
 	if err != nil {
 		return missing, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, mountProbeLimit)
 	defer cancel()
-	inst := view.Instance(app.Group, gs.Name())
+	inst := view.Instance(app.Group, l.Name())
 	for _, stage := range t.Stages() {
 		if slices.ContainsFunc(stage, func(r executor.Resource) bool { return lookKey(r) == lookKey(app) }) {
 			break
 		}
 		for _, r := range stage {
-			if (r.FileSystem != nil || r.All != nil) && !changing(&inst, r) && gs.needs.Worker.Step(ctx, r, resources.JobProbe).Status == executor.Stopped {
+			if (r.FileSystem != nil || r.All != nil) && !changing(&inst, r) && l.needs.Worker.Step(ctx, r, resources.JobProbe).Status == executor.Stopped {
 				return r, true
 			}
 		}
@@ -42,13 +42,13 @@ func (gs *Groups) missingMount(ctx context.Context, app executor.Resource) (miss
 }
 
 // awaitMounts blocks until the application has its file systems, or the context is done.
-func (gs *Groups) awaitMounts(ctx context.Context, app executor.Resource) {
+func (l *Losses) awaitMounts(ctx context.Context, app executor.Resource) {
 	for {
-		r, found := gs.missingMount(ctx, app)
+		r, found := l.missingMount(ctx, app)
 		if !found {
 			return
 		}
-		gs.Losses.LookAgain(r.Kind)
+		l.LookAgain(r.Kind)
 		if sleep.For(ctx, lookAgain) != nil {
 			return
 		}

@@ -107,7 +107,7 @@ func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []ex
 			continue
 		}
 		err := ctx.Err()
-		if fs, found := gs.missingMount(ctx, r); found {
+		if fs, found := gs.Losses.missingMount(ctx, r); found {
 			err = errors.New(SayResource(fs) + " is not mounted")
 			gs.Losses.LookAgain(fs.Kind)
 		}
