@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/backoff"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/holdoff"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -104,28 +106,8 @@ func (c *checks) index() {
 				}
 			}
 		}
-		g.retries = g.retries || c.reopens(g)
+		g.retries = g.retries || backoff.Reopens(m.v, g.def, g.st, g.conditions)
 	}
-}
-
-// reopens reports whether a required condition has begun to pass on a node since the group was given up. The group
-// then need not wait for its next retry.
-func (c *checks) reopens(g *group) bool {
-	if g.st.Phase != state.PhaseError || g.st.Retry == nil || g.st.Retry.At.IsZero() {
-		return false
-	}
-	var givenUp uint64
-	for _, i := range g.st.Instances {
-		givenUp = max(givenUp, i.Since)
-	}
-	for _, d := range g.conditions {
-		for _, node := range g.def.Nodes {
-			if r, _ := c.m.v.ConditionOn(d, node); d.Required && r.Passing && r.Index > givenUp {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // look returns the outcome of a condition on a node. For one that names a group it anticipates the plan, so that the
@@ -220,18 +202,6 @@ func (c *checks) any(members []int) bool {
 	return slices.ContainsFunc(members, func(i int) bool { return len(c.m.groups[i].conditions) > 0 })
 }
 
-// holdOff returns how long after a change on one node another node may still report the same. Their checks are up to
-// one interval out of phase, and a report takes a moment to reach the log. The end of a process has no common cause.
-func holdOff(d *cluster.Condition) time.Duration {
-	switch {
-	case len(d.Ping) > 0:
-		return d.Every() + d.Every()/2
-	case d.Script != "":
-		return d.Every() + max(d.Every()/10, 50*time.Millisecond)
-	}
-	return 0
-}
-
 // within reports whether a period is still running, and asks for a new plan at its end. Clocks differ and can be set,
 // so a period that seems to begin far in the future is treated as over.
 func (c *checks) within(from time.Time, period time.Duration) bool {
@@ -255,7 +225,7 @@ func (c *checks) stopRequired() {
 				continue
 			}
 			elsewhere := slices.ContainsFunc(g.list, func(k int) bool { return m.nodes[k].bar == barNone && c.look(g, f.condition, k).outcome == passes })
-			if !elsewhere || !c.within(f.Since, holdOff(f.condition)) {
+			if !elsewhere || !c.within(f.Since, holdoff.Period(f.condition)) {
 				g.leave = leaving{cause: state.CauseCondition, to: -1, why: f.String()}
 				break
 			}
@@ -278,16 +248,7 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 	remaining := c.findings(members, to.node)
 	found = slices.DeleteFunc(found, func(f finding) bool { return f.sharedWith(remaining) })
 	for _, f := range found {
-		// The end of a common cause, too, is noticed by one node first.
-		since, period := f.Since, holdOff(f.condition)
-		if there := c.look(f.group, f.condition, to.node).Since; there.After(since) {
-			// A process that was restarted on both nodes at once is back here too, and needs one more check to count.
-			if d := f.condition; len(d.Processes) > 0 && there.Sub(since) <= time.Duration(d.RiseAfter()+1)*d.Every() {
-				period = d.Every() + d.Every()/10
-			}
-			since = there
-		}
-		if !c.within(since, period) {
+		if !c.within(holdoff.Move(f.condition, f.Since, c.look(f.group, f.condition, to.node).Since)) {
 			return to, f.String(), true
 		}
 	}
@@ -362,24 +323,13 @@ func (c *checks) awaited(members []int, in intent, chosen int) string {
 	return ""
 }
 
-// The first report is expected within the time limit of one check, but at most after longestCheck, plus reportGrace.
-const (
-	longestCheck = 10 * time.Second
-	reportGrace  = 5 * time.Second
-)
-
 // expected reports whether a pending outcome is still worth waiting for. A group may take minutes to start, so a
 // takeover does not wait for that on a node that it has not chosen.
 func (c *checks) expected(f finding, startup bool) bool {
 	if !f.condition.Reported() {
 		return startup
 	}
-	for _, e := range slices.Backward(c.m.v.Events(0)) {
-		if e.Name == state.EventConfiguration || e.Name == state.EventNodeUp && e.Node == f.node {
-			return c.within(e.At, min(f.condition.Every(), longestCheck)+reportGrace)
-		}
-	}
-	return false
+	return c.within(holdoff.FirstReport(c.m.v, f.condition, f.node))
 }
 
 // coming returns a condition of the members whose group is about to be online on the node.

@@ -61,6 +61,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler/rework", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/measure", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/backoff", "pkg/cluster pkg/state"},
+	{"pkg/scheduler/holdoff", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/proof", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/record", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/rehearsal", "pkg/state"},
@@ -266,7 +267,7 @@ var importers = map[string][]string{
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
-	"pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

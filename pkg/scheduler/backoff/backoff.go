@@ -43,3 +43,23 @@ func Never(d *cluster.ResourceGroup, g *state.Group) bool {
 		return mk != nil && mk.Kind == state.MarkApplication
 	})
 }
+
+// Reopens reports whether a required condition has begun to pass on a node since the group was given up. The group
+// then need not wait for its next retry.
+func Reopens(v *state.State, def *cluster.ResourceGroup, g *state.Group, conditions []*cluster.Condition) bool {
+	if g.Phase != state.PhaseError || g.Retry == nil || g.Retry.At.IsZero() {
+		return false
+	}
+	var givenUp uint64
+	for _, i := range g.Instances {
+		givenUp = max(givenUp, i.Since)
+	}
+	for _, d := range conditions {
+		for _, node := range def.Nodes {
+			if r, _ := v.ConditionOn(d, node); d.Required && r.Passing && r.Index > givenUp {
+				return true
+			}
+		}
+	}
+	return false
+}
