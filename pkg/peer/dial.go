@@ -60,6 +60,7 @@ func (p *Peer) dial(ctx context.Context, node, proto string) (net.Conn, string, 
 	p.mu.Lock()
 	p.good[node] = address
 	p.mu.Unlock()
+	p.relays.accepted(node)
 	return c, address, nil
 }
 

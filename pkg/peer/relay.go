@@ -25,6 +25,9 @@ import (
 // lease rule needs to know about it: a grant counts from the moment it was requested, however long it travelled, and a
 // leader still needs a majority to confirm its term.
 //
+// A dead daemon's kernel and a firewall that rejects give the same answer. The caller gets that answer at once, and the
+// relays are asked in the background. If one of them reaches the node, the next round of dialling goes through it.
+//
 // The called member needs no knowledge of relays. A member that is too old to relay lacks the protocol.
 
 const (
@@ -61,9 +64,16 @@ type relays struct {
 	first     int                  // first candidate of the next round
 	old       map[string]time.Time // members found too old to relay, and when
 	returning map[string]bool      // nodes whose direct route is being probed
-	tries     map[string]*try      // by node that no relay has reached
+	tries     map[failure]*try     // for nodes that no relay has reached
 	passed    map[string]int       // currently relayed connections, by requester
 	all       int
+}
+
+// A failure is a node that cannot be dialled directly. Refusals are paced apart from silence, so that the restart of a
+// daemon does not delay the way round a later cut.
+type failure struct {
+	node    string
+	refused bool
 }
 
 // A try says when relays may be asked for a node again.
@@ -76,16 +86,16 @@ type try struct {
 var errTried = errors.New("other paths were tried a moment ago")
 
 // begin reports whether relays may be asked for the node now. If so, the caller must call end.
-func (r *relays) begin(node string) bool {
+func (r *relays) begin(f failure) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := r.tries[node]
+	t := r.tries[f]
 	if t == nil {
 		if r.tries == nil {
-			r.tries = map[string]*try{}
+			r.tries = map[failure]*try{}
 		}
 		t = &try{pause: firstPause}
-		r.tries[node] = t
+		r.tries[f] = t
 	}
 	if t.busy || time.Now().Before(t.after) {
 		return false
@@ -94,16 +104,26 @@ func (r *relays) begin(node string) bool {
 	return true
 }
 
-func (r *relays) end(node string, reached bool) {
+func (r *relays) end(f failure, reached bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if reached {
-		delete(r.tries, node)
+		delete(r.tries, f)
 		return
 	}
-	t := r.tries[node]
+	t := r.tries[f]
 	t.busy, t.after, t.pause = false, time.Now().Add(t.pause), min(2*t.pause, lastPause)
 	r.first++
+}
+
+// accepted records that a node was reached, so that its next refusal is looked into without delay.
+func (r *relays) accepted(node string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f := failure{node: node, refused: true}
+	if t := r.tries[f]; t != nil && !t.busy {
+		delete(r.tries, f)
+	}
 }
 
 // SetRelays names the members that relay for one another when they have no direct route. By default there are none.
@@ -201,7 +221,12 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 			}
 			errs = append(errs, r.err)
 			switch {
-			case begun && running == 0, !begun && !silence(r.err): // the node answered, so its answer is final
+			case begun && running == 0:
+				return nil, "", errors.Join(errs...)
+			case !begun && !silence(r.err): // the caller must not wait to learn that a daemon is dead
+				if rejected(r.err) {
+					p.lookForRelay(node, through)
+				}
 				return nil, "", errors.Join(errs...)
 			case !begun:
 				around.Reset(0)
@@ -222,14 +247,45 @@ func silence(err error) bool {
 	return errors.As(err, &n) && n.Timeout()
 }
 
+// rejected reports whether an answer came from a kernel or a firewall, and not from a daemon. The error number depends
+// on the kind of ICMP message, and on whether the firewall is on this machine.
+func rejected(err error) bool {
+	var errno syscall.Errno
+	return errors.As(err, &errno)
+}
+
+// lookForRelay finds out in the background whether one of the given members reaches a node that refuses this one. If so,
+// that member becomes the last good way.
+func (p *Peer) lookForRelay(node string, through []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f := failure{node: node, refused: true}
+	if p.closed || !p.relays.begin(f) {
+		return
+	}
+	p.wg.Go(func() {
+		c, relay, err := race(p.ctx, through, func(ctx context.Context, relay string) (net.Conn, error) {
+			return p.dialThrough(ctx, relay, node, ProtoPeer)
+		})
+		if err == nil {
+			closeNow(c)
+			p.mu.Lock()
+			p.good[node] = viaRelay + relay
+			p.mu.Unlock()
+		}
+		p.relays.end(f, err == nil)
+	})
+}
+
 // reachThrough connects to a node through the first of the given members that can reach it. known means that one of
 // them reached it recently.
 func (p *Peer) reachThrough(ctx context.Context, through []string, node, proto string, known bool) (_ net.Conn, _ string, err error) {
 	if !known {
-		if !p.relays.begin(node) {
+		f := failure{node: node}
+		if !p.relays.begin(f) {
 			return nil, "", errTried
 		}
-		defer func() { p.relays.end(node, err == nil || errors.Is(ctx.Err(), context.Canceled)) }() // cancelled means that the direct path was faster
+		defer func() { p.relays.end(f, err == nil || errors.Is(ctx.Err(), context.Canceled)) }() // cancelled means that the direct path was faster
 	}
 	c, relay, err := race(ctx, through, func(ctx context.Context, relay string) (net.Conn, error) {
 		return p.dialThrough(ctx, relay, node, proto)

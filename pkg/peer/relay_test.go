@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -159,13 +160,48 @@ func TestRelayRefusesRemovedMembers(t *testing.T) {
 	})
 }
 
-// If a dead process's kernel refuses the connection, no relay is tried.
-func TestRefusedIsNotRelayed(t *testing.T) {
+// A dead daemon's refusal reaches the caller at once, even if the relay is silent.
+func TestRefusalDoesNotWaitForRelays(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.lan.Host("n2").CloseAll()
+		c.lan.Host("n3").PowerOff()
+		for range 20 {
+			start := time.Now()
+			_, _, err := c.peers["n1"].dial(context.Background(), "n2", ProtoPeer)
+			if !errors.Is(err, syscall.ECONNREFUSED) || time.Since(start) > 0 || strings.Contains(err.Error(), viaRelay) {
+				t.Fatalf("after %v: %v", time.Since(start), err)
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+	})
+}
+
+func TestRelayLeadsRoundFirewallThatRejects(t *testing.T) {
+	withRelays(t, func(t *testing.T, c *cluster) {
+		c.lan.Reject("n1", "n2")
+		if _, err := c.call("n1", "n2", "echo", nil, 2*firstBackoff); err != nil {
+			t.Fatal(err)
+		}
+		if _, way, err := c.peers["n1"].dial(context.Background(), "n2", ProtoRaft); way != viaRelay+"n3" {
+			t.Errorf("the log reaches n2 %q: %v", way, err)
+		}
+
+		c.lan.Heal()
+		time.Sleep(3 * lookDirect)
+		c.mustCall("n1", "n2", "echo", "a")
+		if n := c.passed("n3"); n != 0 {
+			t.Errorf("after the repair n3 still passes on %d connections", n)
+		}
+	})
+}
+
+func TestDaemonThatDiesBehindFirewallRefuses(t *testing.T) {
+	withRelays(t, func(t *testing.T, c *cluster) {
+		c.lan.Reject("n1", "n2")
+		c.mustCall("n1", "n2", "echo", "a")
+		c.lan.Host("n2").CloseAll()
 		start := time.Now()
-		_, _, err := c.peers["n1"].dial(context.Background(), "n2", ProtoPeer)
-		if err == nil || time.Since(start) > 50*time.Millisecond || strings.Contains(err.Error(), viaRelay) {
+		if _, _, err := c.peers["n1"].dial(context.Background(), "n2", ProtoPeer); !errors.Is(err, syscall.ECONNREFUSED) || time.Since(start) > 0 {
 			t.Errorf("after %v: %v", time.Since(start), err)
 		}
 	})
@@ -174,9 +210,13 @@ func TestRefusedIsNotRelayed(t *testing.T) {
 // A node that is down puts little load on the relays. They are asked less and less often, however many callers want to
 // reach it.
 func TestRelayAttemptsToDeadNodeBackOff(t *testing.T) {
+	t.Run("machine", func(t *testing.T) { expectBackoff(t, (*fake.Host).PowerOff) })
+	t.Run("daemon", func(t *testing.T) { expectBackoff(t, (*fake.Host).CloseAll) })
+}
+
+func expectBackoff(t *testing.T, kill func(*fake.Host)) {
 	withRelays(t, func(t *testing.T, c *cluster) {
 		c.mustCall("n1", "n2", "echo", "a")
-		c.lan.Host("n2").PowerOff()
 		var asked atomic.Int32
 		server := c.peers["n3"].server
 		today := server.GetConfigForClient
@@ -186,6 +226,7 @@ func TestRelayAttemptsToDeadNodeBackOff(t *testing.T) {
 			}
 			return today(hello)
 		}
+		kill(c.lan.Host("n2"))
 		for range 100 {
 			go func() { _, _ = c.peers["n1"].Dial(context.Background(), "n2", ProtoRaft) }()
 			_, _ = c.call("n1", "n2", "echo", nil, 100*time.Millisecond)

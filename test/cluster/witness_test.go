@@ -131,10 +131,18 @@ func (r *rig) expectBridge(cut [2]string) {
 }
 
 func TestCutOfOneLinkBesideWitnessChangesNoGroup(t *testing.T) {
+	cutEachLink(t, func(r *rig, a, b string) { r.lan.Cut(a, b) })
+}
+
+func TestRejectingFirewallOnOneLinkChangesNoGroup(t *testing.T) {
+	cutEachLink(t, func(r *rig, a, b string) { r.lan.Reject(a, b) })
+}
+
+func cutEachLink(t *testing.T, cut func(r *rig, a, b string)) {
 	inBubbleWith(t, witnessed, func(r *rig) { r.lan.SetDistance("n3", 10*time.Millisecond) }, func(r *rig) {
 		for _, link := range [][2]string{{"n1", "n2"}, {"n1", "n3"}, {"n2", "n3"}} {
 			check, since := r.untouched(), r.eventsSeen()
-			r.lan.Cut(link[0], link[1])
+			cut(r, link[0], link[1])
 			time.Sleep(30 * time.Second)
 			check(fmt.Sprint("the cut of ", link))
 			if dead := r.sentences(since, state.EventNodeDead); len(dead) > 0 {

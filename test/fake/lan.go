@@ -33,6 +33,7 @@ type LAN struct {
 	hosts    map[string]*Host
 	byIP     map[string]*Host
 	cuts     map[path]bool
+	rejects  map[path]bool  // cuts that answer a SYN with a refusal
 	holes    map[string]int // host -> the largest message that still passes to and from it
 	streams  map[*half]struct{}
 	loss     float64
@@ -53,7 +54,7 @@ func NewLAN(networks ...string) *LAN {
 		networks = []string{"net1"}
 	}
 	return &LAN{networks: networks, hosts: map[string]*Host{}, byIP: map[string]*Host{}, cuts: map[path]bool{},
-		holes: map[string]int{}, streams: map[*half]struct{}{}, rng: rand.New(rand.NewPCG(1, 2)), changed: make(chan struct{})}
+		rejects: map[path]bool{}, holes: map[string]int{}, streams: map[*half]struct{}{}, rng: rand.New(rand.NewPCG(1, 2)), changed: make(chan struct{})}
 }
 
 // A Host is a machine with one address on each network.
@@ -105,6 +106,16 @@ func (l *LAN) Cut(a, b string, networks ...string) {
 	l.set(true, networks, path{from: a, to: b}, path{from: b, to: a})
 }
 
+// Reject is like Cut, but new connections are refused, as by a firewall that answers with ICMP "port unreachable".
+func (l *LAN) Reject(a, b string) {
+	l.Cut(a, b)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, n := range l.networks {
+		l.rejects[path{a, b, n}], l.rejects[path{b, a, n}] = true, true
+	}
+}
+
 // CutOneWay silently drops all traffic in one direction between two hosts.
 func (l *LAN) CutOneWay(from, to string, networks ...string) {
 	l.set(true, networks, path{from: from, to: to})
@@ -131,6 +142,7 @@ func (l *LAN) Heal(names ...string) {
 	if len(names) == 0 {
 		l.mu.Lock()
 		clear(l.cuts)
+		clear(l.rejects)
 		clear(l.holes)
 		l.mu.Unlock()
 		l.repath()
@@ -166,6 +178,7 @@ func (l *LAN) set(cut bool, networks []string, paths ...path) {
 	for _, p := range paths {
 		for _, n := range networks {
 			p.network = n
+			delete(l.rejects, p)
 			if cut {
 				l.cuts[p] = true
 			} else {
@@ -401,7 +414,8 @@ func (h *Host) dialOnce(address string) (net.Conn, error) {
 		l.mu.Unlock()
 		return nil, err
 	}
-	if to != h && (!l.open(path{h.name, to.name, network}) || !l.open(path{to.name, h.name, network})) {
+	rejected := l.rejects[path{h.name, to.name, network}] && !h.off && !to.off
+	if to != h && !rejected && (!l.open(path{h.name, to.name, network}) || !l.open(path{to.name, h.name, network})) {
 		l.mu.Unlock()
 		return nil, nil
 	}
@@ -409,7 +423,7 @@ func (h *Host) dialOnce(address string) (net.Conn, error) {
 	if ln == nil {
 		ln = to.listeners[":"+port]
 	}
-	if ln == nil {
+	if ln == nil || rejected {
 		l.mu.Unlock()
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	}
