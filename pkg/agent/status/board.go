@@ -108,6 +108,8 @@ type Volume interface {
 	Status(view *state.State, have bool) *api.Repository
 	// Alive reports whether the repository voter answers.
 	Alive(server string) bool
+	// Readable reports whether this node has found nothing wrong with the device of a volume.
+	Readable(uuid string) bool
 	// Sees reports whether a silent node still writes to the volume.
 	Sees(*state.Node) bool
 }

@@ -58,6 +58,10 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (sentence, command st
 	case !member.Votes(bd.Servers(), server):
 		return fmt.Sprintf("the repository volume %s does not vote yet: "+stop+". It votes when a node reaches %s", repo.Name, "one more vote", repo.Device),
 			"clmgr query repository " + repo.Name
+	case !bd.needs.Volume.Alive(server) && bd.needs.Volume.Readable(repo.UUID):
+		query := "clmgr query repository " + repo.Name
+		return fmt.Sprintf("%s does not see the vote of the repository volume %s, but finds no fault with the device. That is normal for some "+
+			"seconds after the restart of a daemon. If it lasts, another failure stops the cluster: %s", bd.Name(), repo.Name, query), query
 	case !bd.needs.Volume.Alive(server):
 		if backups := d.SpareRepositories(); len(backups) > 0 && !d.Settings.NoRepositoryReplacement {
 			return fmt.Sprintf("the repository volume %s (%s) does not answer: "+stop+". Its backup %s takes its place when no node could use it for %v; "+

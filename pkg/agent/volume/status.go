@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -38,6 +39,10 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 	case vo.needs.Node.Witness:
 		r.Sentence = "a witness does not use the volume, and no leader has said how it is"
 		return r
+	case vo.Readable(def.UUID) && lockedOut(words) && (rep == nil || rep.Text != ""):
+		r.Sentence = "this node waits for the voter's process of its previous daemon to end"
+	case vo.Readable(def.UUID) && rep == nil:
+		r.Sentence = "the voter's process of this node has not reported yet"
 	case rep == nil && words != "":
 		r.Sentence = "this node cannot reach the volume, because its voter ended: " + words
 	case rep == nil:
@@ -53,7 +58,11 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 		r.Sentence += "; the volume that it replaces votes until it does"
 	}
 	if !r.Alive && r.Voter && have {
-		r.Sentence += "; it does not answer. The nodes continue without it, but do not survive another failure"
+		fault := "it does not answer"
+		if vo.Readable(def.UUID) {
+			fault = "its vote is missing, as for some seconds after the restart of a daemon"
+		}
+		r.Sentence += "; " + fault + ". The nodes continue without it, but do not survive another failure"
 	}
 	if r.Replacement = vo.Spares.Replacement(view.Definition, have); r.Alive || r.Replacement == "" {
 		r.Replacement = ""
@@ -62,3 +71,14 @@ func (vo *Volume) Status(view *state.State, have bool) *api.Repository {
 	}
 	return r
 }
+
+// Readable reports whether this node has found nothing wrong with the device of a volume. Its vote may be missing all
+// the same: the voter of a daemon that has died runs on for some seconds, and keeps its successor from starting.
+func (vo *Volume) Readable(uuid string) bool {
+	harmless := func(words string) bool { return words == "" || lockedOut(words) }
+	rep := vo.repo.reportOf(uuid)
+	return vo.disk.trouble.Load() == nil && harmless(vo.repo.lastWords(uuid)) && (rep == nil || harmless(rep.Text))
+}
+
+// lockedOut reports whether a voter's process ended because an earlier one still runs on this machine.
+func lockedOut(words string) bool { return strings.Contains(words, repository.ErrLocked.Error()) }

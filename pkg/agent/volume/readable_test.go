@@ -1,0 +1,36 @@
+package volume
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
+	"github.com/holdfast-ha/holdfast/pkg/repository"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+func TestVoterOfPreviousDaemonIsNoFaultOfTheDevice(t *testing.T) {
+	locked := fmt.Errorf("take the lock of the volume: %w", repository.ErrLocked).Error()
+	hung := repository.ErrHung.Error()
+	for _, c := range []struct {
+		name, ended string
+		report      *voter.Report
+		trouble     *string
+		want        bool
+	}{
+		{name: "no report yet", want: true},
+		{name: "locked out", ended: locked, want: true},
+		{name: "waits for the claim", ended: locked, report: &voter.Report{State: voter.Waiting}, want: true},
+		{name: "locked out by a process that hangs on the device", ended: locked, trouble: &hung},
+		{name: "ended by the device", ended: hung},
+		{name: "cannot read the host", report: &voter.Report{State: voter.Waiting, Text: hung}},
+	} {
+		vo, run := leading(t, state.New()), &voterRun{}
+		run.report.Store(c.report)
+		vo.repo.runs, vo.repo.words = map[string]*voterRun{"id": run}, map[string]string{"id": c.ended}
+		vo.disk.trouble.Store(c.trouble)
+		if got := vo.Readable("id"); got != c.want {
+			t.Errorf("%s: readable is %t", c.name, got)
+		}
+	}
+}
