@@ -19,7 +19,8 @@ type loopState struct {
 	node       ownState // this node's groups, grant and deadman
 	definition *cluster.Definition
 
-	idle int // ticks since the last event
+	idle     int  // ticks since the last event
+	caughtUp bool // since the daemon started, the view has reached the state behind a grant
 }
 
 // progress tells other goroutines whether the loop still runs. It implements grants.Loop.

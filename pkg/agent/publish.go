@@ -32,7 +32,7 @@ func (m *member) sample() metrics.Sample {
 func (m *member) publish(view *state.State, now lease.Instant) {
 	m.shown.WriteHistory(view)
 	m.volume.Publish(view)
-	contact := lastNews(m, now)
+	contact := lastNews(m, view, now)
 	m.shown.NoteSurvived(contact)
 	loc, troubles := m.localNow(now, contact)
 	m.Concerns.Raise(status.OwnTroubles, troubles)
@@ -42,9 +42,15 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 
 // lastNews returns when this node last knew its view to be current, or 0 if it never did. That requires both a grant,
 // which only a leader with a majority gives, and the log, which may be stuck while grants arrive.
-func lastNews(m *member, now lease.Instant) lease.Instant {
+//
+// A daemon that has just started gets grants and heartbeats before it has replayed the log. Its view is empty or old
+// until then.
+func lastNews(m *member, view *state.State, now lease.Instant) lease.Instant {
+	if g, _, _ := m.watchdog.Lease(); g != nil && view.Index >= g.Applied {
+		m.loop.caughtUp = true
+	}
 	ago, heard := m.LastContact()
-	if !heard {
+	if !heard || !m.loop.caughtUp {
 		return 0
 	}
 	return min(m.watchdog.Contact(), now.Add(-ago))

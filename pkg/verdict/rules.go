@@ -33,6 +33,7 @@ const (
 var rules = []rule{
 	{"not_configured", api.SeverityUnknown, aCluster, notConfigured},
 	{"cut_off", api.SeverityUnknown, aCluster, cutOff},
+	{"stale", api.SeverityUnknown, aCluster, starting},
 	{"no_quorum", api.SeverityUnknown, aCluster, witnessAlone},
 	{"no_quorum", api.SeverityUnknown, aCluster, noQuorum},
 	{"stale", api.SeverityUnknown, aCluster, stale},
@@ -90,6 +91,18 @@ func cutOff(j *judge) {
 	j.add(api.Problem{Object: c.Name, What: "no network connects " + c.LocalNode + " to the rest of the cluster",
 		Why:    "the leader reaches it only through the repository volume, so it gives up its groups and does not learn where they run",
 		Advice: "Repair the networks of " + c.LocalNode + ". To see the state of the cluster, run on another node", Command: "clmgr check -v"})
+}
+
+// starting comes before noQuorum, because a daemon without the definition watches no node, and so hears none. It also
+// covers an older daemon, which calls its empty state current.
+func starting(j *judge) {
+	c := &j.st.Cluster
+	if len(j.st.Nodes) > 0 || c.Leader == "" || len(c.Quorum.RefusedBy) > 0 {
+		return
+	}
+	j.blind = true
+	j.add(api.Problem{Object: c.Name, What: "the daemon of " + c.LocalNode + " has started, but has not read the cluster's state yet",
+		Advice: "Wait a few seconds, or run on another node", Command: "clmgr check"})
 }
 
 // noQuorum reports that this node sees too few votes to elect a leader.

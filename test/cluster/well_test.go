@@ -136,3 +136,39 @@ func TestStandbyWithoutDeadmanIsReportedOnAllNodes(t *testing.T) {
 		r.awaitAllWell()
 	})
 }
+
+// watchRestarts kills each daemon in turn, and passes on every status of every node until the cluster has recovered.
+func (r *rig) watchRestarts(look func(node string, st *api.Status)) {
+	for _, victim := range slices.Concat(r.names, r.names) {
+		r.awaitAllWell()
+		r.machines[victim].kill9()
+		r.machines[victim].startAgent()
+		for range 1200 {
+			for _, node := range r.names {
+				if a := r.machines[node].agent(); a != nil {
+					look(node, new(a.Status()))
+				}
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+	r.awaitAllWell()
+}
+
+func TestRestartedDaemonSaysUnknownUntilItHasTheLog(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		version, unknown := r.status().Cluster.DefinitionVersion, 0
+		r.watchRestarts(func(node string, st *api.Status) {
+			if st.Cluster.DefinitionVersion >= version {
+				return
+			}
+			unknown++
+			if v := verdict.Judge(st); v.Severity != api.SeverityUnknown || st.Cluster.State != api.ClusterNotConfigured && !st.Cluster.Stale() {
+				r.fatal("%s has version %d of %d, and says: %s", node, st.Cluster.DefinitionVersion, version, v.Headline)
+			}
+		})
+		if unknown == 0 {
+			t.Error("no daemon was seen without the log")
+		}
+	})
+}

@@ -23,11 +23,14 @@ import (
 
 // Status returns the cluster as this node sees it.
 func (bd *Board) Status() api.Status {
-	view, now, loc := bd.View(), bd.Wall(), bd.local.Load()
+	// Whatever vouches for the view is read first, so that it cannot vouch for an older one.
+	loc, leads := bd.local.Load(), bd.Term() != nil
+	view, now := bd.View(), bd.Wall()
 	bd.history.times.read(view)
 	s := api.Status{Version: bd.version.Load(), Instance: bd.needs.Instance, Time: now}
-	s.Cluster = bd.clusterStatus(view, loc, now)
+	s.Cluster = bd.clusterStatus(view, loc, leads, now)
 	if view.Definition == nil {
+		s.Cluster.State = api.Unknown
 		putVerdict(&s)
 		return s
 	}
@@ -65,7 +68,7 @@ func (bd *Board) Status() api.Status {
 	return s
 }
 
-func (bd *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api.Cluster {
+func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now time.Time) api.Cluster {
 	_, term := bd.needs.Log.Leader()
 	c := api.Cluster{UUID: bd.needs.ClusterUUID, Name: bd.needs.ClusterName, ID: shortID(bd.needs.ClusterUUID), Epoch: view.Epoch, Term: term,
 		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.Params().Stale().Seconds(),
@@ -77,7 +80,8 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, now time.Time) api
 		c.Name, c.SettlingSeconds, c.SlowSeconds = view.Definition.Name, set.SettlingTime.Seconds(), (set.MaxEventTime + set.MaxGroupTime).Seconds()
 	}
 	switch {
-	case bd.Term() != nil:
+	case view.Definition == nil: // nothing is known yet, so it has no age
+	case leads:
 		zero := 0.0
 		c.AgeSeconds = &zero
 	case !loc.Contact.IsZero():
