@@ -225,7 +225,7 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 				return nil, "", errors.Join(errs...)
 			case !begun && !silence(r.err): // the caller must not wait to learn that a daemon is dead
 				if rejected(r.err) {
-					p.lookForRelay(node, through)
+					lookForRelay(p, node, through)
 				}
 				return nil, "", errors.Join(errs...)
 			case !begun:
@@ -256,7 +256,7 @@ func rejected(err error) bool {
 
 // lookForRelay finds out in the background whether one of the given members reaches a node that refuses this one. If so,
 // that member becomes the last good way.
-func (p *Peer) lookForRelay(node string, through []string) {
+func lookForRelay(p *Peer, node string, through []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := failure{node: node, refused: true}
