@@ -313,6 +313,8 @@ func (t *tx) freed(d *cluster.ResourceGroup, node string, how freeing, sentence 
 		g.Phase, g.Intent, g.Tried = PhaseRequest, nil, nil
 	case CauseFailure:
 		g.Intent = nil
+	case CauseCondition: // when it passes again, the fallback policy alone decides whether the group returns
+		forgetPlacement(t, d.Name, func(at string) bool { return at == node })
 	case "":
 		g.Intent = nil
 		if how == freedByRelease && was.State != Unmanaged {
@@ -328,6 +330,15 @@ func (t *tx) freed(d *cluster.ResourceGroup, node string, how freeing, sentence 
 	}
 	if was.State == Unmanaged && how == freedByRelease {
 		g.Phase, g.Intent = PhaseParked, nil // the operator stopped it by hand
+	}
+}
+
+// forgetPlacement forgets the operator's placement of the group or of its same-node set, if its node is one to forget.
+func forgetPlacement(t *tx, group string, forget func(node string) bool) {
+	for _, name := range t.s.Definition.MovesWith(group) {
+		if g := t.s.Groups[name]; g != nil && g.Override != nil && forget(g.Override.Node) {
+			t.group(name).Override = nil
+		}
 	}
 }
 

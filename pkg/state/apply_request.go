@@ -51,15 +51,8 @@ func (t *tx) moveGroup(group, node string, anew bool) {
 // supersede forgets the operator's older placements of the group's same-node set, and its members' failures on the
 // node, because the set moves as a whole.
 func (t *tx) supersede(group, node string) {
-	for _, dep := range t.s.Definition.Dependencies {
-		if !slices.Contains(dep.SameNode, group) {
-			continue
-		}
-		for _, other := range dep.SameNode {
-			g := t.s.Groups[other]
-			if g == nil || other == group {
-				continue
-			}
+	for _, other := range t.s.Definition.MovesWith(group)[1:] {
+		if g := t.s.Groups[other]; g != nil {
 			if g.Override != nil {
 				t.group(other).Override = nil
 			}
@@ -221,8 +214,9 @@ func (t *tx) clearGroup(c *ClearGroup) {
 	t.event(EventExternalStateChange, "", c.Group, "the errors of group %s are cleared by %s", c.Group, t.by())
 	w := t.group(c.Group)
 	w.Dynamic, w.Retry = 0, nil
-	if holder, i := g.Holder(); c.Changes && g.Override != nil && g.Marks[g.Override.Node] != nil && i != nil && i.State == Online && holder != g.Override.Node {
-		w.Override = nil // the move failed, and only its mark kept the planner from stopping the group to retry it
+	if holder, i := g.Holder(); c.Changes && i != nil && i.State == Online {
+		// The move failed, and only its mark kept the planner from stopping the groups to retry it.
+		forgetPlacement(t, c.Group, func(node string) bool { return node != holder && g.Marks[node] != nil })
 	}
 	if c.Restart && !g.Suspended {
 		t.restartFailed(d)

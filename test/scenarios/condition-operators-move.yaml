@@ -1,4 +1,4 @@
-name: an operator cannot move a group to a failing node, and a placement yields to a failure
+name: an operator cannot move a group to a failing node, and a failure ends the placement
 cluster:
   name: demo
   nodes: [node1, node2]
@@ -23,4 +23,4 @@ steps:
       web: {node1: ONLINE, node2: OFFLINE}
   - do: condition-passes proxy node1 node2
     expect:
-      web: {node1: OFFLINE, node2: ONLINE}
+      web: {node1: ONLINE, node2: OFFLINE}
