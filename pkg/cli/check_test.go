@@ -77,7 +77,7 @@ func TestCheckMachineReadableOutput(t *testing.T) {
 		t.Errorf("%+v\n%+v", r, out)
 	}
 	r := l.run("check", "FORMAT=checkmk")
-	want := `1 "Holdfast c1" nodes_up=3;;;0;3|groups_online=1;;;0;1|quorum_spare=1 Services run, with a warning: rg1 is suspended, so no other node takes it over if its node fails; Resume it after the maintenance: clmgr resume resource_group rg1
+	want := `1 "Holdfast c1" nodes_up=3;;;0;3|groups_online=1;;;0;1|quorum_spare=1 rg1 is suspended, so no other node takes it over if its node fails; Resume it after the maintenance: clmgr resume resource_group rg1
 1 "Holdfast c1 group rg1" - rg1 is suspended, so no other node takes it over if its node fails; Resume it after the maintenance: clmgr resume resource_group rg1
 0 "Holdfast c1 group rg2" - rg2 is OFFLINE
 0 "Holdfast c1 node node1" - node1 is NORMAL

@@ -129,7 +129,7 @@ func groupCommands() commands {
 		},
 		"suspend": {
 			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: suspendGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-				Doc: "the cluster watches the groups, but does not start, stop or move them"},
+				Doc: "the cluster does not monitor, start, stop or move the groups. They are shown in their last state"},
 		},
 		"resume": {
 			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: resumeGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},

@@ -180,7 +180,9 @@ func serves(g *api.Group) bool {
 
 func serving(st *api.Status) bool {
 	n := Count(st)
-	return n.Online > 0 && n.Online == n.Groups
+	// Nothing monitors a suspended group, so nobody knows whether its service runs.
+	unknown := slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Suspended && g.Wanted != api.GroupOffline })
+	return n.Online > 0 && n.Online == n.Groups && !unknown
 }
 
 // A judge collects the findings of the rules.

@@ -131,7 +131,7 @@ var scenarios = []scenario{
 	{"reported failure", func(st *api.Status) {
 		st.Concerns = []api.Problem{{Code: "concern", Severity: api.SeverityWarning, Class: "backup", What: "the backup is overdue", Command: "clmgr query backup"}}
 	}, api.SeverityWarning, "concern", "the backup is overdue", "clmgr query backup"},
-	{"suspended", func(st *api.Status) { st.Groups[0].Suspended = true }, api.SeverityWarning, "group_suspended", "Services run, with a warning: app_rg is suspended",
+	{"suspended", func(st *api.Status) { st.Groups[0].Suspended = true }, api.SeverityWarning, "group_suspended", "Warning: app_rg is suspended",
 		"clmgr resume resource_group app_rg"},
 	{"unmanaged group", func(st *api.Status) { st.Groups[0].Instances[0].State = api.GroupUnmanaged }, api.SeverityWarning, "group_unmanaged", "runs unmanaged on node1",
 		"clmgr manage resource_group app_rg"},
