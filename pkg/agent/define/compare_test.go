@@ -56,12 +56,15 @@ resource_groups: [`+group+`]
 	}
 	view := &state.State{Definition: read("{name: g, nodes: [n1, n2], service_ips: [ip1]}", ""), Groups: map[string]*state.Group{
 		"g": {Name: "g", Instances: map[string]*state.Instance{"n1": {Held: true, State: state.Online}}}}}
+	withoutIP2 := view.Definition.Clone()
+	withoutIP2.ServiceIPs = withoutIP2.ServiceIPs[:1]
 	for _, c := range []struct {
 		what               string
 		d                  *cluster.Definition
 		effect, disruptive string
 	}{
 		{"nothing changes", view.Definition, "", ""},
+		{"an unused address is deleted", withoutIP2, "", ""},
 		{"another address", read("{name: g, nodes: [n1, n2], service_ips: [ip2]}", ""), "service_ip ip2 of group g is acquired on node n1",
 			"service_ip ip1 of group g is released on node n1"},
 		{"its node is taken away", read("{name: g, nodes: [n2, n3], service_ips: [ip1]}", ""), "this is refused until the group has moved", ""},

@@ -112,7 +112,9 @@ func resourceText(r executor.Resource) string {
 	var b strings.Builder
 	switch {
 	case r.IP != nil:
-		fmt.Fprintf(&b, "%+v", *r.IP)
+		a := *r.IP
+		a.Services, a.Persistent = nil, "" // these describe other addresses
+		fmt.Fprintf(&b, "%+v", a)
 	case r.VolumeGroup != nil:
 		fmt.Fprintf(&b, "%+v", *r.VolumeGroup)
 	case r.Export != nil:
