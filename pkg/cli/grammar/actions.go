@@ -177,6 +177,7 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 		return err
 	}
 	idleOptions(s, t)
+	warnOfJoinedParams(s, t)
 	if t.Operation.Verbatim {
 		s.Verbatim()
 	}
