@@ -20,10 +20,10 @@ func foretell(ctx context.Context, s *session.Session, r api.Request) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, previewPatience)
 	defer cancel()
-	p, err := s.Preview(ctx, r)
+	p, err := session.Preview(ctx, s, r)
 	if err != nil || p.Refused != "" || len(p.Steps)+len(p.Groups) == 0 {
 		return
 	}
 	fmt.Fprintln(s.Out, "This will happen:")
-	s.PrintPreview(p)
+	session.PrintPreview(s, p)
 }

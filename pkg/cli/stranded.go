@@ -12,7 +12,7 @@ import (
 // confirmStranded asks a user at a terminal before a stop that should move groups takes one out of service. Scripts go
 // on, because a group may be bound to its node on purpose. Whoever stops the last running nodes expects no move.
 func confirmStranded(ctx context.Context, s *session.Session, what string, r api.Request) error {
-	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || !s.AtTerminal() {
+	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || s.PlanOnly || !s.AtTerminal() {
 		return nil
 	}
 	names := stranded(ctx, s, r)

@@ -222,7 +222,7 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 		return exit.Fail(exit.Failed, "%s: nothing was changed, because someone else is changing the definition right now. Try again", what)
 	}
 	if s.PlanOnly {
-		return s.ShowPlanOnly(what, plan)
+		return session.ShowPlanOnly(s, what, plan)
 	}
 	if s.Form != session.FormJSON {
 		if err := s.ShowPlan(plan); err != nil {

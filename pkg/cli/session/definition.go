@@ -102,7 +102,7 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 		return api.Reply{}, nil, fmt.Errorf("could not write the definition: %w", err)
 	}
 	if s.PlanOnly {
-		return api.Reply{}, nil, s.typedFaults(d, s.showEdit(ctx, what, string(text)))
+		return api.Reply{}, nil, s.typedFaults(d, showEdit(ctx, s, what, string(text)))
 	}
 	shown := ""
 	if last != nil {

@@ -14,31 +14,31 @@ import (
 var ErrPlanShown = errors.New("nothing was changed (--plan)")
 
 // showEdit shows what a changed definition would do.
-func (s *Session) showEdit(ctx context.Context, what, yaml string) error {
+func showEdit(ctx context.Context, s *Session, what, yaml string) error {
 	plan, err := s.Plan(ctx, api.DefinitionText{YAML: yaml})
 	if err != nil {
 		return err
 	}
-	return s.ShowPlanOnly(what, plan)
+	return ShowPlanOnly(s, what, plan)
 }
 
 // ShowPlanOnly prints the plan of a change of the definition, and returns ErrPlanShown.
-func (s *Session) ShowPlanOnly(what string, plan api.Diff) error {
+func ShowPlanOnly(s *Session, what string, plan api.Diff) error {
 	if s.Form == FormJSON {
-		return s.planShown(what, console.WriteJSON(s.Out, plan))
+		return planShown(s, what, console.WriteJSON(s.Out, plan))
 	}
 	s.writePlan(s.Out, plan)
-	return s.planShown(what, nil)
+	return planShown(s, what, nil)
 }
 
 // showRequest shows what an operator's request would do. It fails if the cluster would refuse the request.
-func (s *Session) showRequest(ctx context.Context, what string, r api.Request) error {
+func showRequest(ctx context.Context, s *Session, what string, r api.Request) error {
 	if r.Placement != "" {
 		return exit.Fail(exit.Incorrect, "%s: --plan does not work with -o %s; nothing was done", what, r.Placement)
 	}
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
-	p, err := s.Preview(ctx, r)
+	p, err := Preview(ctx, s, r)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: could not get the plan; nothing was done: %w", what, err)
@@ -47,17 +47,17 @@ func (s *Session) showRequest(ctx context.Context, what string, r api.Request) e
 	case p.Refused != "":
 		return exit.Fail(exit.Failed, "%s: this would be refused: %s", what, p.Refused)
 	case s.Form == FormJSON:
-		return s.planShown(what, console.WriteJSON(s.Out, p))
+		return planShown(s, what, console.WriteJSON(s.Out, p))
 	}
 	fmt.Fprintln(s.Out, "Plan:")
 	if len(p.Steps)+len(p.Groups) == 0 {
 		fmt.Fprintln(s.Out, "  no group starts or stops")
 	}
-	s.PrintPreview(p)
-	return s.planShown(what, nil)
+	PrintPreview(s, p)
+	return planShown(s, what, nil)
 }
 
-func (s *Session) planShown(what string, err error) error {
+func planShown(s *Session, what string, err error) error {
 	if err != nil {
 		return err
 	}
@@ -68,12 +68,12 @@ func (s *Session) planShown(what string, err error) error {
 }
 
 // Preview asks what a request would do.
-func (s *Session) Preview(ctx context.Context, r api.Request) (api.Preview, error) {
+func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error) {
 	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage})
 }
 
 // PrintPreview prints the steps of a preview, and where the groups are afterwards.
-func (s *Session) PrintPreview(p api.Preview) {
+func PrintPreview(s *Session, p api.Preview) {
 	for _, step := range p.Steps {
 		fmt.Fprintln(s.Out, "  "+console.Printable(step.String()))
 	}

@@ -18,7 +18,7 @@ import (
 // Do sends an operator's request and waits for its goal.
 func (s *Session) Do(ctx context.Context, what string, r api.Request, g goal.Goal) error {
 	if s.PlanOnly {
-		return s.showRequest(ctx, what, r)
+		return showRequest(ctx, s, what, r)
 	}
 	r.ID = client.NewID() // one ID for all attempts, so the request runs only once
 	r.Force = r.Force || s.Force
