@@ -104,3 +104,15 @@ func TestFilesThatAreNewerThanTheDiskBlockTheGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestDiskOfAnotherServiceIsRecognized(t *testing.T) {
+	for _, owner := range []string{"redis", ""} { // of the mount point; the recipes leave it to root
+		r := report{Users: map[string]account{"redis": {UID: "7"}}, Accounts: map[string]string{"7": "redis", "9": "mysql"},
+			Disks: map[string]disk{"/dev/x": {UUID: "u", Root: &account{UID: "9"}, Owner: owner, OwnedByApplication: owner != ""}}}
+		c := comparison{group: &cluster.ResourceGroup{Nodes: []string{"a"}, FileSystems: []string{"fs"}}, reports: map[string]report{"a": r}}
+		got := c.steps()
+		if len(got) != 1 || got[0].Blocks != (owner != "") || !strings.Contains(got[0].Problem, "belong to mysql") || strings.Contains(got[0].Problem, "usermod") {
+			t.Errorf("owner %q: got %+v", owner, got)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/user"
@@ -49,17 +50,31 @@ func (c *comparison) owner(name string) {
 	c.userID(name, source)
 	c.groupID(name, source)
 	for _, device := range c.devices() {
-		node := c.first(func(r report) bool {
-			d := r.Disks[device]
-			return d.Owner == name && d.OwnedByApplication && d.Root != nil && !d.Fresh
-		})
-		if node == "" {
-			continue
-		}
-		if id := c.reports[node].Disks[device].Root.UID; id != "0" && c.first(func(r report) bool { return r.Users[name].UID == id }) == "" {
-			c.block(node, "", "the files on %s belong to the id %s, which %s has on no node (%s). Give it that id on all nodes (usermod -u), "+
-				"or mount the disk and change the owner of its files (chown)", device, id, name, c.ids(name, func(a account) string { return a.UID }))
-		}
+		c.strangeOwner(name, device)
+	}
+}
+
+// strangeOwner reports a disk whose files belong to an id that the user has on no node. If another account has that id,
+// the disk probably holds another service's data. Only a mount point that the user owns proves that it needs the top
+// directory; otherwise this is a warning.
+func (c *comparison) strangeOwner(name, device string) {
+	filled := func(r report) bool { d := r.Disks[device]; return d.Root != nil && !d.Fresh }
+	needs := c.first(func(r report) bool { d := r.Disks[device]; return filled(r) && d.Owner == name && d.OwnedByApplication })
+	node := cmp.Or(needs, c.first(filled))
+	if node == "" {
+		return
+	}
+	id := c.reports[node].Disks[device].Root.UID
+	if id == "0" || c.first(func(r report) bool { return r.Users[name].UID == id }) != "" {
+		return
+	}
+	switch other := c.reports[node].Accounts[id]; {
+	case other != "" && (needs != "" || c.reports[node].Users[other].UID == ""):
+		c.add(api.PreflightStep{Node: node, Blocks: needs != "", Problem: fmt.Sprintf("the files on %s belong to %s (id %s), not to %s. "+
+			"The disk may hold another service's data: check DEVICE before you change any owner", device, other, id, name)})
+	case needs != "":
+		c.block(node, "", "the files on %s belong to the id %s, which %s has on no node (%s). If this is the right DEVICE, give it that id on all nodes "+
+			"(usermod -u), or mount the disk and change the owner of its files (chown)", device, id, name, c.ids(name, func(a account) string { return a.UID }))
 	}
 }
 
