@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
@@ -78,6 +79,13 @@ func TestClusterUpdatesEveryMetric(t *testing.T) {
 		r.await(2*time.Minute, "the spare volume is in use", r.uses("repo2"))
 		observe(r, time.Second)
 	})
+	conditioned := options{nodes: 2, witnesses: 1, metrics: true, groups: []string{"g1 n1 n2"}, order: ", conditions: [c]",
+		more: "conditions:\n  - {name: c, processes: [haproxy]}"}
+	inBubbleWith(t, conditioned, func(r *rig) {
+		haproxy := &proxy{}
+		haproxy.start()
+		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes = haproxy }}
+	}, func(r *rig) { observe(r, 5*time.Second) })
 	want := slices.DeleteFunc(metrics.Names(), func(name string) bool {
 		// In fake time a step may take no time, so a histogram's sum may be 0.
 		return !strings.HasPrefix(name, "holdfast_") || outOfReach.MatchString(name) || strings.HasSuffix(name, "_sum")
