@@ -97,6 +97,20 @@ func TestLossOfWitnessChangesNoGroup(t *testing.T) {
 	})
 }
 
+// Whoever waits for "All is well" between two reboots must not get it while the witness's daemon is stopped.
+func TestStoppedWitnessIsShownAsSoonAsCrashedOne(t *testing.T) {
+	inBubble(t, witnessed, func(r *rig) {
+		r.awaitAllWell()
+		r.machines["n3"].kill9()
+		time.Sleep(1500 * time.Millisecond)
+		for _, node := range []string{"n1", "n2"} {
+			if v := r.verdictOf(node); !slices.ContainsFunc(v.Problems, func(p api.Problem) bool { return p.Code == "witness_down" }) {
+				r.fatal("%s says: %s", node, v.Headline)
+			}
+		}
+	})
+}
+
 // A witness may share its machine with others, so it never needs a reboot.
 func TestWitnessConfirmedDownComesBackWithoutReboot(t *testing.T) {
 	inBubble(t, witnessed, func(r *rig) {

@@ -149,7 +149,8 @@ func (h *Heartbeats) look(node string) {
 		_, err := member.Ask[[]byte](ctx, h.Member, node, Ping, nil)
 		answer := detector.Answered
 		switch {
-		case errors.Is(err, syscall.ECONNREFUSED):
+		// A refusal buys a daemon time to restart under its groups. A witness has none, and its vote is missing now.
+		case errors.Is(err, syscall.ECONNREFUSED) && !h.IsWitness(node):
 			answer = detector.Refused
 		case err != nil:
 			answer = detector.TimedOut
