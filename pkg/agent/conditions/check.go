@@ -35,6 +35,9 @@ type Pinger interface {
 	Ping(ctx context.Context, addresses []string, wait time.Duration) error
 }
 
+// The exit statuses of a shell that cannot run a command.
+const notExecutable, notFound = 126, 127
+
 // A result is the outcome of one check.
 type result struct {
 	why string // the cause of the failure; empty if the check passed
@@ -42,6 +45,7 @@ type result struct {
 	kind    string
 	unknown bool // the check could not be made, and why says why
 	stuck   bool // the script could not be killed
+	broken  bool // the script, or a command in it, could not be run
 	// awaitEnd, if set, returns nil when the check may no longer pass. Until then it need not be repeated.
 	awaitEnd func(context.Context) error
 }
@@ -83,5 +87,6 @@ func (ch Checker) runScript(ctx context.Context, c *cluster.Condition) result {
 		r.kind = strconv.Itoa(o.Exit)
 	}
 	r.stuck = errors.Is(o.Err, executor.ErrStuck)
+	r.broken = errors.Is(o.Err, executor.ErrUnsafe) || o.Exit == notExecutable || o.Exit == notFound
 	return r
 }

@@ -2,6 +2,8 @@ package conditions
 
 import (
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +29,7 @@ func TestRealScriptSaysWhyItFails(t *testing.T) {
 		{executortest.Script(t, dir, "good", `test "$1 $HOLDFAST_NODE $HOLDFAST_CONDITION" = "a b n1 ok"`), "", time.Minute},
 		{executortest.Script(t, dir, "bad", "echo first; echo no login with password=hunter2; exit 3"), `exit status 3: "no login with`, time.Minute},
 		{executortest.Script(t, dir, "hung", "sleep 1000 & wait"), "timed out after 200ms", 200 * time.Millisecond},
+		{executortest.Script(t, dir, "mistyped", "no-such-command"), "exit status 127", time.Minute},
 		{dir + "/missing", "does not exist", time.Minute},
 		{withMode("plain", 0o644), "is not executable", time.Minute},
 		{withMode("open", 0o777), "can be written by everybody", time.Minute},
@@ -34,6 +37,9 @@ func TestRealScriptSaysWhyItFails(t *testing.T) {
 		r := ch.check(t.Context(), &cluster.Condition{Name: "ok", Script: c.path, Args: []string{"a b"}, Interval: c.limit}, time.Now(), true)
 		if r.passed() != (c.want == "") || !strings.Contains(r.why, c.want) || strings.Contains(r.why, "hunter2") {
 			t.Errorf("%s: the cause is %q, want %q", c.path, r.why, c.want)
+		}
+		if ran := slices.Contains([]string{"good", "bad", "hung"}, filepath.Base(c.path)); r.broken == ran {
+			t.Errorf("%s: broken is %t", c.path, r.broken)
 		}
 	}
 }

@@ -119,7 +119,8 @@ func (cs *Conditions) follow(view *state.State) {
 	cs.raise()
 }
 
-// raise shows the conditions that cannot be checked. Their last verdict stands, because the fault is the daemon's.
+// raise shows the conditions that cannot be checked. A script that cannot run also fails. If the fault is the daemon's,
+// the last verdict stands.
 func (cs *Conditions) raise() {
 	var list []concern.Concern
 	for _, name := range slices.Sorted(maps.Keys(cs.watches)) {

@@ -291,3 +291,16 @@ func TestTryReportsNothingToLog(t *testing.T) {
 		}
 	})
 }
+
+func TestRequiredScriptThatCannotRunIsAConcern(t *testing.T) {
+	inRig(t, definition(cluster.Condition{Name: "ok", Script: "/bin/ok", Interval: time.Second, Required: true}), func(r *rig) {
+		r.start()
+		for _, c := range []struct{ exit, concerns int }{{1, 0}, {notFound, 1}, {1, 0}} {
+			r.set("/bin/ok", c.exit)
+			r.expect(10*time.Second, "ok", "fails")
+			if got := r.Member("b").Concerns.All(r.view()); len(got) != c.concerns {
+				t.Errorf("exit status %d: %v", c.exit, got)
+			}
+		}
+	})
+}

@@ -37,12 +37,14 @@ func (l *looker) run(ctx context.Context, due time.Time) {
 		if ctx.Err() != nil {
 			return
 		}
-		if r.unknown && !unable {
+		// A required script may be meant to fail on standbys, so only a concern shows that it cannot run there at all.
+		impossible := r.unknown || r.broken && l.condition.Required
+		if impossible && !unable {
 			l.unable(r.why)
-		} else if unable && !r.unknown {
+		} else if unable && !impossible {
 			l.unable("")
 		}
-		unable = r.unknown
+		unable = impossible
 		// A process that is replaced by another has not passed for an interval.
 		if replaced := early && r.passed() && l.tally.failing(); !replaced {
 			l.count(r)
