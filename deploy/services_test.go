@@ -66,7 +66,7 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 			c := exec.Command(services, w.action)
 			c.Dir = dir
 			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
-				"HOLDFAST_MARK="+mark, "HOLDFAST_STARTING="+filepath.Join(dir, "starting"),
+				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "HOLDFAST_MARK="+mark, "HOLDFAST_STARTING="+filepath.Join(dir, "starting"),
 				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", w.env)
 			if out, err := c.CombinedOutput(); err != nil { // background processes inherit the pipe, so this waits for them too
 				t.Fatalf("%v\n%s", err, out)
@@ -84,5 +84,30 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 				t.Errorf("the mark for the next boot: %v", err)
 			}
 		})
+	}
+}
+
+func TestStartOfDaemonUndoesItsStop(t *testing.T) {
+	services, err := filepath.Abs("systemd/holdfast-services")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, w := range []struct {
+		job, state string
+		starts     int
+	}{{"stop", "NORMAL", 1}, {"stop", "OFFLINE", 0}, {"stop", "UNMANAGED", 0}, {"restart", "NORMAL", 0}} {
+		dir, calls := fakeBin(t, map[string]string{"clmgr": pretendClmgr, "systemctl": `[ "$1" != list-jobs ] || echo "12 holdfast.service $JOB running"`})
+		for _, action := range []string{"daemon-stop", "daemon-start", "daemon-start"} {
+			c := exec.Command(services, action)
+			c.Dir = dir
+			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
+				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "NODE=node1", "LATE=", "JOB="+w.job, "STATE="+w.state)
+			if out, err := c.CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v\n%s", action, err, out)
+			}
+		}
+		if n := strings.Count(read(t, calls), "systemctl start --no-block holdfast-services.service"); n != w.starts {
+			t.Errorf("%s of a node that is %s: %d starts, want %d", w.job, w.state, n, w.starts)
+		}
 	}
 }
