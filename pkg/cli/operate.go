@@ -127,6 +127,7 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 	}
 	r.Nodes = nodes
 	foretell(ctx, s, r)
+	warnOfNeededVote(ctx, s, r)
 	if err := confirmStranded(ctx, s, t.What(), r); err != nil {
 		return err
 	}

@@ -43,3 +43,22 @@ func stranded(ctx context.Context, s *session.Session, r api.Request) (names []s
 	}
 	return names
 }
+
+// warnOfNeededVote warns before maintenance on a node whose vote cannot be spared. A stop of cluster services keeps the
+// vote, but a reboot often follows.
+func warnOfNeededVote(ctx context.Context, s *session.Session, r api.Request) {
+	if len(r.Nodes) != 1 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, previewPatience)
+	defer cancel()
+	st, err := s.Client.Status(ctx)
+	if err != nil || st.Cluster.Quorum.Spare() != 0 {
+		return
+	}
+	node, q := st.Node(r.Nodes[0]), &st.Cluster.Quorum
+	othersServe := slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.State == api.NodeNormal && !n.Witness && n.Name != r.Nodes[0] })
+	if node != nil && node.Voter && node.State == api.NodeNormal && othersServe && (q.Bridge == "" || q.Bridge == node.Name) {
+		s.Warn("do not reboot %s or stop its daemon now: without it the cluster has too few votes, and stops all groups. To see why: clmgr check -v", node.Name)
+	}
+}

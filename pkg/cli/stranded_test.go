@@ -35,3 +35,21 @@ func TestStopThatStrandsGroupAsksOnlyOnTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestStopOfNodeWarnsIfItsVoteIsNeeded(t *testing.T) {
+	for _, tc := range []struct {
+		alive  int
+		bridge string
+		warns  bool
+	}{{3, "", false}, {2, "", true}, {3, "node1", true}, {3, "node3", false}} {
+		l := newLab(t)
+		l.accept(nil)
+		l.backend.Change(func(st *api.Status) {
+			st.Cluster.Quorum.Alive, st.Cluster.Quorum.Bridge, st.Nodes[0].Voter = tc.alive, tc.bridge, true
+		})
+		got := l.run("--no-wait", "offline", "node", "node1", "MANAGE=move")
+		if got.status != 0 || strings.Contains(got.errors, "do not reboot node1") != tc.warns {
+			t.Errorf("%+v: %d %q", tc, got.status, got.errors)
+		}
+	}
+}
