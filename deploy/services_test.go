@@ -48,11 +48,14 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 		{name: "shutdown with groups left unmanaged", action: "shutdown", env: "STATE=UNMANAGED"},
 		{name: "shutdown without a quorum does not wait for one", action: "shutdown", env: "QUORUM=no", want: offline + " TIMEOUT=0", marked: true},
 		{name: "the daemon is stopped", action: "daemon-stop", env: "JOB=stop", want: "systemctl stop holdfast-services.service"},
+		{name: "the daemon is stopped while cluster services start", action: "daemon-stop", env: "UNIT=activating",
+			want: "systemctl stop holdfast-services.service\n" + offline},
 		{name: "the daemon is restarted", action: "daemon-stop", env: "JOB=restart"},
 		{name: "shutdown without a cluster", action: "shutdown", env: "NODE="},
 	} {
 		t.Run(w.name, func(t *testing.T) {
-			dir, calls := fakeBin(t, map[string]string{"clmgr": pretendClmgr, "systemctl": `case "$1" in list-jobs) echo "12 holdfast.service $JOB running" ;; is-system-running) echo "$SYSTEM" ;; esac`})
+			dir, calls := fakeBin(t, map[string]string{"clmgr": pretendClmgr, "systemctl": `case "$1" in list-jobs) echo "12 holdfast.service $JOB running" ;; is-system-running) echo "$SYSTEM" ;;
+is-active) echo "$UNIT" ;; esac`})
 			mark := filepath.Join(dir, "mark")
 			for path, wanted := range map[string]bool{mark: w.mark, calls: true} {
 				if wanted && os.WriteFile(path, nil, 0o600) != nil {
@@ -67,7 +70,7 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 			c.Dir = dir
 			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
 				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "HOLDFAST_MARK="+mark, "HOLDFAST_STARTING="+filepath.Join(dir, "starting"),
-				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", w.env)
+				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", "JOB=stop", w.env)
 			if out, err := c.CombinedOutput(); err != nil { // background processes inherit the pipe, so this waits for them too
 				t.Fatalf("%v\n%s", err, out)
 			}

@@ -177,7 +177,7 @@ func shutdowns(t *testing.T, all []*machine) {
 	// With holdfast-services.service, which node1 has, stopping the daemon stops cluster services too.
 	n1.must("systemctl", "stop", "holdfast")
 	n2.await("the group has moved", n2.runs)
-	n1.must("systemctl", "start", "holdfast", "holdfast-services")
+	n1.must("systemctl", "start", "holdfast")
 	n1.await("the machine is a node again", n1.takesPart)
 
 	together(all, func(m *machine) {
