@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/lab"
+	hardware "github.com/holdfast-ha/holdfast/test/machines"
 )
 
 // This file has helpers for clusters of machines: the administrator's steps to create one, and a client's view of it.
@@ -148,8 +148,7 @@ func ask(m *machine, target string) *shopper {
 	s := &shopper{t: m.t, out: &strings.Builder{}, err: &strings.Builder{}}
 	s.cmd = exec.Command("nsenter", "-t", fmt.Sprint(m.hub), "-n", filepath.Join(*binDir, "cllab"), "probe", "--here", "-o", "json", "--interval", "20ms", "--min", "500ms", target)
 	s.cmd.Stdout, s.cmd.Stderr = s.out, s.err
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	check(m.t, s.cmd.Start())
+	check(m.t, hardware.StartChild(s.cmd))
 	m.t.Cleanup(func() { _ = s.cmd.Process.Kill() })
 	return s
 }

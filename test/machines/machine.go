@@ -127,7 +127,7 @@ func (m *Machine) Start() error {
 		return err
 	}
 	defer networkReady.Close()
-	if err := cmd.Start(); err != nil {
+	if err := StartChild(cmd); err != nil {
 		return err
 	}
 	m.boots++
@@ -156,7 +156,7 @@ func (m *Machine) firstProcess() *exec.Cmd {
 	if m.room.options.Isolated {
 		cmd.Env = append(cmd.Env, "isolated=yes")
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL,
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true,
 		Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC}
 	return cmd
 }

@@ -95,8 +95,8 @@ func (r *Room) makeDirectory() error {
 
 func (r *Room) makeSwitch() error {
 	r.hub = exec.Command("/bin/sleep", "infinity")
-	r.hub.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Setsid: true, Pdeathsig: syscall.SIGKILL}
-	if err := r.hub.Start(); err != nil {
+	r.hub.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Setsid: true}
+	if err := StartChild(r.hub); err != nil {
 		return err
 	}
 	r.onClose(func() error {
@@ -154,7 +154,6 @@ func (r *Room) Dial(address string, timeout time.Duration) (net.Conn, error) {
 		return nil, err
 	}
 	defer func() {
-		// The thread cannot be discarded instead, because the machines that it has started would die with it.
 		if err := unix.Setns(int(home.Fd()), unix.CLONE_NEWNET); err != nil {
 			panic(err)
 		}
