@@ -75,9 +75,9 @@ func (w *world) metricsAreThere() {
 	w.clmgr("node1", "move", "resource_group", group, "NODE=node2") // some metrics appear only after an operation
 	w.clmgr("node1", "move", "resource_group", group, "NODE=node1")
 	var text string
-	// Failure series appear only after the first failure, and this cluster has no repository volume, notifications or
-	// backups.
-	rare := regexp.MustCompile(`^holdfast_executor_failures_total$|^holdfast_(repository|notifications|backup)_`)
+	// Failure series appear only after the first failure, and this cluster has no repository volume, notifications,
+	// backups, witness or conditions.
+	rare := regexp.MustCompile(`^holdfast_executor_failures_total$|^holdfast_node_witness$|^holdfast_(repository|notifications|backup|condition)_`)
 	w.await("the metrics are there", func() string {
 		r, err := w.Run(w.ctx(), lab.ClientNode, "timeout", "5", "bash", "-c", script)
 		if err != nil {
