@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/cli/foretell"
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
@@ -126,9 +127,9 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 		return err
 	}
 	r.Nodes = nodes
-	foretell(ctx, s, r)
-	warnOfNeededVote(ctx, s, r)
-	if err := confirmStranded(ctx, s, t.What(), r); err != nil {
+	foretell.Steps(ctx, s, r)
+	foretell.WarnOfNeededVote(ctx, s, r)
+	if err := foretell.ConfirmStranded(ctx, s, t.What(), r); err != nil {
 		return err
 	}
 	return s.Do(ctx, t.What(), r, goal.StopGoal(nodes, r.Manage))
@@ -166,7 +167,7 @@ func moveGroups(ctx context.Context, s *session.Session, t *grammar.Target) erro
 		return exit.Fail(exit.Missing, "%s needs NODE=node; usage: %s", t.What(), t.Usage())
 	}
 	r := api.Request{Op: api.OpMove, Groups: t.Names, Node: node}
-	foretell(ctx, s, r)
+	foretell.Steps(ctx, s, r)
 	return s.Do(ctx, t.WhatOf(node), r, goal.OnlineGoal(t.Names, node))
 }
 
@@ -180,7 +181,7 @@ func offlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) e
 	}
 	groups := t.Names
 	r := api.Request{Op: api.OpOffline, Groups: groups, Node: node}
-	foretell(ctx, s, r)
+	foretell.Steps(ctx, s, r)
 	return s.Do(ctx, t.WhatOf(node), r, goal.OfflineGoal(groups, node))
 }
 

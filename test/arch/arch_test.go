@@ -204,6 +204,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/cspoc", "pkg/api pkg/client pkg/attribute pkg/cluster " + cliBase},
 	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/identity pkg/lease"},
 	{"pkg/cli/discover", "pkg/cluster pkg/config pkg/executor pkg/executor/fence pkg/executor/ocf " + cliBase}, // reads agents where clmgr runs
+	{"pkg/cli/foretell", "pkg/api " + cliBase},
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
 	{"pkg/cli/drill", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
 	{"pkg/cli/manual", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/..."},

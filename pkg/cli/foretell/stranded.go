@@ -1,4 +1,4 @@
-package cli
+package foretell
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// confirmStranded asks a user at a terminal before a stop that should move groups takes one out of service. Scripts go
+// ConfirmStranded asks a user at a terminal before a stop that should move groups takes one out of service. Scripts go
 // on, because a group may be bound to its node on purpose. Whoever stops the last running nodes expects no move.
-func confirmStranded(ctx context.Context, s *session.Session, what string, r api.Request) error {
+func ConfirmStranded(ctx context.Context, s *session.Session, what string, r api.Request) error {
 	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || s.PlanOnly || !s.AtTerminal() {
 		return nil
 	}
@@ -44,9 +44,9 @@ func stranded(ctx context.Context, s *session.Session, r api.Request) (names []s
 	return names
 }
 
-// warnOfNeededVote warns before maintenance on a node whose vote cannot be spared. A stop of cluster services keeps the
+// WarnOfNeededVote warns before maintenance on a node whose vote cannot be spared. A stop of cluster services keeps the
 // vote, but a reboot often follows.
-func warnOfNeededVote(ctx context.Context, s *session.Session, r api.Request) {
+func WarnOfNeededVote(ctx context.Context, s *session.Session, r api.Request) {
 	if len(r.Nodes) != 1 {
 		return
 	}

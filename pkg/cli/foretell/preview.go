@@ -1,4 +1,5 @@
-package cli
+// Package foretell tells an operator what a request will do, before it is sent.
+package foretell
 
 import (
 	"context"
@@ -12,9 +13,9 @@ import (
 // previewPatience is how long an operation waits for its optional preview.
 const previewPatience = 2 * time.Second
 
-// foretell shows a user at a terminal what an operation will do. It never prompts, and prints nothing if the preview
+// Steps shows a user at a terminal what an operation will do. It never prompts, and prints nothing if the preview
 // fails, because the operation itself reports errors.
-func foretell(ctx context.Context, s *session.Session, r api.Request) {
+func Steps(ctx context.Context, s *session.Session, r api.Request) {
 	if s.Form != session.FormText || s.Env.Columns == 0 || s.PlanOnly {
 		return
 	}
