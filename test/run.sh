@@ -58,9 +58,9 @@ can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true
 # These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
 machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|script|systemd)(/.*)?)?|pkg/netboot|test/runner)$'
 # These tests take several seconds each, in packages that are quick otherwise.
-slow='^Test(Hostile(Values|Arguments|CommandLines|Files)|AnUnknownOutcomeIsSaid|MonitoringScripts|RefusalsDoNotWashTheRecordAway)$'
+slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
 # These skip themselves under -short.
-full='^Test(MemoryIsBounded|Browser|BrowserOperates)$'
+full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut)$'
 # These have no goroutines that could race.
 sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
 
@@ -90,9 +90,9 @@ lab() {
 race() {
   export CGO_ENABLED=1
   local all bubbles skip=
-  [ -n "$1" ] || skip=$slow
+  [ -n "$1" ] || skip="$slow|Hdisk" # the emulated disks of AIX take minutes under the race detector
   all=$($GO list ./pkg/... ./test/cluster ./test/sim)
-  [ -n "$1" ] || all=$(grep -Ev "$sequential|/test/|/pkg/executor/(aix|ocf)$" <<<"$all")
+  [ -n "$1" ] || all=$(grep -Ev "$sequential|/test/|/pkg/(executor/(aix|linux|ocf)|netboot|nim)$" <<<"$all")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
   tests race-bubbles -race -short -timeout 40m ${skip:+-skip "$skip"} -cpu 1 $bubbles
   tests race -race -short -timeout 20m ${skip:+-skip "$skip"} $(grep -vxF "$bubbles" <<<"$all")

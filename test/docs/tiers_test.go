@@ -28,6 +28,29 @@ func TestTestsListedInTiersExist(t *testing.T) {
 	}
 }
 
+// A test that skips itself under -short runs in CI only while run.sh has its present name.
+func TestTestsNamedInRunScriptExist(t *testing.T) {
+	files, err := filepath.Glob("../../pkg/*/*_test.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var source strings.Builder
+	for _, file := range files {
+		source.WriteString(readText(t, file))
+	}
+	lists := regexp.MustCompile(`(?m)^(?:slow|full)='\^Test\((.*)\)\$'$`).FindAllStringSubmatch(readText(t, "../run.sh"), -1)
+	if len(lists) != 2 {
+		t.Fatalf("run.sh has %d lists of tests, not 2", len(lists))
+	}
+	for _, list := range lists {
+		for name := range strings.SplitSeq(list[1], "|") {
+			if !strings.Contains(source.String(), "\nfunc Test"+name+"(") {
+				t.Errorf("run.sh names Test%s, which does not exist", name)
+			}
+		}
+	}
+}
+
 func TestCIHasLabTestForEachPromise(t *testing.T) {
 	list := readText(t, "../e2e/ci.txt")
 	for n := 1; n <= 16; n++ {
