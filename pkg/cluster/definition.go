@@ -34,6 +34,7 @@ type Definition struct {
 	Backups                []Backup                `json:"backups,omitempty"`
 	Settings               Settings                `json:"settings"`
 	Conditions             []Condition             `json:"conditions,omitempty"`
+	MirroredDisks          []MirroredDisk          `json:"mirrored_disks,omitempty"`
 }
 
 // A Node is a member machine.
@@ -180,6 +181,11 @@ type ApplicationController struct {
 	// MonitorTimeout bounds one call of an agent's monitor. The default is the agent's own timeout, or the monitor's
 	// interval if that is longer.
 	MonitorTimeout time.Duration `json:"monitor_timeout,omitempty"`
+	// Promotable means that the agent runs a primary on the group's holder, and a standby on its other nodes.
+	Promotable bool `json:"promotable,omitempty"`
+	// CopyMethod is the program that checks and repairs a promotable application's copy. The default is the shipped one;
+	// see also NoCopyMethod.
+	CopyMethod string `json:"copy_method,omitempty"`
 }
 
 // An ApplicationMonitor watches an application.

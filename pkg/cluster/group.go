@@ -101,6 +101,8 @@ type ResourceGroup struct {
 
 	// Conditions names what must hold on a node for the group to run there.
 	Conditions []string `json:"conditions,omitempty"`
+	// MirroredDisks has at most one entry, because a group has at most one replicated resource.
+	MirroredDisks []string `json:"mirrored_disks,omitempty"`
 }
 
 // Concurrent reports whether the group may run on several nodes at once.
@@ -155,7 +157,7 @@ type FallbackTimer struct {
 
 // Empty reports whether the group has no resources, so that nothing shows whether it runs.
 func (g *ResourceGroup) Empty() bool {
-	return len(g.ServiceIPs)+len(g.VolumeGroups)+len(g.FileSystems)+len(g.RawDisks)+len(g.NFSExports)+len(g.Applications) == 0
+	return len(g.ServiceIPs)+len(g.VolumeGroups)+len(g.FileSystems)+len(g.RawDisks)+len(g.MirroredDisks)+len(g.NFSExports)+len(g.Applications) == 0
 }
 
 // Name returns a dependency's name, derived from its content: parent/db_rg/child/app_rg, start/a/after/b,

@@ -28,10 +28,12 @@ const (
 	KindRawDisk      Kind = "raw_disk"
 	// KindAllFileSystems covers all file systems of one volume group. The resource is named after the volume group.
 	KindAllFileSystems Kind = cluster.FileSystemsOf
-	KindSubsystem      Kind = "src_subsystem" // an application that AIX's System Resource Controller runs
-	KindOCF            Kind = "ocf_agent"     // an application that an OCF resource agent runs
-	KindUser           Kind = "user_resource" // an application of a type that the administrator has defined
-	KindSystemd        Kind = "systemd_unit"  // an application that is a systemd unit
+	KindSubsystem      Kind = "src_subsystem"    // an application that AIX's System Resource Controller runs
+	KindOCF            Kind = "ocf_agent"        // an application that an OCF resource agent runs
+	KindUser           Kind = "user_resource"    // an application of a type that the administrator has defined
+	KindSystemd        Kind = "systemd_unit"     // an application that is a systemd unit
+	KindPromotable     Kind = "promotable_agent" // an application whose OCF agent runs a primary and standbys
+	KindMirroredDisk   Kind = "mirrored_disk"
 )
 
 // KindOf returns the kind of executor that runs an application, based on its agent's class or else on its scripts.
@@ -43,6 +45,8 @@ func KindOf(a *cluster.ApplicationController) Kind {
 	switch {
 	case err != nil: // such a definition is rejected; no executor is registered for it
 		return ""
+	case a.Promotable:
+		return KindPromotable
 	case n.Class == cluster.AgentOCF:
 		return KindOCF
 	case n.Class == cluster.AgentSystemd:
@@ -67,6 +71,14 @@ type Resource struct {
 	Disk        *cluster.RawDisk
 	Export      *cluster.NFSExport
 	App         *cluster.ApplicationController
+	Mirror      *Mirror
+}
+
+// A Mirror is a mirrored disk as one of its two nodes sees it. The addresses have no prefix length.
+type Mirror struct {
+	cluster.MirroredDisk
+	Node, Address     string
+	Peer, PeerAddress string
 }
 
 // A VolumeGroup is a volume group with the settings from its resource group.

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 // An Entry is one committed log entry.
@@ -94,6 +95,7 @@ type Command struct {
 
 	Concerns *concern.Report `json:"concerns,omitempty"`
 	Migrate  *Migrate        `json:"migrate,omitempty"`
+	Copy     *copies.Command `json:"copy,omitempty"`
 }
 
 // A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one

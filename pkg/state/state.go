@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/state/ring"
 )
 
@@ -274,6 +275,8 @@ type Group struct {
 	// the group is online again. It shows that anything that holder left in storage (the guard of a mount) has no
 	// owner. It frees nothing, which only Held governs, and without it an executor refuses more, never less.
 	Unreleased string `json:"unreleased,omitempty"`
+	// Copies says which copies of the group's replicated resource are current. It is nil if the group has none.
+	Copies *copies.Set `json:"copies,omitempty"`
 }
 
 // A Retry says how often all nodes have failed to take a group, and when they are tried again. It survives a successful

@@ -1,0 +1,45 @@
+package cluster
+
+import "github.com/holdfast-ha/holdfast/pkg/cluster/mirror"
+
+// A MirroredDisk is a block device with one copy on each of its group's two nodes.
+type MirroredDisk = mirror.Disk
+
+// The promotable agents that Holdfast can run. In both, the primary judges its standbys.
+const (
+	AgentPgsql   = "ocf:heartbeat:pgsql"
+	AgentPgsqlms = "ocf:heartbeat:pgsqlms"
+)
+
+// NoCopyMethod, as an application's CopyMethod, switches the shipped method off.
+const NoCopyMethod = "none"
+
+// Replicated describes the one resource of a group that has a copy on each of the group's nodes.
+type Replicated struct {
+	Step
+	// Key identifies the data. When it changes, what the log knows about the copies no longer applies.
+	Key string
+	// Synchronous means that the primary confirms a write only once each current copy has it.
+	Synchronous bool
+}
+
+// MirroredDisk returns the mirrored disk of that name, or nil.
+func (d *Definition) MirroredDisk(name string) *MirroredDisk {
+	return find(d.MirroredDisks, name, func(m *MirroredDisk) string { return m.Name })
+}
+
+// Replicated returns the group's replicated resource, or nil if it has none.
+func (d *Definition) Replicated(g *ResourceGroup) *Replicated {
+	for _, name := range g.MirroredDisks {
+		if m := d.MirroredDisk(name); m != nil {
+			return &Replicated{Step: Step{Class: "mirrored_disk", Name: name}, Key: m.Key(), Synchronous: true}
+		}
+	}
+	for _, name := range g.Applications {
+		if a := d.ApplicationController(name); a != nil && a.Promotable {
+			return &Replicated{Step: Step{Class: "application_controller", Name: name}, Key: a.Agent + "/" + a.Params["pgdata"],
+				Synchronous: a.Agent == AgentPgsql && a.Params["rep_mode"] == "sync"}
+		}
+	}
+	return nil
+}
