@@ -20,6 +20,7 @@ var classTable = []Class{
 	volumeGroupClass(),
 	fileSystemClass(),
 	rawDiskClass(),
+	mirroredDiskClass(),
 	nfsExportClass(),
 	controllerClass(),
 	monitorClass(),

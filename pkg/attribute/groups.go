@@ -13,7 +13,7 @@ import (
 func groupClass() Class {
 	type G = cluster.ResourceGroup
 	startup := enum(Attribute{Name: "STARTUP", Values: []string{"OHN", "OFAN", "OAAN", "OUDP"}, Default: "OHN",
-		Doc: "home node only, first available node, all available nodes, node distribution"}, func(g *G) *cluster.Startup { return &g.Startup }, nil)
+		Doc: "home node only, first available node (the default with replicated data), all available nodes, node distribution"}, func(g *G) *cluster.Startup { return &g.Startup }, nil)
 	plain := startup.write
 	// Policies that the startup policy dictates change with it. FALLOVER and FALLBACK in the same command are set
 	// afterwards.
@@ -81,6 +81,8 @@ func groupClass() Class {
 			Doc: "what happens when the group cannot be stopped: it goes into ERROR and waits for you (error), or the node is reset (reset)"}, func(g *G) *string { return &g.OnReleaseFailure }, nil),
 		names(Attribute{Name: "CONDITIONS", Aliases: []string{"CONDITION"}, Refers: "condition", Doc: "what must hold on a node for the group to run there"},
 			func(g *G) *[]string { return &g.Conditions }),
+		names(Attribute{Name: "MIRRORED_DISK", Aliases: []string{"MIRRORED_DISKS"}, Refers: "mirrored_disk", Doc: "its mirrored disk; the group then has two nodes"},
+			func(g *G) *[]string { return &g.MirroredDisks }),
 	)
 }
 

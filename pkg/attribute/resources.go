@@ -89,6 +89,11 @@ func controllerClass() Class {
 		seconds(Attribute{Name: "MONITOR_TIMEOUT",
 			Doc: "how long the agent may take to check the application; default: the agent's own timeout, or MONITORINTERVAL if that is longer"},
 			func(a *cluster.ApplicationController) *time.Duration { return &a.MonitorTimeout }),
+		boolean(Attribute{Name: "PROMOTABLE", Default: "false",
+			Doc: "a primary runs where its group runs, and a standby on the group's other nodes; for " + cluster.AgentPgsql + " and pgsqlms"},
+			func(a *cluster.ApplicationController) bool { return a.Promotable }, func(a *cluster.ApplicationController, v bool) { a.Promotable = v }),
+		text(Attribute{Name: "COPY_METHOD", Doc: "the program that checks and repairs a promotable application's copy, or none; default: the shipped one"},
+			func(a *cluster.ApplicationController) *string { return &a.CopyMethod }),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)

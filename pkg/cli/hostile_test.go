@@ -35,6 +35,8 @@ file_systems:
   - {name: fs1, device: /dev/vg/lv, mount_point: /data}
 raw_disks:
   - {name: rd1, device: /dev/disk/by-id/wwn-0x5000, owner: oracle}
+mirrored_disks:
+  - {name: md1, disk: /dev/vg0/md1}
 nfs_exports:
   - {name: exp1, directory: /data}
 application_controllers:

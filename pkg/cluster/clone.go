@@ -27,7 +27,7 @@ func (d *Definition) Clone() *Definition {
 		v.PhysicalVolumes = slices.Clone(v.PhysicalVolumes)
 	})
 	c.FileSystems = slices.Clone(d.FileSystems)
-	c.RawDisks = slices.Clone(d.RawDisks)
+	c.RawDisks, c.MirroredDisks = slices.Clone(d.RawDisks), slices.Clone(d.MirroredDisks)
 	c.NFSExports = cloneEach(d.NFSExports, func(n *NFSExport) { n.Clients = slices.Clone(n.Clients) })
 	c.ApplicationControllers = cloneEach(d.ApplicationControllers, func(a *ApplicationController) {
 		a.Params = cloneMap(a.Params)
@@ -45,7 +45,7 @@ func (d *Definition) Clone() *Definition {
 		g.Nodes, g.ServiceIPs = slices.Clone(g.Nodes), slices.Clone(g.ServiceIPs)
 		g.FileSystems, g.Applications = slices.Clone(g.FileSystems), slices.Clone(g.Applications)
 		g.VolumeGroups, g.NFSExports = slices.Clone(g.VolumeGroups), slices.Clone(g.NFSExports)
-		g.RawDisks, g.Conditions = slices.Clone(g.RawDisks), slices.Clone(g.Conditions)
+		g.RawDisks, g.Conditions, g.MirroredDisks = slices.Clone(g.RawDisks), slices.Clone(g.Conditions), slices.Clone(g.MirroredDisks)
 		g.After, g.Serial, g.Parallel = cloneMap(g.After), slices.Clone(g.Serial), slices.Clone(g.Parallel)
 		for k, list := range g.After {
 			g.After[k] = slices.Clone(list)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster/condition"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/mirror"
 )
 
 // Values of Settings.Changes, and of Method.Type.
@@ -58,7 +59,18 @@ func (d *Definition) Defaults() {
 		}
 	}
 	for i := range d.ResourceGroups {
-		d.ResourceGroups[i].defaultPolicies()
+		g := &d.ResourceGroups[i]
+		if g.Startup != OnlineOnAllAvailable && d.Replicated(g) != nil {
+			// The home node's copy may be stale, and a fallback would interrupt the service for nothing.
+			fill(&g.Startup, OnlineOnFirstAvailable)
+			fill(&g.Fallback, NeverFallback)
+		}
+		g.defaultPolicies()
+	}
+	for i := range d.MirroredDisks { // written down, so that it stays when a second network is added
+		if len(d.Networks) == 1 {
+			fill(&d.MirroredDisks[i].Network, d.Networks[0].Name)
+		}
 	}
 	for i := range d.FallbackTimers {
 		fill(&d.FallbackTimers[i].Repeats, "daily")
@@ -130,6 +142,9 @@ func (d *Definition) eachDefault(how treatment) {
 	}
 	for i := range d.RawDisks {
 		usual(how, &d.RawDisks[i].Permissions, DefaultRawDiskPermissions)
+	}
+	for i := range d.MirroredDisks {
+		usual(how, &d.MirroredDisks[i].Port, mirror.DefaultPort)
 	}
 	for i := range d.ApplicationControllers {
 		usual(how, &d.ApplicationControllers[i].StartupMode, "foreground")

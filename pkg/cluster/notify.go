@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/happening"
 )
 
 // MethodNotify is the type of a method that sends event notifications.
@@ -111,7 +113,7 @@ func (v methodRules) notifies(p string, m *Method) {
 	v.distinct(p+"events", m.Events)
 	for i, e := range m.Events {
 		if FindHappening(e) == nil {
-			all := happeningNames()
+			all := happening.Names()
 			v.add(fmt.Sprintf("%sevents[%d]", p, i), "one of "+strings.Join(all, ", "), "unknown event %q%s", Shortened(e), DidYouMean(e, all))
 		}
 	}

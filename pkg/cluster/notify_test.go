@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/happening"
 )
 
 func notifyDefinition(m Method) *Definition {
@@ -111,8 +113,8 @@ func TestMailServers(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	seen := map[string]bool{}
-	for i := range happenings {
-		h := &happenings[i]
+	for _, name := range happening.Names() {
+		h := FindHappening(name)
 		if seen[h.Name] || !slices.Contains(Severities, string(h.Severity)) || h.Severity == SeverityError && h.Advice == "" {
 			t.Errorf("%+v", h)
 		}

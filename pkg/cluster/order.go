@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster/order"
 )
 
-// The order inside a group. By default it is PowerHA's: raw disks, volume groups, service IPs, file systems, exports, applications (with FSBeforeIP
+// The order inside a group. By default it is PowerHA's: the mirrored disk, raw disks, volume groups, service IPs, file systems, exports, applications (with FSBeforeIP
 // file systems before the service IPs; where there are exports, these too); service IPs side by side, and so are file systems that do not need
 // each other; all others one after another as they are listed. A group may say more:
 //
@@ -18,8 +18,8 @@ import (
 //   - Serial: resources come one after another in the order of the list.
 //   - Parallel: applications (or others that come one after another) that need not wait for each other.
 //
-// The release is the reverse. What the resources need by their nature is kept in any case: a file system comes after all volume groups
-// of the group and after the file system that it lies in, an export after the file system that holds its directory.
+// The release is the reverse. What the resources need by their nature is kept in any case: a file system comes after the mirrored disk and
+// all volume groups of the group and after the file system that it lies in, an export after the file system that holds its directory.
 
 // A Step is one resource of a group, by its class and name.
 type Step = order.Step
@@ -30,20 +30,22 @@ type Step = order.Step
 // waits. A nil group has the default order.
 func (g *ResourceGroup) Phase(class string) int {
 	switch class {
-	case "raw_disk", "volume_group":
+	case "mirrored_disk":
 		return 0
+	case "raw_disk", "volume_group":
+		return 1
 	case "service_ip":
 		switch {
 		case g != nil && len(g.NFSExports) > 0:
-			return 5
+			return 6
 		case g != nil && g.FSBeforeIP:
-			return 3
+			return 4
 		}
-		return 1
-	case "file_system", FileSystemsOf:
 		return 2
+	case "file_system", FileSystemsOf:
+		return 3
 	case "nfs_export":
-		return 4
+		return 5
 	}
 	return order.Phases - 1
 }
@@ -69,8 +71,8 @@ func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 	for _, k := range []struct {
 		class string
 		names []string
-	}{{"raw_disk", g.RawDisks}, {"volume_group", g.VolumeGroups}, {"service_ip", g.ServiceIPs}, {"file_system", g.FileSystems},
-		{FileSystemsOf, all}, {"nfs_export", g.NFSExports}, {"application_controller", g.Applications}} {
+	}{{"mirrored_disk", g.MirroredDisks}, {"raw_disk", g.RawDisks}, {"volume_group", g.VolumeGroups}, {"service_ip", g.ServiceIPs},
+		{"file_system", g.FileSystems}, {FileSystemsOf, all}, {"nfs_export", g.NFSExports}, {"application_controller", g.Applications}} {
 		for _, n := range k.names {
 			o.Add(Step{Class: k.class, Name: n}, g.Phase(k.class))
 		}
@@ -104,6 +106,9 @@ func (d *Definition) naturalOrder(o *order.Graph) {
 			for _, g := range groups {
 				o.Need(at, g)
 			}
+		}
+		if at > 0 && o.Steps()[0].Class == "mirrored_disk" && (files[at] != nil || s.Class == "volume_group") {
+			o.Need(at, 0)
 		}
 		if exports[at] != nil { // only the node knows their mount points
 			for _, f := range alls {

@@ -76,6 +76,11 @@ func (d *Definition) references(visit func(reference)) {
 		all("application_controller", p+".applications", owner, &g.Applications)
 		one("network", p+".network", owner, &g.Network)
 		all("condition", p+".conditions", owner, &g.Conditions)
+		all("mirrored_disk", p+".mirrored_disks", owner, &g.MirroredDisks)
+	}
+	for i := range d.MirroredDisks {
+		m := &d.MirroredDisks[i]
+		one("network", fmt.Sprintf("mirrored_disks[%d].network", i), "mirrored_disk "+m.Name, &m.Network)
 	}
 	for i := range d.Conditions {
 		c := &d.Conditions[i]

@@ -1,6 +1,10 @@
 package cluster
 
-import "github.com/holdfast-ha/holdfast/pkg/cluster/mirror"
+import (
+	"cmp"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/mirror"
+)
 
 // A MirroredDisk is a block device with one copy on each of its group's two nodes.
 type MirroredDisk = mirror.Disk
@@ -38,8 +42,17 @@ func (d *Definition) Replicated(g *ResourceGroup) *Replicated {
 	for _, name := range g.Applications {
 		if a := d.ApplicationController(name); a != nil && a.Promotable {
 			return &Replicated{Step: Step{Class: "application_controller", Name: name}, Key: a.Agent + "/" + a.Params["pgdata"],
-				Synchronous: a.Agent == AgentPgsql && a.Params["rep_mode"] == "sync"}
+				Synchronous: a.RepMode() == "sync"}
 		}
 	}
 	return nil
+}
+
+// RepMode returns "sync" or "async" for a promotable application. It is pgsql's parameter rep_mode, whose default here
+// is the mode that loses nothing. pgsqlms does not manage synchronous replication.
+func (a *ApplicationController) RepMode() string {
+	if a.Agent != AgentPgsql {
+		return "async"
+	}
+	return cmp.Or(a.Params["rep_mode"], "sync")
 }

@@ -27,6 +27,11 @@ type Thing struct {
 // Things lists the group's resources by class. Undefined names are skipped.
 func (d *Definition) Things(g *ResourceGroup) []Thing {
 	var out []Thing
+	for _, name := range g.MirroredDisks {
+		if m := d.MirroredDisk(name); m != nil {
+			out = append(out, Thing{Key: m.Key(), Name: "mirrored_disk " + m.Name, Holds: "mirrored disk " + m.Disk})
+		}
+	}
 	for _, name := range g.VolumeGroups {
 		if v := d.VolumeGroup(name); v != nil {
 			out = append(out, Thing{Key: VolumeGroupKey(v.Name), Name: "volume_group " + v.Name, Holds: "volume group " + v.Name})
@@ -105,6 +110,9 @@ func ApplicationKey(a *ApplicationController) string {
 		return "application/" + a.Name
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", a.Params)) // maps are printed in the order of their keys
+	if a.Promotable {
+		return fmt.Sprintf("application/%s/%s/%x/promotable", a.Name, a.Agent, sum[:12])
+	}
 	return fmt.Sprintf("application/%s/%s/%x", a.Name, a.Agent, sum[:12])
 }
 

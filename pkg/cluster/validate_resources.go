@@ -182,6 +182,7 @@ func (v resourceRules) controllers() {
 			}
 		}
 		v.agentMonitors(p, &a)
+		v.promotable(p, &a)
 		if !a.OwnTimes() || a.StartTimeout != 0 {
 			v.within(p+".start_timeout", a.StartTimeout, 7*24*time.Hour)
 		}
@@ -412,6 +413,7 @@ func (v groupRules) sharedResources() {
 		v.listedOnce(p+"volume_groups", "volume_group", g.VolumeGroups, i)
 		v.listedOnce(p+"file_systems", "file_system", g.FileSystems, i)
 		v.listedOnce(p+"raw_disks", "raw_disk", g.RawDisks, i)
+		v.listedOnce(p+"mirrored_disks", "mirrored_disk", g.MirroredDisks, i)
 		v.listedOnce(p+"nfs_exports", "nfs_export", g.NFSExports, i)
 		v.listedOnce(p+"applications", "application_controller", g.Applications, i)
 	}

@@ -22,7 +22,7 @@ var menus = []menu{
 	{"sysmirror", "Holdfast", list("@nodes @resources @services @verification @move @cspoc @status @snapshots @backups @problems @custom")},
 	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @network @persistent_ip @repository @fence_device @fence_agent")},
 	{"resources", "Cluster Applications and Resources",
-		list("@resource_group @dependency @policies @service_ip @application_controller @application_monitor @condition @agent @volume_group @file_system @nfs_export @raw_disk @fallback_timer")},
+		list("@resource_group @dependency @policies @service_ip @application_controller @application_monitor @condition @agent @volume_group @file_system @nfs_export @raw_disk @mirrored_disk @fallback_timer")},
 	{"policies", "Startup, Fallover and Fallback Policies", []entry{{to: "set startup"}, {to: "set failover"}, {to: "set fallback"}, {to: "unset priority"}}},
 	{"services", "Cluster Services", []entry{{to: "online cluster"}, {to: "online node"}, {to: "offline cluster"}, {to: "offline node"},
 		{"!clshowsrv -v", "Show Cluster Services"}, {to: "online migration"}, {to: "offline migration"}}},

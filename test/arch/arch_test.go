@@ -23,7 +23,7 @@ const leaf = "pkg/shorten"
 var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab"}
 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
-const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
+const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
 // cliBase lists the packages that every clmgr command builds on.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
@@ -44,13 +44,16 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/rebuild", ""},
 	{"pkg/cluster/order", ""},
 	{"pkg/cluster/condition", ""},
-	{"pkg/cluster", "pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/zone"},
+	{"pkg/cluster/happening", ""},
+	{"pkg/cluster/mirror", ""},
+	{"pkg/cluster", "pkg/cluster/happening pkg/cluster/mirror pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/zone"},
 	{"pkg/detector", "pkg/lease"},
-	{"pkg/attribute", "pkg/backup pkg/cluster pkg/cluster/condition pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
+	{"pkg/attribute", "pkg/cluster/mirror pkg/backup pkg/cluster pkg/cluster/condition pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
 
 	{layer, "Decisions: Who may hold which group, and where it goes next; as pure as the terms"},
 	{"pkg/state/clients", ""},
 	{"pkg/state/concern", ""},
+	{"pkg/state/copies", ""},
 	{"pkg/state/firing", "pkg/cluster pkg/zone"},
 	{"pkg/state/formats", "pkg/cluster"},
 	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
@@ -268,7 +271,7 @@ var importers = map[string][]string{
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
-	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/state/copies", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

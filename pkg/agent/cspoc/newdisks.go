@@ -214,6 +214,11 @@ func belongsTo(def *cluster.Definition, device string) string {
 			return "the repository volume " + r.Name
 		}
 	}
+	for i := range def.MirroredDisks {
+		if m := &def.MirroredDisks[i]; same(m.Disk) {
+			return "the copy of the mirrored disk " + m.Name
+		}
+	}
 	for i := range def.RawDisks {
 		if r := &def.RawDisks[i]; same(r.Device) {
 			return "the raw disk " + r.Name

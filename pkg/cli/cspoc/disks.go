@@ -137,6 +137,11 @@ func (d *sharedDisk) defined(def *cluster.Definition) string {
 			return "repository " + def.Repositories[i].Name
 		}
 	}
+	for i := range def.MirroredDisks {
+		if is(def.MirroredDisks[i].Disk) {
+			return "mirrored_disk " + def.MirroredDisks[i].Name
+		}
+	}
 	for i := range def.RawDisks {
 		if is(def.RawDisks[i].Device) {
 			return "raw_disk " + def.RawDisks[i].Name

@@ -53,6 +53,9 @@ func ForeignDisks(ctx context.Context, s *session.Session, what, node string) ([
 	for i := range def.Repositories {
 		ids = append(ids, path.Base(def.Repositories[i].Device)) // /dev/pvid/PVID
 	}
+	for i := range def.MirroredDisks {
+		ids = append(ids, def.MirroredDisks[i].Disk)
+	}
 	for i := range def.RawDisks {
 		ids = append(ids, def.RawDisks[i].Device)
 	}

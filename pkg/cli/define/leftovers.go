@@ -12,7 +12,7 @@ import (
 // Deleting a group leaves its resources defined, as in PowerHA.
 
 // resourceClasses are the classes of a group's resources, in an order in which they can be deleted.
-var resourceClasses = []string{"application_controller", "application_monitor", "nfs_export", "file_system", "volume_group", "raw_disk", "service_ip", "condition"}
+var resourceClasses = []string{"application_controller", "application_monitor", "nfs_export", "file_system", "volume_group", "raw_disk", "mirrored_disk", "service_ip", "condition"}
 
 // leftovers returns the commands that delete the resources that were in use before a change, and no longer are.
 func leftovers(before, after *cluster.Definition) []string {

@@ -13,6 +13,7 @@ var Examples = []string{
 	"add persistent_ip admin1 ADDRESS=10.1.1.21 NODE=node1 NETWORK=lan",
 	"add volume_group datavg",
 	"add file_system db_data DEVICE=/dev/datavg/db_data MOUNT_POINT=/db/data TYPE=xfs",
+	"add mirrored_disk shop DISK=/dev/vg0/shop",
 	"add raw_disk db_log DEVICE=/dev/disk/by-id/wwn-0x5000c500a1b2c3d4 OWNER=db2",
 	"add nfs_export db_export DIRECTORY=/db/data CLIENTS=10.1.1.40",
 	"add application_monitor db_watch TYPE=process PROCESSES=postgres OWNER=postgres FAILUREACTION=fallover",

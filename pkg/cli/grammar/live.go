@@ -105,6 +105,7 @@ var LiveAttributes = map[string][]liveAttribute{
 	"service_ip":             {{"CURRENT_NODE", "the node that has it", holder("service_ip")}, {"STATE", "running, stopped, degraded, unknown", held("service_ip")}},
 	"volume_group":           {{"CURRENT_NODE", "the node where it is varied on", holder("volume_group")}, {"STATE", "running, stopped, degraded, unknown", held("volume_group")}},
 	"raw_disk":               {{"CURRENT_NODE", "the node whose application uses it", holder("raw_disk")}, {"STATE", "running, stopped, degraded, unknown", held("raw_disk")}},
+	"mirrored_disk":          {{"CURRENT_NODE", "the node that writes to it", holder("mirrored_disk")}, {"STATE", "running, stopped, degraded, unknown", held("mirrored_disk")}},
 	"nfs_export":             {{"CURRENT_NODE", "the node that exports it", holder("nfs_export")}, {"STATE", "running, stopped, degraded, unknown", held("nfs_export")}},
 	"file_system":            {{"CURRENT_NODE", "the node that has it", holder("file_system")}, {"STATE", "running, stopped, degraded, unknown", held("file_system")}},
 	"application_controller": {{"CURRENT_NODE", "the node that has it", holder("application")}, {"STATE", "the state that clRGinfo -m shows", AppState}},

@@ -15,7 +15,8 @@ const (
 )
 
 // laterClasses are the classes of the definition that Release1 did not have.
-var laterClasses = map[string]Release{"store": Release2, "backup": Release2, "condition": Release3}
+var laterClasses = map[string]Release{"store": Release2, "backup": Release2, "condition": Release3,
+	"mirrored_disk": Release3}
 
 // oldest keeps the candidates of the earliest release among them.
 func oldest[T any](candidates []T, since func(T) Release) []T {

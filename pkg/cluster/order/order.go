@@ -11,7 +11,7 @@ import (
 )
 
 // Phases is how many phases the default order has.
-const Phases = 7
+const Phases = 8
 
 // FileSystemsOf is the class of the step that mounts all file systems of a volume group.
 const FileSystemsOf = "file_systems_of"

@@ -19,6 +19,9 @@ func OfDefinition(d *cluster.Definition) int {
 	if slices.ContainsFunc(d.Nodes, func(n cluster.Node) bool { return n.Witness }) {
 		return 10 // an older leader would declare a witness dead, because it has no deadman
 	}
+	if len(d.MirroredDisks) > 0 || slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.Promotable }) {
+		return 10 // an older leader would start the group on a stale copy
+	}
 	if hasGreatGrandchild(d) {
 		return 10 // an older daemon would call the definition invalid, and refuse every change
 	}
