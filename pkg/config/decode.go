@@ -247,7 +247,7 @@ func (r *report) fillMap(n *node, v reflect.Value, path string) {
 		case f.value.kind == nullNode:
 			r.spoil(f.at, key, "the value is missing; write %s, or remove the key", describe(e.Type()))
 		case free && f.value.kind == scalarNode:
-			e.SetString(f.value.text) // ssl: true is a parameter's text, not our boolean.
+			e.SetString(r.text(f.value, key)) // ssl: true is a parameter's text, not our boolean.
 		default:
 			r.fill(f.value, e, key)
 		}
@@ -275,7 +275,7 @@ func (r *report) fillScalar(n *node, v reflect.Value, path string) {
 		case n.text == "":
 			r.spoil(n.at, path, "the text is empty; write one, or remove the key")
 		default:
-			v.SetString(n.text)
+			v.SetString(r.text(n, path))
 		}
 	case reflect.Bool:
 		b, err := cluster.ParseBool(n.text)
@@ -294,6 +294,20 @@ func (r *report) fillScalar(n *node, v reflect.Value, path string) {
 	default:
 		panic("config: no decoder for " + v.Type().String())
 	}
+}
+
+// text returns the text of a scalar, or the example if it is a marked place.
+func (r *report) text(n *node, path string) string {
+	example, marked := Marked(n.text)
+	switch {
+	case !marked:
+		return n.text
+	case r.draft:
+		r.unfilled++
+	default:
+		r.spoil(n.at, path, "this place is not filled in yet; replace all of %s with the real value", markStart+"..."+markEnd)
+	}
+	return example
 }
 
 func (r *report) fillDuration(n *node, v reflect.Value, path string) {

@@ -60,6 +60,9 @@ type report struct {
 	// fault.
 	spoiled map[string]bool
 	full    bool
+	// draft accepts marked places, and unfilled counts them.
+	draft    bool
+	unfilled int
 }
 
 func newReport(file string) *report {

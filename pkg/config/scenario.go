@@ -45,6 +45,7 @@ var states = []string{"ONLINE", "OFFLINE", "ACQUIRING", "RELEASING", "ERROR", "T
 // simulation parses the steps themselves, and reports its own faults through Fault. Errors are of type Faults.
 func DecodeScenario(name string, data []byte) (*Scenario, error) {
 	r := newReport(name)
+	r.draft = true
 	s := &Scenario{report: r}
 	root, whole := read(r, data)
 	if root == nil {
@@ -75,6 +76,14 @@ func DecodeScenario(name string, data []byte) (*Scenario, error) {
 		s.Start = ScenarioStart
 	}
 	return s, nil
+}
+
+// Unfilled returns the number of marked places in the file, for which their examples were used.
+func (s *Scenario) Unfilled() int {
+	if s.report == nil {
+		return 0
+	}
+	return s.report.unfilled
 }
 
 // isClusterFile tells a cluster file from a scenario, even if a key is mistyped.

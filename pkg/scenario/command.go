@@ -50,6 +50,9 @@ func Command(name string, in io.Reader, asJSON bool, out, errs io.Writer, steps 
 // warnings says where the report may not answer the question that was meant.
 func (r *Report) warnings(doc *config.Scenario) []string {
 	var out []string
+	if doc.Unfilled() > 0 {
+		out = append(out, "the file has places marked FILL_IN, so their examples were used. Fill them in before you apply it")
+	}
 	if doc.Cluster.Undecided() && !doc.AssumeMajority {
 		out = append(out, "a real cluster refuses two nodes without a third vote, so a repository volume was assumed. Add a witness or repositories: to the cluster")
 	}

@@ -197,6 +197,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/snmp/agentx", "pkg/snmp/tree"},
 	{"pkg/snmp/smux", "pkg/snmp/tree"},
 	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
+	{"pkg/importer/...", "pkg/cluster pkg/cluster/condition pkg/config pkg/scrub pkg/secret pkg/importer/..."},
 	{"pkg/cli/exit", "pkg/api pkg/attribute"},
 	{"pkg/cli/console", "pkg/api"},
 	{"pkg/cli/goal", "pkg/api pkg/cli/console pkg/cli/exit pkg/verdict"},
