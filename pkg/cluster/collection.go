@@ -92,7 +92,7 @@ func Below(path, dir string) bool {
 
 // forgetCollections removes a node from the collections before references to it are cleared. A collection limited to
 // this node is deleted, and one that used this node's copy as its source is no longer synchronised automatically.
-func (d *Definition) forgetCollections(node string) {
+func forgetCollections(d *Definition, node string) {
 	d.FileCollections = slices.DeleteFunc(d.FileCollections, func(f FileCollection) bool { return len(f.Nodes) == 1 && f.Nodes[0] == node })
 	for i := range d.FileCollections {
 		if f := &d.FileCollections[i]; f.Source == node {

@@ -77,12 +77,12 @@ func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 			o.Add(Step{Class: k.class, Name: n}, g.Phase(k.class))
 		}
 	}
-	d.naturalOrder(o)
+	naturalOrder(d, o)
 	return o
 }
 
 // naturalOrder adds the inherent dependencies between resources.
-func (d *Definition) naturalOrder(o *order.Graph) {
+func naturalOrder(d *Definition, o *order.Graph) {
 	files, exports := map[int]*FileSystem{}, map[int]*NFSExport{}
 	var groups, systems, alls []int
 	for at, s := range o.Steps() {

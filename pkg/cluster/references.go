@@ -178,7 +178,7 @@ func (d *Definition) Forget(class, name string) {
 		d.Waivers = slices.DeleteFunc(d.Waivers, func(w Waiver) bool { return w.Node == name })
 		d.Methods = slices.DeleteFunc(d.Methods, func(m Method) bool { return len(m.Nodes) == 1 && m.Nodes[0] == name })
 		d.UserEvents = slices.DeleteFunc(d.UserEvents, func(e UserEvent) bool { return len(e.Nodes) == 1 && e.Nodes[0] == name })
-		d.forgetCollections(name)
+		forgetCollections(d, name)
 	}
 	d.forgetInOrder(class, name)
 	if class == "resource_group" { // without its group it would notify about everything

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster/shellwords"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
@@ -98,58 +99,11 @@ func SplitList(s string) []string {
 	return append([]string(nil), words...) // nil for an empty list
 }
 
-// SplitCommand splits a command line into words as the shell does with plain words, '...', "..." and \x; it knows no
-// variables, patterns or operators.
-func SplitCommand(s string) ([]string, error) {
-	var out []string
-	var word strings.Builder
-	inWord, quote := false, rune(0)
-	runes := []rune(s)
-	for i := 0; i < len(runes); i++ {
-		r := runes[i]
-		switch {
-		case quote == 0 && (r == ' ' || r == '\t' || r == '\n'):
-			if inWord {
-				out = append(out, word.String())
-				word.Reset()
-				inWord = false
-			}
-		case quote == 0 && (r == '\'' || r == '"'):
-			quote, inWord = r, true
-		case r == quote:
-			quote = 0
-		case r == '\\' && quote != '\'':
-			if i+1 == len(runes) {
-				return nil, fmt.Errorf("%q ends with a backslash", s)
-			}
-			i++
-			word.WriteRune(runes[i])
-			inWord = true
-		default:
-			word.WriteRune(r)
-			inWord = true
-		}
-	}
-	if quote != 0 {
-		return nil, fmt.Errorf("%q has an opening quote but no closing one", s)
-	}
-	if inWord {
-		out = append(out, word.String())
-	}
-	return out, nil
-}
+// SplitCommand splits a command line into words, with the shell's quoting.
+func SplitCommand(s string) ([]string, error) { return shellwords.Split(s) }
 
 // JoinCommand is the inverse of SplitCommand.
-func JoinCommand(words []string) string {
-	var out []string
-	for _, w := range words {
-		if w == "" || strings.ContainsAny(w, " \t\n'\"\\") {
-			w = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-		out = append(out, w)
-	}
-	return strings.Join(out, " ")
-}
+func JoinCommand(words []string) string { return shellwords.Join(words) }
 
 // CheckName returns an error if s is not a valid object name.
 func CheckName(s string) error {

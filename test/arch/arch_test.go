@@ -46,7 +46,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cluster/condition", ""},
 	{"pkg/cluster/happening", ""},
 	{"pkg/cluster/mirror", ""},
-	{"pkg/cluster", "pkg/cluster/happening pkg/cluster/mirror pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/zone"},
+	{"pkg/cluster/shellwords", ""},
+	{"pkg/cluster/typo", ""},
+	{"pkg/cluster", "pkg/cluster/shellwords pkg/cluster/typo pkg/cluster/happening pkg/cluster/mirror pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/zone"},
 	{"pkg/detector", "pkg/lease"},
 	{"pkg/attribute", "pkg/cluster/mirror pkg/backup pkg/cluster pkg/cluster/condition pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
 
@@ -92,7 +94,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/gossip", "pkg/cluster pkg/lease"},
 	{"pkg/repository/...", "pkg/cluster pkg/lease pkg/durable pkg/repository/... pkg/host"},
 	{"pkg/deadman/...", "pkg/lease pkg/durable pkg/deadman/... pkg/host"},
-	{"pkg/executor/...", "pkg/cluster pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
+	{"pkg/executor/...", "pkg/cluster pkg/cluster/mirror pkg/state/copies pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
 	{"pkg/monitor", "pkg/cluster pkg/host pkg/stall"},
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
 	{"pkg/metrics", ""},
@@ -272,7 +274,7 @@ var importers = map[string][]string{
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
-	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/state/copies", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
