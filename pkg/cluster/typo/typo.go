@@ -1,4 +1,4 @@
-// Package typo finds the word that somebody probably meant.
+// Package typo finds the word that somebody probably meant, among those that would have been right.
 package typo
 
 import (
