@@ -45,7 +45,7 @@ done
 
 # The Debian root, from wherever this machine's apt gets its packages.
 packages=lvm2,xfsprogs,e2fsprogs,iproute2,kmod,util-linux,iputils-ping,procps,psmisc,bash,open-iscsi,sg3-utils,python3,python3-pexpect,python3-pycurl
-packages=$packages,systemd,nfs-kernel-server
+packages=$packages,systemd,nfs-kernel-server,drbd-utils
 if [ "$(cat root/packages 2>/dev/null)" != "$packages" ]; then
   mirror=$(awk '/^URIs:/ {print $2; exit}' /etc/apt/sources.list.d/*.sources 2>/dev/null || true)
   [ -n "$mirror" ] || mirror=$(awk '$1 == "deb" {for (i=2;i<=NF;i++) if ($i ~ /^https?:/) {print $i; exit}}' /etc/apt/sources.list)
