@@ -218,6 +218,8 @@ func (r *Request) Check() error {
 		return need(len(r.Groups) > 0 || r.Node != "", "a group or a node")
 	case OpConfirmDown, OpStartMigration, OpStopMigration:
 		return need(r.Node != "", "a node")
+	case OpConfirmLoss, OpDiscardCopy:
+		return r.checkCopy()
 	case OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA: // without a name: the next one, or all
 		return nil
 	case OpDeleteClient:

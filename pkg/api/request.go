@@ -37,12 +37,16 @@ const (
 
 	OpStartMigration Op = "start-migration" // announces a live migration of Node, and waits until its long lease is in force
 	OpStopMigration  Op = "stop-migration"  // gives Node its usual timings again
+
+	OpConfirmLoss Op = "confirm-data-loss" // makes the copy on Node the only current one of the group in Groups
+	OpDiscardCopy Op = "discard-copy"      // lets the kept copy on Node of the group in Groups be overwritten
 )
 
 // Role returns the role that the operation needs.
 func (o Op) Role() Role {
 	switch o {
-	case OpConfirmDown, OpFormat, OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA, OpDeleteClient, OpUpdate, OpStartUpdate:
+	case OpConfirmDown, OpFormat, OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA, OpDeleteClient, OpUpdate, OpStartUpdate,
+		OpConfirmLoss, OpDiscardCopy:
 		return RoleAdmin
 	case OpStart, OpStop, OpOnline, OpOffline, OpMove, OpUnsetPriority, OpClear, OpRestart, OpSuspend, OpResume,
 		OpUnmanage, OpManage, OpReleaseLock, OpTestMethod, OpTriggerEvent, OpStartBackup, OpStopBackup, OpStopUpdate,
@@ -96,6 +100,10 @@ type Request struct {
 	// Update is for OpUpdate.
 	Update *NewUpdate `json:"update,omitempty"`
 	Reason string     `json:"reason,omitempty"` // the operator's own words, for the history
+	// Confirm and CopiesVersion are for OpConfirmLoss and OpDiscardCopy: Node again, as the operator has typed it, and
+	// the Copies.Version that the operator was shown.
+	Confirm       string `json:"confirm,omitempty"`
+	CopiesVersion uint64 `json:"copies_version,omitempty"`
 }
 
 // A Reply means that a command was committed and applied, or has the reason why it was refused.

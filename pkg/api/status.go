@@ -398,6 +398,8 @@ type Group struct {
 	Conditions []string `json:"conditions,omitempty"`
 	// ApartFrom names the groups that should run on other nodes than this one, if there are enough.
 	ApartFrom []string `json:"apart_from,omitempty"`
+	// Copies is nil unless the group has replicated data.
+	Copies *Copies `json:"copies,omitempty"`
 }
 
 // A Recovery is the cluster's attempt to get a group back after a failure.
@@ -452,6 +454,9 @@ type Instance struct {
 	// Changes are resources that a new definition added to or removed from the running group, and that its node has not
 	// changed yet.
 	Changes []InstanceChange `json:"changes,omitempty"`
+	// Secondary is the state of the group's standby on this node: ONLINE, ACQUIRING or ERROR. State is OFFLINE then,
+	// because a standby holds nothing.
+	Secondary string `json:"secondary,omitempty"`
 }
 
 // An InstanceChange is a resource that was added to or removed from a running group.
@@ -468,6 +473,8 @@ type InstanceChange struct {
 // Text returns the state as clRGinfo prints it.
 func (i *Instance) Text() string {
 	switch {
+	case i.State == GroupOffline && i.Secondary != "":
+		return i.Secondary + " SECONDARY"
 	case i.State == GroupOffline && i.Due != "":
 		return GroupOffline + " DUE TO " + i.Due
 	case i.State == GroupTempError:
@@ -576,6 +583,8 @@ type NodeVerdict struct {
 	State  string `json:"state"`
 	Can    bool   `json:"can"`
 	Reason string `json:"reason"`
+	// Copy describes the node's copy, if the group has replicated data.
+	Copy string `json:"copy,omitempty"`
 }
 
 // Health is the health of the daemon itself.

@@ -1,0 +1,94 @@
+package api
+
+import "time"
+
+// Copies describes a group's replicated data, of which each of its nodes has a copy.
+type Copies struct {
+	Class    string `json:"class"`    // of the replicated resource: application_controller or mirrored_disk
+	Resource string `json:"resource"` // its name
+	// Synchronous means that a current copy has every confirmed write. Otherwise it only followed at the last check.
+	Synchronous bool `json:"synchronous"`
+	// Version rises whenever a copy may have fallen behind. It is 0 until an operator has named the first source.
+	Version uint64 `json:"version"`
+	// Primary is the node on which the group was online last. Until is when that ended; nil while it lasts.
+	Primary string     `json:"primary,omitempty"`
+	Until   *time.Time `json:"until,omitempty"`
+	// Nodes has one entry for each node of the group, in that order.
+	Nodes []Copy `json:"nodes"`
+}
+
+// A Copy is a group's data on one node.
+type Copy struct {
+	Node  string `json:"node"`
+	State string `json:"state"` // current, stale, kept, none or unknown
+	// Partial means that the copy is being overwritten, or was left half copied.
+	Partial bool `json:"partial,omitempty"`
+	// Since is when the copy was current last; nil if it is current, or never was. Reason says why that ended.
+	Since  *time.Time `json:"since,omitempty"`
+	Reason string     `json:"reason,omitempty"`
+	// Standby is starting, running, stopped, failed or unknown. It is empty on the node that holds the group.
+	Standby string `json:"standby,omitempty"`
+	// Detail says how far the standby is, or why it has failed.
+	Detail string `json:"detail,omitempty"`
+}
+
+// The values of Copy.State.
+const (
+	CopyCurrent = "current" // the group may start here
+	CopyStale   = "stale"   // it may lack confirmed writes
+	CopyKept    = "kept"    // it is stale, but may have writes that no other copy has, so nothing overwrites it
+	CopyNone    = "none"    // no source has been named yet
+	CopyUnknown = "unknown" // the answering node does not hear the cluster
+)
+
+// The values of Copy.Standby.
+const (
+	StandbyStarting = "starting" // it is being started, recovered or copied anew
+	StandbyRunning  = "running"  // it follows the primary, or waits for one
+	StandbyStopped  = "stopped"
+	StandbyFailed   = "failed"
+	StandbyUnknown  = "unknown" // the node has not reported yet, or does not answer
+)
+
+// On returns the copy on a node, or nil if there is none. c may be nil.
+func (c *Copies) On(node string) *Copy {
+	if c == nil {
+		return nil
+	}
+	for i := range c.Nodes {
+		if c.Nodes[i].Node == node {
+			return &c.Nodes[i]
+		}
+	}
+	return nil
+}
+
+// Where lists the nodes whose copy is in a state. c may be nil.
+func (c *Copies) Where(state string) []string {
+	if c == nil {
+		return nil
+	}
+	var out []string
+	for i := range c.Nodes {
+		if c.Nodes[i].State == state {
+			out = append(out, c.Nodes[i].Node)
+		}
+	}
+	return out
+}
+
+// LacksSource reports whether an operator has yet to say which node's data the others copy. c may be nil.
+func (c *Copies) LacksSource() bool { return len(c.Where(CopyNone)) > 0 }
+
+// checkCopy checks a request that gives up data. Force does not replace the second name.
+func (r *Request) checkCopy() error {
+	switch {
+	case len(r.Groups) != 1 || r.Node == "":
+		return Errorf(CodeMissing, "%s needs one group and a node", r.Op)
+	case r.Confirm != r.Node:
+		return Errorf(CodeMissing, "%s gives up data, so confirm must repeat the name of the node", r.Op)
+	case r.CopiesVersion == 0:
+		return Errorf(CodeMissing, "%s needs copies_version, the version of the group's copies in the status", r.Op)
+	}
+	return nil
+}
