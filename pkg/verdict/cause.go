@@ -72,6 +72,8 @@ func explains(st *api.Status, cause, effect *api.Problem) bool {
 		return followsFromNode(st, cause.Object, effect)
 	case "node_quarantined", "node_stopped", "network_down", "condition_failed", "condition_unmet", "condition_unknown":
 		return lacksNode(st, effect) && mentions(effect.Why, cause.Object)
+	case "standby_failed", "copy_kept":
+		return effect.Code == "one_copy" && effect.Object == cause.Object
 	case "group_error", "group_unknown", "group_recovering", "group_nowhere": // a child waits for its parent
 		return effect.Code == "group_nowhere" && effect.Object != cause.Object && mentions(effect.Why, cause.Object)
 	}
@@ -98,7 +100,7 @@ func lacksNode(st *api.Status, p *api.Problem) bool {
 	if g := st.Group(p.Group); p.Code == "group_recovering" {
 		return g != nil && g.Recovery != nil && !g.Recovery.Again
 	}
-	return p.Code == "group_nowhere" || p.Code == "no_takeover" || p.Code == "groups_together"
+	return p.Code == "group_nowhere" || p.Code == "no_takeover" || p.Code == "groups_together" || p.Code == "one_copy"
 }
 
 // alike reports whether two problems say the same about different objects, or about one network on different nodes.

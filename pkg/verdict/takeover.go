@@ -40,7 +40,7 @@ func (j *judge) unprotected(byDesign bool, what func(groups string, t *api.NoTak
 	groups := map[api.NoTakeover][]string{}
 	for i := range j.st.Groups {
 		g := &j.st.Groups[i]
-		if t := g.NoTakeover; t != nil && t.ByDesign == byDesign && !g.Suspended && (byDesign || !j.onlyStandbyFails(g)) {
+		if t := g.NoTakeover; t != nil && t.ByDesign == byDesign && !g.Suspended && (byDesign || !j.onlyStandbyFails(g) && !j.lacksStandby(g)) {
 			if groups[*t] == nil {
 				causes = append(causes, *t)
 			}
