@@ -362,6 +362,10 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	for _, sentence := range e.Sentences {
 		fmt.Fprintln(s.Out, s.Env.Sentence(sentence))
 	}
+	width := 10
+	if g := st.Group(group); g != nil && g.Copies != nil {
+		width = len("ACQUIRING SECONDARY")
+	}
 	for _, v := range e.Nodes {
 		can := "cannot take it"
 		if v.Can {
@@ -369,9 +373,14 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		}
 		state := v.State
 		if i := goal.Instance(st, group, v.Node); i != nil { // shows UNKNOWN if this node cannot know
-			state = i.State
+			if state = i.State; i.Secondary != "" {
+				state = i.Text()
+			}
 		}
-		fmt.Fprintf(s.Out, "  %-15s %-10s %s%s\n", v.Node, state, can, goal.InBrackets(s.Env.Sentence(v.Reason)))
+		fmt.Fprintf(s.Out, "  %-15s %-*s %s%s\n", v.Node, width, state, can, goal.InBrackets(s.Env.Sentence(v.Reason)))
+		if v.Copy != "" && !strings.Contains(v.Reason, v.Copy) {
+			fmt.Fprintf(s.Out, "  %-15s %-*s %s\n", "", width, "", s.Env.Sentence(v.Copy))
+		}
 	}
 	return s.WithConcerns(ctx, nil)
 }

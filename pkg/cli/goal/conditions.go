@@ -98,5 +98,5 @@ func isOnline(st *api.Status, g *api.Group) string {
 			return text + ", but its condition " + failing[0].Failure(node)
 		}
 	}
-	return text
+	return text + withoutStandby(g)
 }

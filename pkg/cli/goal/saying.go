@@ -1,6 +1,7 @@
 package goal
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -92,10 +93,16 @@ func coming(st *api.Status, g *api.Group, node string) string {
 			return "waiting for " + GroupIs(st, g.Name, i.Node)
 		}
 	}
+	if why := cmp.Or(lacksData(st, g), standbyFailure(g, node)); why != "" {
+		return g.Name + " could not be started, because " + why
+	}
 	if why := barred(st, g, node); why != "" && st.Cluster.State != api.ClusterUnstable {
 		return g.Name + " could not be started, because " + why + ". It starts by itself when the condition passes"
 	}
 	where, why := "", whyOffline(g)
+	if g.Copies != nil && g.Queued != nil {
+		why = g.Queued.Reason
+	}
 	if node != "" {
 		where = " on " + node
 		if i := g.On(node); i != nil && i.Reason != "" && i.Reason != g.Sentence && (i.Due != "" || !works(st, node)) {
@@ -158,7 +165,8 @@ func Unsettled(st *api.Status) []string {
 	}
 	for i := range st.Groups {
 		g := &st.Groups[i]
-		if nowhere := !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline }); len(out) == 0 && nowhere && g.Wanted == api.GroupOnline {
+		if nowhere := !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline }); len(out) == 0 && nowhere && g.Wanted == api.GroupOnline &&
+			lacksData(st, g) == "" {
 			out = append(out, coming(st, g, ""))
 		}
 	}

@@ -1,6 +1,7 @@
 package goal
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -180,7 +181,7 @@ func GroupIs(st *api.Status, group, node string) string {
 			parts = append(parts, i.Text()+" on "+i.Node+InBrackets(reasonFor(g, i)))
 		}
 	}
-	if why := barred(st, g, ""); len(parts) == 0 && why != "" && g.Wanted != api.GroupOffline {
+	if why := cmp.Or(lacksData(st, g), barred(st, g, "")); len(parts) == 0 && why != "" && g.Wanted != api.GroupOffline {
 		return group + " is OFFLINE everywhere, because " + why
 	}
 	if len(parts) == 0 {

@@ -308,7 +308,7 @@ func GroupState(g *api.Group) string {
 	}
 	text := g.Instances[0].Text()
 	for i := range g.Instances {
-		if g.Instances[i].Text() != text {
+		if g.Instances[i].Text() != text || g.Instances[i].Secondary != "" {
 			return api.GroupOffline
 		}
 	}

@@ -256,7 +256,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 					out += "; still to be done, when the node can be reached or manages the group again: " + strings.Join(later, "; ")
 				}
 			}
-			if failures := goal.NewFailures(s.Before, st); len(failures) > 0 && !reply.Already {
+			if failures := append(goal.NewFailures(s.Before, st), goal.NewLacks(s.Before, st)...); len(failures) > 0 && !reply.Already {
 				out += "\nBut " + strings.Join(failures, "; ")
 			}
 			return out

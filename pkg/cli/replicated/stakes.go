@@ -1,0 +1,60 @@
+package replicated
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// weighLoss says what it means to go on with the copy on a node.
+func weighLoss(st *api.Status, g *api.Group, node string) stakes {
+	c, holder := g.Copies.On(node), verdict.Holder(g)
+	switch {
+	case c.State == api.CopyCurrent:
+		return stakes{needless: "the copy on " + node + " is current, so nothing is given up; " + goal.GroupIs(st, g.Name, "")}
+	case holder != "" && g.On(holder).State == api.Unknown:
+		return stakes{refused: g.Name + " may still run on " + holder + ". First the cluster needs proof that " + holder + " is down; see clmgr explain " + g.Name}
+	case holder != "":
+		return stakes{refused: goal.GroupIs(st, g.Name, holder) + ", so no data is lost. To go on with the copy on " + node +
+			" anyway, first run: clmgr offline resource_group " + g.Name}
+	case c.Partial:
+		return stakes{refused: "the copy on " + node + " is half copied, so it cannot be used. Bring back a node with a whole copy, or restore a backup"}
+	}
+	cost := "For " + g.Name + ", " + verdict.Loss(g, node) + "."
+	for _, other := range g.Copies.Where(api.CopyCurrent) {
+		n, in := st.Node(other), g.On(other)
+		if verdict.Willing(st, g, other) && g.Wanted == api.GroupOnline && !g.Suspended && in.State == api.GroupOffline && !in.Tried {
+			return stakes{refused: "no loss is needed: " + other + " has the newest data and is up, so " + g.Name +
+				" starts there as soon as it can. To see what it waits for: clmgr explain " + g.Name}
+		}
+		if !goal.Away(n) {
+			cost += " Note that " + other + " answers and has the newest data: nothing is lost if " + g.Name + " starts there."
+		}
+	}
+	if goal.Away(st.Node(node)) {
+		cost += " Note that " + node + " does not answer: " + g.Name + " stays offline until it is back."
+	}
+	others := slices.DeleteFunc(slices.Clone(g.Nodes), func(n string) bool { return n == node })
+	if len(others) > 0 {
+		cost += " The data on " + console.Join(others) + " is kept until you run clmgr discard copy."
+	}
+	return stakes{cost: cost}
+}
+
+// weighDiscard says what it means to overwrite the copy on a node.
+func weighDiscard(st *api.Status, g *api.Group, node string) stakes {
+	current := g.Copies.Where(api.CopyCurrent)
+	switch c := g.Copies.On(node); {
+	case c.State == api.CopyCurrent:
+		return stakes{refused: "the copy on " + node + " is current. Only a kept copy can be discarded"}
+	case c.State != api.CopyKept:
+		return stakes{needless: "the copy on " + node + " is not kept: " + verdict.CopyIs(st, g, node)}
+	case len(current) == 0:
+		return stakes{refused: "no copy of " + g.Name + " is current, so this one may be the best. See clmgr explain " + g.Name}
+	}
+	return stakes{cost: "The copy of " + g.Name + " on " + node + " will be overwritten with the data of " + console.Join(current) +
+		". Whatever only " + node + " has is lost for good, so save what you need first."}
+}
