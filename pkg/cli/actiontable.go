@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/lock"
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
+	"github.com/holdfast-ha/holdfast/pkg/cli/replicated"
 )
 
 // The table is built in init because help refers back to it, which would be an initialisation cycle in a variable.
@@ -16,6 +17,7 @@ func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
+		replicated.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands())
 }
@@ -106,7 +108,8 @@ func actions() []grammar.Action {
 		// Members, the repository and keys.
 		{Name: "join", Doc: "join a cluster"},
 		{Name: "leave", Doc: "leave the cluster"},
-		{Name: "confirm", Doc: "confirm that nodes are down"},
+		{Name: "confirm", Doc: "confirm that nodes are down, or that data is lost"},
+		{Name: "discard", Since: grammar.Release3, Doc: "let a kept copy of replicated data be overwritten"},
 		{Name: "format", Doc: "format a repository volume"},
 		{Name: "replace", Aliases: []string{"rep", "switch", "swap"}, Doc: "replace the repository in use"},
 		{Name: "rotate", Doc: "renew certificates and keys while the cluster runs"},
