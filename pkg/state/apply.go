@@ -172,6 +172,8 @@ func (t *tx) apply(c *Command) {
 		applyConcerns(t, c.Concerns)
 	case c.Migrate != nil:
 		applyMigrate(t, c.Migrate)
+	case c.Copy != nil:
+		applyCopy(t, c.Copy)
 	case c.Note != nil:
 		t.event(c.Note.Event, c.Note.Node, c.Note.Group, "%s", c.Note.Sentence)
 	case c.Noop != nil:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/state/firing"
 )
 
@@ -181,6 +182,9 @@ func (s *State) unsafeDefinition(d *cluster.Definition, keep bool) string {
 			}
 		}
 	}
+	if why := copies.Endangered(s.Definition, d, s.copiesOf, func(group string) []string { return heldNodes(s.Groups[group]) }); why != "" {
+		return why
+	}
 	if keep {
 		return s.Taken(d)
 	}
@@ -210,7 +214,7 @@ func (s *State) holdsAnything(node string) bool {
 
 // install makes the definition the current one, and fits nodes, groups and timers to it.
 func (t *tx) install(d *cluster.Definition) {
-	old := t.s.Definition
+	old, sets, waiting := t.s.Definition, copies.Fit(t.s.Definition, d, t.s.copiesOf), withStandbys(t.s)
 	t.s.Definition = d
 	t.s.DefinitionVersion++
 	t.ownNodes()
@@ -236,6 +240,7 @@ func (t *tx) install(d *cluster.Definition) {
 	}
 	t.fitTimers(old, d)
 	fitRebuilds(t)
+	fitCopies(t, sets, waiting)
 	fitConditions(t, old, d)
 	t.fitFenceChecks(old, d)
 	t.s.Concerns = t.s.Concerns.OfNodes(func(node string) bool { return d.Node(node) != nil })
@@ -330,6 +335,9 @@ func (t *tx) setMember(c *SetMember) {
 			return
 		}
 	}
+	if n.RaftID != "" {
+		distrustCopies(t, c.Node, copies.Replaced)
+	}
 	t.node(c.Node).RaftID = c.RaftID
 	t.caAnew(c.Node)
 	if c.Key != "" || t.s.Certs != nil && len(t.s.Certs.Keys) > 0 {
@@ -361,6 +369,7 @@ func (t *tx) newEpoch(c *NewEpoch) {
 	t.s.Epoch, t.s.Generation = c.Epoch, c.Epoch<<generationBits
 	t.event(EventEpoch, "", "", "the configuration was forced: epoch %d begins", c.Epoch)
 	for _, name := range t.s.NodeNames() {
+		distrustCopies(t, name, copies.Forced)
 		n := t.s.Nodes[name]
 		if n.Incarnation == 0 || n.Dead != nil {
 			continue

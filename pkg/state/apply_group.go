@@ -50,6 +50,8 @@ func (s *State) startForbidden(d *cluster.ResourceGroup, g *Group, n *Node) stri
 		return cannot + "the node is quarantined"
 	case n.Resetting != "":
 		return cannot + "the node is about to be reset"
+	case s.Definition.Replicated(d) != nil && !g.Copies.IsUsable(n.Name):
+		return cannot + "its copy of the data is not current"
 	}
 	for _, node := range heldNodes(g) {
 		i := g.Instances[node]
@@ -80,6 +82,7 @@ func (t *tx) begins(d *cluster.ResourceGroup, c *Acquire) {
 	i := t.instance(d.Name, c.Node)
 	*i = Instance{State: Acquiring, Held: true, Incarnation: c.Incarnation, Generation: gen, Since: t.e.Index, Sentence: bounded(c.Reason), Again: i.Again}
 	t.res.Generation = gen
+	g.Copies = g.Copies.Acquired(c.Node, stamp(t))
 	t.event(EventGroupAcquire, c.Node, d.Name, "acquire %s on %s (%s)", d.Name, c.Node, c.Reason)
 }
 
@@ -211,6 +214,7 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	t.turn(w, Online, i.Sentence)
 	g := t.group(d.Name)
 	g.Tried, g.Unreleased = nil, "" // the recovery chain ends
+	g.Copies = g.Copies.Promoted(c.Node)
 	g.retried()
 	if k := g.Marks[c.Node]; g.Retry != nil && k != nil && k.Kind == MarkAcquisition { // the failure has passed
 		t.unmark(d.Name, c.Node)
@@ -299,6 +303,7 @@ func (t *tx) freed(d *cluster.ResourceGroup, node string, how freeing, sentence 
 		return
 	}
 	g := t.group(d.Name)
+	g.Copies = g.Copies.Freed(node, how != freedByDeath, stamp(t))
 	if !free(g) { // only after a forced configuration
 		return
 	}

@@ -89,6 +89,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 		t.endSessions(c.Node, old.Incarnation, "the node has booted again")
 	}
 	t.outlive(c.Node, old)
+	endStandbys(t, c.Node)
 
 	w := t.node(c.Node)
 	started := w.Services == ServicesOn || w.Services == ServicesManual
@@ -502,6 +503,7 @@ func (t *tx) die(node string, incarnation uint64, kind ProofKind, sentence strin
 		t.endSessions(node, incarnation, "the node is dead: proof "+string(kind))
 	}
 	t.dropOverrides(node)
+	endStandbys(t, node)
 	t.free(node, incarnation, kind, sentence)
 	t.lastNodeGone(false)
 }
@@ -521,6 +523,7 @@ func (t *tx) freeOne(d *cluster.ResourceGroup, node string, incarnation uint64, 
 		if kind.strong() {
 			w := t.instance(d.Name, node) // still shown as UNMANAGED; no takeover until the operator asks
 			w.Held = false
+			t.group(d.Name).Copies = t.s.Groups[d.Name].Copies.Freed(node, false, stamp(t))
 			t.unreleased(d, node, kind)
 			t.event(EventGroupFreed, node, d.Name, "group %s is free of node %s: proof %s%s", d.Name, node, kind, colon(sentence))
 		}

@@ -66,6 +66,7 @@ func (t *tx) onlineGroup(c *OnlineGroup) {
 	switch {
 	case d == nil:
 	case c.Node != "":
+		nameFirstSource(t, d, c.Node)
 		t.moveGroup(c.Group, c.Node, c.Anew)
 	case d.Concurrent():
 		t.onlineConcurrent(d, "")
@@ -248,6 +249,7 @@ func (t *tx) unmanageGroup(c *UnmanageGroup) {
 			continue
 		}
 		t.turn(t.instance(c.Group, node), Unmanaged, "unmanaged by "+t.by())
+		unmanageCopies(t, d, node)
 		t.event(EventExternalStateChange, node, c.Group, "group %s is UNMANAGED on node %s: asked by %s", c.Group, node, t.by())
 		if c.Anew {
 			t.stopped(node)

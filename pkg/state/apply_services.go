@@ -272,6 +272,7 @@ func (t *tx) stopServices(name string, mode StopMode) {
 		t.each(name, func(d *cluster.ResourceGroup, g *Group) {
 			if i := g.Instances[name]; i != nil && i.Held && (i.State == Online || i.State == Acquiring) {
 				t.turn(t.instance(d.Name, name), Unmanaged, "cluster services of node "+name+" were stopped with its groups left running")
+				unmanageCopies(t, d, name)
 			}
 		})
 		t.event(EventNodeDownComplete, name, "", "cluster services of node %s are stopped, its groups left running", name)
@@ -281,14 +282,14 @@ func (t *tx) stopServices(name string, mode StopMode) {
 	t.stopped(name)
 }
 
-// stopped completes a stop once the node no longer holds anything.
+// stopped completes a stop once the node no longer holds anything, and its standbys have stopped.
 func (t *tx) stopped(name string) {
 	n := t.s.Nodes[name]
 	if n.Services != ServicesStopping {
 		return
 	}
 	for _, g := range t.s.Groups {
-		if i := g.Instances[name]; i != nil && i.Held && i.State != Unmanaged {
+		if i := g.Instances[name]; i != nil && i.Held && i.State != Unmanaged || g.Copies.IsActive(name) {
 			return
 		}
 	}

@@ -12,7 +12,8 @@ import (
 func (c *Command) Needs() int {
 	switch {
 	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel,
-		c.Migrate != nil, c.Armed != nil && c.Armed.Number != 0, c.LockOpen != nil && c.LockOpen.Soft != 0, c.ConditionState != nil:
+		c.Migrate != nil, c.Armed != nil && c.Armed.Number != 0, c.LockOpen != nil && c.LockOpen.Soft != 0, c.ConditionState != nil,
+		c.Copy != nil:
 		return 10
 	case c.GiveUp != nil && c.GiveUp.Retry != nil, c.Report != nil && c.Report.Former != 0,
 		c.AppReport != nil, c.RestartGroup != nil, c.Restarted != nil, c.ClearGroup != nil && c.ClearGroup.Restart,
@@ -82,7 +83,7 @@ func (s *State) needs() int {
 		least = max(least, 8)
 	}
 	for _, g := range s.Groups {
-		if g.Override != nil && g.Override.Index != 0 {
+		if g.Override != nil && g.Override.Index != 0 || g.Copies != nil {
 			least = max(least, 10)
 		}
 		if g.Retry != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state/locks"
 )
 
 // Limits of the locks, so that no client can fill the log's state.
@@ -15,7 +16,7 @@ const (
 	MaxNodeLockSessions = 512  // per node
 	MaxSessionLocks     = 64   // held or waited for by one session
 	MaxLockWaiters      = 512  // per lock
-	MaxLockName         = 64   // bytes
+	MaxLockName         = locks.MaxName
 	MinLockTTL          = 5 * time.Second
 	MaxLockTTL          = 10 * time.Minute
 )
@@ -38,46 +39,22 @@ type Locks struct {
 	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that are held or waited for
 }
 
-// A LockSession is one client on one node.
-type LockSession struct {
-	ID          string        `json:"id"`
-	Node        string        `json:"node"`
-	Incarnation uint64        `json:"incarnation"` // of the node; a new life of the same boot takes the sessions over
-	Who         string        `json:"who,omitempty"`
-	TTL         time.Duration `json:"ttl"` // how long the client may be silent before its node ends it
-	Opened      uint64        `json:"opened"`
-	At          time.Time     `json:"at"`
-	Seq         uint64        `json:"seq,omitempty"`   // of its newest command; a lower one is late
-	Locks       []string      `json:"locks,omitempty"` // held or waited for, sorted
-	// Soft is the longest that its node keeps the session without a grant, however the timings change. It is 0 if the
-	// session was opened while older daemons were present, which means L_soft without any tolerance.
-	Soft time.Duration `json:"soft,omitempty"`
-}
-
-// A Lock is one name.
-type Lock struct {
-	Name    string      `json:"name"`
-	Holders []LockShare `json:"holders,omitempty"` // one, or several that share it, oldest grant first
-	Waiters []LockShare `json:"waiters,omitempty"` // in order
-}
-
-// A LockShare is a session's part in a lock.
-type LockShare struct {
-	Session string   `json:"session"`
-	Mode    LockMode `json:"mode"`
-	Token   uint64   `json:"token,omitempty"` // 0 while it waits
-	Since   uint64   `json:"since"`           // index at which it was granted, or began to wait
-	// At is that entry's wall time, for display.
-	At time.Time `json:"at"`
-}
-
-// LockMode says who else may hold a lock.
-type LockMode string
-
-const (
-	LockExclusive LockMode = "exclusive" // nobody
-	LockShared    LockMode = "shared"    // others who share it
+// The records of locks.
+type (
+	LockSession = locks.Session
+	Lock        = locks.Lock
+	LockShare   = locks.Share
+	LockMode    = locks.Mode
 )
+
+// The modes of a lock.
+const (
+	LockExclusive = locks.Exclusive
+	LockShared    = locks.Shared
+)
+
+// GoodLockName reports whether name is a valid lock name; see locks.GoodName.
+func GoodLockName(name string) bool { return locks.GoodName(name) }
 
 // The commands of locks. All but LocksEnd and LockBreak come from the session's own node, in the order of Seq.
 type (
@@ -156,57 +133,6 @@ func (s *State) LocksChanged() uint64 {
 	return s.Locks.Changed
 }
 
-// Holder returns the session's share, or nil if it does not hold the lock.
-func (l *Lock) Holder(session string) *LockShare { return shareOf(l, session, false) }
-
-// Waiter returns the session's place in the queue, or nil if it is not waiting.
-func (l *Lock) Waiter(session string) *LockShare { return shareOf(l, session, true) }
-
-func shareOf(l *Lock, session string, waits bool) *LockShare {
-	if l == nil {
-		return nil
-	}
-	list := l.Holders
-	if waits {
-		list = l.Waiters
-	}
-	for i := range list {
-		if list[i].Session == session {
-			return &list[i]
-		}
-	}
-	return nil
-}
-
-// GoodLockName reports whether name is a valid lock name: 1 to 64 letters, digits and . _ : / @ + -, not starting with
-// '-'.
-func GoodLockName(name string) bool {
-	if name == "" || len(name) > MaxLockName || name[0] == '-' {
-		return false
-	}
-	for _, r := range name {
-		switch {
-		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':
-		case r == '.', r == '_', r == ':', r == '/', r == '@', r == '+', r == '-':
-		default:
-			return false
-		}
-	}
-	return true
-}
-
-func goodSession(id string) bool {
-	if len(id) < 16 || len(id) > 64 {
-		return false
-	}
-	for _, r := range id {
-		if (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') {
-			return false
-		}
-	}
-	return true
-}
-
 // endsLocks reports whether the proof shows that no client of the incarnation still runs, or that its node has told
 // them to stop. A node that never armed, or stopped its services cleanly, may keep running all its programs; LocksEnd
 // ends those sessions.
@@ -272,7 +198,7 @@ func (t *tx) lockOpen(c *LockOpen) {
 		}
 	}
 	switch {
-	case !goodSession(c.Session):
+	case !locks.GoodSession(c.Session):
 		t.refuse("the id of a lock session has 16 to 64 letters and digits")
 	case c.TTL < MinLockTTL || c.TTL > MaxLockTTL:
 		t.refuse("the TTL of a lock session is from %v to %v", MinLockTTL, MaxLockTTL)
@@ -343,7 +269,7 @@ func (t *tx) lockAcquire(c *LockAcquire) {
 		t.seq(x, c.Seq)
 	case waits != nil:
 		t.refuse("the session waits for lock %s already", c.Name)
-	case !c.Wait && !l.free(c.Mode):
+	case !c.Wait && !l.Free(c.Mode):
 		t.refuse("lock %s is held by %s", c.Name, t.s.lockHolders(l))
 		t.res.Busy = true
 	case l == nil && t.s.Locks != nil && len(t.s.Locks.Locks) >= MaxLocks:
@@ -370,14 +296,6 @@ func (t *tx) seq(x *LockSession, seq uint64) {
 	if seq > x.Seq {
 		t.session(x.ID).Seq = seq
 	}
-}
-
-// free reports whether another session could take the lock at once without overtaking a waiter.
-func (l *Lock) free(mode LockMode) bool { return l == nil || len(l.Waiters) == 0 && l.admits(mode) }
-
-// admits reports whether the current holders are compatible with another in this mode.
-func (l *Lock) admits(mode LockMode) bool {
-	return len(l.Holders) == 0 || mode == LockShared && l.Holders[0].Mode == LockShared
 }
 
 // lockHolders names a lock's holders for a refusal.
@@ -443,7 +361,7 @@ func (t *tx) leaveLock(session, name string) {
 // grantLock grants the lock to the next compatible waiters, and deletes a lock that is unused.
 func (t *tx) grantLock(name string) {
 	l := t.lock(name)
-	for len(l.Waiters) > 0 && l.admits(l.Waiters[0].Mode) {
+	for len(l.Waiters) > 0 && l.Admits(l.Waiters[0].Mode) {
 		h := l.Waiters[0]
 		all := t.locks()
 		all.Token = max(all.Token, t.s.Epoch<<generationBits) + 1
@@ -512,25 +430,5 @@ func (s *State) checkLocks() string {
 	if s.Locks == nil {
 		return ""
 	}
-	for id, x := range s.Locks.Sessions {
-		if x == nil || x.ID != id {
-			return "lock session " + id + " is not well formed"
-		}
-		for _, name := range x.Locks {
-			if l := s.Locks.Locks[name]; l.Holder(id) == nil && l.Waiter(id) == nil {
-				return "lock session " + id + " names lock " + name + " and has no part in it"
-			}
-		}
-	}
-	for name, l := range s.Locks.Locks {
-		if l == nil || l.Name != name {
-			return "lock " + name + " is not well formed"
-		}
-		for _, h := range slices.Concat(l.Holders, l.Waiters) {
-			if x := s.Locks.Sessions[h.Session]; x == nil || !slices.Contains(x.Locks, name) {
-				return "lock " + name + " names a session that does not know it"
-			}
-		}
-	}
-	return ""
+	return locks.Check(s.Locks.Sessions, s.Locks.Locks)
 }

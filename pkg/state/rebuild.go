@@ -3,6 +3,8 @@ package state
 import (
 	"maps"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 // A Rebuild tracks the restore of a node's system from an image. The node's rescue system requests each step, and the
@@ -91,6 +93,7 @@ func (t *tx) rebuildNode(c *RebuildNode) {
 	}
 	setRebuild(t, c.Node, &Rebuild{Key: c.Key, Image: c.Image, Disk: c.Disk, Step: RebuildAdmitted, By: t.e.Command.By, Begun: t.at(), Changed: t.at()})
 	t.event(EventRebuild, c.Node, "", "the system of node %s will be restored from image %s", c.Node, c.Image)
+	distrustCopies(t, c.Node, copies.Replaced)
 }
 
 func (t *tx) rebuildNews(c *RebuildNews) {

@@ -27,7 +27,7 @@ import (
 //	9  a group that nobody could take is tried again by itself; a node that has booted frees what its earlier boot held group by group;
 //	   applications that do not run as they should, and their restart where they are; the keys of members
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
-//	   conditions, witnesses, groups that stay apart
+//	   conditions, witnesses, groups that stay apart; the copies of replicated resources
 const Format = 10
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged

@@ -21,7 +21,8 @@ type Sender struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Generation is that under which the node holds the group. Only Stale and Current need it.
 	Generation uint64 `json:"generation,omitempty"`
-	// Applied is the index up to which the node knew the log, so that a command that was overtaken can be refused.
+	// Applied is the index up to which the node knew the log, so that a report or attribute that was overtaken by the
+	// sender's next one is refused. 0 skips that check.
 	Applied uint64 `json:"applied,omitempty"`
 }
 
@@ -32,14 +33,16 @@ type Stale struct {
 	Sentence string `json:"sentence,omitempty"`
 }
 
-// Current puts a node into Set.Current. The holder reads Version before it looks at the node's copy.
+// Current puts a node into Set.Current. The holder reads Version before it looks at the node's copy. It is
+// refused unless the node has reported that its standby runs.
 type Current struct {
 	Node    string `json:"node"`
 	Version uint64 `json:"version"`
 }
 
 // Overwrite asks for permission to overwrite the sender's own copy from the primary. It is granted only while the
-// group is online on another node, and the copy is neither current nor kept. It raises the version.
+// group is online on another node, and the copy is neither current nor kept. It raises the version. The standby is
+// stopped first, and counts as Starting afterwards.
 type Overwrite struct {
 	// Empty means that the node has no data at all, so that there is nothing to keep.
 	Empty bool `json:"empty,omitempty"`
@@ -55,7 +58,8 @@ type Attribute struct {
 	Value *Value `json:"value,omitempty"` // nil deletes it
 }
 
-// Source is an operator's decision that one node's copy is the only current one. It is refused while the group is held.
+// Source is an operator's decision that one node's copy is the only current one. It is refused while the group is held,
+// except that the holder can be named while no copy is current.
 type Source struct {
 	Node string `json:"node"`
 	// Version is the Set.Version that the operator was shown.

@@ -1,8 +1,7 @@
-// Package copies records which copies of a group's replicated resource are current, and which must be kept. Package
-// state stores one Set for each such group, and gives the group only to a node whose copy is current.
 package copies
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -13,11 +12,13 @@ type Set struct {
 	Of string `json:"of"`
 	// Current lists the nodes whose copy has every confirmed write, sorted.
 	Current []string `json:"current,omitempty"`
-	// Version rises whenever a copy may have fallen behind. It is 0 until an operator has named the first source.
+	// Version rises whenever a copy may have fallen behind, and with each holder. It is 0 until an operator has named
+	// the first source.
 	Version uint64 `json:"version,omitempty"`
 	// Kept lists the nodes whose copy may have writes that no other has, sorted. Nothing overwrites these.
 	Kept []string `json:"kept,omitempty"`
-	// Partial lists the nodes whose copy is being overwritten, or was left half copied, sorted.
+	// Partial lists the nodes whose copy is being overwritten, or was left half copied, sorted. A node stays in it
+	// until it is made current, or reports a whole copy. A database whose standby runs has one.
 	Partial []string `json:"partial,omitempty"`
 	// Left says when and why each node left Current.
 	Left map[string]Departure `json:"left,omitempty"`
@@ -30,7 +31,37 @@ type Set struct {
 	Standbys map[string]Standby `json:"standbys,omitempty"`
 	// Attributes are the values that a promotable agent stores, by node and name.
 	Attributes map[string]map[string]Value `json:"attributes,omitempty"`
+	// Reported says when each entry of Standbys was made.
+	Reported map[string]Stamp `json:"reported,omitempty"`
+	// Written has, by sender, the index of its last Attribute.
+	Written map[string]uint64 `json:"written,omitempty"`
 }
+
+// A Stamp is the place and time of an entry in the log.
+type Stamp struct {
+	Index uint64    `json:"index"`
+	At    time.Time `json:"at"`
+}
+
+// edit returns a copy that may be changed. Its lists and the inner maps of Attributes are still shared.
+func (s *Set) edit() *Set {
+	w := *s
+	w.Left, w.Standbys, w.Attributes = maps.Clone(s.Left), maps.Clone(s.Standbys), maps.Clone(s.Attributes)
+	w.Reported, w.Written = maps.Clone(s.Reported), maps.Clone(s.Written)
+	return &w
+}
+
+// IsUsable reports whether the group may start on the node's copy.
+func (s *Set) IsUsable(node string) bool { return s.IsCurrent(node) && !s.IsPartial(node) }
+
+// IsActive reports whether the node's standby runs or is being started.
+func (s *Set) IsActive(node string) bool {
+	return s != nil && (s.Standbys[node].State == Running || s.Standbys[node].State == Starting)
+}
+
+// IsNew reports whether the group has never been given to a node, so that an operator can name the source without
+// giving up any write.
+func (s *Set) IsNew() bool { return s == nil || s.Version == 0 || s.Version == 1 && s.Chosen != "" }
 
 // IsCurrent reports whether the node's copy has every confirmed write.
 func (s *Set) IsCurrent(node string) bool { return s != nil && slices.Contains(s.Current, node) }
@@ -45,7 +76,20 @@ func (s *Set) IsPartial(node string) bool { return s != nil && slices.Contains(s
 type Departure struct {
 	At       time.Time `json:"at"`
 	Sentence string    `json:"sentence,omitempty"`
+	Cause    Cause     `json:"cause,omitempty"`
 }
+
+// A Cause is why a copy is no longer current. Only with Behind and Unmanaged does the copy end at Departure.At.
+type Cause string
+
+// The causes.
+const (
+	Behind    Cause = "behind"    // the holder went on without it
+	Unmanaged Cause = "unmanaged" // the group was left running without supervision
+	Replaced  Cause = "replaced"  // its node has joined anew or is rebuilt, so its disks may be others
+	Forced    Cause = "forced"    // the configuration was forced, so the log may be old
+	Overruled Cause = "overruled" // an operator has named another source
+)
 
 // StandbyState is the state of a replicated resource on a node that does not hold its group.
 type StandbyState string
@@ -64,6 +108,8 @@ type Standby struct {
 	Sentence string       `json:"sentence,omitempty"`
 	// Partial means that the node has seen that its copy is half copied.
 	Partial bool `json:"partial,omitempty"`
+	// Whole means that the node has seen that it is not. It counts only while the group is not online.
+	Whole bool `json:"whole,omitempty"`
 }
 
 // A Value is an attribute's value.
