@@ -43,6 +43,9 @@ func (m *member) lookWithTargets(ctx context.Context, o collect.Options) *verify
 			f.Worker = err.Error()
 		}
 	}
+	if o.Definition != nil && !m.opt.Node.Witness {
+		f.Rivals = m.adoption.Rivals(o.Definition)
+	}
 	if d := m.View().Definition; d != nil && len(d.ServingNodes()) == 2 && !m.opt.Node.Witness {
 		f.Targets = m.nics.CheckTargets(ctx)
 	}

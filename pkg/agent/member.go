@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
+	"github.com/holdfast-ha/holdfast/pkg/agent/adoption"
 	"github.com/holdfast-ha/holdfast/pkg/agent/breakglass"
 	"github.com/holdfast-ha/holdfast/pkg/agent/conditions"
 	"github.com/holdfast-ha/holdfast/pkg/agent/connections"
@@ -99,6 +100,7 @@ type member struct {
 	// Parts that manage what runs here.
 	groups      struct{ *groups.Groups }
 	worker      *resources.Worker
+	adoption    *adoption.Adoption
 	readiness   struct{ *readiness.Readiness }
 	conditions  *conditions.Conditions
 	scripts     *scripts.Scripts
@@ -183,6 +185,7 @@ func (m *member) openParts() (err error) {
 	m.openGroups()
 	m.openReadiness()
 	m.openConditions()
+	m.adoption = newAdoption(m)
 	m.load = load.New(m.Member, m.opt.Runner.Run)
 	m.openKeys()
 	m.openHeartbeats()
@@ -291,6 +294,7 @@ func (m *member) startServing(ctx context.Context) {
 	m.groups.Start()
 	m.Go(m.worker.WatchNames)
 	m.readiness.Start()
+	m.adoption.Start()
 	m.scripts.Start()
 	m.fencing.Start()
 }

@@ -27,12 +27,20 @@ func (t *tx) acquire(c *Acquire) {
 		t.refuse("the acquisition of group %s was planned on generation %d, the newest is %d", c.Group, c.Based, based)
 		return
 	}
-	if why := t.s.startForbidden(d, g, n); why != "" {
+	if c.Found && !Unclaimed(t.s, c.Group, c.Node) {
+		t.refuse("group %s cannot be taken over on node %s: the cluster has started it, or the node's services", c.Group, c.Node)
+		return
+	}
+	if why := t.s.startForbidden(d, g, n); why != "" && !c.Found {
 		t.refuse("%s", why)
 		return
 	}
 	if t.s.Generation&(1<<generationBits-1) == 1<<generationBits-1 {
 		t.refuse("the generations of epoch %d are used up", t.s.Epoch)
+		return
+	}
+	if c.Found {
+		claim(t, d, c)
 		return
 	}
 	t.begins(d, c)

@@ -318,6 +318,8 @@ type Acquire struct {
 	Based       uint64 `json:"based"`
 	Dynamic     bool   `json:"dynamic,omitempty"` // the node was chosen by dynamic node priority
 	Reason      string `json:"reason"`
+	// Found means that the node itself reports an unclaimed group that runs there, which becomes UNMANAGED.
+	Found bool `json:"found,omitempty"`
 }
 
 // Release is the decision to stop an instance: the subject must be held and current.

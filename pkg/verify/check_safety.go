@@ -68,6 +68,8 @@ var safetyChecks = []Check{
 		Why: "a hypervisor can pause a virtual machine together with its watchdog. When the machine continues, it may write to its disks before it is reset", Fix: "add a fence device that switches the machine off through the hypervisor"},
 	{ID: "V2012", Severity: api.SeverityWarning, Title: "no safety rule is switched off", run: checkWaivedAssumptions,
 		Why: "with this setting two nodes can run one group", Fix: "clmgr modify cluster LAST_STANDING=false WAIVE_TIME_PROOF=false"},
+	{ID: "V2020", Severity: api.SeverityWarning, Title: "no other cluster manager has the same resources", run: checkRivals,
+		Why: "two managers undo each other's work, and can start a service twice", Fix: "switch the other one off in a way that leaves the service running: see docs/move-from-pacemaker.md"},
 	{ID: "V2013", Severity: api.SeverityWarning, Title: "the deadman has not been restarted", run: checkTakenOver,
 		Why: "the deadman before it ended unexpectedly. The node counts as armed until all groups here have been seen stopped", Fix: "look for the reason in the system's log"},
 	{ID: "V2014", Severity: api.SeverityWarning, Title: "the watchdog is triggered in time", run: checkMargin,

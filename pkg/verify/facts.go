@@ -43,6 +43,9 @@ type Facts struct {
 	// if it can. Neither its contents nor its digest leave the node.
 	Secrets map[string]string `json:"secrets,omitempty"`
 
+	// Rivals describes the other cluster managers that could act on the resources of the groups, or on the watchdog.
+	Rivals []string `json:"rivals,omitempty"`
+
 	// Worker says why clworker cannot be run. It is empty if it can, or if the daemon is older.
 	Worker string `json:"worker,omitempty"`
 

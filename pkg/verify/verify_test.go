@@ -317,6 +317,9 @@ var plants = map[string]plant{
 	}},
 	"V1602": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Daemon.Metrics = ":6193" }},
 	"V1603": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Daemon.GossipPort = 7000 }},
+	"V2020": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		n.Rivals = []string{"keepalived starts at boot, and also has address 10.1.0.100 of group web"}
+	}},
 	"V1604": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Interfaces = append(n.Interfaces, verify.Interface{Name: "eth5", Up: true, Addresses: []string{"192.0.2.7/24"}})
 	}},

@@ -62,7 +62,8 @@ if [ ! -e $dir/installed ]; then
     for unit in $masked; do
         ln -sf /dev/null $root/etc/systemd/system/$unit
     done
-    for unit in haproxy keepalived logd mariadb nfs-server nginx postgresql prometheus redis-server; do # installed, but not enabled
+    for unit in corosync haproxy keepalived logd mariadb nfs-server nginx pacemaker pcsd pcsd-ruby postgresql prometheus \
+        redis-server; do # installed, but not enabled
         rm -f $root/etc/systemd/system/multi-user.target.wants/$unit.service
     done
     echo "$name" >$root/etc/hostname

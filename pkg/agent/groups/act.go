@@ -295,7 +295,7 @@ const BootStop = 20 * time.Second
 type Boot struct {
 	Definition  *cluster.Definition
 	Generations map[string]uint64 // the newest of each group, for the tombstones
-	Outside     []string          // groups that this boot runs UNMANAGED: they are left alone
+	Outside     []string          // groups that this boot runs UNMANAGED, and unclaimed ones: they are left alone
 }
 
 // StopEverything probes each group that the definition could give this node, stops it if it runs, and writes its

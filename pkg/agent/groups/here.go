@@ -66,6 +66,8 @@ func (gs *Groups) Held() []Held {
 		case g.Job == resources.JobStart || g.Job == resources.JobStop || g.Known.Started != 0:
 		case g.Job != "" || seen == nodeplan.NotProbed || seen == nodeplan.SeenStopped:
 			continue
+		case gs.Shared.CaughtUp && state.Unclaimed(gs.View(), name, gs.Name()): // it is not the cluster's
+			continue
 		}
 		out = append(out, Held{Group: name, Generation: max(g.Known.Started, g.Generation)})
 	}

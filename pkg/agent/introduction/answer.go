@@ -73,6 +73,11 @@ func (i *Introduction) hello(from string, req helloRequest) helloReply {
 			r.Outside = view.RunsOutside(from, n.Incarnation)
 		}
 	}
+	for _, group := range view.GroupNames() {
+		if state.Unclaimed(view, group, from) { // no earlier boot has held it, so the proof of that boot's end does not need it
+			r.Outside = append(r.Outside, group)
+		}
+	}
 	if !r.Known && i.needs.Leader.ComesBack(led, view, from, req.BootID, req.Life) {
 		return helloReply{Leader: "?"} // a fencing of its predecessor is being cancelled; it will ask again
 	}

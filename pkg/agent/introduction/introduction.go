@@ -159,6 +159,7 @@ func (i *Introduction) answer(ctx context.Context, leader string, answer bootReq
 type Cluster struct {
 	Definition  *cluster.Definition `json:"definition,omitempty"`
 	Generations map[string]uint64   `json:"generations,omitempty"` // newest of each group, for the tombstones
-	// Outside are the groups that this boot runs UNMANAGED as far as the log knows: they are left alone.
+	// Outside are the groups that this boot runs UNMANAGED as far as the log knows, and the unclaimed ones: they are
+	// left alone.
 	Outside []string `json:"outside,omitempty"`
 }

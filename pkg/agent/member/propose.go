@@ -142,6 +142,8 @@ func subjectOf(c *state.Command) string {
 	switch {
 	case c.Report != nil:
 		return c.Report.Node
+	case c.Acquire != nil && c.Acquire.Found:
+		return c.Acquire.Node
 	case c.Changed != nil:
 		return c.Changed.Node
 	case c.AppReport != nil:

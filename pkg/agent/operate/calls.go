@@ -8,8 +8,29 @@ import (
 
 // Do answers api.CallRequest.
 func (o *Operations) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	if refused, err := o.adopt(ctx, r); refused != "" || err != nil {
+		return api.Reply{Refused: refused}, err
+	}
 	out, err := o.Run(ctx, Operation{Who: who, Request: &r})
 	return out.Reply, err
+}
+
+// adopt prepares a start of cluster services, by the newest state. That takes longer than the leader's answer may.
+func (o *Operations) adopt(ctx context.Context, r api.Request) (refused string, err error) {
+	a := o.needs.Adoption
+	if r.Op != api.OpStart || a == nil || !a.Due(r.Nodes) {
+		return "", nil
+	}
+	if why := o.stalled(Operation{}); why != "" {
+		return "", api.Errorf(api.CodeUnavailable, "nothing was done, because %s", why)
+	}
+	if err := o.Confirm(ctx); err != nil {
+		return "", err
+	}
+	if err := unknownNames(o.View(), r); err != nil {
+		return "", err
+	}
+	return a.Prepare(ctx, r.Nodes)
 }
 
 // SetDefinition answers api.CallSetDefinition.

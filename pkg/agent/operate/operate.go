@@ -60,6 +60,15 @@ type Needs struct {
 	Definitions Definitions
 	Clients     Clients
 	Admission   Admission
+	Adoption    Adoption
+}
+
+// Adoption takes over the groups that already run, before a start of cluster services goes to the leader.
+type Adoption interface {
+	// Due reports whether a start on these nodes (none means all) may be the first one of a group.
+	Due(nodes []string) bool
+	// Prepare returns why the services must not start, or "".
+	Prepare(ctx context.Context, nodes []string) (refused string, err error)
 }
 
 // Board explains why a request cannot be carried out now.

@@ -100,6 +100,9 @@ type LocalGroup struct {
 	// Suspended means that the group was suspended when the agent last checked. Resumed means that it no longer is, and
 	// has not been probed since. The agent maintains both.
 	Suspended, Resumed bool
+	// Unwanted means that cluster services are about to start, and that what runs of an unclaimed group is to be stopped
+	// first.
+	Unwanted bool
 }
 
 // LocalKind is the kind of a node's local action.
@@ -145,7 +148,8 @@ type LocalAction struct {
 //
 // An acquisition goes in this order: arm, commit Armed, request a grant under that arming, first executor step. A group
 // is started or adopted only if the grant lists it and the node has applied the entries that the list is based on
-// (attack A1). Nothing starts at a generation with a tombstone (A7). A running group that is not listed is stopped.
+// (attack A1). Nothing starts at a generation with a tombstone (A7). A running group that is not listed is stopped,
+// unless it is unclaimed.
 func Local(v *state.State, node string, grant *lease.Grant, local LocalView) []LocalAction {
 	l := localPlan{v: v, name: node, n: v.Nodes[node], grant: grant, view: local}
 	if l.n == nil || v.Definition == nil {
@@ -234,7 +238,7 @@ func (l *localPlan) survived() bool {
 	for _, name := range l.v.GroupNames() {
 		g := l.view.Groups[name]
 		switch {
-		case l.outside(name, g):
+		case l.outside(name, g), l.unclaimed(name, g):
 		case g.Busy == Starting || g.Busy == Stopping || g.Started != 0 || g.Seen == SeenRunning || g.Seen == SeenPartly || g.Seen == SeenUnclear:
 			return false
 		case g.Busy == Probing:
@@ -271,7 +275,8 @@ func (l *localPlan) untouched() bool {
 		return false
 	}
 	for name, g := range l.view.Groups {
-		if !l.outside(name, g) && (g.Busy == Starting || g.Busy == Stopping || g.Started != 0 || g.Seen != SeenStopped && g.Seen != NotProbed) {
+		if !l.outside(name, g) && !l.unclaimed(name, g) &&
+			(g.Busy == Starting || g.Busy == Stopping || g.Started != 0 || g.Seen != SeenStopped && g.Seen != NotProbed) {
 			return false
 		}
 	}
@@ -296,6 +301,10 @@ func (l *localPlan) granted(group string, generation uint64) (reached, listed, o
 
 // group plans one group.
 func (l *localPlan) group(name string, g LocalGroup) {
+	if l.unclaimed(name, g) {
+		l.leaveAlone(name, g)
+		return
+	}
 	inst := l.v.Instance(name, l.name)
 	mine := l.current && inst.Held && inst.Incarnation == l.view.Incarnation
 	if g.Busy == Starting || g.Busy == Stopping || g.Seen != SeenStopped && g.Seen != NotProbed {
@@ -571,7 +580,7 @@ func (l *localPlan) allStopped() bool {
 		inst, g := l.v.Instance(name, l.name), l.view.Groups[name]
 		mine := l.current && inst.Held && inst.Incarnation == l.view.Incarnation
 		switch {
-		case mine && inst.State == state.Unmanaged:
+		case mine && inst.State == state.Unmanaged, l.unclaimed(name, g) && g.Seen != NotProbed:
 			if g.Busy != Idle {
 				return false
 			}

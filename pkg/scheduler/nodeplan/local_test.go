@@ -537,6 +537,7 @@ func TestUnmanagedGroupSurvivesDeclaredDeath(t *testing.T) {
 	w.want("disarm")
 	w.view.Armed, w.view.Arming = false, ""
 	w.set(LocalGroup{Seen: SeenRunning})
+	w.do(state.Command{Acquire: &state.Acquire{Group: "b", Node: "n2", Incarnation: 1, Reason: "test"}})
 	w.view.Groups["b"] = LocalGroup{Seen: SeenRunning} // this one was not left running deliberately
 	w.want("reset")
 	w.view.Groups["b"] = LocalGroup{Seen: SeenStopped}

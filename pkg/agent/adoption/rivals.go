@@ -1,0 +1,67 @@
+package adoption
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/rival"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+const (
+	source      = "other_managers"
+	rivalsEvery = 5 * time.Second
+	rivalsShare = 200 // the pause is at least this multiple of the search's duration, up to a minute
+)
+
+// Start starts watching for other cluster managers.
+func (a *Adoption) Start() {
+	a.Go(func(ctx context.Context) {
+		for pause := rivalsEvery; sleep.For(ctx, pause) == nil; {
+			began := a.Now()
+			if view := a.View(); view.Definition != nil {
+				claims, err := rival.Find(a.needs.Root, view.Definition)
+				a.Concerns.Raise(source, concerns(view, a.Name(), claims, err))
+			}
+			pause = min(max(rivalsEvery, rivalsShare*a.Now().Sub(began)), time.Minute)
+		}
+	})
+}
+
+// Rivals describes, for a verification, the other managers that could act on a definition's resources on this node.
+func (a *Adoption) Rivals(d *cluster.Definition) []string {
+	var out []string
+	claims, err := rival.Find(a.needs.Root, d)
+	if err != nil {
+		out = append(out, "cannot "+err.Error())
+	}
+	for _, c := range claims {
+		if c.Present() {
+			out = append(out, c.Sentence())
+		}
+	}
+	if rival.SBD(a.needs.Root) {
+		out = append(out, "sbd runs or starts at boot, and only one program can have the watchdog")
+	}
+	return out
+}
+
+// concerns describes the other managers that could act on the cluster's resources on a node.
+func concerns(view *state.State, node string, claims []rival.Claim, unreadable error) []concern.Concern {
+	var out []concern.Concern
+	if unreadable != nil {
+		out = append(out, concern.Concern{Code: "other_manager", Class: "node", Object: node,
+			What: "another cluster manager on " + node + " may have the cluster's resources", Why: "cannot " + unreadable.Error()})
+	}
+	for _, c := range claims {
+		if c.Present() {
+			out = append(out, concern.Concern{Code: "other_manager", Class: "resource_group", Object: c.Group, Group: c.Group,
+				Critical: c.Acts() && view.Group(c.Group).Generation != 0,
+				What:     "on " + node + " " + c.Sentence(), Why: "two managers can start the service twice", Advice: c.Remedy()})
+		}
+	}
+	return concern.Tidy(out)
+}
