@@ -8,8 +8,10 @@ type Copies struct {
 	Resource string `json:"resource"` // its name
 	// Synchronous means that a current copy has every confirmed write. Otherwise it only followed at the last check.
 	Synchronous bool `json:"synchronous"`
-	// Version rises whenever a copy may have fallen behind. It is 0 until an operator has named the first source.
+	// Version rises whenever a copy may have fallen behind, and with each holder. It is 0 until the first source is named.
 	Version uint64 `json:"version"`
+	// New means that the group has never been given to a node, so its source can be named without giving up a write.
+	New bool `json:"new,omitempty"`
 	// Primary is the node on which the group was online last. Until is when that ended; nil while it lasts.
 	Primary string     `json:"primary,omitempty"`
 	Until   *time.Time `json:"until,omitempty"`
@@ -23,11 +25,15 @@ type Copy struct {
 	State string `json:"state"` // current, stale, kept, none or unknown
 	// Partial means that the copy is being overwritten, or was left half copied.
 	Partial bool `json:"partial,omitempty"`
-	// Since is when the copy was current last; nil if it is current, or never was. Reason says why that ended.
+	// Since is when the copy stopped counting as current; nil if it is current, or never was. Reason says why.
 	Since  *time.Time `json:"since,omitempty"`
 	Reason string     `json:"reason,omitempty"`
+	// Ends means that the copy has the writes up to Since, and lacks the later ones. Otherwise its content is not known.
+	Ends bool `json:"ends,omitempty"`
 	// Standby is starting, running, stopped, failed or unknown. It is empty on the node that holds the group.
 	Standby string `json:"standby,omitempty"`
+	// StandbySince is when the standby entered that state, or nil if unknown.
+	StandbySince *time.Time `json:"standby_since,omitempty"`
 	// Detail says how far the standby is, or why it has failed.
 	Detail string `json:"detail,omitempty"`
 }

@@ -11,11 +11,16 @@ type RebuildNode struct {
 	// Unsigned allows an image from a version that did not sign images. Anyone who can write to the store could have
 	// created it.
 	Unsigned bool `json:"unsigned,omitempty"`
+	// Force allows the rebuild of a node that has replicated data which no other node has.
+	Force bool `json:"force,omitempty"`
 }
 
 // Record describes the request for the audit log.
 func (r *RebuildNode) Record() string {
 	what := "rebuild node " + r.Node
+	if r.Force {
+		what += " force"
+	}
 	if r.Unsigned {
 		what += " UNSIGNED=yes"
 	}

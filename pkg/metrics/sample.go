@@ -20,7 +20,20 @@ type Sample struct {
 	Cluster *Cluster
 
 	Conditions []Condition
+	Copies     []Copy
 }
+
+// A Copy is a group's replicated data on one node.
+type Copy struct {
+	Group, Node string
+	State       string // one of copyStates
+	Standby     string // one of standbyStates; empty on the node that holds the group
+}
+
+var (
+	copyStates    = []string{"current", "stale", "kept", "none", "unknown"}
+	standbyStates = []string{"starting", "running", "stopped", "failed", "unknown"}
+)
 
 // A Condition is the known state of a condition on one node.
 type Condition struct {
@@ -144,6 +157,10 @@ var (
 	nodeWitness     = gaugeDesc("node_witness", "1 for each node that is a witness; other nodes have no series.", "node")
 	conditionPasses = gaugeDesc("condition_passes", "Whether a condition passes on a node (1) or fails (0). It is absent while that is unknown.", "condition", "node")
 
+	copyState    = gaugeDesc("copy_state", "1 for the state of a node's copy of a group's replicated data, 0 for all other states.", "group", "node", "state")
+	standbyState = gaugeDesc("standby_state", "1 for the state of a group's standby on a node, 0 for all other states. All are 0 on the node that holds the group.",
+		"group", "node", "state")
+
 	raftTerm      = gaugeDesc("raft_term", "Current term of the replicated log.")
 	raftLast      = gaugeDesc("raft_last_index", "Last log entry on this node.")
 	raftCommit    = gaugeDesc("raft_commit_index", "Last log entry that this node knows to be committed.")
@@ -206,6 +223,9 @@ func (s sampler) Collect(out chan<- prometheus.Metric) {
 	}
 	for _, x := range now.Conditions {
 		c.flag(conditionPasses, x.Passes, x.Name, x.Node)
+	}
+	for _, x := range now.Copies {
+		c.copy(x)
 	}
 	c.cluster(now.Cluster)
 	for _, f := range now.Fences {
@@ -271,6 +291,15 @@ func (c collection) cluster(x *Cluster) {
 	}
 	for _, g := range x.Groups {
 		c.flag(groupWanted, g.Online, g.Group)
+	}
+}
+
+func (c collection) copy(x Copy) {
+	for _, state := range copyStates {
+		c.flag(copyState, x.State == state, x.Group, x.Node, state)
+	}
+	for _, state := range standbyStates {
+		c.flag(standbyState, x.Standby == state, x.Group, x.Node, state)
 	}
 }
 

@@ -32,7 +32,7 @@ func (j *judge) eachCopy(f func(g *api.Group, c *api.Copy)) {
 func standbyFailed(j *judge) {
 	j.eachCopy(func(g *api.Group, c *api.Copy) {
 		if c.Standby == api.StandbyFailed && c.State != api.CopyKept {
-			j.add(api.Problem{Object: g.Name, Node: c.Node, What: "the standby of " + g.Name + " has failed on " + c.Node, Why: c.Detail,
+			j.add(api.Problem{Object: g.Name, Node: c.Node, What: "the standby of " + g.Name + " has failed on " + c.Node, Why: c.Detail, Since: c.StandbySince,
 				Advice: "Repair it on " + c.Node + ", which cannot take the group over until then. To see the copies", Command: "clmgr explain " + g.Name})
 		}
 	})
@@ -54,14 +54,22 @@ func oneCopy(j *judge) {
 	for i := range j.st.Groups {
 		g := &j.st.Groups[i]
 		holder := Holder(g)
-		if g.Copies == nil || !serves(g) || len(g.Nodes) < 2 || slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Secondary == api.GroupOnline }) {
+		current := g.Copies.Where(api.CopyCurrent)
+		ready := slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Secondary == api.GroupOnline })
+		if g.Copies == nil || !serves(g) || len(g.Nodes) < 2 && len(current) > 0 || len(current) > 1 && (ready || g.Suspended) {
+			continue
+		}
+		if len(current) == 0 {
+			j.add(api.Problem{Object: g.Name, Node: holder, What: "no copy of " + g.Name + " is known to be current, so it would not start again",
+				Why: g.Copies.On(holder).Reason, Advice: "If no other node has newer data than " + holder + ", confirm that",
+				Command: lossCommand(g, holder), Risky: true})
 			continue
 		}
 		others := slices.DeleteFunc(slices.Clone(g.Nodes), func(n string) bool { return n == holder })
 		p := api.Problem{Object: g.Name, Node: holder, Why: copiesAre(j.st, g, others), Since: g.Copies.On(others[0]).Since,
 			What:   "no standby of " + g.Name + " is ready, so a failure of " + holder + " stops the group",
 			Advice: "Bring a standby back. To see the copies", Command: "clmgr explain " + g.Name}
-		if current := g.Copies.Where(api.CopyCurrent); len(current) == 1 {
+		if len(current) == 1 {
 			p.What = "only " + current[0] + " has a current copy of " + g.Name + ", so its failure stops the group"
 		}
 		for _, node := range others {

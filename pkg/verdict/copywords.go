@@ -12,6 +12,17 @@ import (
 const Asynchronous = `the replication is asynchronous: "current" only means that the copy followed at the last check, ` +
 	"so a takeover can lose the newest writes"
 
+// Mirror is the class of a mirrored disk, whose first source is named by formatting it.
+const Mirror = "mirrored_disk"
+
+// SourceCommand returns the command that makes a node's data the first source of a group.
+func SourceCommand(g *api.Group, node string) string {
+	if g.Copies.Class == Mirror {
+		return "clmgr format mirrored_disk " + g.Copies.Resource + " FROM=" + node
+	}
+	return "clmgr online resource_group " + g.Name + " NODE=" + node
+}
+
 // CopyIs describes a node's copy of a group's data, and the standby that keeps it up. It is "" if there is none.
 func CopyIs(st *api.Status, g *api.Group, node string) string {
 	c := g.Copies.On(node)
@@ -33,6 +44,9 @@ func CopyIs(st *api.Status, g *api.Group, node string) string {
 	case api.StandbyStopped:
 		return "its standby is stopped" + brackets(c.Detail) + "; " + data
 	case api.StandbyUnknown:
+		if g.Suspended {
+			return "its standby is not watched; " + data
+		}
 		return "its standby has not reported yet; " + data
 	case api.StandbyStarting:
 		return "its standby is starting" + brackets(c.Detail) + "; " + data
@@ -51,10 +65,10 @@ func dataIs(g *api.Group, c *api.Copy) string {
 		return "its copy is kept until " + discardCommand(g, c.Node)
 	case c.Partial:
 		return "its copy is half copied"
-	case c.Since != nil:
+	case c.Ends:
 		return "its copy lacks what was written since " + stamp(c.Since)
 	}
-	return "its copy is not known to be current"
+	return "its copy is not known to be current" + brackets(c.Reason)
 }
 
 // nodeAway says why a node runs no standby, or returns "".
@@ -79,9 +93,12 @@ func nodeAway(st *api.Status, node string) string {
 // Loss says what is given up if a group goes on with the copy on a node, which is not current.
 func Loss(g *api.Group, node string) string {
 	c, all := g.Copies.On(node), g.Copies
-	text := "the copy on " + node + " has never been known to be current"
-	if c.Since != nil {
+	text := "the copy on " + node + " has never been current"
+	switch {
+	case c.Ends:
 		text = "the copy on " + node + " ends at " + stamp(c.Since)
+	case c.Since != nil:
+		text = "the copy on " + node + " has not counted as current since " + stamp(c.Since) + brackets(c.Reason)
 	}
 	switch {
 	case all.Primary == "" || all.Primary == node || len(all.Where(api.CopyCurrent)) == 0:
@@ -101,9 +118,7 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 		return nil
 	}
 	if g.Copies.LacksSource() {
-		return &api.Problem{What: "no node has been named as the source of its data",
-			Advice:  "Name the node that has the data, for example",
-			Command: "clmgr online resource_group " + g.Name + " NODE=" + g.Nodes[0]}
+		return lacksSource(g)
 	}
 	current, best := g.Copies.Where(api.CopyCurrent), bestStale(st, g)
 	if len(current) == 0 {
@@ -132,13 +147,26 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 			p.Advice = "Repair the standby on " + node
 		}
 	}
-	if best == "" {
+	switch {
+	case best == "" || g.Copies.New && g.Copies.Class == Mirror:
 		p.Advice += ". To see the copies"
-		return p
+	case g.Copies.New:
+		p.What = "its source " + current[0] + " is not ready"
+		p.Advice, p.Command = p.Advice+". If the data is on "+best+", name that node instead", SourceCommand(g, best)
+	default:
+		p.Advice += ". Only if its data is lost for good, give up what " + best + " lacks"
+		p.Command, p.Risky = lossCommand(g, best), true
 	}
-	p.Advice += ". Only if its data is lost for good, give up what " + best + " lacks"
-	p.Command, p.Risky = lossCommand(g, best), true
 	return p
+}
+
+func lacksSource(g *api.Group) *api.Problem {
+	if disk := g.Copies.Resource; g.Copies.Class == Mirror {
+		return &api.Problem{What: "its mirrored disk " + disk + " is not formatted", Command: "clmgr format mirrored_disk " + disk, Risky: true,
+			Advice: "Format it. That erases both copies, unless you add FROM=node to keep the data of one"}
+	}
+	return &api.Problem{What: "no node has been named as the source of its data",
+		Advice: "Name the node that has the data, for example", Command: SourceCommand(g, g.Nodes[0])}
 }
 
 // Holder returns the node that has, or may have, any part of a group; "" if there is none. A group in ERROR may hold
@@ -166,7 +194,7 @@ func bestStale(st *api.Status, g *api.Group) string {
 		if n := st.Node(c.Node); c.State == api.CopyCurrent || c.Partial || n == nil || absent(n) {
 			continue
 		}
-		if best == nil || c.Since != nil && (best.Since == nil || c.Since.After(*best.Since)) {
+		if best == nil || c.Ends && (!best.Ends || c.Since.After(*best.Since)) {
 			best = c
 		}
 	}
@@ -181,7 +209,7 @@ func DataSentences(st *api.Status, g *api.Group) []string {
 	var out []string
 	if p := LacksData(st, g); p != nil {
 		out = append(out, g.Name+" cannot start, because "+p.What)
-		if best := bestStale(st, g); p.Risky {
+		if best := bestStale(st, g); p.Command == lossCommand(g, best) {
 			out = append(out, "if it goes on with "+best+": "+Loss(g, best))
 		}
 		out = append(out, Next(p))

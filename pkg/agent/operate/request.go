@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -69,7 +70,7 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 		if err := unknownNames(view, r); err != nil {
 			return reply, err
 		}
-		if reply.Refused = heard(view, r, c); reply.Refused != "" {
+		if reply.Refused = cmp.Or(heard(view, r, c), overtaken(view, r)); reply.Refused != "" {
 			return reply, nil
 		}
 		view.SetAnew(c)
@@ -147,7 +148,8 @@ func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Reques
 	view := o.View()
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
-		if held, _ := view.Group(g.Name).Holder(); held != "" || g.Concurrent() || len(g.Nodes) == 0 || !view.Node(g.Nodes[0]).Up() {
+		if held, _ := view.Group(g.Name).Holder(); held != "" || g.Concurrent() || len(g.Nodes) == 0 || !view.Node(g.Nodes[0]).Up() ||
+			awaitsSource(view, g.Name) {
 			continue
 		}
 		one, err := o.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0], Reason: r.Reason})

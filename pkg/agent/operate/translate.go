@@ -82,6 +82,8 @@ func translate(r api.Request) ([]*state.Command, error) {
 		return []*state.Command{{CA: &state.CAStep{Step: state.CABegin}}}, nil
 	case api.OpDeleteClient:
 		return []*state.Command{{ClientDelete: &state.ClientDelete{Names: r.Clients}}}, nil
+	case api.OpConfirmLoss, api.OpDiscardCopy:
+		return copyCommands(r)
 	case api.OpConfirmDown:
 		return []*state.Command{{Proof: &state.Proof{Node: r.Node, Kind: state.ProofOperator, Sentence: confirmSentence(r)}}}, nil
 	}

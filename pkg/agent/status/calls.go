@@ -23,6 +23,9 @@ func (bd *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (a
 			out.Nodes = append(out.Nodes, api.NodeVerdict{Node: n.Node, State: string(view.Shown(q.Group, n.Node).State), Can: n.Can, Reason: n.Reason})
 		}
 	}
+	if view.Definition.Replicated(view.Definition.Group(q.Group)) != nil {
+		explainCopies(new(bd.Status()), &out)
+	}
 	return out, nil
 }
 

@@ -93,6 +93,7 @@ func (bd *Board) forget(s *api.Status) {
 
 func (bd *Board) forgetGroup(g *api.Group, here, when string) {
 	g.Queued = nil
+	forgetCopies(g)
 	for k := range g.Instances {
 		i := &g.Instances[k]
 		was := i.State

@@ -51,6 +51,9 @@ func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
 		g := &shown.Groups[i]
 		for _, in := range g.Instances {
 			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: in.State})
+			if c := g.Copies.On(in.Node); c != nil {
+				out.Copies = append(out.Copies, metrics.Copy{Group: g.Name, Node: in.Node, State: c.State, Standby: c.Standby})
+			}
 		}
 	}
 	for i := range shown.Conditions {

@@ -45,7 +45,7 @@ func settingsOf(active *cluster.Definition, group string) (api.Settings, error) 
 		class string
 		names []string
 	}{
-		{"resource_group", []string{group}}, {"service_ip", g.ServiceIPs}, {"volume_group", g.VolumeGroups},
+		{"resource_group", []string{group}}, {"service_ip", g.ServiceIPs}, {"mirrored_disk", g.MirroredDisks}, {"volume_group", g.VolumeGroups},
 		{"file_system", g.FileSystems}, {"raw_disk", g.RawDisks}, {"nfs_export", g.NFSExports},
 		{"application_controller", g.Applications}, {"application_monitor", slices.Compact(monitors)},
 	} {

@@ -58,6 +58,7 @@ func (bd *Board) Status() api.Status {
 	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
 	s.Cluster.State = clusterState(&s)
 	awaited := awaitReports(&s)
+	awaited = awaitStandbys(&s) || awaited
 	if s.Cluster.State == api.ClusterStable || s.Cluster.State == api.ClusterError {
 		// The cluster is not stable while work is planned but not yet started.
 		if awaited || len(scheduler.Plan(view, now).Decisions) > 0 {
@@ -315,11 +316,15 @@ func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id i
 	for _, node := range def.Nodes {
 		out.Instances = append(out.Instances, bd.instanceStatus(view, g, def.Name, node))
 	}
+	putCopies(view, def, &out)
 	out.Applications = applications(view, def, bd.Name(), loc)
 	for _, label := range def.ServiceIPs {
 		if s := view.Definition.ServiceIP(label); s != nil {
 			out.Resources = append(out.Resources, bd.resource(view, def, loc, "service_ip", s.Name, s.Address, s.Network))
 		}
+	}
+	for _, name := range def.MirroredDisks {
+		out.Resources = append(out.Resources, bd.resource(view, def, loc, "mirrored_disk", name, "", ""))
 	}
 	for _, name := range def.VolumeGroups {
 		out.Resources = append(out.Resources, bd.resource(view, def, loc, "volume_group", name, "", ""))

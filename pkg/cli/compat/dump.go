@@ -133,6 +133,9 @@ func (t *ToolCall) dispApplication(d *cluster.Definition, a *cluster.Application
 				t.line("            Service Label: %s (%s) on network %s", s.Name, s.Address, s.Network)
 			}
 		}
+		for _, n := range g.MirroredDisks {
+			t.line("            Mirrored Disk: %s", n)
+		}
 		for _, n := range g.VolumeGroups {
 			t.line("            Volume Group: %s", n)
 		}

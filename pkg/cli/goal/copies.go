@@ -34,6 +34,22 @@ func LossGoal(group, node string) Goal {
 	}
 }
 
+// SourceGoal is like OnlineGoal, and says so if the request has named the first source of a group's data.
+func SourceGoal(before *api.Status, groups []string, node string) Goal {
+	g := OnlineGoal(groups, node)
+	online := g.Done
+	g.Done = func(st *api.Status) string {
+		text := ""
+		for _, name := range groups {
+			if c := before.Group(name).Copies; node != "" && c != nil && c.New && c.Class != verdict.Mirror {
+				text += "the data on " + node + " is the source of " + name + "; "
+			}
+		}
+		return text + online(st)
+	}
+	return g
+}
+
 // DiscardGoal is reached when the copy on a node may be overwritten. The copying itself may take hours.
 func DiscardGoal(group, node string) Goal {
 	return Goal{

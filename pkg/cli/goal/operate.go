@@ -61,7 +61,7 @@ func fewVoters(st *api.Status) []string {
 
 // notAtHome checks a group that was not running before the start. A start does not move a running group.
 func notAtHome(st, before *api.Status, g *api.Group) []string {
-	if len(g.Nodes) == 0 || g.Suspended {
+	if len(g.Nodes) == 0 || g.Suspended || g.Copies.LacksSource() {
 		return nil
 	}
 	if old := before.Group(g.Name); old != nil && len(old.OnlineOn()) > 0 {

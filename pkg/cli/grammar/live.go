@@ -29,7 +29,8 @@ type liveAttribute struct {
 // of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
 // definition, if the class has a list.
 var Appended = map[string][]string{
-	"cluster": {"TOLERANCE", "BEARS", "TAKEOVER"},
+	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER"},
+	"resource_group": {"COPIES"},
 }
 
 // LiveAttributes lists the live attributes by class. They precede the definition's own, because people look for them
@@ -130,6 +131,15 @@ var LiveAttributes = map[string][]liveAttribute{
 		{"REASON", "the last decision about it, or why it has never started", ofGroup(func(g *api.Group) string { return cmp.Or(g.Sentence, g.Why) })},
 		{"PENDING_CHANGES", "changes of the definition that are not yet done where the group runs, or that failed", ofGroup(func(g *api.Group) string {
 			return strings.Join(goal.ChangesOf(g, nil), "; ")
+		})},
+		{"COPIES", "its replicated data on each node: current, stale, kept, none or unknown", ofGroup(func(g *api.Group) string {
+			var out []string
+			for _, node := range g.Nodes {
+				if c := g.Copies.On(node); c != nil {
+					out = append(out, node+":"+c.State)
+				}
+			}
+			return strings.Join(out, ",")
 		})},
 	},
 }

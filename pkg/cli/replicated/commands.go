@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // Commands returns the operations, by the name of their action.
@@ -71,12 +72,12 @@ func (d decision) run(ctx context.Context, s *session.Session, t *grammar.Target
 	if typed = strings.TrimSpace(typed); typed != node {
 		return exit.Fail(exit.Failed, "%s: not confirmed, because %q is not %q; nothing was done", what, typed, node)
 	}
-	// A question may stay open for hours. The version does not show that a lost node has come back and run the group.
+	// A question may stay open for hours. The version does not show that a lost node has come back.
 	now, again, err := d.look(ctx, s, what, g.Name, node)
 	if err != nil {
 		return err
 	}
-	if now != at || again.Generation != g.Generation || again.Copies.Version != g.Copies.Version {
+	if now != at || again.Copies.Version != g.Copies.Version {
 		return exit.Fail(exit.Failed, "%s: the copies have changed since the question, so nothing was done. To see them: clmgr explain %s", what, g.Name)
 	}
 	return s.Do(ctx, what, api.Request{Op: d.op, Groups: t.Names, Node: node, Confirm: typed, CopiesVersion: g.Copies.Version}, d.goal(g.Name, node))
@@ -97,8 +98,8 @@ func (d decision) look(ctx context.Context, s *session.Session, what, group, nod
 		at.refused = node + " has no copy of " + group + ", whose nodes are " + console.Join(g.Nodes)
 	case st.Cluster.Stale():
 		at.refused = "the copies are not known, because " + goal.Staleness(&st.Cluster) + ". See clmgr check -v"
-	case g.Copies.LacksSource():
-		at.refused = group + " has no source yet, so there is nothing to give up. To name it: clmgr online resource_group " + group + " NODE=node"
+	case g.Copies.LacksSource(), g.Copies.New && d.op == api.OpConfirmLoss:
+		at.refused = group + " has never run, so there is nothing to give up. To name the source of its data: " + verdict.SourceCommand(g, node)
 	default:
 		at = d.weigh(st, g, node)
 	}

@@ -17,6 +17,7 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 		return stakes{needless: "the copy on " + node + " is current, so nothing is given up; " + goal.GroupIs(st, g.Name, "")}
 	case holder != "" && g.On(holder).State == api.Unknown:
 		return stakes{refused: g.Name + " may still run on " + holder + ". First the cluster needs proof that " + holder + " is down; see clmgr explain " + g.Name}
+	case holder == node && len(g.Copies.Where(api.CopyCurrent)) == 0: // as after a forced configuration
 	case holder != "":
 		return stakes{refused: goal.GroupIs(st, g.Name, holder) + ", so no data is lost. To go on with the copy on " + node +
 			" anyway, first run: clmgr offline resource_group " + g.Name}

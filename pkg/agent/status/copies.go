@@ -1,0 +1,122 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// putCopies adds the copies and the standbys to the status of a group that has replicated data.
+func putCopies(view *state.State, def *cluster.ResourceGroup, g *api.Group) {
+	r := view.Definition.Replicated(def)
+	if r == nil {
+		return
+	}
+	set := view.Group(def.Name).Copies
+	if set == nil {
+		set = &copies.Set{}
+	}
+	g.Copies = &api.Copies{Class: r.Class, Resource: r.Name, Synchronous: r.Synchronous, Version: set.Version, New: set.IsNew(),
+		Primary: set.Primary, Until: known(set.Until)}
+	for i, node := range def.Nodes {
+		c := copyOn(set, node)
+		switch s := set.Standbys[node]; {
+		case view.Instance(def.Name, node).Held:
+		case credible(s, view.Node(node), g.Suspended):
+			c.Standby, c.Detail, c.StandbySince = string(s.State), s.Sentence, known(set.Reported[node].At)
+		default:
+			c.Standby = api.StandbyUnknown
+		}
+		g.Copies.Nodes = append(g.Copies.Nodes, c)
+		if in := &g.Instances[i]; in.State == api.GroupOffline {
+			in.Secondary = secondary(&c, view.Node(node).Up(), verdict.Holder(g) != "")
+		}
+	}
+}
+
+func copyOn(set *copies.Set, node string) api.Copy {
+	c := api.Copy{Node: node, State: api.CopyStale}
+	switch {
+	case set.Version == 0:
+		c.State = api.CopyNone
+	case set.IsUsable(node):
+		c.State = api.CopyCurrent
+		return c
+	case set.IsKept(node):
+		c.State = api.CopyKept
+	}
+	c.Partial = set.IsPartial(node)
+	left := set.Left[node]
+	c.Since, c.Reason, c.Ends = known(left.At), left.Sentence, left.Cause == copies.Behind || left.Cause == copies.Unmanaged
+	return c
+}
+
+// credible reports whether a node's last report still describes its standby. One that ran may have ended unseen while
+// the node is silent, or leaves it alone.
+func credible(s copies.Standby, n *state.Node, suspended bool) bool {
+	watched := n.Up() && !suspended || n.Alive() && n.Services == state.ServicesStopping
+	return watched && s.State != "" || n.Alive() && (s.State == copies.Stopped || s.State == copies.Failed)
+}
+
+// secondary returns the state of a standby in PowerHA's words. A stale copy catches up only while the group is held.
+func secondary(c *api.Copy, up, held bool) string {
+	active := c.Standby == api.StandbyRunning || c.Standby == api.StandbyStarting
+	switch {
+	case c.Standby == api.StandbyFailed, c.State == api.CopyKept && up:
+		return api.GroupError
+	case c.Standby == api.StandbyRunning && c.State == api.CopyCurrent:
+		return api.GroupOnline
+	case active && (c.State == api.CopyCurrent || c.State == api.CopyStale && held):
+		return api.GroupAcquiring
+	}
+	return ""
+}
+
+// forgetCopies marks the copies as unknown. The holder may have gone on without any of them, this node's included.
+func forgetCopies(g *api.Group) {
+	if g.Copies == nil {
+		return
+	}
+	for i, c := range g.Copies.Nodes {
+		g.Copies.Nodes[i] = api.Copy{Node: c.Node, State: api.CopyUnknown, Standby: api.StandbyUnknown}
+		g.Instances[i].Secondary = ""
+	}
+}
+
+// awaitStandbys shows a group as queued, and not as lost, while the standby of a current copy is starting: the planner
+// waits for that. It reports whether any group waits.
+func awaitStandbys(s *api.Status) (awaited bool) {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		nowhere := !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline })
+		if !nowhere || g.Wanted != api.GroupOnline || g.Suspended || g.Queued != nil {
+			continue
+		}
+		for _, node := range g.Copies.Where(api.CopyCurrent) {
+			if c := g.Copies.On(node); c.Standby != api.StandbyRunning && verdict.Willing(s, g, node) {
+				g.Why, g.Queued = "", &api.PendingStep{Op: "acquire", Group: g.Name, Node: node, Since: cmp.Or(c.StandbySince, s.Node(node).Since),
+					Reason: "waiting for the standby on " + node + " to start"}
+				awaited = true
+				break
+			}
+		}
+	}
+	return awaited
+}
+
+// explainCopies adds the copies to the explanation of a group.
+func explainCopies(s *api.Status, e *api.Explanation) {
+	g := s.Group(e.Group)
+	if g == nil {
+		return
+	}
+	e.Sentences = append(e.Sentences, verdict.DataSentences(s, g)...)
+	for i := range e.Nodes {
+		e.Nodes[i].Copy = verdict.CopyIs(s, g, e.Nodes[i].Node)
+	}
+}
