@@ -122,12 +122,13 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 		}
 		r.Manage = m
 	}
-	nodes, _, err := serviceNodes(ctx, s, t, r.Op)
+	nodes, st, err := serviceNodes(ctx, s, t, r.Op)
 	if err != nil {
 		return err
 	}
 	r.Nodes = nodes
 	foretell.Steps(ctx, s, r)
+	foretell.WarnOfLastCopy(s, st, r)
 	foretell.WarnOfNeededVote(ctx, s, r)
 	if err := foretell.ConfirmStranded(ctx, s, t.What(), r); err != nil {
 		return err
@@ -151,11 +152,11 @@ func onlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if glass, err := breakGlass(ctx, s, t, "start"); glass || err != nil {
 		return err
 	}
-	_, node, err := groupsAndNode(ctx, s, t)
+	st, node, err := groupsAndNode(ctx, s, t)
 	if err != nil {
 		return err
 	}
-	return s.Do(ctx, t.WhatOf(node), api.Request{Op: api.OpOnline, Groups: t.Names, Node: node}, goal.OnlineGoal(t.Names, node))
+	return s.Do(ctx, t.WhatOf(node), api.Request{Op: api.OpOnline, Groups: t.Names, Node: node}, goal.SourceGoal(st, t.Names, node))
 }
 
 func moveGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {

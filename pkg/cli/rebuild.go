@@ -120,6 +120,10 @@ func rebuildNode(ctx context.Context, s *session.Session, t *grammar.Target) err
 			return exit.Fail(exit.Incorrect, "UNSIGNED: %v", err)
 		}
 	}
+	if s.Force { // an older daemon refuses the field, and has no replicated data
+		st, err := s.Client.Status(ctx)
+		q.Force = err == nil && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Copies.On(q.Node) != nil })
+	}
 	now, err := s.Client.RebuildNode(ctx, q)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -44,7 +45,7 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 		return api.Reply{}, err
 	}
 	if !c.Force {
-		if err := defs.keepsOnline(ctx, view, d); err != nil {
+		if err := cmp.Or(defs.keepsCopies(view, d), defs.keepsOnline(ctx, view, d)); err != nil {
 			return api.Reply{}, err
 		}
 	}

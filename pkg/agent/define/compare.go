@@ -79,6 +79,8 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 	if after == nil {
 		return out // a refused change moves nothing
 	}
+	copied, _ := copyEffects(view, d)
+	out.Effects = append(out.Effects, copied...)
 	gained := gains(view, d)
 	out.Untried = untried(slices.DeleteFunc(slices.Clone(gained), func(x gain) bool { return tried[x.holder] != nil }))
 	out.Effects = append(out.Effects, failingGains(gained, after)...)

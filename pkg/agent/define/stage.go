@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -60,7 +61,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 			return api.Reply{}, err
 		}
 		if !r.Force {
-			if err := defs.keepsOnline(ctx, view, fresh); err != nil {
+			if err := cmp.Or(defs.keepsCopies(view, fresh), defs.keepsOnline(ctx, view, fresh)); err != nil {
 				return api.Reply{}, err
 			}
 		}

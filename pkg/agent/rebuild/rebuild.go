@@ -209,6 +209,9 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	if why := view.RefusesRebuild(node); why != "" {
 		return none, 0, api.Errorf(api.CodeRefused, "%s", why)
 	}
+	if why := endangersData(view, node); why != "" && !q.Ask.Force {
+		return none, 0, api.Errorf(api.CodeRefused, "%s", why)
+	}
 	if behind := view.BehindFormat(neededFormat); len(behind) > 0 {
 		return none, 0, api.Errorf(api.CodeRefused, "upgrade Holdfast on %s first: the daemons there do not know rebuilds", strings.Join(behind, ", "))
 	}

@@ -3,6 +3,7 @@ package define
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
@@ -28,6 +29,11 @@ func DeleteCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 	}
 	if t.Name() != "" && t.Name() != st.Cluster.Name {
 		return exit.Fail(exit.NotFound, "this node does not belong to the cluster %q, but to %q", t.Name(), st.Cluster.Name)
+	}
+	for i := range st.Groups {
+		if g := &st.Groups[i]; len(g.Nodes) > 1 && slices.Equal(g.Copies.Where(api.CopyCurrent), []string{st.Cluster.LocalNode}) {
+			s.Warn("only %s has a current copy of %s. Without it, the group starts only after clmgr confirm data_loss", st.Cluster.LocalNode, g.Name)
+		}
 	}
 	if err := s.Sure(fmt.Sprintf("This removes %s from the cluster %s. The node deletes its identity and its copies of the state and the definition.",
 		st.Cluster.LocalNode, st.Cluster.Name), t.What()); err != nil {
