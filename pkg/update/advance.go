@@ -17,6 +17,7 @@ type Node struct {
 	Unfit  string // which condition of a group does not pass on it
 	Stale  string // why its newest backup is not good enough
 	Bare   bool   // no backup covers it
+	Data   Data
 }
 
 // A Program is the status of the update program, as reported by its node.
@@ -203,6 +204,9 @@ func (s *Seen) Whole(nodes []Part, but string) string {
 			return s.Nodes[name].Unfit
 		}
 	}
+	if why := s.unprotected(nodes, but); why != "" {
+		return why
+	}
 	switch {
 	case but == "" && s.Risk != "":
 		return s.Risk
@@ -214,10 +218,7 @@ func (s *Seen) Whole(nodes []Part, but string) string {
 
 // Refuses returns a reason why the node must not be touched that waiting will not resolve.
 func (n *Node) Refuses() string {
-	if n.Stays != "" {
-		return n.Stays
-	}
-	return n.Stale
+	return cmp.Or(n.Data.Sole, n.Stays, n.Stale)
 }
 
 func (r *Run) leave(p *Part, n Node, s *Seen, now time.Time) Order {
@@ -243,7 +244,7 @@ func (r *Run) stop(p *Part, n Node, s *Seen, now time.Time) Order {
 		return Nothing
 	}
 	if why := s.Whole(r.Parts, ""); why != "" {
-		r.trouble(p, why, calmLimit, now)
+		r.trouble(p, why, s.patience(), now)
 		return Nothing
 	}
 	if why := n.Refuses(); why != "" {
@@ -408,7 +409,7 @@ func (r *Run) soak(p *Part, s *Seen, now time.Time) Order {
 	}
 	if why := cmp.Or(s.Whole(r.Parts, ""), p.missing(s), r.restarted(p, s)); why != "" {
 		p.Since, p.Well, p.Event = now, time.Time{}, s.Event // start over
-		if !r.trouble(p, why, calmLimit, now) {
+		if !r.trouble(p, why, s.patience(), now) {
 			r.expired(p, "the cluster does not stay quiet ("+why+")", p.Joined, r.Soak+restLimit, now)
 		}
 		return Nothing

@@ -59,6 +59,7 @@ func (u *Updates) standing(st *api.Status) rules.Seen {
 				n.Off = false
 			}
 		}
+		n.Data = dataOn(st, st.Nodes[i].Name)
 		s.Nodes[st.Nodes[i].Name] = n
 	}
 	for i := range st.Groups {

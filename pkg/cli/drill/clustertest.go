@@ -259,7 +259,7 @@ func unfitForTests(st *api.Status) []string {
 			}
 		}
 	}
-	return out
+	return append(out, standbysBehind(st)...)
 }
 
 // under runs do while no other test can run, and always restores the cluster afterwards.
@@ -360,6 +360,9 @@ func (r *testRun) one(ctx context.Context, p *plannedTest) (string, error) {
 		return "", err
 	}
 	st, err := r.settle(ctx, p.String())
+	if err == nil {
+		st, err = r.catchUp(ctx, p.String(), st)
+	}
 	if err != nil {
 		return "", err
 	}

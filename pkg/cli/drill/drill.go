@@ -151,7 +151,8 @@ func objections(d *cluster.Definition, group, node string, found *api.VerifyRepo
 }
 
 // groupClasses are the classes whose objects belong to one group.
-var groupClasses = []string{"resource_group", "service_ip", "volume_group", "file_system", "nfs_export", "application_controller", "application_monitor"}
+var groupClasses = []string{"resource_group", "service_ip", "volume_group", "file_system", "nfs_export", "application_controller", "application_monitor",
+	"mirrored_disk"}
 
 // objectsOf lists a group's objects, as findings name them.
 func objectsOf(d *cluster.Definition, group string) []string {
@@ -161,7 +162,7 @@ func objectsOf(d *cluster.Definition, group string) []string {
 	}
 	out := []string{"resource_group " + group}
 	for class, names := range map[string][]string{"service_ip": g.ServiceIPs, "volume_group": g.VolumeGroups, "file_system": g.FileSystems,
-		"nfs_export": g.NFSExports, "application_controller": g.Applications} {
+		"nfs_export": g.NFSExports, "application_controller": g.Applications, "mirrored_disk": g.MirroredDisks} {
 		for _, n := range names {
 			out = append(out, class+" "+n)
 		}

@@ -35,10 +35,14 @@ func servingResults(st *api.Status, op *api.RemoteOperation) []api.RemoteResult 
 	return slices.DeleteFunc(op.Nodes, func(x api.RemoteResult) bool { return isWitness(st, x.Node) })
 }
 
-// standbyOf returns the first running node that could take the group, or else the failing conditions that bar them.
+// standbyOf returns the first running node that could take the group, or else the conditions and copies that bar them.
 func standbyOf(st *api.Status, g *api.Group) (node string, failures []string) {
 	for _, n := range g.Nodes {
 		if x := st.Node(n); x == nil || x.State != api.NodeNormal || slices.Contains(g.OnlineOn(), n) {
+			continue
+		}
+		if why := behind(st, g, n); why != "" {
+			failures = append(failures, why)
 			continue
 		}
 		failing := st.Failing(g, n)
@@ -57,8 +61,12 @@ func mayTakeAway(st *api.Status, node string) error {
 	for i := range st.Groups {
 		g := &st.Groups[i]
 		if _, failures := standbyOf(st, g); len(failures) > 0 && slices.Contains(g.OnlineOn(), node) {
-			return exit.Fail(exit.Failed, "%s was left alone, because no other node is ready for %s: %s. See clmgr query condition", node, g.Name,
-				strings.Join(failures, "; "))
+			more := "clmgr query condition"
+			if g.Copies != nil {
+				more = "clmgr explain " + g.Name
+			}
+			return exit.Fail(exit.Failed, "%s was left alone, because no other node is ready for %s: %s. See %s", node, g.Name,
+				strings.Join(failures, "; "), more)
 		}
 	}
 	return nil

@@ -33,6 +33,10 @@ func (r *testRun) restore(ctx context.Context) []string {
 	_, err = r.nodeUp(ctx, []string{allWord})
 	try(err)
 	for range 3 { // a group may have to wait for one that it depends on or runs with
+		if st, err := r.s.Client.Status(ctx); err == nil {
+			_, err = r.catchUp(ctx, "restore", st)
+			try(err)
+		}
 		if r.putBack(ctx, try) {
 			break
 		}
@@ -44,7 +48,9 @@ func (r *testRun) restore(ctx context.Context) []string {
 	if err != nil {
 		return []string{"the state of the cluster is not known: " + err.Error()}
 	}
-	out := r.differs(&st)
+	st, err = r.catchUp(ctx, "restore", st)
+	try(err)
+	out := append(r.differs(&st), standbysBehind(&st)...)
 	if err := r.guard(ctx, 0); err != nil {
 		out = append(out, err.Error())
 	}

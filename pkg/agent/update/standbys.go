@@ -1,0 +1,31 @@
+package update
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	rules "github.com/holdfast-ha/holdfast/pkg/update"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// dataOn returns what the node's copies of replicated data mean for an update.
+func dataOn(st *api.Status, node string) rules.Data {
+	var d rules.Data
+	for i := range st.Groups {
+		g := &st.Groups[i]
+		c, in := g.Copies.On(node), g.On(node)
+		if c == nil || g.Copies.New || len(g.Nodes) < 2 {
+			continue
+		}
+		if slices.Equal(g.Copies.Where(api.CopyCurrent), []string{node}) {
+			d.Sole = "node " + node + " has the only current copy of group " + g.Name + "; see clmgr explain " + g.Name
+		}
+		// Without a primary a stale copy cannot catch up, so there is nothing to wait for.
+		idle := g.Suspended || c.State != api.CopyCurrent && verdict.Holder(g) == ""
+		if !idle && in.State == api.GroupOffline && in.Secondary != api.GroupOnline {
+			d.Behind = "node " + node + " could not take group " + g.Name + " over: " + verdict.CopyIs(st, g, node)
+			d.CatchesUp = in.Secondary == api.GroupAcquiring
+		}
+	}
+	return d
+}
