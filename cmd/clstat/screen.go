@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // A view is the data to display at one moment.
@@ -137,6 +138,8 @@ func (p *page) node(st *api.Status, n *api.Node) {
 		g := &st.Groups[i]
 		if in := g.On(n.Name); in != nil && in.State != api.GroupOffline {
 			p.put(in.State != api.GroupOnline, "           Resource Group: %-19sState:  %s", g.Name, groupState(in))
+		} else if in != nil && in.Secondary != "" {
+			p.put(in.Secondary != api.GroupOnline, "           Resource Group: %-19sState:  %s", g.Name, standbyState(st, g, in))
 		}
 	}
 }
@@ -199,6 +202,15 @@ func inBrackets(text string) string {
 		return ""
 	}
 	return " (" + text + ")"
+}
+
+// standbyState describes a group on a node that has its standby.
+func standbyState(st *api.Status, g *api.Group, i *api.Instance) string {
+	text := groupState(&api.Instance{State: i.Secondary}) + " (Secondary)"
+	if i.Secondary != api.GroupOnline {
+		text += ": " + verdict.LocalTimes(verdict.CopyIs(st, g, i.Node), time.Local, st.Time)
+	}
+	return text
 }
 
 func groupState(i *api.Instance) string {

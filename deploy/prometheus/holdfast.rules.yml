@@ -144,6 +144,31 @@ groups:
           summary: Condition {{ $labels.object }} fails on a standby
           description: "Its groups cannot move there. To see where and why: {{ $labels.command }}"
 
+      # A standby catches up after each takeover and each restart of its node, which takes a while.
+      - alert: HoldfastOneCopy
+        expr: max by (object) (holdfast_problem{code="one_copy"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Group {{ $labels.object }} has no standby with a current copy
+          description: If its node fails, the group stops. clmgr explain {{ $labels.object }} shows the copies.
+
+      - alert: HoldfastStandbyFailed
+        expr: max by (object) (holdfast_problem{code="standby_failed"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A standby of group {{ $labels.object }} has failed
+          description: clmgr explain {{ $labels.object }} shows where and why.
+
+      - alert: HoldfastCopyKept
+        expr: max by (group, node) (holdfast_copy_state{state="kept"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The copy of group {{ $labels.group }} on {{ $labels.node }} waits for an operator
+          description: It may have data that no other copy has, so it does not follow the primary. clmgr check -v shows what to do.
+
       - alert: HoldfastGroupSuspended
         expr: max by (object, command) (holdfast_problem{code="group_suspended"}) == 1
         for: 1h
@@ -170,7 +195,7 @@ groups:
           description: "clmgr check -v shows the cause. Next: {{ $labels.command }}"
 
       - alert: HoldfastWarning
-        expr: max by (code, object, command) (holdfast_problem{severity="WARNING", code!~"no_takeover|group_error|group_suspended|group_unmanaged|node_down|witness_down|condition_failed|quorum_risk|fence_down|backup_unusable|backup_overdue"}) == 1
+        expr: max by (code, object, command) (holdfast_problem{severity="WARNING", code!~"no_takeover|group_error|group_suspended|group_unmanaged|node_down|witness_down|condition_failed|one_copy|standby_failed|copy_kept|quorum_risk|fence_down|backup_unusable|backup_overdue"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -536,3 +536,42 @@ tests:
             exp_annotations:
               summary: "Condition proxy fails on a standby"
               description: "Its groups cannot move there. To see where and why: clmgr query condition proxy"
+
+  # Replicated data: db's standby fails after 5 minutes, and shop has a kept copy from then on. logs only catches up for 2 minutes.
+  - interval: 15s
+    input_series:
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="one_copy",class="resource_group",object="db",command="clmgr explain db"}', values: '_x20 1x40'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="standby_failed",class="resource_group",object="db",command="clmgr explain db"}', values: '_x20 1x40'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="one_copy",class="resource_group",object="logs",command="clmgr explain logs"}', values: '_x20 1x8 stale'}
+      - {series: 'holdfast_problem{job="holdfast",instance="node1:6193",severity="WARNING",code="copy_kept",class="resource_group",object="shop",command="clmgr check -v"}', values: '_x20 1x40'}
+      - {series: 'holdfast_copy_state{job="holdfast",instance="node1:6193",group="shop",node="node2",state="kept"}', values: '0x19 1x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: HoldfastStandbyFailed
+      - eval_time: 8m
+        alertname: HoldfastStandbyFailed
+        exp_alerts:
+          - exp_labels: {severity: "warning", object: "db"}
+            exp_annotations:
+              summary: "A standby of group db has failed"
+              description: "clmgr explain db shows where and why."
+      - eval_time: 9m
+        alertname: HoldfastOneCopy
+      - eval_time: 11m
+        alertname: HoldfastOneCopy
+        exp_alerts:
+          - exp_labels: {severity: "warning", object: "db"}
+            exp_annotations:
+              summary: "Group db has no standby with a current copy"
+              description: "If its node fails, the group stops. clmgr explain db shows the copies."
+      - eval_time: 9m
+        alertname: HoldfastCopyKept
+      - eval_time: 11m
+        alertname: HoldfastCopyKept
+        exp_alerts:
+          - exp_labels: {severity: "warning", group: "shop", node: "node2"}
+            exp_annotations:
+              summary: "The copy of group shop on node2 waits for an operator"
+              description: "It may have data that no other copy has, so it does not follow the primary. clmgr check -v shows what to do."
+      - eval_time: 14m
+        alertname: HoldfastWarning

@@ -121,7 +121,8 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	}
 	on := g.OnlineOn()
 	for _, n := range g.Nodes {
-		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && o.barsMove(g, on[0], n) == nil {
+		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && o.barsMove(g, on[0], n) == nil &&
+			!lacksCopy(g, n) {
 			out = append(out, orderOf(o.status, url.Values{"op": {"move"}, "n": {g.Name}, "to": {n}}))
 		}
 	}

@@ -39,6 +39,8 @@ func effectOn(p *api.Problem) string {
 		return "Running on no node"
 	case p.Code == "no_takeover":
 		return "No node could take over"
+	case p.Code == "one_copy":
+		return "No standby is ready"
 	case p.Code == "groups_together":
 		return "On one node with a group that should run apart"
 	}
@@ -76,10 +78,10 @@ func (o *one) card(cause *verdict.Cause) card {
 	}
 	technical := urgent.Code == "node_down" || urgent.Code == "witness_down" || urgent.Code == "group_unknown" && urgent.Severity != api.SeverityError
 	if !technical && !strings.Contains(urgent.What, urgent.Why) { // heartbeats and proofs go into the details
-		c.Why = capital(urgent.Why)
+		c.Why = capital(o.local(urgent.Why))
 	}
 	if root.Why != "" && (technical || root != urgent) {
-		c.Details = append(c.Details, capital(root.Why))
+		c.Details = append(c.Details, capital(o.local(root.Why)))
 	}
 	for i := range cause.Effects {
 		p := &cause.Effects[i]
@@ -88,7 +90,7 @@ func (o *one) card(cause *verdict.Cause) card {
 		}
 		c.addEffect(o.status, p)
 		if p.Group != "" || p.Why != "" {
-			c.Details = append(c.Details, strings.TrimSuffix(capital(p.What)+": "+p.Why, ": "))
+			c.Details = append(c.Details, strings.TrimSuffix(capital(p.What)+": "+o.local(p.Why), ": "))
 		}
 	}
 	slices.SortStableFunc(c.Effects, func(a, b effect) int { return min(1, len(b.Groups)) - min(1, len(a.Groups)) }) // groups first

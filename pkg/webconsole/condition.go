@@ -54,7 +54,7 @@ func (o *one) conditionRow(c *api.Condition, r *api.ConditionResult, where strin
 	return o.aged(f)
 }
 
-// barredMoves says to which nodes a condition keeps a running group from moving.
+// barredMoves says to which nodes a condition or a copy keeps a running group from moving.
 func (o *one) barredMoves(g *api.Group) []string {
 	on := g.OnlineOn()
 	if len(on) != 1 || o.old {
@@ -64,6 +64,8 @@ func (o *one) barredMoves(g *api.Group) []string {
 	for _, node := range g.Nodes {
 		if c := o.barsMove(g, on[0], node); c != nil {
 			out = append(out, "It cannot move to "+node+", because condition "+c.Failure(node)+".")
+		} else if lacksCopy(g, node) {
+			out = append(out, "It cannot move to "+node+": "+o.local(verdict.CopyIs(o.status, g, node))+".")
 		}
 	}
 	return out

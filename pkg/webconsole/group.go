@@ -35,7 +35,7 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	day := c.chart(r, o, periodOf("day"), []string{name})
 	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
 		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders,
-		"tables", []table{resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
+		"tables", []table{o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
@@ -57,7 +57,7 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 		return nil, nodes
 	}
 	for _, n := range e.Nodes {
-		f := row{Sign: off, Page: "node", Name: n.Node, State: "cannot run it", Note: n.Reason}
+		f := row{Sign: off, Page: "node", Name: n.Node, State: "cannot run it", Note: o.local(n.Reason)}
 		if n.Can {
 			f.Sign, f.State = well, "can run it"
 		}
@@ -66,7 +66,10 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 		}
 		nodes = append(nodes, f)
 	}
-	return e.Sentences, nodes
+	for _, sentence := range e.Sentences {
+		why = append(why, o.local(sentence))
+	}
+	return why, nodes
 }
 
 func instanceState(in *api.Instance) string {

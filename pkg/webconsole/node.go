@@ -48,6 +48,9 @@ func (o *one) groupsOn(node string) []row {
 			if in.State != api.GroupOnline {
 				f.Note = in.Reason
 			}
+		case in.Secondary != "":
+			f = o.copyRow(g, g.Copies.On(node))
+			f.Page, f.Name = "group", g.Name
 		case len(on) > 0:
 			f = o.aged(row{Sign: off, Page: f.Page, Name: f.Name, State: "runs on " + strings.Join(on, ", ")})
 		}

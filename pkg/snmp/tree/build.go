@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"cmp"
 	"math"
 	"net/netip"
 	"slices"
@@ -25,6 +26,8 @@ var (
 	// The states of a group on a node.
 	groupStates = map[string]int32{api.GroupOnline: 2, api.GroupOffline: 4, api.GroupAcquiring: 16, api.GroupReleasing: 32, api.GroupError: 64, api.GroupTempError: 64,
 		api.GroupUnmanaged: 524288}
+	// The states of a standby of replicated data.
+	secondaryStates = map[string]int32{api.GroupOnline: 256, api.GroupAcquiring: 1024, api.GroupError: 16384}
 	// They take the place of OFFLINE where the reason is known.
 	dueStates = map[string]int32{api.DueFallover: 65536, api.DueParentOffline: 131072, api.DueLackOfNode: 262144, api.DueNodeForced: 2097152}
 )
@@ -210,8 +213,8 @@ func (b *builder) group(g *api.Group) {
 		in := &g.Instances[i]
 		node := b.nodes[in.Node]
 		state := b.state(groupStates, in.State)
-		if due, ok := dueStates[in.Due]; ok && state == down {
-			state = due
+		if state == down {
+			state = cmp.Or(secondaryStates[in.Secondary], dueStates[in.Due], down)
 		}
 		cell := func(column uint32) []uint32 { return []uint32{11, 3, 1, column, uint32(id), uint32(node)} }
 		b.number(id, cell(1)...)
