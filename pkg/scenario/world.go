@@ -21,6 +21,8 @@ type world struct {
 	machines     map[string]*machine
 	acquireFails map[pair]bool
 	releaseFails map[pair]bool
+	copyLags     map[pair]bool
+	standbyFails map[pair]bool
 
 	check *checker
 	step  *StepReport // the current step
@@ -49,6 +51,9 @@ func newMachine() *machine {
 func newWorld(d *cluster.Definition, start time.Time) *world {
 	w := blank(d, start)
 	w.must(state.Command{Create: &state.Create{ClusterID: "simulation", Definition: d}})
+	for i := range d.ResourceGroups {
+		w.assumeCurrent(d.ResourceGroups[i].Name, d.ResourceGroups[i].Nodes)
+	}
 	for _, n := range nodeNames(d) {
 		w.machines[n] = newMachine()
 		w.boot(n)
@@ -58,7 +63,8 @@ func newWorld(d *cluster.Definition, start time.Time) *world {
 
 func blank(d *cluster.Definition, start time.Time) *world {
 	return &world{def: d, s: state.New(), now: start.UTC(), machines: map[string]*machine{}, acquireFails: map[pair]bool{},
-		releaseFails: map[pair]bool{}, check: newChecker(d), step: &StepReport{}}
+		releaseFails: map[pair]bool{}, copyLags: map[pair]bool{}, standbyFails: map[pair]bool{},
+		check: newChecker(d), step: &StepReport{}}
 }
 
 // liveWorld creates a world from the state of a running cluster.
@@ -82,6 +88,7 @@ func liveWorld(s *state.State, now time.Time) *world {
 			}
 		}
 		w.machines[name] = m
+		w.inheritCopies(name)
 	}
 	return w
 }
@@ -314,6 +321,10 @@ func (w *world) nodesAct() bool {
 			g := &w.def.ResourceGroups[j]
 			if w.s.Groups[g.Name].Instances[name] != nil {
 				acted = w.act(name, m, g) || acted
+			}
+			if w.s.Groups[g.Name].Copies != nil {
+				acted = w.keepStandby(g.Name, name) || acted
+				acted = w.judgeCopies(g, name) || acted
 			}
 		}
 	}

@@ -6,8 +6,13 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/sequence"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/services"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 // An Admission is the answer to an operator's request before it is proposed.
@@ -58,7 +63,10 @@ func Admit(v *state.State, c *state.Command, now time.Time, among ...string) Adm
 	case c.ManageGroup != nil:
 		return m.admitKnown(c.ManageGroup.Group, func(*group) Admission { return Admission{} })
 	case c.NodeServices != nil:
-		return m.admitServices(c.NodeServices)
+		why, already := services.Admit(v, c.NodeServices)
+		return Admission{Refused: why, Already: already}
+	case c.Copy != nil:
+		return Admission{Refused: rehearsal.Refusal(v, *c, now)}
 	}
 	return Admission{}
 }
@@ -131,7 +139,13 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 		if a := m.admitDependencies(g, move); a.Refused != "" {
 			return a
 		}
+		if !move && g.st.Copies != nil && g.st.Copies.IsNew() && !copies.IsMirror(m.def.Replicated(g.def)) {
+			m.lenient = unchecked
+		}
 		a := m.admitPlace(g, k)
+		if o, _ := copyObstacle(m, g, k); o.bar != barNone && strings.HasSuffix(a.Refused, m.sentence(g, &m.nodes[k], o)) {
+			a.Refused += record.Then(replicas.WayOut(m.v, o.of, to))
+		}
 		if found := m.checks.findings(m.units[g.unit].groups, k); a.Refused != "" && len(found) > 0 {
 			named := max(slices.IndexFunc(found, func(f finding) bool { return strings.HasSuffix(a.Refused, f.String()) }), 0)
 			a.Refused += ". To see where the condition passes: clmgr query condition " + found[named].condition.Name
@@ -163,7 +177,7 @@ func (m *model) admitPlace(g *group, k int) Admission {
 		}
 	}
 	if !runs {
-		members = append(members, waiting...)
+		members, m.lenient = append(members, waiting...), max(m.lenient, patient)
 	}
 	booked := func(o *group) bool {
 		return o.holder >= 0 && o.inst.Held && o.leave.cause == "" && o.status != releasing
@@ -338,7 +352,7 @@ func (m *model) admitSomewhere(g *group) Admission {
 		_, sentence, _ := strings.Cut(strings.TrimPrefix(m.admitPlace(g, k).Refused, prefix), ": ")
 		why = append(why, sentence)
 	}
-	return refused("group ", g.def.Name, " cannot be brought online: ", strings.Join(why, "; "))
+	return refused("group ", g.def.Name, " cannot be brought online: ", strings.Join(why, "; "), replicas.Advice(m.v, replicated(m, m.units[g.unit].groups)))
 }
 
 func (m *model) admitOffline(name, node string) Admission {
@@ -385,27 +399,4 @@ func (m *model) servesElsewhere(g *group, node string) bool {
 		}
 	}
 	return false
-}
-
-func (m *model) admitServices(c *state.NodeServices) Admission {
-	nodes := c.Nodes
-	if len(nodes) == 0 {
-		nodes = m.def.ServingNodes()
-	}
-	already := true
-	for _, name := range nodes {
-		k, ok := m.nodeIdx[name]
-		if !ok {
-			return refused("no node ", name, " is defined")
-		}
-		if m.nodes[k].def.Witness {
-			return refused("node ", name, " is a witness, which has no cluster services: it votes whenever its daemon runs")
-		}
-		st := m.nodes[k].st
-		on := st.Services == state.ServicesOn || st.Services == state.ServicesManual
-		off := st.Services == state.ServicesOff || st.Services == "" || st.Dead != nil
-		same := c.Start != "" && on && st.Dead == nil || c.Stop != "" && off
-		already = already && same
-	}
-	return Admission{Already: already}
 }

@@ -112,14 +112,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 
 // conditions describes the lasting effects of operator requests, failures and timers.
 func (m *model) conditions(g *group) []string {
-	var out []string
-	if o := g.st.Override; o != nil {
-		s := "an operator has placed it on " + o.Node
-		if o.By != "" {
-			s += " (" + o.By + ")"
-		}
-		out = append(out, s+" at "+o.At.UTC().Format(time.RFC3339)+". It stays there until clmgr unset priority "+g.def.Name+", until another move, or until that node leaves the cluster")
-	}
+	out := record.Placement(g.st)
 	if s := m.earlierBoot(g); s != "" {
 		out = append(out, s)
 	}
@@ -130,14 +123,7 @@ func (m *model) conditions(g *group) []string {
 	if g.status == online {
 		runsOn = m.nodes[g.holder].name
 	}
-	out = append(out, record.Troubles(g.def, g.st, runsOn)...)
-	if until := g.st.SettleUntil; g.status == free && !until.IsZero() && m.now.Before(until) {
-		out = append(out, "timer: it waits for a better node (settling time) until "+until.UTC().Format(time.RFC3339))
-	}
-	if t := m.v.Timers[g.def.FallbackAt]; t != nil && !t.Due.IsZero() {
-		out = append(out, "timer: it can fall back when "+t.Name+" fires at "+t.Due.UTC().Format(time.RFC3339))
-	}
-	return out
+	return slices.Concat(out, record.Troubles(g.def, g.st, runsOn), record.Timers(m.v, g.def, g.st, g.status == free, m.now))
 }
 
 // verdict says whether the node at position r of the list could take the group in a failover now.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -180,6 +181,10 @@ func (m *model) leader(u *unit) *group {
 func (m *model) gather(p parts, at int) {
 	for _, i := range p.staying {
 		if g := &m.groups[i]; g.holder != at && g.status == online {
+			if replicas.Of(g.st, m.nodes[at].name) != replicas.Fit {
+				m.note(g, "it does not join its same-node set yet, because "+replicas.Sentence(g.st, m.nodes[at].name))
+				continue
+			}
 			m.unreserve(g, g.holder)
 			g.leave = leaving{cause: state.CauseSameNode, to: at, why: "its same-node set is on " + m.nodes[at].name}
 		}
@@ -401,6 +406,14 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 			return state.CauseMove, choice{node: k, members: members}, "the operator has placed it on " + override.Node, ""
 		}
 		m.note(lead, "it cannot move to "+override.Node+", where the operator has placed it: "+m.sentence(of, &m.nodes[k], o))
+	}
+	if why = replicas.StaleHolder(replicated(m, members), here); why != "" {
+		c = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, optional: true}, at)
+		if c.node >= 0 {
+			return state.CauseCopy, c, why, ""
+		}
+		m.note(lead, "it stays on "+here+" although "+why+", because "+c.why)
+		return "", c, "", ""
 	}
 	if net, g := m.lostNetwork(members, at); net != "" {
 		c = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, calm: true}, at)

@@ -30,6 +30,8 @@ type model struct {
 	old     bool   // some node's daemon does not support retries
 	votes   *Votes // for explanations only; nil if not counted
 
+	lenient leniency
+
 	checks checks
 	pairs  pairs
 }
@@ -93,7 +95,7 @@ type group struct {
 	retries bool      // no node could take it, and it is retried automatically
 	blocked bool      // waits for a parent or a start-after target that nobody brings online
 	paused  bool      // has stopped for another group's move, and is placed as if it still ran
-	awaits  bool      // waits to learn whether its conditions pass
+	awaits  bool      // waits to learn whether its conditions pass, or for a standby
 }
 
 type membership struct{ set, tier int }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -33,6 +34,7 @@ const (
 	barCondition
 	barApart
 	barPartnerMoves
+	barCopy
 )
 
 // nodeBar returns why the node can take no group at all.
@@ -59,6 +61,8 @@ type obstacle struct {
 	bar       bar
 	other     string // a network, a group, or what is wrong with a condition
 	condition *cluster.Condition
+	copy      replicas.Fitness
+	of        *state.Group // whose copy that is
 }
 
 // sentence says why the group cannot go to the node.
@@ -101,6 +105,8 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return "it runs on " + n.name
 	case barCondition:
 		return o.other
+	case barCopy:
+		return replicas.Sentence(o.of, n.name)
 	case barApart:
 		return n.name + " runs " + o.other + ", and the two stay apart if possible"
 	case barPartnerMoves:
@@ -140,6 +146,9 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		if g := &m.groups[i]; !inList(g, k) {
 			return obstacle{bar: barList}, g
 		}
+	}
+	if o, g := copyObstacle(m, first, k); o.bar != barNone && !contains(first.st.Tried, n.name) { // a failed start says more
+		return o, g
 	}
 	weight := 0
 	for _, i := range members {

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/backoff"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/measure"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -172,6 +174,9 @@ func (m *model) placeFree(wanted []int) []int {
 	}
 	in := m.purpose(wanted, lead)
 	c := m.choose(wanted, in, -1)
+	if awaitsStandby(m, wanted, in, c) {
+		return nil
+	}
 	if c.node < 0 && len(wanted) > 1 && m.tried(wanted) { // no node can take all, so the most important decides
 		in = m.purpose(wanted[:1], lead)
 		in.alone = true
@@ -185,7 +190,7 @@ func (m *model) placeFree(wanted []int) []int {
 	}
 	if c.node < 0 {
 		for _, i := range wanted {
-			m.groups[i].wait = c.why
+			m.groups[i].wait = c.why + replicas.Advice(m.v, replicated(m, wanted))
 		}
 		return nil
 	}
@@ -460,9 +465,16 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		return choice{node: -1, why: none}
 	}
 	if in.retry {
-		candidates = m.oldestFirst(members, candidates)
+		candidates = backoff.OldestFirst(m.v, members, candidates)
+	}
+	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
+	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {
+		candidates = slices.Concat([]int{last}, candidates[:at], candidates[at+1:])
 	}
 	c := m.pick(members, m.pairs.sharedLast(members, candidates), in, s)
+	if preferred && c.node == last {
+		c.why = m.nodes[last].name + " was its last primary"
+	}
 	if c.node >= 0 {
 		c.why += m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
 	}
@@ -495,9 +507,13 @@ func (m *model) candidates(members []int, in *intent, s *situation) (list []int,
 }
 
 // leavesHome reports whether the members could start on their home node, but would have to leave it at once because of
-// a condition or a partner. They may then start elsewhere, even with the startup policy OHN.
+// a condition or a partner, or if its copy cannot catch up before they start. They may then start elsewhere, even with
+// the startup policy OHN.
 func leavesHome(m *model, members []int, in *intent) bool {
 	home := in.lead.list[0]
+	if o, _ := copyObstacle(m, in.lead, home); o.bar != barNone && o.copy != replicas.Starting && m.nodes[home].bar == barNone {
+		return true
+	}
 	failing := slices.ContainsFunc(m.checks.findings(members, home), func(f finding) bool { return f.outcome == fails })
 	if in.fallover == cluster.FalloverBringOffline || !failing && m.pairs.firstOn(members, home) == nil {
 		return false

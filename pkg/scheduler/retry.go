@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/backoff"
@@ -78,21 +77,4 @@ func inError(g *group) string {
 		return "it is in ERROR; the cluster tries again at " + r.At.UTC().Format(time.RFC3339) + ". To try now: clmgr clear resource_group " + g.def.Name
 	}
 	return "it is in ERROR until a node of its list joins, or until clmgr clear, online or move"
-}
-
-// oldestFirst sorts the nodes by when an application of the members failed there, oldest first, so that every node gets
-// its turn.
-func (m *model) oldestFirst(members, nodes []int) []int {
-	failed := func(k int) time.Time {
-		var at time.Time
-		for _, i := range members {
-			if mk := m.groups[i].st.Marks[m.nodes[k].name]; mk != nil && mk.Kind == state.MarkApplication && mk.At.After(at) {
-				at = mk.At
-			}
-		}
-		return at
-	}
-	out := slices.Clone(nodes)
-	slices.SortStableFunc(out, func(a, b int) int { return failed(a).Compare(failed(b)) })
-	return out
 }

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -21,6 +23,8 @@ type Gap struct {
 	Advice, Command string
 	// Condition names a condition that keeps the group from another node, or is empty.
 	Condition string
+	// Copy says what is wrong with a copy that keeps the group from another node, if one does.
+	Copy replicas.Fitness
 }
 
 // Unfit returns why a node could not start a group although the log shows no obstacle, or "" if no reason is known.
@@ -151,6 +155,7 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 		if b == barCondition && gap.Condition == "" {
 			gap.Condition = o.condition.Name
 		}
+		gap.Copy = cmp.Or(gap.Copy, o.copy)
 		lasts = lasts && (f.atRest || b != barCapacity && b != barExclusion)
 		if gap.Command == "" {
 			gap.Advice, gap.Command = remedy(o, g.def.Name, m.nodes[k].name)
@@ -197,6 +202,8 @@ func remedy(o obstacle, group, node string) (advice, command string) {
 	switch o.bar {
 	case barCondition:
 		return "Repair the cause on " + node + ". To see where the condition passes", "clmgr query condition " + o.condition.Name
+	case barCopy:
+		return replicas.Remedy(o.of, node)
 	case barServices:
 		return "Start cluster services when the maintenance is over", "clmgr online node " + node
 	case barQuarantined:

@@ -35,12 +35,18 @@ func (t *tx) acquire(c *Acquire) {
 		t.refuse("%s", why)
 		return
 	}
+	if !g.Copies.Admits(t.s.Definition.Replicated(d), c.Node, c.Found) {
+		t.refuse("group %s cannot start on node %s: its copy of the data is not current", c.Group, c.Node)
+		return
+	}
 	if t.s.Generation&(1<<generationBits-1) == 1<<generationBits-1 {
 		t.refuse("the generations of epoch %d are used up", t.s.Epoch)
 		return
 	}
 	if c.Found {
+		nameFirstSource(t, d, c.Node)
 		claim(t, d, c)
+		unmanageCopies(t, d, c.Node)
 		return
 	}
 	t.begins(d, c)
@@ -58,8 +64,6 @@ func (s *State) startForbidden(d *cluster.ResourceGroup, g *Group, n *Node) stri
 		return cannot + "the node is quarantined"
 	case n.Resetting != "":
 		return cannot + "the node is about to be reset"
-	case s.Definition.Replicated(d) != nil && !g.Copies.IsUsable(n.Name):
-		return cannot + "its copy of the data is not current"
 	}
 	for _, node := range heldNodes(g) {
 		i := g.Instances[node]

@@ -13,8 +13,7 @@ func (c *Command) Needs() int {
 	switch {
 	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel,
 		c.Migrate != nil, c.Armed != nil && c.Armed.Number != 0, c.LockOpen != nil && c.LockOpen.Soft != 0, c.ConditionState != nil,
-		c.Copy != nil,
-		c.Acquire != nil && c.Acquire.Found:
+		c.Copy != nil, c.Acquire != nil && c.Acquire.Found:
 		return 10
 	case c.GiveUp != nil && c.GiveUp.Retry != nil, c.Report != nil && c.Report.Former != 0,
 		c.AppReport != nil, c.RestartGroup != nil, c.Restarted != nil, c.ClearGroup != nil && c.ClearGroup.Restart,

@@ -395,6 +395,7 @@ const (
 	CauseReload     Cause = "reconfigure" // the definition no longer wants it there
 	CauseAnew       Cause = "anew"        // it was going offline, but the operator now wants it online
 	CauseCondition  Cause = "condition"   // a condition fails on the node
+	CauseCopy       Cause = "copy"        // the holder's own copy of the data is not current
 	CauseApart      Cause = "apart"       // it shares the node with a more important group from which it stays apart
 )
 

@@ -63,3 +63,20 @@ func Reopens(v *state.State, def *cluster.ResourceGroup, g *state.Group, conditi
 	}
 	return false
 }
+
+// OldestFirst sorts nodes by when an application of the groups failed there, oldest first, so that every node gets its
+// turn. Both are given by their places in the definition.
+func OldestFirst(v *state.State, groups, nodes []int) []int {
+	failed := func(k int) (at time.Time) {
+		for _, i := range groups {
+			g := v.Groups[v.Definition.ResourceGroups[i].Name]
+			if mk := g.Marks[v.Definition.Nodes[k].Name]; mk != nil && mk.Kind == state.MarkApplication && mk.At.After(at) {
+				at = mk.At
+			}
+		}
+		return at
+	}
+	out := slices.Clone(nodes)
+	slices.SortStableFunc(out, func(a, b int) int { return failed(a).Compare(failed(b)) })
+	return out
+}

@@ -31,6 +31,31 @@ func Standing(v *state.State, d *cluster.ResourceGroup) []string {
 	return out
 }
 
+// Placement describes the operator's placement of the group, if there is one.
+func Placement(g *state.Group) []string {
+	o := g.Override
+	if o == nil {
+		return nil
+	}
+	s := "an operator has placed it on " + o.Node
+	if o.By != "" {
+		s += " (" + o.By + ")"
+	}
+	return []string{s + " at " + o.At.UTC().Format(time.RFC3339) + ". It stays there until clmgr unset priority " + g.Name +
+		", until another move, or until that node leaves the cluster"}
+}
+
+// Timers describes the group's running timers. free means that no node holds it.
+func Timers(v *state.State, d *cluster.ResourceGroup, g *state.Group, free bool, now time.Time) (out []string) {
+	if until := g.SettleUntil; free && !until.IsZero() && now.Before(until) {
+		out = append(out, "timer: it waits for a better node (settling time) until "+until.UTC().Format(time.RFC3339))
+	}
+	if t := v.Timers[d.FallbackAt]; t != nil && !t.Due.IsZero() {
+		out = append(out, "timer: it can fall back when "+t.Name+" fires at "+t.Due.UTC().Format(time.RFC3339))
+	}
+	return out
+}
+
 // Troubles describes the group's earlier failures and its unhealthy applications. runsOn is its node, if it is online.
 func Troubles(d *cluster.ResourceGroup, g *state.Group, runsOn string) (out []string) {
 	for _, n := range d.Nodes {

@@ -4,7 +4,9 @@ package rehearsal
 import (
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 // A Run applies commands to a state without logging them.
@@ -24,10 +26,21 @@ func (r *Run) Apply(c state.Command) bool {
 	return true
 }
 
-// Finish completes every start and stop in progress on a responsive node.
+// Refusal returns why the state would refuse the command, or "" if it would not.
+func Refusal(v *state.State, c state.Command, now time.Time) string {
+	c.At = now
+	_, res := state.Apply(v, state.Entry{Index: v.Index + 1, Term: v.Term, Command: &c})
+	return res.Refused
+}
+
+// Finish completes every start and stop in progress on a responsive node, and the start of each current standby.
 func (r *Run) Finish() {
 	for _, g := range r.State.Definition.ResourceGroups {
 		for _, node := range g.Nodes {
+			if n := r.State.Node(node); n.Up() && replicas.Of(r.State.Groups[g.Name], node) == replicas.Starting {
+				r.Apply(state.Command{Copy: &copies.Command{Group: g.Name, From: copies.Sender{Node: node, Incarnation: n.Incarnation},
+					Standby: &copies.Report{State: copies.Running}}})
+			}
 			i := r.State.Instance(g.Name, node)
 			if !i.Held || i.State != state.Acquiring && i.State != state.Releasing || !r.State.Node(node).Alive() {
 				continue

@@ -323,8 +323,14 @@ func (s *Set) source(c *Source, f Facts) Outcome {
 // IsMirror reports whether the resource is a mirrored disk, whose first source is named by formatting it.
 func IsMirror(r *cluster.Replicated) bool { return r.Class == "mirrored_disk" }
 
-// FirstSource names the source of a new Set, for an operator who brings the group online on a node. Otherwise it
-// changes nothing.
+// Admits reports whether a group with the resource r, which may be nil, can be given to the node. A primary that is
+// found running there when the cluster first takes over will be the first source.
+func (s *Set) Admits(r *cluster.Replicated, node string, found bool) bool {
+	return r == nil || s.IsUsable(node) || found && s.IsNew() && !IsMirror(r)
+}
+
+// FirstSource names the source of a new Set, for an operator who brings the group online on a node, or has it running
+// there. Otherwise it changes nothing.
 func (s *Set) FirstSource(node string, f Facts) Outcome {
 	if f.Resource == nil || IsMirror(f.Resource) || !s.IsNew() || s.IsCurrent(node) || !f.Group.Has(node) || len(f.Held) > 0 {
 		return Outcome{Set: s}
