@@ -20,6 +20,7 @@ type Builder struct {
 	renamed  []Finding
 	blanks   []Blank
 	notes    []string
+	helpers  []service
 	names    map[Object]string // the source's names, and ours for them
 	taken    map[Object]int    // our names, and the last number that was appended to each
 	leftOut  map[Object]string // what must not be in the file, and why
@@ -53,6 +54,17 @@ func (b *Builder) LeaveOut(o Object, why string, args ...any) {
 	if _, known := b.leftOut[o]; !known {
 		b.leftOut[o] = fmt.Sprintf("%s is left out, because %s", o, fmt.Sprintf(why, args...))
 	}
+}
+
+// Serves records that an object of Def exists only for another one, and is left out with it. purpose completes a
+// sentence that begins with the helper's name, and goes above it in the file.
+func (b *Builder) Serves(helper, served Object, purpose string) {
+	b.helpers = append(b.helpers, service{helper, served, purpose})
+}
+
+type service struct {
+	helper, served Object
+	purpose        string
 }
 
 // Note adds something that the administrator must know or do, and that belongs to no single element.
@@ -104,6 +116,7 @@ func (b *Builder) result() *Result {
 			explained[why] = true
 		}
 		f.Kind, f.ID, f.File, f.Text = printable(f.Kind), clean(f.ID), printable(f.File), clean(f.Text)
+		f.Within = printable(f.Within)
 		r.Findings = append(r.Findings, f)
 	}
 	for _, o := range sorted(b.leftOut) {

@@ -20,8 +20,8 @@ func pair(groups ...string) *Builder {
 		ip := name + "_ip"
 		b.Def.ServiceIPs = append(b.Def.ServiceIPs, cluster.ServiceIP{Name: ip, Address: "192.0.2." + string(rune('1'+i)), Network: "lan"})
 		b.Def.ResourceGroups = append(b.Def.ResourceGroups, cluster.ResourceGroup{Name: name, Nodes: []string{"a", "b"}, ServiceIPs: []string{ip}})
-		b.Translated(Element{"group", name, "source", i + 1}, Group(name))
-		b.Translated(Element{"address", ip, "source", i + 1}, Object{"service_ip", ip})
+		b.Translated(Element{Kind: "group", ID: name, File: "source", Line: i + 1}, Group(name))
+		b.Translated(Element{Kind: "address", ID: ip}, Object{"service_ip", ip})
 	}
 	return b
 }

@@ -106,8 +106,18 @@ func (b *Builder) isOut(o Object) bool {
 func (b *Builder) spread() {
 	d := b.Def
 	needs := func(o Object, group string) {
-		if b.isOut(Group(group)) {
+		why, out := b.leftOut[Group(group)]
+		switch {
+		case !out || b.isOut(o):
+		case o.Class == classGroup:
 			b.LeaveOut(o, "it needs %s, which is left out", Group(group))
+		default:
+			b.leftOut[o] = why
+		}
+	}
+	for _, s := range b.helpers {
+		if why, out := b.leftOut[s.served]; out && !b.isOut(s.helper) {
+			b.leftOut[s.helper] = why
 		}
 	}
 	for _, c := range d.Conditions {

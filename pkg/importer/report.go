@@ -12,11 +12,17 @@ type Element struct {
 	ID   string `json:"id"`   // its name or id; may be empty
 	File string `json:"file"`
 	Line int    `json:"line"` // 0 if unknown
+	// Within names the element of which this one is a detail, such as "primitive db". Details share a line of the
+	// report, and get no comment in the file.
+	Within string `json:"within,omitempty"`
 }
 
 // String returns "primitive db (cib.xml:12)".
 func (e Element) String() string {
 	s := strings.TrimSpace(e.Kind + " " + e.ID)
+	if e.Within != "" {
+		s += " of " + e.Within
+	}
 	switch {
 	case e.File == "":
 		return s
@@ -105,20 +111,55 @@ func (r *Result) WriteReport(w io.Writer) {
 		r.Count(Translated), r.Count(Changed), r.Count(Refused), len(r.Blanks))
 }
 
+// lines lists the findings with an outcome. Those with the same text share a line, as do the details of one element.
 func (r *Result) lines(o Outcome) []string {
-	var lines []string
-	for _, f := range r.Findings {
+	type key struct {
+		text, within string
+		alone        int
+	}
+	var order []key
+	shared := map[key][]Finding{}
+	for i, f := range r.Findings {
 		if f.Outcome != o {
 			continue
 		}
-		line := f.Element.String()
-		if f.Into != (Object{}) {
-			line += " -> " + f.Into.String()
+		k := key{text: f.Text}
+		if f.Text == "" {
+			if k.within = f.Within; f.Within == "" {
+				k.alone = i + 1
+			}
 		}
-		if f.Text != "" {
-			line += ": " + f.Text
+		if shared[k] == nil {
+			order = append(order, k)
 		}
-		lines = append(lines, line)
+		shared[k] = append(shared[k], f)
+	}
+	lines := make([]string, len(order))
+	for i, k := range order {
+		lines[i] = line(shared[k])
 	}
 	return lines
+}
+
+// line names the elements of findings with one text. What neighbours have in common is said once, after the last.
+func line(findings []Finding) string {
+	parts := make([]string, len(findings))
+	for i, f := range findings {
+		if i+1 < len(findings) {
+			next := findings[i+1]
+			if next.Within == f.Within {
+				f.Within = ""
+			}
+			if next.Into == f.Into {
+				f.Into = Object{}
+			}
+		}
+		if parts[i] = f.Element.String(); f.Into != (Object{}) {
+			parts[i] += " -> " + f.Into.String()
+		}
+	}
+	if text := findings[0].Text; text != "" {
+		return strings.Join(parts, ", ") + ": " + text
+	}
+	return strings.Join(parts, ", ")
 }

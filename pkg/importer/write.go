@@ -12,12 +12,17 @@ const maxComments = 6
 
 // write returns the cluster file, with a comment above each entry that says where it came from.
 func (b *Builder) write(r *Result) string {
-	origins, blanks := map[Object][]string{}, map[Object][]string{}
+	origins, remarks := map[Object][]string{}, map[Object][]string{}
 	for _, f := range r.Findings {
-		origins[f.Into] = append(origins[f.Into], f.Element.String())
+		if f.Within == "" {
+			origins[f.Into] = append(origins[f.Into], f.Element.String())
+		}
 	}
 	for _, blank := range r.Blanks {
-		blanks[blank.Object] = append(blanks[blank.Object], "Fill in "+blank.What+".")
+		remarks[blank.Object] = append(remarks[blank.Object], "Fill in "+blank.What+".")
+	}
+	for _, s := range b.helpers {
+		remarks[s.helper] = append(remarks[s.helper], clean(s.helper.Name+" "+s.purpose+"."))
 	}
 	file := config.EncodeDraft(b.Def, func(key string, index int) []string {
 		o := objectAt(b.Def, key, index)
@@ -30,7 +35,7 @@ func (b *Builder) write(r *Result) string {
 			lines = append(lines, "from "+origin)
 		}
 		delete(origins, o) // The cluster has two places: its name and its settings.
-		return append(lines, blanks[o]...)
+		return append(lines, remarks[o]...)
 	})
 	return header(r) + string(file)
 }
