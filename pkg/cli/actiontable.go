@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/define"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
+	"github.com/holdfast-ha/holdfast/pkg/cli/imports"
 	"github.com/holdfast-ha/holdfast/pkg/cli/lock"
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
 	"github.com/holdfast-ha/holdfast/pkg/cli/replicated"
@@ -75,6 +76,7 @@ func actions() []grammar.Action {
 				"the changes. If the file has errors, clmgr shows each with its line and column, and changes nothing",
 			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
+		imports.Action(),
 		{Name: "compare", Doc: "compare a snapshot with the definition or with another snapshot"},
 
 		// Inspect.

@@ -222,7 +222,7 @@ func (c *Completion) names(t *grammar.Target, cur string) []string {
 		return append(c.objects("resource_group"), c.objects("node")...)
 	case t.Action.Name == "describe":
 		return c.agentNames(t.Operation.Class, cur)
-	case t.Action.Name == "simulate":
+	case t.Action.Name == "simulate" || t.Action.Name == "import":
 		return []string{FileMark}
 	case t.Action.Name == "view" && t.Operation.Class == "log":
 		var out []string
