@@ -14,7 +14,7 @@ import (
 // cannot ignore them by accident.
 var (
 	// reading lists the actions that change nothing, and so keep the promise anyway.
-	reading = []string{"query", "describe", "explain", "view", "diff", "export", "compare", "check", "verify", "simulate", "completion"}
+	reading = []string{"query", "describe", "explain", "view", "diff", "export", "import", "compare", "check", "verify", "simulate", "completion"}
 	// editing lists the commands that change only the definition, besides those for any class. They take both options.
 	editing = []string{"add resource_group", "add repository", "add file_system", "delete file_system", "set failover", "set fallback",
 		"set startup", "apply"}
