@@ -79,6 +79,9 @@ var (
 	CallPreview = declare[PreviewRequest, Preview](Call{Method: http.MethodPost, Path: PathPreview, Heavy: true, Role: RoleOperate, MaxBody: MaxBody,
 		Summary: "What an operator's command would do now, without doing it",
 		Notes:   "The planner's own answer, from the newest state of the cluster. Without a leader there is none."})
+	CallFormatMirror = declare[FormatMirror, MirrorFormatting](Call{Method: http.MethodPost, Path: PathFormatMirror, Role: RoleAdmin, MaxBody: MaxBody,
+		Audited: true, Limit: 30 * time.Minute, Summary: "Prepare both disks of a mirrored disk, and name the source of its data",
+		Notes: "First ask with look, which changes nothing. Then repeat the request with confirm and the answer's plan."})
 	CallRemote = declare[RemoteRequest, RemoteOperation](Call{Method: http.MethodPost, Path: PathRemote, Role: RoleView, MaxBody: MaxBody, Audited: true,
 		Summary: "Start an operation on several nodes",
 		Notes: "A free command needs a right of its own (access.command in node.yaml), which no role includes. Every other operation that changes something needs " +
