@@ -36,6 +36,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/echo"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
@@ -69,6 +70,7 @@ type Options struct {
 	BootID         string // defaults to machine.ReadBootID
 	ConnectDeadman func(ctx context.Context, s deadman.Settings) (Deadman, error)
 	Executors      executor.Registry
+	Replicas       *replica.Door // the cluster of the replicated resources among Executors
 	Runner         *executor.Runner
 	Network        *peer.Config  // its Dial and Listen are used, if set
 	Gossip         gossip.Config // its Transport is used, if set
@@ -182,11 +184,14 @@ func New(opt Options) (*Agent, error) {
 			opt.KeepOutputs = diskspace.OutputKeeper(r)
 		}
 	}
+	if opt.Replicas == nil {
+		opt.Replicas = &replica.Door{}
+	}
 	var sys system.System
 	if opt.Node.Witness {
 		withoutSystem(&opt)
 	} else {
-		sys = system.Of(opt.Node, opt.Runner, func() (system.Worker, bool) { return a.worker() }, opt.Logger)
+		sys = system.Of(opt.Node, opt.Runner, opt.Replicas, func() (system.Worker, bool) { return a.worker() }, opt.Logger)
 	}
 	if opt.Executors == nil {
 		opt.Executors = sys.Executors

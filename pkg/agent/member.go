@@ -40,6 +40,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
+	"github.com/holdfast-ha/holdfast/pkg/agent/standby"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
 	"github.com/holdfast-ha/holdfast/pkg/agent/system"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
@@ -103,6 +104,7 @@ type member struct {
 	adoption    *adoption.Adoption
 	readiness   struct{ *readiness.Readiness }
 	conditions  *conditions.Conditions
+	standbys    *standby.Standbys
 	scripts     *scripts.Scripts
 	nics        *nics.NICs
 	networks    *nics.Networks
@@ -181,6 +183,9 @@ func (m *member) openParts() (err error) {
 		return err
 	}
 	m.openConnections()
+	if err = m.openStandbys(); err != nil {
+		return err
+	}
 	m.openWorker()
 	m.openGroups()
 	m.openReadiness()
@@ -284,6 +289,7 @@ func (m *member) start(ctx context.Context) {
 
 // startServing starts the parts that lead the cluster and run groups, which a witness does not need.
 func (m *member) startServing(ctx context.Context) {
+	m.opt.Replicas.Open(m.standbys)
 	m.watchdog.Start()
 	m.Go(m.watchLeadership)
 	m.nics.Start()
@@ -318,6 +324,7 @@ func (m *member) close() {
 	m.links.Close()
 	m.locks.End()
 	m.Member.Close(errors.New("the daemon stops"))
+	m.opt.Replicas.Close()
 	m.scripts.Close()
 }
 

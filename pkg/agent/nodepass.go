@@ -52,6 +52,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	}
 	m.watchdog.Reconcile(view, now)
 	m.watchdog.ReconcileNote(now)
+	m.resetIfFrozen(now)
 	if n.renewing {
 		return // nothing runs here, and nothing may start under the life that is ending
 	}
@@ -67,6 +68,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.fencing.ReconcileRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
 	m.Shared.CaughtUp = m.Shared.CaughtUp || nodeplan.CaughtUp(view, grant)
+	m.standbys.Pass(view)
 	for _, a := range nodeplan.Local(view, m.Name(), grant, m.localView(view, now)) {
 		m.doLocal(view, a)
 	}

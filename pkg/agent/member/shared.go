@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Shared holds the facts about this node that several parts read. Each field has one writing package, which test/arch
@@ -28,8 +29,32 @@ type Shared struct {
 	Lease atomic.Pointer[Lease]
 	// FailedInterfaces are the interfaces that must carry no address. Written by package nics.
 	FailedInterfaces atomic.Pointer[[]string]
+	// CatchingUp has the holders' last words about the copies that are not current. Written by package standby.
+	CatchingUp atomic.Pointer[map[Copy]Progress]
 
 	version uint64
+}
+
+// A Copy is one node's copy of a group's replicated resource.
+type Copy struct{ Group, Node string }
+
+// Progress says how far a copy has caught up with the primary of a generation.
+type Progress struct {
+	Generation uint64
+	Sentence   string
+}
+
+// Behind says what a copy that is catching up still lacks, such as "12 % to go", or returns "" if that is unknown.
+func (s *Shared) Behind(view *state.State, group, node string) string {
+	all, g := s.CatchingUp.Load(), view.Group(group)
+	if all == nil || g == nil || g.Copies.IsCurrent(node) {
+		return ""
+	}
+	p := (*all)[Copy{group, node}]
+	if _, i := g.Holder(); i == nil || i.State != state.Online || i.Generation != p.Generation {
+		return ""
+	}
+	return p.Sentence
 }
 
 // A Lease lets this node hold groups for the duration Soft, counted from Requested.

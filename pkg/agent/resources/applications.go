@@ -53,7 +53,7 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 		c.MainProcess = func(ctx context.Context) (int, bool) { return x.MainProcess(ctx, r) }
 	}
 	c.Monitors = d.MonitorsOf(r.App)
-	c.Data = stall.New(stall.DataLimit, func() { stall.Touch(wk.mountPoints(d, r.Group)) })
+	c.Data = wk.dataOf(d, r.Group)
 	return c
 }
 
@@ -109,7 +109,15 @@ func (wk *Worker) restarter(ctx context.Context, generation uint64, r executor.R
 	}
 	ctx, cancel := stall.WithTimeout(executor.WithGeneration(ctx, generation), wk.limitOf(ctx, r, j))
 	defer cancel()
-	err := do(ctx, x)
+	err := wk.act(ctx, r, j, func(ctx context.Context) executor.Result {
+		if err := do(ctx, x); err != nil {
+			return executor.Result{Status: executor.Unknown, Err: err}
+		}
+		if j == JobStart {
+			return executor.Result{Status: executor.Running}
+		}
+		return executor.Result{Status: executor.Stopped}
+	}).Err
 	wk.needs.Metrics.ExecutorRun(string(r.Kind))
 	if err != nil {
 		wk.needs.Metrics.ExecutorFailed(string(r.Kind))

@@ -3,15 +3,15 @@ package resources
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
 
-// Of lists a group's resources in the order of acquisition, resolved for the node: raw disks, volume groups, addresses,
-// file systems, exports, applications. The order differs if the group specifies one or has exports. Release is in
-// reverse order.
+// Of lists a group's resources in the order of acquisition, resolved for the node: the mirrored disk, raw disks, volume
+// groups, addresses, file systems, exports, applications. The order differs if the group specifies one or has exports.
+// Release is in reverse order.
 func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executor.Resource, error) {
 	var ips, fss, apps []executor.Resource
 	vgs, err := VolumeGroupsOf(d, g)
@@ -55,7 +55,7 @@ func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executo
 		}
 		apps = append(apps, executor.Resource{Kind: executor.KindOf(a), Name: a.Name, Group: g.Name, App: a})
 	}
-	return AsOrdered(d, g, InOrder(d, g.Name, slices.Concat(MirrorsOf(d, g, node), disks, vgs, ips, fss, exports, apps))), nil
+	return AsOrdered(d, g, InOrder(d, g.Name, slices.Concat(replica.MirrorsOf(d, g, node), disks, vgs, ips, fss, exports, apps))), nil
 }
 
 // VolumeGroupsOf lists the volume groups of a group.
@@ -95,32 +95,6 @@ func RawDisksOf(d *cluster.Definition, g *cluster.ResourceGroup) ([]executor.Res
 		out = append(out, executor.Resource{Kind: executor.KindRawDisk, Name: r.Name, Group: g.Name, Disk: r})
 	}
 	return out, nil
-}
-
-// MirrorsOf lists the mirrored disks of a group, resolved for the node.
-func MirrorsOf(d *cluster.Definition, g *cluster.ResourceGroup, node string) []executor.Resource {
-	var out []executor.Resource
-	for _, name := range g.MirroredDisks {
-		disk := d.MirroredDisk(name)
-		if disk == nil {
-			continue
-		}
-		m := &executor.Mirror{MirroredDisk: *disk, Node: node}
-		if m.Network == "" && len(d.Networks) > 0 {
-			m.Network = d.Networks[0].Name
-		}
-		for i := range d.Nodes {
-			n := &d.Nodes[i]
-			address, _, _ := strings.Cut(n.Addresses[m.Network], "/")
-			if n.Name == node {
-				m.Address = address
-			} else if g.Has(n.Name) {
-				m.Peer, m.PeerAddress = n.Name, address
-			}
-		}
-		out = append(out, executor.Resource{Kind: executor.KindMirroredDisk, Name: name, Group: g.Name, Mirror: m})
-	}
-	return out
 }
 
 // ExportsOf lists the NFS exports of a group.

@@ -73,6 +73,8 @@ func stepOf(r executor.Resource) cluster.Step {
 		class = cluster.FileSystemsOf
 	case executor.KindRawDisk:
 		class = "raw_disk"
+	case executor.KindMirroredDisk:
+		class = "mirrored_disk"
 	case executor.KindNFSExport:
 		class = "nfs_export"
 	}
@@ -88,7 +90,7 @@ func (t *Target) releaseOrder() [][]executor.Resource {
 	}
 	var under, over []executor.Resource
 	for _, r := range InOrder(t.Definition, t.Group, t.Leftovers) {
-		below := r.VolumeGroup != nil || r.IP != nil || r.FileSystem != nil || r.All != nil || r.Disk != nil
+		below := r.VolumeGroup != nil || r.IP != nil || r.FileSystem != nil || r.All != nil || r.Disk != nil || r.Mirror != nil
 		inside := slices.ContainsFunc(t.Resources, func(o executor.Resource) bool { return needs(r.FileSystem, o.FileSystem) })
 		if below && !inside {
 			under = append(under, r)

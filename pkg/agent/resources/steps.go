@@ -14,7 +14,8 @@ func eventOfStep(k executor.Kind, j Job) string {
 	switch k {
 	case executor.KindServiceIP:
 		return words[0]
-	case executor.KindFileSystem, executor.KindVolumeGroup, executor.KindNFSExport, executor.KindAllFileSystems, executor.KindRawDisk:
+	case executor.KindFileSystem, executor.KindVolumeGroup, executor.KindNFSExport, executor.KindAllFileSystems, executor.KindRawDisk,
+		executor.KindMirroredDisk:
 		return words[1]
 	case executor.KindPersistentIP:
 		return ""

@@ -46,6 +46,8 @@ func Key(r executor.Resource) string {
 		return cluster.FileSystemsOfKey(r.All.VolumeGroup)
 	case r.Disk != nil:
 		return cluster.RawDiskKey(r.Disk)
+	case r.Mirror != nil:
+		return r.Mirror.Key()
 	case r.App != nil:
 		return cluster.ApplicationKey(r.App)
 	}

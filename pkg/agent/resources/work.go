@@ -43,6 +43,7 @@ type Needs struct {
 	Volume      Volume
 	Readiness   Readiness
 	Connections Connections
+	Replicas    Replicas
 }
 
 // Volume shows what other nodes have written on the repository volume.
@@ -388,20 +389,23 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 	if j != JobStart {
 		ctx = executor.WithTenure(ctx, wk.tenure(r))
 	}
+	do := func(op func(context.Context, executor.Resource) executor.Result) executor.Result {
+		return wk.act(ctx, r, j, func(ctx context.Context) executor.Result { return op(ctx, r) })
+	}
 	began := wk.Now()
 	var res executor.Result
 	switch j {
 	case JobProbe:
-		return e.Probe(ctx, r)
+		return do(e.Probe)
 	case JobStart:
-		if res = e.Start(ctx, r); res.Status == executor.Running && wk.tracksConnections(r) {
+		if res = do(e.Start); res.Status == executor.Running && wk.tracksConnections(r) {
 			wk.needs.Connections.Acquired(r.Name)
 		}
 	default:
 		if wk.tracksConnections(r) {
 			wk.needs.Connections.Releasing(ctx, r.Name)
 		}
-		res = e.Stop(ctx, r)
+		res = do(e.Stop)
 	}
 	took := wk.Now().Sub(began)
 	wk.needs.Metrics.ExecutorRun(string(r.Kind))

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/aix"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 	"github.com/holdfast-ha/holdfast/pkg/executor/systemd"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
@@ -45,7 +46,7 @@ type Worker interface {
 
 // Of returns the System for this node. It is the only place where executors are registered. They call worker, which
 // returns false while the node belongs to no cluster.
-func Of(node *config.Node, run *executor.Runner, worker func() (w Worker, ok bool), log *slog.Logger) System {
+func Of(node *config.Node, run *executor.Runner, replicas replica.Cluster, worker func() (w Worker, ok bool), log *slog.Logger) System {
 	look := func(ctx context.Context, r executor.Resource) (executor.Status, string) {
 		if w, ok := worker(); ok {
 			return w.Look(ctx, r)
@@ -54,11 +55,12 @@ func Of(node *config.Node, run *executor.Runner, worker func() (w Worker, ok boo
 	}
 	if node.OnAIX() {
 		sys := aix.New(aix.Options{Runner: run, CommandDir: node.CommandDir, Logger: log})
-		list := append(sys.Executors(), script.New(script.Options{Runner: run, Look: look, Logger: log}))
+		list := append(sys.Executors(), script.New(script.Options{Runner: run, Look: look, Logger: log}),
+			absent{executor.KindPromotable}, absent{executor.KindMirroredDisk})
 		return System{Executors: executor.NewRegistry(list...), ErrorLog: sys.LogError, WatchLinks: sys.WatchLinks,
 			Connections: aixConnections(sys)}
 	}
-	return System{Executors: linuxExecutors(run, look, worker, log), WatchLinks: linux.WatchLinks, AskNeighbours: linux.Ask,
+	return System{Executors: linuxExecutors(run, replicas, look, worker, log), WatchLinks: linux.WatchLinks, AskNeighbours: linux.Ask,
 		SteerRoutes: linux.NewSteerer(log).Steer, KeepSources: linux.KeepSources, Connections: tcpconn.Kernel()}
 }
 
@@ -94,7 +96,7 @@ func Teller(own *member.Member, write func(ctx context.Context, text string) err
 	}
 }
 
-func linuxExecutors(run *executor.Runner, look script.Look, worker func() (Worker, bool), log *slog.Logger) executor.Registry {
+func linuxExecutors(run *executor.Runner, replicas replica.Cluster, look script.Look, worker func() (Worker, bool), log *slog.Logger) executor.Registry {
 	mayTake := func(ctx context.Context, r executor.Resource, systemID string) error {
 		if w, ok := worker(); ok {
 			return w.MayTakeVolumeGroup(ctx, r, systemID)

@@ -4,6 +4,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
@@ -15,16 +16,21 @@ type Replicator interface {
 	executor.Executor
 	// Follow keeps the standby up until ctx ends, and calls report with each change of its state. It runs while cluster
 	// services run and this node does not hold the group, and has returned before Start is called. It leaves the standby
-	// running when it returns, and never touches a primary.
+	// running when it returns, and never touches a primary. It is called again when the definition changes r.
 	Follow(ctx context.Context, r executor.Resource, report func(copies.Standby))
-	// Rest stops the standby. It is called after Follow has returned, and never touches a primary.
+	// Rest stops the standby, and succeeds only if nothing of the resource is left. It is called after Follow has
+	// returned, also after the Stop that follows a failed promotion. It fails if it finds a primary, and leaves that alone.
 	Rest(ctx context.Context, r executor.Resource) error
 	// Lead watches the other copies until ctx ends, and calls Cluster.Stale before the primary goes on without one. It
 	// runs while this node holds the group: from before Start, or from an adoption, until after Stop.
 	Lead(ctx context.Context, r executor.Resource)
 	// Peer looks at a copy that is not current, from the primary. It is called about once a second, and may take long.
+	// A Stale cancels ctx.
 	Peer(ctx context.Context, r executor.Resource, node string) Progress
 }
+
+// ErrLastCopy means that Cluster.Stale was called for the only current copy.
+var ErrLastCopy = errors.New("it is the only current copy")
 
 // Progress says how far a copy has caught up.
 type Progress struct {
@@ -55,7 +61,8 @@ type Cluster interface {
 	View(group string) View
 	// Stale returns once the log has taken the node out of the current copies, and keeps trying until ctx ends. The
 	// caller may then let the primary go on without that copy, and calls done when that has taken effect or cannot happen
-	// any more. No copy is looked at or made current in between.
+	// any more. No copy is looked at or made current in between. It fails early only with ErrLastCopy, or if this node
+	// does not hold the group.
 	Stale(ctx context.Context, group, node, why string) (done func(), err error)
 	// Overwrite returns nil once the log has allowed this node to overwrite its own copy from the primary. Nothing may be
 	// discarded without it, because a View can be out of date. empty says that this node has no data.
@@ -80,7 +87,9 @@ type View struct {
 	Holder     string
 	Generation uint64
 	Online     bool
-	Copies     *copies.Set
+	// HandsOff means that the group is suspended or unmanaged. Lead then only keeps the writes going.
+	HandsOff bool
+	Copies   *copies.Set
 	// Changed is closed when any of the above has changed.
 	Changed <-chan struct{}
 }

@@ -1,0 +1,23 @@
+package agent
+
+import (
+	"github.com/holdfast-ha/holdfast/pkg/agent/standby"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+)
+
+// openStandbys wires up package standby.
+func (m *member) openStandbys() (err error) {
+	m.standbys, err = standby.New(m.Member, standby.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner})
+	return err
+}
+
+// resetIfFrozen resets this node if it must release its groups and cannot, because a mirrored disk holds its I/O. Only
+// a commit would thaw the disk, and a node without a lease or a network can make none.
+func (m *member) resetIfFrozen(now lease.Instant) {
+	if !m.watchdog.LeaseEnds(now, 0) && !m.watchdog.CutOff() {
+		return
+	}
+	if why := m.standbys.Frozen(); why != "" {
+		m.watchdog.Reset("it must release its groups, but " + why)
+	}
+}

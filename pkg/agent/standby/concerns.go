@@ -1,0 +1,38 @@
+package standby
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// longWait is longer than an election, which a Stale may have to wait for on any day.
+const longWait = 3 * time.Second
+
+// concerns lists the failures that no standby's report shows. The caller holds the lock.
+func (s *Standbys) concerns(view *state.State, names []string) []concern.Concern {
+	var out []concern.Concern
+	self := s.own.Name()
+	for _, name := range names {
+		g, defined := s.groups[name], replica.Of(view.Definition, name, self) != nil
+		if node, w := s.waiting(name); w != nil && time.Since(w.since) >= longWait {
+			out = append(out, concern.Concern{Code: "writes_wait", Class: "resource_group", Object: name, Group: name, Critical: true,
+				What:   fmt.Sprintf("group %s confirms no writes on %s", name, self),
+				Why:    fmt.Sprintf("its copy on %s has fallen behind, and the cluster cannot record that: %s", node, cmp.Or(w.cause, "the log does not answer")),
+				Advice: "Writes go on once a majority of the votes can store its decisions again. To see the votes", Command: "clmgr query cluster"})
+		}
+		if g.restErr != nil && g.Up != nil && !defined {
+			out = append(out, concern.Concern{Code: "standby_not_stopped", Class: "node", Object: self,
+				What: fmt.Sprintf("%s of group %s is no longer defined for %s, but may still run there", g.Up.Name, name, self),
+				Why:  g.restErr.Error(), Advice: "Stop it by hand on " + self})
+		}
+		if c, refused := s.attributes.concern(name); refused && defined {
+			out = append(out, c)
+		}
+	}
+	return out
+}

@@ -1,0 +1,33 @@
+package standby
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+)
+
+// Overwrite implements replica.Cluster.
+func (s *Standbys) Overwrite(ctx context.Context, group string, empty bool) (primary string, err error) {
+	for {
+		res, err := try(ctx, s.own, s.command(s.own.View(), group, 0, copies.Command{Overwrite: &copies.Overwrite{Empty: empty}}))
+		if err != nil {
+			if ended := errors.Join(sleep.For(ctx, refusePause), s.own.Context().Err()); ended != nil {
+				return "", fmt.Errorf("ask whether the copy may be overwritten: %w", errors.Join(ended, err))
+			}
+			continue
+		}
+		if res.Refused != "" {
+			return "", errors.New(res.Refused)
+		}
+		if s.own.Await(ctx, res.Index); ctx.Err() != nil {
+			return "", context.Cause(ctx)
+		}
+		if v := s.View(group); v.Online && v.Holder != v.Self {
+			return v.Holder, nil
+		}
+		return "", fmt.Errorf("group %s is no longer online on another node", group)
+	}
+}

@@ -1,0 +1,54 @@
+package replica
+
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// Is reports whether the resource is replicated.
+func Is(r executor.Resource) bool {
+	return r.Kind == executor.KindMirroredDisk || r.Kind == executor.KindPromotable
+}
+
+// Of returns the group's replicated resource, resolved for the node. It is nil if the node has no copy of one.
+func Of(d *cluster.Definition, group, node string) *executor.Resource {
+	g := d.Group(group)
+	if g == nil || !g.Has(node) {
+		return nil
+	}
+	if mirrors := MirrorsOf(d, g, node); len(mirrors) > 0 {
+		return &mirrors[0]
+	}
+	if r := d.Replicated(g); r != nil {
+		return &executor.Resource{Kind: executor.KindPromotable, Name: r.Name, Group: group, App: d.ApplicationController(r.Name)}
+	}
+	return nil
+}
+
+// MirrorsOf lists the mirrored disks of a group, resolved for the node.
+func MirrorsOf(d *cluster.Definition, g *cluster.ResourceGroup, node string) []executor.Resource {
+	var out []executor.Resource
+	for _, name := range g.MirroredDisks {
+		disk := d.MirroredDisk(name)
+		if disk == nil {
+			continue
+		}
+		m := &executor.Mirror{MirroredDisk: *disk, Node: node}
+		if m.Network == "" && len(d.Networks) > 0 {
+			m.Network = d.Networks[0].Name
+		}
+		for i := range d.Nodes {
+			n := &d.Nodes[i]
+			address, _, _ := strings.Cut(n.Addresses[m.Network], "/")
+			if n.Name == node {
+				m.Address = address
+			} else if g.Has(n.Name) {
+				m.Peer, m.PeerAddress = n.Name, address
+			}
+		}
+		out = append(out, executor.Resource{Kind: executor.KindMirroredDisk, Name: name, Group: g.Name, Mirror: m})
+	}
+	return out
+}
