@@ -1,5 +1,6 @@
 // Command clmgr is the administrator's command. Called by another name (clRGinfo, clRGmove, cltopinfo, cllsif,
-// clshowres, clshowsrv, cldump, cldisp, clverify, clsnapshot, lscluster, clsmit) it is that tool.
+// clshowres, clshowsrv, cldump, cldisp, clverify, clsnapshot, lscluster, clsmit) it is that tool. For promotable
+// agents it also stands in for Pacemaker's commands.
 package main
 
 import (
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/standin"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/smit"
 )
@@ -22,6 +24,9 @@ import (
 var version string
 
 func main() {
+	if standin.Called(os.Args[0]) {
+		os.Exit(standin.Main(os.Args, os.Stdout, os.Stderr))
+	}
 	host.UseTimeZone()
 	os.Exit(run())
 }

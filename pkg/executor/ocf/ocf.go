@@ -161,9 +161,17 @@ type call struct {
 
 // act runs one action. An error means that the agent has no such action.
 func (x *Applications) act(ctx context.Context, r executor.Resource, a *agent, c call) (executor.Outcome, error) {
+	cmd, err := x.command(ctx, r, a, c)
+	if err != nil {
+		return executor.Outcome{}, err
+	}
+	return x.run.Run(ctx, cmd), nil
+}
+
+func (x *Applications) command(ctx context.Context, r executor.Resource, a *agent, c call) (executor.Command, error) {
 	path, args, ok := a.command(c.action)
 	if !ok {
-		return executor.Outcome{}, fmt.Errorf("application %s: %s has no action %s", r.Name, a.name, c.action)
+		return executor.Command{}, fmt.Errorf("application %s: %s has no action %s", r.Name, a.name, c.action)
 	}
 	limit := x.limit(ctx, r, a, c.action, c.depth)
 	var redact []string
@@ -172,8 +180,8 @@ func (x *Applications) act(ctx context.Context, r executor.Resource, a *agent, c
 			redact = append(redact, v)
 		}
 	}
-	return x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: c.action, Path: path, Args: args,
-		Env: x.environment(r, a, c, limit), Timeout: limit, Keep: c.keep, Unrecorded: c.unrecorded, Redact: redact}), nil
+	return executor.Command{Scope: executor.ScopeOf(r), Op: c.action, Path: path, Args: args,
+		Env: x.environment(r, a, c, limit), Timeout: limit, Keep: c.keep, Unrecorded: c.unrecorded, Redact: redact}, nil
 }
 
 // environment returns the variables of the resource agent API, plus those that scripts get.

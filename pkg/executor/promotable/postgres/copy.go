@@ -1,0 +1,73 @@
+package postgres
+
+import (
+	"context"
+	_ "embed" // the copy method
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// copyScript is the shipped copy method. It is a script so that all changes to the data are made by the database's user.
+//
+//go:embed copy.sh
+var copyScript []byte
+
+func (s Server) script(ctx context.Context, args ...string) error {
+	conninfo, env := s.source()
+	env = append(env, "data="+s.Data, "work="+s.Work(), "bin="+s.Bin, "config="+s.Config, "options="+s.Options, "agent="+s.Tmp,
+		"primary="+conninfo+" application_name=holdfast options='-c wal_sender_timeout=60s'")
+	_, err := s.run(ctx, executor.Command{Op: args[0], Path: "/bin/sh", Args: append([]string{"-s"}, args...), Stdin: copyScript, Env: env})
+	return err
+}
+
+// NeedsRecovery reports whether a server that is down was a primary that was not demoted. Neither agent starts it.
+func (l Layout) NeedsRecovery() bool {
+	return l.Dir().crashedPrimary() || l.Tmp != "" && exists(filepath.Join(l.Tmp, "PGSQL.lock"))
+}
+
+// Recover lets the agent start a former primary as a standby. It discards nothing, and accepts no connections.
+func (s Server) Recover(ctx context.Context) error {
+	if s.Dir().crashedPrimary() {
+		return s.script(ctx, "recover")
+	}
+	return s.script(ctx, "unlock")
+}
+
+// Rejoin overwrites the copy from the primary. It tries pg_rewind if rewind is set, and otherwise, or if that fails,
+// takes a base backup. The caller must have the cluster's permission.
+func (s Server) Rejoin(ctx context.Context, rewind bool) error {
+	if rewind && !s.HalfCopied() {
+		return s.script(ctx, "rewind")
+	}
+	return s.script(ctx, "backup")
+}
+
+// HalfCopied reports whether an overwrite of the copy has begun and not ended.
+func (l Layout) HalfCopied() bool { return exists(filepath.Join(l.Work(), "overwriting")) }
+
+// Overwriting calls f, and leaves the copy half copied unless f succeeds.
+func (s Server) Overwriting(ctx context.Context, f func() error) error {
+	if err := s.script(ctx, "begin"); err != nil {
+		return err
+	}
+	if err := f(); err != nil {
+		return err
+	}
+	return s.script(ctx, "end")
+}
+
+// Lineage returns the name of the operator's last choice of a source from which this copy descends, or "".
+//
+// After such a choice two nodes can have timelines of the same number that begin at the same position. PostgreSQL and
+// pg_rewind take them for one, and would mix them. So the chosen copy gets a name, in a file that all new copies inherit.
+func (l Layout) Lineage() string {
+	text, _ := readFile(l.Dir().file("holdfast_lineage"))
+	return strings.TrimSpace(text)
+}
+
+// SetLineage names the copy.
+func (s Server) SetLineage(ctx context.Context, name string) error {
+	return s.script(ctx, "lineage", name)
+}

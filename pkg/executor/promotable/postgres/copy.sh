@@ -1,0 +1,125 @@
+# The shipped copy method. It runs as the database's user, while the server is down. It may be killed at any point, and
+# the machine may crash: until $work/overwriting is gone, the daemon starts nothing and calls "backup" again.
+#
+# data, config, bin and options describe the server, and primary is the connection string of the primary. work is a
+# directory that outlives the data, and agent is the tmpdir of pgsql.
+set -eu
+umask 077
+
+fail() {
+	echo "error: $*" >&2
+	exit 1
+}
+
+unlock() {
+	[ -z "$agent" ] || rm -f "$agent/PGSQL.lock"
+}
+
+# Single-user mode has no clients. It keeps all WAL, because pg_rewind reads back to the last common checkpoint.
+recover() {
+	keep=wal_keep_size=1000000
+	[ "$(cat "$data/PG_VERSION")" != 12 ] || keep=wal_keep_segments=60000
+	if [ -n "$agent" ]; then # the configuration includes these, and the agent's start writes them anew
+		mkdir -p "$agent"
+		rm -f "$agent/recovery.conf" "$agent/rep_mode.conf"
+		touch "$agent/recovery.conf" "$agent/rep_mode.conf"
+	fi
+	trap 'touch "$data/standby.signal"' EXIT
+	rm -f "$data/standby.signal"
+	eval "set -- $options"
+	"$bin/postgres" --single -D "$data" -c config_file="$config" "$@" -c $keep template1
+	unlock
+}
+
+# own lists this node's files in the data directory, which both ways of copying would replace with the primary's.
+own() {
+	(cd "$data" && find . -maxdepth 1 \( -name '*.conf' -o -name 'conf.d' -o -name '*.crt' -o -name '*.key' -o -name '*.crl' \
+		-o -name '*.pem' -o -name '*.keytab' \))
+}
+
+# tablespaces lists the directories of this copy's tablespaces.
+tablespaces() {
+	for link in "$data"/pg_tblspc/*; do
+		[ ! -L "$link" ] || readlink "$link"
+	done
+}
+
+# begin saves what must outlive the copy. A second attempt keeps what the first has saved.
+begin() {
+	[ ! -e "$work/overwriting" ] || return 0
+	own | tar -C "$data" -cf "$work/own.tar" -T -
+	tablespaces >"$work/tablespaces"
+	readlink "$data/pg_wal" >"$work/waldir" || :
+	sync "$work/own.tar" "$work/tablespaces" "$work/waldir" "$work" "$work/.."
+	touch "$work/overwriting"
+	sync "$work/overwriting" "$work"
+}
+
+end() {
+	tar -C "$data" -xpf "$work/own.tar"
+	touch "$data/standby.signal"
+	unlock
+	find "$data" -maxdepth 1 -type f -exec sync {} +
+	[ ! -d "$data/conf.d" ] || find "$data/conf.d/" -exec sync {} +
+	sync "$data"
+	rm "$work/overwriting"
+	sync "$work"
+}
+
+ask() {
+	"$bin/psql" -XAtqw -d "$primary" -c "$1"
+}
+
+rewind() {
+	# pg_rewind takes the primary's timeline from its last checkpoint.
+	ask checkpoint || :
+	begin
+	if "$bin/pg_rewind" --target-pgdata="$data" --source-server="$primary" && [ -f "$data/backup_label" ]; then
+		end
+	else # it may have ruined the copy, or have found nothing to do
+		backup
+	fi
+}
+
+# claim adds the primary's tablespaces to the list. It refuses a directory with files that this copy does not own.
+claim() {
+	ask "select pg_tablespace_location(oid) from pg_tablespace" >"$work/wanted" || :
+	while IFS= read -r dir; do
+		case $dir in /*) ;; *) continue ;; esac
+		mkdir -p "$dir"
+		if ! grep -qxF "$dir" "$work/tablespaces"; then
+			[ -z "$(ls -A "$dir")" ] || fail "the primary has a tablespace in $dir, which is not empty here; move its files away"
+			echo "$dir" >>"$work/tablespaces"
+		fi
+	done <"$work/wanted"
+	sync "$work/tablespaces"
+}
+
+backup() {
+	[ ! -e "$data/lost+found" ] || fail "pg_basebackup cannot copy into the root of a file system; use a directory below $data"
+	begin
+	claim
+	# Other versions of PostgreSQL may have their directories beside ours.
+	major=$("$bin/pg_ctl" --version | sed 's/^[^0-9]*\([0-9]*\).*/\1/')
+	while IFS= read -r dir; do
+		rm -rf "$dir/PG_${major}_"*
+	done <"$work/tablespaces"
+	waldir=$(cat "$work/waldir")
+	set --
+	case $waldir in /*)
+		[ ! -d "$waldir" ] || find "$waldir/" -mindepth 1 -delete
+		set -- --waldir="$waldir"
+		;;
+	esac
+	find "$data/" -mindepth 1 -delete
+	[ -z "$(find "$data/" -maxdepth 0 -perm /027)" ] || chmod 700 "$data"
+	"$bin/pg_basebackup" --pgdata="$data" --dbname="$primary" --wal-method=stream --checkpoint=fast --no-password "$@"
+	end
+}
+
+lineage() {
+	echo "$1" >"$data/holdfast_lineage"
+	sync "$data/holdfast_lineage" "$data"
+}
+
+"$@" </dev/null

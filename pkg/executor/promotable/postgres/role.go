@@ -1,0 +1,204 @@
+package postgres
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+// A Role is what the server of a data directory is doing.
+type Role int
+
+// The roles of a server.
+const (
+	Down    Role = iota
+	Standby      // running or starting, and unable to write
+	Primary      // running, starting or stopping
+	Remains      // the postmaster of a primary is gone, but other processes of it are not
+)
+
+// A Sight is one look at a server.
+type Sight struct {
+	Role  Role
+	PID   int  // the postmaster
+	Ready bool // it accepts connections
+}
+
+// The states in pg_control.
+const (
+	shutDown        = 1
+	shuttingDown    = 3
+	crashRecovery   = 4
+	archiveRecovery = 5
+	inProduction    = 6
+)
+
+// A Directory is a data directory. Its methods read only files, so they are cheap, and they work while the server
+// refuses connections.
+type Directory string
+
+func (d Directory) file(name string) string { return filepath.Join(string(d), name) }
+
+// Look finds the server's role.
+func (d Directory) Look() (Sight, error) {
+	text, err := readFile(d.file("postmaster.pid"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Sight{}, err
+	}
+	lines := strings.Split(text, "\n")
+	pid, _ := strconv.Atoi(lines[0])
+	if pid < 0 && d.Runs(-pid) { // single-user mode, which has no clients
+		return Sight{}, nil
+	}
+	if !d.Runs(pid) {
+		if d.crashedPrimary() && len(d.Processes()) > 0 {
+			return Sight{Role: Remains}, nil
+		}
+		return Sight{}, nil
+	}
+	const statusLine = 7
+	s := Sight{Role: Primary, PID: pid, Ready: len(lines) > statusLine && strings.TrimSpace(lines[statusLine]) == "ready"}
+	// A promotion removes the signal before the first write. A signal that was made later changes nothing.
+	if exists(d.file("standby.signal")) && !(s.Ready && d.state() == inProduction) {
+		s.Role = Standby
+	}
+	return s, nil
+}
+
+// control returns the beginning of pg_control, which is the same in all versions: the system's identifier, two version
+// numbers and the state.
+func (d Directory) control() []byte {
+	const size = 20
+	text, _ := readFile(d.file("global/pg_control"))
+	if len(text) < size {
+		return make([]byte, size)
+	}
+	return []byte(text)
+}
+
+func (d Directory) state() uint32 { return binary.NativeEndian.Uint32(d.control()[16:]) }
+
+func (d Directory) systemID() string {
+	return strconv.FormatUint(binary.NativeEndian.Uint64(d.control()), 10)
+}
+
+// fresh reports whether the directory was copied or rewound, and has not been started since. Its pg_control then
+// describes the source.
+func (d Directory) fresh() bool { return exists(d.file("backup_label")) }
+
+func (d Directory) crashedPrimary() bool {
+	state := d.state()
+	return (state == inProduction || state == crashRecovery || state == shuttingDown) && !d.fresh()
+}
+
+// CrashedStandby reports whether a server that is down was a standby, and was not shut down.
+func (d Directory) CrashedStandby() bool { return d.state() == archiveRecovery && !d.fresh() }
+
+// Empty reports whether there is certainly no data.
+func (d Directory) Empty() bool {
+	entries, err := os.ReadDir(string(d))
+	return errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0
+}
+
+// Runs reports whether the process belongs to the directory's server. A number alone proves nothing after a boot.
+func (d Directory) Runs(pid int) bool {
+	if pid <= 0 {
+		return false
+	}
+	proc := "/proc/" + strconv.Itoa(pid)
+	name, _ := readFile(proc + "/comm")
+	if name != "postgres\n" && name != "postmaster\n" {
+		return false
+	}
+	cwd, err := os.Readlink(proc + "/cwd")
+	if errors.Is(err, fs.ErrPermission) { // a container may hide it
+		return true
+	}
+	dir, linkErr := filepath.EvalSymlinks(string(d))
+	if linkErr != nil {
+		dir = string(d)
+	}
+	return strings.TrimSuffix(cwd, " (deleted)") == dir
+}
+
+// Processes lists the server's processes, whoever started them.
+func (d Directory) Processes() []int {
+	entries, _ := os.ReadDir("/proc")
+	var pids []int
+	for _, e := range entries {
+		if pid, err := strconv.Atoi(e.Name()); err == nil && d.Runs(pid) && !hidden(pid) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// hidden reports whether a process may belong to another server.
+func hidden(pid int) bool {
+	_, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid))
+	return err != nil
+}
+
+// Halt ends the server without its agent: by a fast shutdown, then an immediate one, and then by killing its processes.
+func (d Directory) Halt(ctx context.Context) error {
+	const grace, poll = 2 * time.Second, 20 * time.Millisecond
+	s, _ := d.Look()
+	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGQUIT} {
+		if d.Runs(s.PID) {
+			_ = syscall.Kill(s.PID, signal)
+		}
+		for range grace / poll {
+			if !d.Runs(s.PID) || sleep.For(ctx, poll) != nil {
+				break
+			}
+		}
+	}
+	var left []int
+	for range grace / poll {
+		if left = d.Processes(); d.Runs(s.PID) {
+			left = append(left, s.PID)
+		}
+		if len(left) == 0 {
+			return nil
+		}
+		for _, pid := range left {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+		time.Sleep(poll)
+	}
+	return fmt.Errorf("the processes %v of the server in %s cannot be killed", left, d)
+}
+
+// Secure makes a server that is down come up as a standby, whoever starts it. It also removes the lock file of a
+// crashed postmaster, whose number another process may have by now.
+func (d Directory) Secure() error {
+	info, err := os.Stat(d.file("PG_VERSION"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if pids := d.Processes(); len(pids) > 0 {
+		return fmt.Errorf("the processes %v still use %s", pids, d)
+	}
+	_ = os.Remove(d.file("postmaster.pid"))
+	f, err := os.OpenFile(d.file("standby.signal"), os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	owner := info.Sys().(*syscall.Stat_t)
+	return f.Chown(int(owner.Uid), int(owner.Gid))
+}

@@ -1,0 +1,88 @@
+package postgres
+
+import (
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+)
+
+// Settings are a server's configured parameters. Those that have their default are missing.
+type Settings map[string]string
+
+const (
+	maxIncludeDepth = 10 // as in PostgreSQL
+	maxFileSize     = 1 << 20
+)
+
+var (
+	settingLine = regexp.MustCompile(`(?m)^[ \t]*([A-Za-z_][\w.]*)[ \t]*=?[ \t]*(?:'((?:[^'\\\n]|\\.|'')*)'|([^\s#']+))`)
+	option      = regexp.MustCompile(`(?:^|\s)(?:(?:-c\s*|--)["']?([\w-]+)=|-p\s*)["']?([^\s"']*)`)
+	unescape    = strings.NewReplacer(`''`, `'`, `\'`, `'`, `\\`, `\`)
+)
+
+// readSettings reads the files itself, because `postgres -C` fails without a data directory.
+func readSettings(config, data, options string) Settings {
+	s := Settings{}
+	s.read(config, 0)
+	s.read(filepath.Join(data, "postgresql.auto.conf"), 0)
+	given := optionSettings(options)
+	if _, ok := given["primary_conninfo"]; ok { // the only one whose value has several words
+		_, rest, _ := strings.Cut(options, "primary_conninfo=")
+		given["primary_conninfo"], _, _ = strings.Cut(strings.TrimLeft(strings.ReplaceAll(rest, `"`, `'`), `'`), `'`)
+	}
+	maps.Copy(s, given)
+	return s
+}
+
+func (s Settings) read(path string, depth int) {
+	text, err := readFile(path)
+	if err != nil || depth > maxIncludeDepth {
+		return
+	}
+	for _, m := range settingLine.FindAllStringSubmatch(text, -1) {
+		name, value := strings.ToLower(m[1]), unescape.Replace(m[2])+m[3]
+		included := value
+		if !filepath.IsAbs(included) {
+			included = filepath.Join(filepath.Dir(path), value)
+		}
+		switch name {
+		case "include", "include_if_exists":
+			s.read(included, depth+1)
+		case "include_dir":
+			files, _ := filepath.Glob(filepath.Join(included, "[^.]*.conf"))
+			for _, f := range files {
+				s.read(f, depth+1)
+			}
+		default:
+			s[name] = value
+		}
+	}
+}
+
+// optionSettings returns the settings among a server's options.
+func optionSettings(options string) Settings {
+	s := Settings{}
+	for _, m := range option.FindAllStringSubmatch(options, -1) {
+		name := strings.ReplaceAll(m[1], "-", "_")
+		if name == "" {
+			name = "port"
+		}
+		s[name] = m[2]
+	}
+	return s
+}
+
+// readFile reads a file that the database's user controls, so it neither blocks on a pipe nor reads without end.
+func readFile(path string) (string, error) {
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxFileSize))
+	return string(text), err
+}
