@@ -180,6 +180,9 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 	if s, err := f.look(ctx); err != nil || s.Role == postgres.Primary || s.Role == postgres.Standby {
 		return err // the demotion by pgsqlms has started it meanwhile
 	}
+	if err := f.dir.Mounted(); err != nil {
+		return err
+	}
 	if f.reported.State != copies.Failed {
 		f.report(copies.Starting, "")
 	}

@@ -95,7 +95,29 @@ claim() {
 	sync "$work/tablespaces"
 }
 
+basebackup() {
+	"$bin/pg_basebackup" --dbname="$primary" --wal-method=stream --checkpoint=fast --no-password "$@"
+}
+
+# has_room succeeds if a whole copy in one directory can stay until a new one beside it is complete.
+has_room() {
+	[ ! -e "$work/overwriting" ] && [ -f "$data/PG_VERSION" ] && [ ! -L "$data/pg_wal" ] && [ -z "$(tablespaces)" ] &&
+		[ "$(stat -Lc %d "$data")" = "$(stat -Lc %d "$work")" ] &&
+		size=$(ask "select (sum(pg_database_size(oid)) / 1024)::bigint from pg_database having (select count(*) from pg_tablespace) = 2") &&
+		[ -n "$size" ] && [ "$(df -Pk "$work" | awk 'NR == 2 { print $4 }')" -gt $((size * 2)) ]
+}
+
 backup() {
+	rm -rf "$work/new"
+	if has_room; then # the primary may die meanwhile, and an old copy is better than none
+		basebackup --pgdata="$work/new"
+		begin
+		find "$data/" -mindepth 1 -delete
+		find "$work/new" -mindepth 1 -maxdepth 1 -exec mv -t "$data" {} +
+		rmdir "$work/new"
+		end
+		return
+	fi
 	[ ! -e "$data/lost+found" ] || fail "pg_basebackup cannot copy into the root of a file system; use a directory below $data"
 	begin
 	claim
@@ -113,7 +135,7 @@ backup() {
 	esac
 	find "$data/" -mindepth 1 -delete
 	[ -z "$(find "$data/" -maxdepth 0 -perm /027)" ] || chmod 700 "$data"
-	"$bin/pg_basebackup" --pgdata="$data" --dbname="$primary" --wal-method=stream --checkpoint=fast --no-password "$@"
+	basebackup --pgdata="$data" "$@"
 	end
 }
 

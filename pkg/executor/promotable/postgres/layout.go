@@ -52,10 +52,10 @@ type Place struct {
 // PlaceOf returns the place of a group's application on a node. The definition may be nil.
 func PlaceOf(d *cluster.Definition, group, node string) Place {
 	p := Place{Self: node}
-	if d == nil || d.ResourceGroup(group) == nil {
+	if d == nil || d.Group(group) == nil {
 		return p
 	}
-	g := d.ResourceGroup(group)
+	g := d.Group(group)
 	p.Nodes = g.Nodes
 	if len(g.ServiceIPs) > 0 && d.ServiceIP(g.ServiceIPs[0]) != nil {
 		p.Address = d.ServiceIP(g.ServiceIPs[0]).Address

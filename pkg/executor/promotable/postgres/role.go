@@ -110,6 +110,18 @@ func (d Directory) Empty() bool {
 	return errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0
 }
 
+// Mounted returns an error if the data may only seem to be missing, because a bare mount point is in its place.
+func (d Directory) Mounted() error {
+	dir := string(d)
+	if !exists(dir) {
+		dir = filepath.Dir(dir)
+	}
+	if info, err := os.Stat(dir); err == nil && (info.Sys().(*syscall.Stat_t).Uid != 0 || !Directory(dir).Empty()) {
+		return nil
+	}
+	return fmt.Errorf("%s is missing or belongs to root; mount its file system, or create it for the database's user", d)
+}
+
 // Runs reports whether the process belongs to the directory's server. A number alone proves nothing after a boot.
 func (d Directory) Runs(pid int) bool {
 	if pid <= 0 {

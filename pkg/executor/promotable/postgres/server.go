@@ -95,9 +95,6 @@ func makeDirectory(dir string, mode fs.FileMode, uid, gid int) error {
 	if exists(dir) {
 		return nil
 	}
-	if !exists(filepath.Dir(dir)) { // its file system may not be mounted
-		return fmt.Errorf("%s does not exist; create it, or mount its file system", filepath.Dir(dir))
-	}
 	if err := os.Mkdir(dir, mode); err != nil {
 		return err
 	}
