@@ -194,7 +194,7 @@ func moves(st *api.Status, ago time.Duration) {
 
 func TestScenarios(t *testing.T) {
 	met := map[string]bool{}
-	for _, s := range slices.Concat(scenarios, conditionScenarios) {
+	for _, s := range slices.Concat(scenarios, conditionScenarios, copyScenarios) {
 		t.Run(s.name, func(t *testing.T) {
 			st := well()
 			s.happens(st)
