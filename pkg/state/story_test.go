@@ -442,6 +442,7 @@ func storyCommands() map[string][]func(*State) Command {
 			restartEnds, aboutApp("db", ""), aboutApp("db", ""), do(Command{By: "root", RestartGroup: &RestartGroup{Group: "a", Application: "db"}}),
 			do(Command{By: "root", RestartGroup: &RestartGroup{Group: "a"}}), stop("a", "n1", CauseMove, "n2"), restartEnds, do(Command{RestartGroup: &RestartGroup{Group: "b"}}),
 		},
+		"copies": copyStory(),
 		"cluster": with(
 			do(Command{TimerFired: &TimerFired{Timer: "night", Due: t0}}), do(Command{TimerFired: &TimerFired{Timer: "day", Due: t0}}),
 			func(s *State) Command {

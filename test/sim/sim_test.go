@@ -77,9 +77,9 @@ func TestSim(t *testing.T) {
 // Groups have no applications here either. Application reports and restarts leave group, lease and generation
 // unchanged. The random commands of pkg/state and the situations of pkg/scheduler cover both, as does test/e2e with
 // real processes. Nodes are not rebuilt either, because to the log a rebuilt node is a dead one that joins with a
-// token.
+// token. Package writes simulates the copies of replicated data.
 var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_group", "restarted", "changed", "replace_volume",
-	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check", "concerns"}
+	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check", "concerns", "copy"}
 
 // If the model never issues a command, a full run would search for it twenty times as long, and then fail.
 func TestEachCommandIsModelledOrListed(t *testing.T) {
@@ -87,6 +87,7 @@ func TestEachCommandIsModelledOrListed(t *testing.T) {
 	checks, _ := filepath.Glob("checks/*.go")
 	planner, _ := filepath.Glob("../../pkg/scheduler/*.go")
 	leader, _ := filepath.Glob("../../pkg/leader/*.go")
+	planner = append(planner, "../../pkg/scheduler/decision/decision.go")
 	var source strings.Builder
 	for _, name := range slices.Concat(files, checks, planner, leader) {
 		if text, err := os.ReadFile(name); err == nil && !strings.HasSuffix(name, "_test.go") {
@@ -96,7 +97,7 @@ func TestEachCommandIsModelledOrListed(t *testing.T) {
 	for f := range reflect.TypeFor[state.Command]().Fields() {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if f.Type.Kind() == reflect.Pointer && !slices.Contains(notModelled, name) &&
-			!strings.Contains(source.String(), f.Type.Elem().String()+"{") {
+			!strings.Contains(source.String(), f.Type.Elem().String()+"{") && !strings.Contains(source.String(), "state."+f.Name+"{") {
 			t.Errorf("the model never gives the command %s: add it there, or to notModelled", name)
 		}
 	}

@@ -131,6 +131,10 @@ var happeningsOfFormat10 = []Happening{
 	{"resource_restored", SeverityWarning, "Find out what removed it on NODE, such as a reload of the network settings."},
 	{"address_conflict", SeverityError, "Find the other machine by the hardware address in the reason, and take the address from it."},
 	{"condition_failed", SeverityWarning, "Repair on NODE what the reason names. Until then its groups prefer other nodes."}, {"condition_passed", SeverityInfo, ""},
+	{"copy_stale", SeverityWarning, "NODE cannot take GROUP until its copy has caught up. clmgr explain GROUP shows how far it is."},
+	{"copy_current", SeverityInfo, ""}, {"copy_overwrite", SeverityInfo, ""}, {"copy_discard", SeverityInfo, ""},
+	{"copy_source", SeverityWarning, "The other copies of GROUP are kept until they follow. clmgr explain GROUP shows what each needs."},
+	{"standby_failed", SeverityError, "NODE cannot take GROUP. Repair there what the reason names."},
 }
 
 // NeedsFormat10 reports whether only daemons of that format know the event.
