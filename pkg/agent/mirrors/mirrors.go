@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/drbd"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
@@ -124,7 +124,7 @@ func (ms *Mirrors) resource(ctx context.Context, q question) (executor.Resource,
 	if s.disk.Key() != q.Key || s.version() != q.Version || !s.group.Has(ms.m.Name()) {
 		return executor.Resource{}, errors.New("the mirrored disk or its copies have changed in the meantime")
 	}
-	return resources.MirrorsOf(view.Definition, s.group, ms.m.Name())[0], nil
+	return replica.MirrorsOf(view.Definition, s.group, ms.m.Name())[0], nil
 }
 
 func (ms *Mirrors) inspect(ctx context.Context, q question) (finding, error) {

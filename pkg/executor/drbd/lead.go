@@ -94,6 +94,8 @@ func (l *leader) look(ctx context.Context) (invite bool, err error) {
 		return false, l.goOnAlone(ctx, st, "its disk has failed")
 	case counted && !st.mirrored():
 		return false, l.goOnAlone(ctx, st, "it no longer gets each write")
+	case view.HandsOff:
+		return false, nil
 	case st.alone():
 	case view.Copies.IsKept(l.Peer):
 		return false, l.goOnAlone(ctx, st, "its copy is kept")
@@ -137,6 +139,9 @@ func (l *leader) goOnAlone(ctx context.Context, st status, why string) error {
 	done, err := l.staleUnlessHealed(ctx, why, !st.mirrored())
 	if errors.Is(err, errHealed) {
 		return nil
+	}
+	if errors.Is(err, replica.ErrLastCopy) && st.frozen && !st.attached() {
+		return l.setup(ctx, "resume-io", strconv.Itoa(st.minor)) // without any disk, each write fails
 	}
 	if err != nil {
 		return fmt.Errorf("record that the copy on %s falls behind: %w", l.Peer, err)
