@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -54,11 +55,12 @@ func parseEntry(s *statement, own ...string) address {
 			a.remarks = append(a.remarks, fmt.Sprintf("keepalived ignores %q here, and so does the import", option))
 		}
 	}
-	if a.device != "" && (!cluster.IsInterface(a.device) || strings.ContainsAny(a.device, "{$<")) {
-		a.remarks = append(a.remarks, fmt.Sprintf("%q is not the name of an interface, so that of the network is used", a.device))
-		a.device = ""
-	}
 	return a
+}
+
+// isDevice tells the name of an interface from the placeholder of a template.
+func isDevice(name string) bool {
+	return cluster.IsInterface(name) && !strings.ContainsAny(name, "{$<")
 }
 
 // ownDevices lists the instance's interface, and the virtual one that keepalived creates on it.
@@ -124,6 +126,13 @@ func (t *translation) addServiceIP(g *group, router *router, a address) importer
 		t.examples++
 		example := netip.AddrFrom4([4]byte{198, 18, byte(t.examples >> 8), byte(t.examples)}) // reserved for tests
 		ip.Address = t.FillIn(o, example.String(), "the address that %s stands for, without a prefix length", a.text)
+		_, length, _ := strings.Cut(a.text, "/")
+		if bits, err := strconv.Atoi(length); err == nil && bits <= example.BitLen() {
+			ip.Prefix = bits
+		}
+	}
+	if a.device != "" && !isDevice(a.device) {
+		ip.Interface = t.FillIn(o, "eth1", "the interface that %s stands for", a.device)
 	}
 	t.Def.ServiceIPs = append(t.Def.ServiceIPs, ip)
 	g.result.ServiceIPs = append(g.result.ServiceIPs, ip.Name)

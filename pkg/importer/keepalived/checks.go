@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -61,7 +60,7 @@ func (t *translation) checks(g *group) {
 		// keepalived also watches the other interfaces on which the instance has addresses.
 		own := i.ownDevices()
 		for _, s := range addressEntries(i) {
-			if device := parseEntry(s, own...).device; device != "" && device != "lo" && !t.watched(g, link{i.node, device}) {
+			if device := parseEntry(s, own...).device; isDevice(device) && device != "lo" && !t.watched(g, link{i.node, device}) {
 				entry := &statement{position: s.position, words: []string{"track_interface", device}, entry: true}
 				add(&tracking{entry: entry, by: i, probe: linkProbe(device)})
 			}
@@ -85,7 +84,7 @@ func (t *translation) needsCondition(g *group, k *tracking) bool {
 	switch name := k.entry.arg(1); {
 	case isLink && t.watched(g, link{k.by.node, name}):
 		t.outcome(k.entry, g.object())
-	case isLink && (!cluster.IsInterface(name) || strings.ContainsAny(name, "{$<")):
+	case isLink && !isDevice(name):
 		t.of(g.name).refuse(k.entry, "this is not the name of an interface")
 	case isLink || k.source != nil:
 		return true

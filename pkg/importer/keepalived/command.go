@@ -21,7 +21,9 @@ var (
 	shellSyntax = regexp.MustCompile("[|;<>`]|&&|\\$[({A-Za-z_]|\\s&$|^(\\[|!|\\(|\\w+=|(exit|cd|source|\\.|if) )")
 	bashSyntax  = regexp.MustCompile(`/dev/(tcp|udp)/|\[\[|&>|^source `)
 	quotedText  = regexp.MustCompile(`'[^']*'|"[^"]*"`)
-	plainWord   = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+	// unfilled matches a placeholder of a template, but not the {{.State}} that docker takes.
+	unfilled  = regexp.MustCompile(`\{\{ *\w[\w.]* *(\|[^{}]*)?\}\}|<%=.*?%>`)
+	plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 )
 
 // parseCommand reads the command line of a script, and appends more arguments to it.
@@ -32,15 +34,15 @@ func parseCommand(line string, more ...string) (c command, remarks []string, pro
 		return nil, nil, "it names no script"
 	case !closed:
 		return nil, nil, "a quote in the command is not closed"
-	case strings.Contains(words[0], "{") || strings.Contains(words[0], "<%"):
-		return nil, nil, "the path is the placeholder of a template; import the files that it makes for the nodes"
+	case strings.HasPrefix(words[0], "${"):
+		return nil, nil, "its path has a parameter that is not defined"
 	case shellSyntax.MatchString(quotedText.ReplaceAllString(strings.TrimSpace(line), "''")):
 		c = inShell(strings.TrimSpace(line + " " + command(more).quoted()))
 		if bashSyntax.MatchString(line) {
 			c[0] = "/bin/bash"
 		}
 		return c, []string{"it has the syntax of a shell, so " + c[0] + " runs it"}, ""
-	case !path.IsAbs(words[0]) && strings.Contains(words[0], "/"):
+	case !path.IsAbs(words[0]) && strings.Contains(words[0], "/") && !unfilled.MatchString(words[0]):
 		return nil, nil, "the path of the script is relative; write an absolute one"
 	case path.IsAbs(words[0]):
 		words[0] = path.Clean(words[0])
@@ -53,11 +55,9 @@ func (c command) as(account []string) (command, []string) {
 	if len(account) == 0 || account[0] == "root" {
 		return c, nil
 	}
-	prefix := command{"/sbin/runuser", "-u", account[0]}
-	if len(account) > 1 {
-		prefix = append(prefix, "-g", account[1])
-	}
-	return slices.Concat(prefix, command{"--"}, c), []string{"runuser runs it as the user " + account[0]}
+	// Unlike su and runuser, chroot logs no session for each check, and leaves no parent that pgrep -f would find.
+	prefix := command{"/usr/sbin/chroot", "--userspec=" + strings.Join(account[:min(len(account), 2)], ":"), "/"}
+	return slices.Concat(prefix, c), []string{"chroot --userspec runs it as the user " + account[0]}
 }
 
 // account returns the user and group that run a node's scripts, unless own names them.
@@ -87,7 +87,7 @@ func (c command) line() string {
 	case len(c) == 3 && c[0] == shell && c[1] == "-c":
 		return c[2]
 	}
-	return c.quoted()
+	return "exec " + c.quoted() // or pgrep -f would find the shell
 }
 
 // inTurn returns a command that runs all the given ones, whether they fail or not.
@@ -128,13 +128,15 @@ func (t *translation) program(in importer.Object, c command) (string, []string) 
 	switch {
 	case len(c) == 0:
 		return "/bin/true", nil
-	case strings.ContainsAny(c[0], " \t") || !path.IsAbs(c[0]):
+	case strings.ContainsAny(c[0], " \t") || !path.IsAbs(c[0]) || unfilled.MatchString(c[0]):
 		c = append(command{"/usr/bin/env"}, c...) // It searches PATH, as keepalived does.
 	}
 	args := slices.Clone(c[1:])
 	for i, arg := range args {
 		if strings.Contains(arg, hidden) {
 			args[i] = t.FillIn(in, "secret", "argument %d, which holds a secret; copy it from the source", i+1)
+		} else if mark := unfilled.FindString(arg); mark != "" {
+			args[i] = t.FillIn(in, "true", "argument %d, which has the placeholder %s in the source", i+1, mark)
 		}
 	}
 	if slices.Contains(args, "") { // A cluster file cannot have an empty argument.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/importer"
@@ -12,6 +13,14 @@ import (
 // on reports whether a switch is set. Without an argument it is on.
 func on(s *statement) bool {
 	return s != nil && !slices.Contains([]string{"off", "false", "no"}, s.arg(1))
+}
+
+// withDomain makes an address of the name of one of the mail server's own users.
+func withDomain(address string) string {
+	if address == "" || strings.Contains(address, "@") {
+		return address
+	}
+	return address + "@localhost"
 }
 
 // mail turns the alerts into a notification. The first node that sends any gives the server and the sender.
@@ -38,13 +47,14 @@ func (t *translation) mail(groups []*group) {
 		}
 		for _, entry := range n.globals.listed("notification_email") {
 			for _, contact := range entry.words {
+				contact = withDomain(contact)
 				if !slices.Contains(m.Contacts, contact) && len(m.Contacts) < cluster.MaxObjects {
 					m.Contacts = append(m.Contacts, contact)
 				}
 			}
 		}
 		m.Server = cmp.Or(m.Server, net.JoinHostPort(server.arg(1), cmp.Or(server.arg(2), "25")))
-		m.From = cmp.Or(m.From, n.globals.last("notification_email_from").arg(1))
+		m.From = cmp.Or(m.From, withDomain(n.globals.last("notification_email_from").arg(1)))
 	}
 	if len(m.Contacts) == 0 {
 		for _, s := range statements {
@@ -58,8 +68,9 @@ func (t *translation) mail(groups []*group) {
 		m.From = t.FillIn(into, "cluster@example.com", "the sender's address")
 	}
 	t.Def.Methods = append(t.Def.Methods, m)
+	to := strings.Join(m.Contacts, ", ")
 	for _, s := range statements {
-		t.outcome(s, into, "one node sends a mail through "+m.Server+" when any group has come online or needs an operator")
+		t.outcome(s, into, "one node sends a mail to "+to+" when any group has come online or needs an operator")
 		t.readerProblems(s)
 	}
 }

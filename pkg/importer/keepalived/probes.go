@@ -25,7 +25,7 @@ type probe struct {
 }
 
 var probeVerdicts = []verdict{
-	{keywords: "init_fail", text: "a group waits for the first check anyway"},
+	{keywords: []string{"init_fail"}, text: "a group waits for the first check anyway"},
 }
 
 func (p *probe) remark(format string, args ...any) {

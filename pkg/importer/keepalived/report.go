@@ -103,10 +103,9 @@ func (r reporter) rest(s *statement, verdicts []verdict) {
 func (r reporter) judge(s *statement, verdicts []verdict) {
 	known := slices.Clone(ruled)
 	for _, v := range verdicts {
-		keywords := strings.Fields(v.keywords)
 		switch {
-		case !slices.Contains(keywords, s.keyword()):
-			known = append(known, keywords...)
+		case !slices.Contains(v.keywords, s.keyword()):
+			known = append(known, v.keywords...)
 			continue
 		case s.opens && len(s.block) == 0:
 			r.dropped(s, noEffect+"it is empty")
@@ -117,11 +116,25 @@ func (r reporter) judge(s *statement, verdicts []verdict) {
 		}
 		return
 	}
+	if !s.opens && elsewhere(s.keyword()) {
+		r.dropped(s, noEffect+"keepalived ignores this keyword in this block")
+		return
+	}
+	if placeholderAt(s.keyword()) > 0 {
+		r.refuse(s, "this is the placeholder of a template; import the files that it makes for the nodes")
+		return
+	}
 	if meant := misspelt(s.keyword(), known); meant != "" && !s.opens {
 		r.dropped(s, noEffect+"keepalived ignores this misspelling of "+meant)
 		return
 	}
 	r.refuse(s, "this keyword is unknown here. If keepalived -t says so too, remove the line")
+}
+
+// elsewhere reports whether a keyword belongs to some block.
+func elsewhere(keyword string) bool {
+	return slices.Contains(ruled, keyword) || slices.ContainsFunc(slices.Concat(globalVerdicts, instanceVerdicts),
+		func(v verdict) bool { return slices.Contains(v.keywords, keyword) })
 }
 
 // misspelt returns the keyword that word misses by a slip, or "".
