@@ -120,13 +120,24 @@ func limits(r executor.Resource, u unit) (start, stop time.Duration) {
 	return or(r.App.StartTimeout, u.start), or(r.App.StopTimeout, u.stop)
 }
 
-// Probe asks systemd.
+// Probe asks systemd. A running unit that is handed over gets the drop-in, as if the cluster had started it.
 func (x *Units) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	u, err := x.show(ctx, r)
 	if err != nil {
 		return unknown(fmt.Errorf("application %s: %w", r.Name, err))
 	}
-	return x.judge(r, u)
+	res := x.judge(r, u)
+	if res.Status == executor.Running && executor.HandedOver(ctx) && !x.taken(u.name) {
+		x.keep(ctx, r, u.name)
+	}
+	return res
+}
+
+// keep takes over a unit that runs or is about to. The unit works without that, so a failure is only logged.
+func (x *Units) keep(ctx context.Context, r executor.Resource, name string) {
+	if err := x.takeOver(ctx, r, name); err != nil {
+		x.log.Warn("systemd may restart a unit by itself", "unit", name, "cause", err.Error())
+	}
 }
 
 func (x *Units) judge(r executor.Resource, u unit) executor.Result {
@@ -178,6 +189,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 		return unknown(fmt.Errorf("application %s was not started: %w", r.Name, err))
 	}
 	if res := x.judge(r, u); res.Status == executor.Running {
+		x.keep(ctx, r, u.name)
 		return res
 	}
 	if err := x.loaded(r, u); err != nil {
@@ -185,9 +197,7 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 		res.Err, res.Detail = err, err.Error()
 		return res
 	}
-	if err := x.takeOver(ctx, r, u.name); err != nil {
-		x.log.Warn("systemd may restart a unit by itself", "unit", u.name, "cause", err.Error())
-	}
+	x.keep(ctx, r, u.name)
 	start, _ := limits(r, u)
 	if u.active == "failed" { // otherwise it may hit the start rate limit
 		x.systemctl(ctx, r, "reset-failed", askTimeout, u.name)
