@@ -341,11 +341,31 @@ func (in *Input) mayHold(g *cluster.ResourceGroup, node string) bool {
 	return i.State != api.GroupOffline
 }
 
+// awaitsFirstStart reports whether the cluster has never started the group, and the services of one of its nodes are
+// stopped. What runs there may be the service itself, which their start takes over, so nobody must be told to remove it.
+func (in *Input) awaitsFirstStart(g *cluster.ResourceGroup, node string) bool {
+	if g == nil || !g.Has(node) {
+		return false
+	}
+	s, n := in.Status.Group(g.Name), in.Status.Node(node)
+	return (s == nil || s.Generation == 0) && n != nil && (n.State == api.NodeOffline || n.State == api.NodeUnmanaged)
+}
+
+func (in *Input) nodesMounting(point string) (count int) {
+	for _, f := range in.Nodes {
+		if f != nil && slices.ContainsFunc(f.Mounts, func(m Mount) bool { return m.Point == point }) {
+			count++
+		}
+	}
+	return count
+}
+
 func checkStrayAddress(in *Input, h *hits) {
 	in.eachService(func(s *cluster.ServiceIP, a netip.Addr) {
 		g := in.groupWith(s.Name, func(g *cluster.ResourceGroup) []string { return g.ServiceIPs })
-		for _, n := range in.holdersOf(a) {
-			if !in.mayHold(g, n) {
+		holders := in.holdersOf(a)
+		for _, n := range holders {
+			if !in.mayHold(g, n) && (len(holders) > 1 || !in.awaitsFirstStart(g, n)) {
 				h.add(n, "service_ip "+s.Name, "%s is configured on this node, but its group does not run here", a)
 			}
 		}
@@ -418,7 +438,7 @@ func checkStrayMount(in *Input, h *hits) {
 		for i := range in.Definition.FileSystems {
 			fs := &in.Definition.FileSystems[i]
 			g := in.groupWith(fs.Name, func(g *cluster.ResourceGroup) []string { return g.FileSystems })
-			if in.mayHold(g, n.Name) {
+			if in.mayHold(g, n.Name) || in.awaitsFirstStart(g, n.Name) && in.nodesMounting(fs.MountPoint) == 1 {
 				continue
 			}
 			if k := slices.IndexFunc(f.Mounts, func(m Mount) bool { return m.Point == fs.MountPoint }); k >= 0 {
