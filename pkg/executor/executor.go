@@ -72,6 +72,9 @@ type Resource struct {
 	Export      *cluster.NFSExport
 	App         *cluster.ApplicationController
 	Mirror      *Mirror
+
+	// PrimaryAddress is where the standbys of a promotable application reach the primary, unless its parameters say.
+	PrimaryAddress string
 }
 
 // A Mirror is a mirrored disk as one of its two nodes sees it. The addresses have no prefix length.

@@ -53,7 +53,11 @@ func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executo
 		if a == nil {
 			return nil, fmt.Errorf("application controller %s of group %s is not defined", name, g.Name)
 		}
-		apps = append(apps, executor.Resource{Kind: executor.KindOf(a), Name: a.Name, Group: g.Name, App: a})
+		r := executor.Resource{Kind: executor.KindOf(a), Name: a.Name, Group: g.Name, App: a}
+		if a.Promotable {
+			r.PrimaryAddress = replica.PrimaryAddress(d, g)
+		}
+		apps = append(apps, r)
 	}
 	return AsOrdered(d, g, InOrder(d, g.Name, slices.Concat(replica.MirrorsOf(d, g, node), disks, vgs, ips, fss, exports, apps))), nil
 }

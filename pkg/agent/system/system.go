@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/aix"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 	"github.com/holdfast-ha/holdfast/pkg/executor/systemd"
@@ -120,6 +121,7 @@ func linuxExecutors(run *executor.Runner, replicas replica.Cluster, look script.
 		script.New(script.Options{Runner: run, Look: look, Logger: log}),
 		ocf.NewAgents(ocf.AgentOptions{Runner: run, Logger: log}),
 		ocf.NewTypes(ocf.TypeOptions{Runner: run, Decode: config.DecodeResourceType, Logger: log}),
+		promotable.New(promotable.Options{Runner: run, Cluster: replicas, Logger: log}),
 		systemd.New(systemd.Options{Runner: run, Logger: log}),
 	)
 }

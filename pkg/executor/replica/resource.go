@@ -22,9 +22,18 @@ func Of(d *cluster.Definition, group, node string) *executor.Resource {
 		return &mirrors[0]
 	}
 	if r := d.Replicated(g); r != nil {
-		return &executor.Resource{Kind: executor.KindPromotable, Name: r.Name, Group: group, App: d.ApplicationController(r.Name)}
+		return &executor.Resource{Kind: executor.KindPromotable, Name: r.Name, Group: group, App: d.ApplicationController(r.Name),
+			PrimaryAddress: PrimaryAddress(d, g)}
 	}
 	return nil
+}
+
+// PrimaryAddress returns the group's first service address, or "".
+func PrimaryAddress(d *cluster.Definition, g *cluster.ResourceGroup) string {
+	if len(g.ServiceIPs) == 0 || d.ServiceIP(g.ServiceIPs[0]) == nil {
+		return ""
+	}
+	return d.ServiceIP(g.ServiceIPs[0]).Address
 }
 
 // MirrorsOf lists the mirrored disks of a group, resolved for the node.
