@@ -44,6 +44,8 @@ var (
 		"resume resource_group":  "resume resource_group rg1",
 		"clear resource_group":   "clear resource_group rg1",
 	}
+	// plannedDecisions show what data they would give up. Their own tests try that.
+	plannedDecisions = []string{"confirm data_loss", "discard copy", "format mirrored_disk"}
 )
 
 func planningLab(t *testing.T, refusal string) *lab {
@@ -71,7 +73,7 @@ func (l *lab) runRestrained(args ...string) outcome {
 func TestNoCommandIgnoresPlanOrStage(t *testing.T) {
 	saved := grammar.Actions
 	defer func() { grammar.Actions = saved }()
-	reading := strings.Fields("query describe explain view diff export compare check verify simulate completion")
+	reading := strings.Fields("query describe explain view diff export compare check verify simulate completion import")
 	l := newLab(t)
 	for _, a := range saved {
 		try := func(o grammar.Operation, class string, only func(*grammar.Operation) grammar.Action) {
@@ -82,7 +84,7 @@ func TestNoCommandIgnoresPlanOrStage(t *testing.T) {
 			name := strings.TrimSpace(a.Name + " " + o.Class)
 			both := slices.Contains(reading, a.Name) || restrainedEdits[name] != ""
 			for option, want := range map[string]bool{
-				"--plan":  both || restrainedOperations[name] != "",
+				"--plan":  both || restrainedOperations[name] != "" || slices.Contains(plannedDecisions, name),
 				"--stage": both || name == "sync cluster" || name == "undo",
 				"--yes":   true,
 				"-v":      true,

@@ -99,7 +99,7 @@ func TestExplanationSaysWhatWouldBeLost(t *testing.T) {
 	g := onlyStale(st, api.NodeDead)
 	g.Copies.Synchronous = false
 	got := LocalTimes(strings.Join(DataSentences(st, g), "\n"), time.UTC, noon)
-	for _, want := range []string{"the copy on node2 ends at 11:00:00. node1 went on without it until 11:59:00", acceptLoss, Asynchronous} {
+	for _, want := range []string{"the copy on node2 ends at 11:00:00. node1 went on without it until 11:59:00", Asynchronous} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}

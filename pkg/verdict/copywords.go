@@ -204,15 +204,11 @@ func bestStale(st *api.Status, g *api.Group) string {
 	return best.Node
 }
 
-// DataSentences explains what the copies mean for a group as a whole.
+// DataSentences adds to the planner's explanation of a group what could be lost.
 func DataSentences(st *api.Status, g *api.Group) []string {
 	var out []string
-	if p := LacksData(st, g); p != nil {
-		out = append(out, g.Name+" cannot start, because "+p.What)
-		if best := bestStale(st, g); p.Command == lossCommand(g, best) {
-			out = append(out, "if it goes on with "+best+": "+Loss(g, best))
-		}
-		out = append(out, Next(p))
+	if p := LacksData(st, g); p != nil && p.Command == lossCommand(g, bestStale(st, g)) {
+		out = append(out, "the loss would be this: "+Loss(g, bestStale(st, g)))
 	}
 	if g.Copies != nil && !g.Copies.Synchronous {
 		out = append(out, Asynchronous)

@@ -252,7 +252,7 @@ func (o *one) may(need api.Role) bool { return !o.old && (o.role == "" || o.role
 
 // capital capitalises a sentence, unless it starts with a name.
 func capital(s string) string {
-	for _, word := range []string{"the ", "this ", "no ", "it ", "cluster services ", "a ", "an ", "services ", "condition ", "on "} {
+	for _, word := range []string{"the ", "this ", "no ", "it ", "its ", "only ", "cluster services ", "a ", "an ", "services ", "condition ", "on "} {
 		if strings.HasPrefix(s, word) {
 			return strings.ToUpper(s[:1]) + s[1:]
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -12,7 +13,7 @@ import (
 )
 
 // putCopies adds the copies and the standbys to the status of a group that has replicated data.
-func putCopies(view *state.State, def *cluster.ResourceGroup, g *api.Group) {
+func putCopies(view *state.State, def *cluster.ResourceGroup, shared *member.Shared, g *api.Group) {
 	r := view.Definition.Replicated(def)
 	if r == nil {
 		return
@@ -29,6 +30,9 @@ func putCopies(view *state.State, def *cluster.ResourceGroup, g *api.Group) {
 		case view.Instance(def.Name, node).Held:
 		case credible(s, view.Node(node), g.Suspended):
 			c.Standby, c.Detail, c.StandbySince = string(s.State), s.Sentence, known(set.Reported[node].At)
+			if s.State == copies.Running {
+				c.Detail = cmp.Or(shared.Behind(view, def.Name, node), c.Detail)
+			}
 		default:
 			c.Standby = api.StandbyUnknown
 		}

@@ -3,6 +3,7 @@ package status
 import (
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -24,7 +25,7 @@ func mirrored(change func(n2 *state.Node, g *state.Group)) *api.Status {
 		s.Nodes = append(s.Nodes, api.Node{Name: node, State: shown})
 		s.Groups[0].Instances = append(s.Groups[0].Instances, api.Instance{Node: node, State: string(view.Shown("g", node).State)})
 	}
-	putCopies(view, def, &s.Groups[0])
+	putCopies(view, def, &member.Shared{}, &s.Groups[0])
 	return s
 }
 

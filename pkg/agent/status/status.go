@@ -316,7 +316,7 @@ func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id i
 	for _, node := range def.Nodes {
 		out.Instances = append(out.Instances, bd.instanceStatus(view, g, def.Name, node))
 	}
-	putCopies(view, def, &out)
+	putCopies(view, def, &bd.Shared, &out)
 	out.Applications = applications(view, def, bd.Name(), loc)
 	for _, label := range def.ServiceIPs {
 		if s := view.Definition.ServiceIP(label); s != nil {
