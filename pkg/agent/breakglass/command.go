@@ -305,6 +305,10 @@ func (g *command) useDefinition(d *cluster.Definition) error {
 	if !rg.Has(g.name) {
 		return fmt.Errorf("resource group %s is not for node %s, but for %s", rg.Name, g.name, strings.Join(rg.Nodes, ", "))
 	}
+	if r := d.Replicated(rg); r != nil {
+		return fmt.Errorf("resource group %s is replicated (%s %s), and only the cluster knows whether this node's copy is current. "+
+			"Bring back a majority of the votes, or force a configuration and then run clmgr confirm data_loss %[1]s NODE=%[4]s", rg.Name, r.Class, r.Name, g.name)
+	}
 	view := state.New()
 	view.Definition = d
 	g.worker = g.needs.Worker(g.name, view)

@@ -385,7 +385,7 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 		}
 		for _, r := range all {
 			switch {
-			case !mine && (r.IP != nil || r.FileSystem != nil && !shareable(r.FileSystem)):
+			case !mine && (r.IP != nil || r.Mirror != nil || r.FileSystem != nil && !shareable(r.FileSystem)):
 				elsewhere = append(elsewhere, r)
 			case mine && r.App == nil && r.VolumeGroup == nil && !changing(&inst, r):
 				here = append(here, r)

@@ -70,7 +70,7 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, strin
 			return doGiveUp, f.Why
 		case f.Is != IsGone:
 			continue
-		case f.R.FileSystem != nil || f.R.All != nil:
+		case f.R.FileSystem != nil || f.R.All != nil || f.R.Mirror != nil:
 			below = i
 		case f.R.Export != nil:
 			limit = exportLimit

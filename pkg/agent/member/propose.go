@@ -176,7 +176,7 @@ func subjectOf(c *state.Command) string {
 		return c.CA.Node
 	case c.Concerns != nil:
 		return c.Concerns.Node
-	case c.Copy != nil && c.Copy.Source == nil && c.Copy.Discard == nil: // these two are an operator's
+	case c.Copy != nil && !c.Copy.ByOperator():
 		return c.Copy.From.Node
 	case c.Note != nil:
 		return c.Note.Node

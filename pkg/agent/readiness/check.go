@@ -63,7 +63,7 @@ func NewChecker(ctx context.Context, d *cluster.Definition, node string, executo
 			continue // a fault of the definition itself, which its validation reports
 		}
 		child := slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return x.Child == g.Name || x.Start == g.Name })
-		next := item{afterOthers: child, afterService: child, afterDisks: child && len(d.VolumeGroups) > 0}
+		next := item{afterOthers: child, afterService: child, afterDisks: child && len(d.VolumeGroups)+len(d.MirroredDisks) > 0}
 		for _, r := range list {
 			next.Resource = r
 			if r.All == nil { // a volume group's file systems may be unknown until the start has imported it
@@ -73,7 +73,7 @@ func NewChecker(ctx context.Context, d *cluster.Definition, node string, executo
 				next.afterOthers = true
 				next.afterService = next.afterService || r.App != nil
 				next.afterScript = next.afterScript || r.Kind == executor.KindApplication
-				next.afterDisks = next.afterDisks || r.VolumeGroup != nil || r.Disk != nil || r.App != nil
+				next.afterDisks = next.afterDisks || r.VolumeGroup != nil || r.Disk != nil || r.Mirror != nil || r.App != nil
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func (rd *Readiness) slow(it item) bool {
 	if it.App != nil {
 		return it.App.Agent != "" && it.Kind != executor.KindSystemd
 	}
-	return it.VolumeGroup != nil || rd.needs.AIX && it.FileSystem == nil
+	return it.VolumeGroup != nil || it.Mirror != nil || rd.needs.AIX && it.FileSystem == nil
 }
 
 type slowChecks struct {

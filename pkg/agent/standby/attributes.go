@@ -2,6 +2,7 @@ package standby
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -26,8 +27,6 @@ type attributes struct {
 type write struct {
 	copies.Attribute
 	group string
-	// id lets the log drop a delayed copy of the command, which could otherwise undo a later write.
-	id string
 	// incarnation is that of the writer, or 0 if the log did not know its boot yet.
 	incarnation uint64
 }
@@ -63,10 +62,11 @@ func (a *attributes) read(group, node, name string) *copies.Value {
 
 // SetAttribute implements replica.Cluster.
 func (s *Standbys) SetAttribute(group, node, name string, value *copies.Value) error {
-	if err := copies.CheckAttribute(name, value); err != nil {
-		return err
+	v := s.View(group)
+	if why := v.Copies.Refuses(&copies.Attribute{Node: node, Name: name, Value: value}); why != "" {
+		return errors.New(why)
 	}
-	if !slices.Contains(s.View(group).Nodes, node) {
+	if !slices.Contains(v.Nodes, node) {
 		return fmt.Errorf("node %s is not in the list of group %s", node, group)
 	}
 	if value != nil {
@@ -83,7 +83,7 @@ func (s *Standbys) SetAttribute(group, node, name string, value *copies.Value) e
 	} else { // only the last value matters, which bounds the queue while there is no leader
 		a.queue = append(a.queue[:1], slices.DeleteFunc(a.queue[1:], func(w write) bool { return w.is(group, node, name) })...)
 	}
-	a.queue = append(a.queue, write{Attribute: copies.Attribute{Node: node, Name: name, Value: value}, group: group, id: member.NewID(),
+	a.queue = append(a.queue, write{Attribute: copies.Attribute{Node: node, Name: name, Value: value}, group: group,
 		incarnation: a.own.Incarnation(a.own.View())})
 	return nil
 }
@@ -116,11 +116,14 @@ func (a *attributes) commit(ctx context.Context, w write) (refused string) {
 		if w.incarnation != 0 && w.incarnation != from.Incarnation {
 			return "" // the cluster has gone on without this node since
 		}
-		res, err := try(ctx, a.own, &state.Command{ID: w.id, Copy: &copies.Command{Group: w.group, From: from, Attribute: &w.Attribute}})
+		res, err := try(ctx, a.own, &state.Command{Copy: &copies.Command{Group: w.group, From: from, Attribute: &w.Attribute}})
 		if err != nil {
 			continue
 		}
 		a.own.Await(ctx, res.Index)
+		if g := a.own.View().Group(w.group); res.Refused != "" && g != nil && g.Copies != nil && g.Copies.Written[from.Node] > from.Applied {
+			continue // an earlier attempt, or an earlier daemon's write, has overtaken this one
+		}
 		if res.Refused != "" && a.own.View().Current(from.Node, from.Incarnation) {
 			return fmt.Sprintf("%s of node %s: %s", w.Name, w.Node, res.Refused)
 		}

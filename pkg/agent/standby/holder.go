@@ -240,11 +240,8 @@ func (s *Standbys) watchCopy(ctx context.Context, x replica.Replicator, r execut
 
 // catchesUp reports whether a look at the node's copy could lead to Current.
 func catchesUp(v replica.View, node string) bool {
-	if !v.Online || v.Copies == nil || v.Copies.IsCurrent(node) || !slices.Contains(v.Alive, node) {
-		return false
-	}
-	standby, known := v.Copies.Standbys[node]
-	return known && standby.State != copies.Stopped
+	return v.Online && v.Copies != nil && len(v.Copies.Current) > 0 && !v.Copies.IsCurrent(node) && slices.Contains(v.Alive, node) &&
+		v.Copies.Standbys[node].State == copies.Running
 }
 
 // look examines a copy once, and proposes Current if it has caught up. The version was read before. The sentence says

@@ -88,7 +88,7 @@ func (s *Standbys) serveNotice(ctx context.Context, from string, q notice) (hear
 		return heard{}, fmt.Errorf("node %s does not hold group %s under generation %d", from, q.Group, q.Generation)
 	}
 	w := s.self(view).wish(view, q.Group)
-	if w.role != follow && w.role != linger {
+	if w.role != follow {
 		return heard{}, fmt.Errorf("node %s keeps no standby of group %s", s.own.Name(), q.Group)
 	}
 	if err := s.needs.Runner.Blocked(executor.ScopeOf(*w.resource)); err != nil {

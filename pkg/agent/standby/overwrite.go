@@ -11,6 +11,11 @@ import (
 
 // Overwrite implements replica.Cluster.
 func (s *Standbys) Overwrite(ctx context.Context, group string, empty bool) (primary string, err error) {
+	s.mu.Lock()
+	if r := &s.group(group).report; r.now.State == copies.Running { // repeating that report would undo the log's mark
+		r.set(copies.Standby{State: copies.Starting, Partial: r.now.Partial})
+	}
+	s.mu.Unlock()
 	for {
 		res, err := try(ctx, s.own, s.command(s.own.View(), group, 0, copies.Command{Overwrite: &copies.Overwrite{Empty: empty}}))
 		if err != nil {

@@ -12,6 +12,8 @@ import (
 // An Action is an executor's operation on a replicated resource.
 type Action = func(context.Context) executor.Result
 
+var errNotCurrent = errors.New("its copy is not current")
+
 func failure(err error) executor.Result {
 	return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 }
@@ -34,6 +36,11 @@ func (s *Standbys) Promote(ctx context.Context, r executor.Resource, start Actio
 	}()
 	s.wake()
 	t, err := s.awaitLead(ctx, g, r)
+	if errors.Is(err, errNotCurrent) { // a primary that already runs needs no promotion
+		if seen := s.needs.Executors[r.Kind].Probe(ctx, r); seen.Status == executor.Running {
+			return seen
+		}
+	}
 	if err != nil {
 		return failure(fmt.Errorf("it is not promoted: %w", err))
 	}
@@ -49,14 +56,16 @@ func (s *Standbys) Promote(ctx context.Context, r executor.Resource, start Actio
 // awaitLead waits until Lead runs for the resource, and fails if this node may not promote it.
 func (s *Standbys) awaitLead(ctx context.Context, g *group, r executor.Resource) (*tenure, error) {
 	for {
-		moved := s.moved.Wait()
+		moved, blocked := s.moved.Wait(), s.needs.Runner.Blocked(executor.ScopeOf(r))
 		s.mu.Lock()
 		view := s.own.View()
 		t, err := s.tenure(view, r.Group)
 		switch {
 		case err != nil:
-		case !view.Group(r.Group).Copies.IsCurrent(s.own.Name()):
-			err = fmt.Errorf("the copy on node %s is not current. To see why: clmgr explain resource_group %s", s.own.Name(), r.Group)
+		case !view.Group(r.Group).Copies.IsUsable(s.own.Name()):
+			err = fmt.Errorf("%w on node %s", errNotCurrent, s.own.Name())
+		case blocked != nil:
+			err = blocked
 		case g.restErr != nil:
 			err = fmt.Errorf("the standby still runs as it was defined before: %w", g.restErr)
 		case g.task == nil || g.task.role != lead || g.task.ending || g.task.generation != t.generation || key(g.task.resource) != key(r):

@@ -57,6 +57,8 @@ type record struct {
 	Up *executor.Resource `json:"up,omitempty"`
 	// Unsettled means that a promotion has begun and was not seen to end, so it may still take effect.
 	Unsettled bool `json:"unsettled,omitempty"`
+	// LetRun means that the operator has stopped cluster services and left it running.
+	LetRun bool `json:"let_run,omitempty"`
 }
 
 const recordKey = "standbys"

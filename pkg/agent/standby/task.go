@@ -33,6 +33,7 @@ const (
 // reconcile ends a task that is no longer wanted, or begins the one that is. The caller holds the lock.
 func (s *Standbys) reconcile(view *state.State, name string, w wish) {
 	g := s.groups[name]
+	s.update(view, name, w)
 	role, r := g.next(w)
 	if t := g.task; t != nil {
 		// A stop runs to its end, and a promotion keeps the Lead under which it began.
@@ -70,6 +71,25 @@ func (s *Standbys) reconcile(view *state.State, name string, w wish) {
 		defer cancel()
 		s.finish(g, t, s.run(ctx, g, t, x))
 	})
+}
+
+// update brings a group's record into line with the log. The caller holds the lock.
+func (s *Standbys) update(view *state.State, name string, w wish) {
+	g, self := s.groups[name], s.own.Name()
+	before := g.record
+	switch n := view.Node(self); {
+	case w.role == letRun:
+		g.LetRun = g.Up != nil
+	case n != nil && n.Services != state.ServicesOff: // a new life of the same boot begins with its services off
+		g.LetRun = false
+	}
+	// The stop of cluster services waits for a report, also on a standby that this daemon has no record of.
+	if w.role == rest && w.resource != nil && g.Up == nil && g.report.now.State != copies.Stopped && view.Group(name).Copies.IsActive(self) {
+		g.Up = w.resource
+	}
+	if g.record != before {
+		s.own.Save(recordKey, s.store)
+	}
 }
 
 // inTheWay reports whether another group's standby must stop first. After a rename it is the very same one, and its stop

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -13,7 +14,7 @@ type role int
 const (
 	leave  role = iota // touch nothing
 	follow             // keep the standby up
-	linger             // keep a standby up that already runs, until the holder has released the group
+	letRun             // touch nothing, until cluster services are started again
 	rest               // stop the standby
 	lead               // watch the other copies
 )
@@ -37,21 +38,24 @@ func (s self) holds(view *state.State, group string) (state.Instance, bool) {
 	return i, i.Held && i.Incarnation == s.incarnation && view.Current(s.node, s.incarnation)
 }
 
+// wish adds the cases to nodeplan.Standby that need this node's own records: the log knows nothing of a standby that
+// the definition has dropped, or that had not reported yet when cluster services stopped.
 func (s self) wish(view *state.State, group string) wish {
-	n, logged := view.Node(s.node), view.Group(group)
 	w := wish{resource: replica.Of(view.Definition, group, s.node)}
-	switch i, mine := s.holds(view, group); {
+	i, mine := s.holds(view, group)
+	duty, n := nodeplan.Standby(view, group, s.node, s.incarnation), view.Node(s.node)
+	switch {
 	case mine: // also while suspended or unmanaged, because the death of a standby would hold all writes otherwise
 		w.role, w.generation = lead, i.Generation
 	case i.Held:
-	case w.resource == nil:
+	case n != nil && n.Services == state.ServicesUnmanaged:
+		w.role = letRun
+	case w.resource == nil || duty == nodeplan.RestStandby:
 		w.role = rest
-	case !view.Current(s.node, s.incarnation) || n.Services == state.ServicesUnmanaged || handsOff(logged):
-	case n.Services == state.ServicesOn || n.Services == state.ServicesManual:
+	case handsOff(view.Group(group)):
+	case duty == nodeplan.RunStandby:
 		w.role = follow
-	case goesDown(view, logged):
-		w.role = linger
-	default:
+	case view.Current(s.node, s.incarnation) && n.Services == state.ServicesOff:
 		w.role = rest
 	}
 	return w
@@ -61,16 +65,6 @@ func (s self) wish(view *state.State, group string) wish {
 func handsOff(g *state.Group) bool {
 	_, i := g.Holder()
 	return g.Suspended || i != nil && i.State == state.Unmanaged
-}
-
-// goesDown reports whether the primary is about to stop. A standby that stopped first would lose its place among the
-// current copies, and the cluster could then start only on the last holder.
-func goesDown(view *state.State, g *state.Group) bool {
-	holder, i := g.Holder()
-	if i == nil || !view.Node(holder).Alive() || i.State == state.Error {
-		return false
-	}
-	return i.State == state.Releasing || view.Node(holder).Services == state.ServicesStopping
 }
 
 // next returns the task that a wish calls for: leave, follow, rest or lead, and its resource.
@@ -83,14 +77,12 @@ func (g *group) next(w wish) (role, *executor.Resource) {
 		return lead, g.Up
 	case w.role == lead && w.resource != nil:
 		return lead, w.resource
-	case w.role == leave || g.Unsettled: // the group's release settles it
+	case w.role == leave || w.role == letRun || g.Unsettled: // the group's release settles that
 		return leave, nil
-	case w.role == follow && !replaced(w.resource):
+	case w.role == follow && !replaced(w.resource) && !redirected(g.Up, *w.resource):
 		return follow, w.resource
-	case g.Up == nil:
+	case g.Up == nil || g.LetRun && w.role == rest:
 		return leave, nil
-	case w.role == linger:
-		return follow, g.Up
 	}
 	return rest, g.Up
 }
@@ -101,4 +93,9 @@ func key(r executor.Resource) string {
 		return r.Mirror.Key()
 	}
 	return cluster.ApplicationKey(r.App)
+}
+
+// redirected reports whether a standby that runs would look for its primary at an address that the group has lost.
+func redirected(up *executor.Resource, r executor.Resource) bool {
+	return up != nil && up.PrimaryAddress != r.PrimaryAddress && r.App.Params["master_ip"] == ""
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/aix"
+	"github.com/holdfast-ha/holdfast/pkg/executor/drbd"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable"
@@ -122,6 +123,7 @@ func linuxExecutors(run *executor.Runner, replicas replica.Cluster, look script.
 		ocf.NewAgents(ocf.AgentOptions{Runner: run, Logger: log}),
 		ocf.NewTypes(ocf.TypeOptions{Runner: run, Decode: config.DecodeResourceType, Logger: log}),
 		promotable.New(promotable.Options{Runner: run, Cluster: replicas, Logger: log}),
+		drbd.New(drbd.Options{Runner: run, Cluster: replicas, Logger: log}),
 		systemd.New(systemd.Options{Runner: run, Logger: log}),
 	)
 }
