@@ -49,20 +49,6 @@ type Place struct {
 	Address string // the group's first service address
 }
 
-// PlaceOf returns the place of a group's application on a node. The definition may be nil.
-func PlaceOf(d *cluster.Definition, group, node string) Place {
-	p := Place{Self: node}
-	if d == nil || d.Group(group) == nil {
-		return p
-	}
-	g := d.Group(group)
-	p.Nodes = g.Nodes
-	if len(g.ServiceIPs) > 0 && d.ServiceIP(g.ServiceIPs[0]) != nil {
-		p.Address = d.ServiceIP(g.ServiceIPs[0]).Address
-	}
-	return p
-}
-
 // DataOf returns an application's data directory, without reading a file.
 func DataOf(a *cluster.ApplicationController) string {
 	return filepath.Clean(cmp.Or(a.Params["datadir"], a.Params["pgdata"], agentData))
