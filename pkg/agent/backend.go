@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
 	"github.com/holdfast-ha/holdfast/pkg/agent/locks"
+	"github.com/holdfast-ha/holdfast/pkg/agent/mirrors"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
 	"github.com/holdfast-ha/holdfast/pkg/agent/whatif"
@@ -71,6 +72,7 @@ func (a *Agent) Answers() []api.Answer {
 
 		api.CallRequest.By(by(a, operations, (*operate.Operations).Do)),
 		api.CallPreview.By(by(a, operations, (*operate.Operations).Preview)),
+		api.CallFormatMirror.By(by(a, func(m *member) *mirrors.Mirrors { return m.mirrors }, (*mirrors.Mirrors).Format)),
 		api.CallRemote.By(by(a, remote, (*cspoc.Operations).Begin)),
 		api.CallRemoteState.By(by(a, remote, (*cspoc.Operations).Follow)),
 		api.CallLogs.Of(a.collectLogs),

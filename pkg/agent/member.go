@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/locks"
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/migration"
+	"github.com/holdfast-ha/holdfast/pkg/agent/mirrors"
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
@@ -78,6 +79,7 @@ type member struct {
 	life       *introduction.Life
 	timings    *timings.Timings
 	migrations *migration.Migrations
+	mirrors    *mirrors.Mirrors
 	addresses  *addresses.Addresses
 
 	// Parts that deal with the other nodes.
@@ -206,6 +208,7 @@ func (m *member) openParts() (err error) {
 	m.openCSPOC()
 	m.openInspection()
 	m.openMigrations()
+	m.openMirrors()
 	m.openFeatures()
 	m.openOperations()
 	m.openDrill()

@@ -112,7 +112,7 @@ func actions() []grammar.Action {
 		{Name: "leave", Doc: "leave the cluster"},
 		{Name: "confirm", Doc: "confirm that nodes are down, or that data is lost"},
 		{Name: "discard", Since: grammar.Release3, Doc: "let a kept copy of replicated data be overwritten"},
-		{Name: "format", Doc: "format a repository volume"},
+		{Name: "format", Doc: "format a repository volume or a mirrored disk"},
 		{Name: "replace", Aliases: []string{"rep", "switch", "swap"}, Doc: "replace the repository in use"},
 		{Name: "rotate", Doc: "renew certificates and keys while the cluster runs"},
 

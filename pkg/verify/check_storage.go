@@ -116,17 +116,18 @@ func checkDevice(in *Input, h *hits) {
 		switch {
 		case ok && d.Error != "":
 			h.add(n.Name, "file_system "+fs.Name, "the device %s cannot be checked: %s", fs.Device, d.Error)
-		case ok && !d.Exists && !in.inVolumeGroup(fs):
+		case ok && !d.Exists && !in.comesWithGroup(fs):
 			h.add(n.Name, "file_system "+fs.Name, "the device %s does not exist", fs.Device)
 		}
 	})
 }
 
-// inVolumeGroup reports whether the file system's group has volume groups. A logical volume's device exists only where
-// they are active.
-func (in *Input) inVolumeGroup(fs *cluster.FileSystem) bool {
+// comesWithGroup reports whether the file system's device may exist only where its group runs, as a logical volume and a
+// mirrored disk do.
+func (in *Input) comesWithGroup(fs *cluster.FileSystem) bool {
 	g := in.groupWith(fs.Name, func(g *cluster.ResourceGroup) []string { return g.FileSystems })
-	return g != nil && len(g.VolumeGroups) > 0
+	onMirror := func(m cluster.MirroredDisk) bool { return m.Device() == fs.Device }
+	return g != nil && (len(g.VolumeGroups) > 0 || slices.ContainsFunc(in.Definition.MirroredDisks, onMirror))
 }
 
 func checkSameDevice(in *Input, h *hits) {
@@ -274,6 +275,11 @@ func checkDeviceName(in *Input, h *hits) {
 	for i := range in.Definition.FileSystems {
 		if fs := &in.Definition.FileSystems[i]; fleeting.MatchString(fs.Device) {
 			h.add("", "file_system "+fs.Name, "the device is %s", fs.Device)
+		}
+	}
+	for _, m := range in.Definition.MirroredDisks {
+		if fleeting.MatchString(m.Disk) {
+			h.add("", "mirrored_disk "+m.Name, "the disk is %s", m.Disk).fixed("use a path below /dev/disk/by-id, or a logical volume")
 		}
 	}
 	for i := range in.Definition.RawDisks {

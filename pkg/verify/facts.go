@@ -52,6 +52,9 @@ type Facts struct {
 	// Servers has the addresses of the NFS servers from which repository files are mounted, by repository.
 	Servers map[string]string `json:"servers,omitempty"`
 
+	// Mirrors describes the mirrored disks of the node's groups, by name.
+	Mirrors map[string]Mirror `json:"mirrors,omitempty"`
+
 	// Missed lists, by subject, the facts that could not be collected. Checks that need them report that instead of
 	// passing.
 	Missed map[string]string `json:"missed,omitempty"`

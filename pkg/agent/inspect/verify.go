@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
@@ -245,6 +246,7 @@ func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.
 	inspectSecrets(d, f)
 	ins.inspectReach(ctx, d, f)
 	ins.inspectResources(ctx, d, f)
+	ins.inspectMirrors(ctx, d, f)
 	addAgents(f)
 	if !ask.Quick {
 		if judge, ok := ins.needs.Fencer.(fencing.Judge); ok {
@@ -301,6 +303,7 @@ func (ins *Inspection) inspectResources(ctx context.Context, d *cluster.Definiti
 			rs = append(rs, slices.Concat(disks, vgs, resources.AllFileSystemsOf(g), exports)...)
 		}
 	}
+	rs = slices.DeleteFunc(rs, func(r executor.Resource) bool { return readiness.BehindMirror(d, r) })
 	for i, res := range resources.SideBySide(rs, func(r executor.Resource) executor.Result {
 		x := ins.needs.Executors[r.Kind]
 		if x == nil {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -65,8 +66,18 @@ func (c *nodeCheck) fileSystem(ctx context.Context, r executor.Resource) {
 		found.Owner, found.OwnedByApplication = owner.Username, c.Users[owner.Username].UID != ""
 		c.addUser(owner.Username)
 	}
-	if device != "" && len(c.Definition.Group(c.Group).VolumeGroups) == 0 { // a logical volume appears only with its group
+	if readiness.BehindMirror(c.Definition, r) {
+		c.hiddenByMirror(found)
+	} else if device != "" && len(c.Definition.Group(c.Group).VolumeGroups) == 0 { // a logical volume appears only with its group
 		c.device(ctx, r, found)
+	}
+}
+
+// hiddenByMirror keeps an application from starting on a new, empty mirror while its data lies in the mount point.
+func (c *nodeCheck) hiddenByMirror(found disk) {
+	if found.Local.Files > 0 && !found.Local.OnlyDirectories && len(c.Definition.Group(c.Group).Applications) > 0 {
+		c.block(fmt.Sprintf("the mirrored disk would hide the files in %s (%s). Set them aside. If they are the real data, add the group without its "+
+			"application, format the disk, and copy them there: see docs/recipes/mirrored-disk.md", found.Point, found.Local), setAside(found.Point))
 	}
 }
 

@@ -66,7 +66,7 @@ func NewChecker(ctx context.Context, d *cluster.Definition, node string, executo
 		next := item{afterOthers: child, afterService: child, afterDisks: child && len(d.VolumeGroups)+len(d.MirroredDisks) > 0}
 		for _, r := range list {
 			next.Resource = r
-			if r.All == nil { // a volume group's file systems may be unknown until the start has imported it
+			if r.All == nil && (r.FileSystem != nil || !BehindMirror(d, r)) { // a volume group's file systems may be unknown until the start has imported it
 				c.items = append(c.items, next)
 			}
 			if r.IP == nil && !running[resources.Key(r)] {

@@ -117,6 +117,7 @@ func linuxExecutors(run *executor.Runner, replicas replica.Cluster, look script.
 		linux.NewVolumeGroup(linux.VolumeGroupOptions{Runner: run, Owner: mayTake, Self: ownID, Logger: log}),
 		linux.NewFileSystem(linux.FileSystemOptions{Runner: run, Logger: log}),
 		linux.NewAllFileSystems(linux.AllFileSystemsOptions{Runner: run, Logger: log}),
+		drbd.New(drbd.Options{Runner: run, Cluster: replicas, Logger: log}),
 		linux.NewRawDisk(linux.RawDiskOptions{Runner: run, Logger: log}),
 		linux.NewExport(linux.ExportOptions{Runner: run, Logger: log}),
 		script.New(script.Options{Runner: run, Look: look, Logger: log}),

@@ -108,6 +108,11 @@ func (v *service) addStorage(d *cluster.Definition) error {
 	}
 	g := d.Group(v.group)
 	g.FileSystems = append(g.FileSystems, name)
+	for _, m := range d.MirroredDisks {
+		if m.Device() == w["DEVICE"] && len(g.MirroredDisks) == 0 {
+			g.MirroredDisks = []string{m.Name}
+		}
+	}
 	return nil
 }
 

@@ -24,6 +24,7 @@ func Commands() map[string][]grammar.Operation {
 			Doc: "let a group with replicated data go on with a copy that is not current, because the newest data is lost for good. clmgr " +
 				"first says what is given up. The other copies are kept until you run clmgr discard copy. See docs/replicated-data.md",
 			Attrs: []grammar.Argument{{"NODE", "node", "the node whose copy counts from now on"}, confirm, grammar.TimeoutAttr}}},
+		"format": {formatOperation()},
 		"discard": {{Class: "copy", Since: grammar.Release3, Usage: "RG NODE=node [CONFIRM=node]", Names: grammar.NamesOne,
 			Run:   decision{api.OpDiscardCopy, weighDiscard, goal.DiscardGoal}.run,
 			Doc:   "let a node's kept copy of replicated data be overwritten from the primary. Whatever only this copy has is lost",
@@ -62,15 +63,8 @@ func (d decision) run(ctx context.Context, s *session.Session, t *grammar.Target
 		return s.Say(session.Result{What: what, Result: "planned", Sentence: fmt.Sprintf("%s\n%s: %v", s.Env.Sentence(at.cost), what, session.ErrPlanShown)})
 	}
 	fmt.Fprintln(s.Env.Stderr, s.Env.Sentence(at.cost))
-	if !scripted {
-		if !s.Env.Terminal || s.Env.Confirm != nil {
-			return exit.Fail(exit.Missing, "%s asks for confirmation on a terminal; in a script, use CONFIRM=%s. Nothing was done", what, node)
-		}
-		fmt.Fprintf(s.Env.Stderr, "Type %s to go on: ", console.Printable(node))
-		typed = s.Answer()
-	}
-	if typed = strings.TrimSpace(typed); typed != node {
-		return exit.Fail(exit.Failed, "%s: not confirmed, because %q is not %q; nothing was done", what, typed, node)
+	if typed, err = confirmName(s, what, node, typed, scripted); err != nil {
+		return err
 	}
 	// A question may stay open for hours. The version does not show that a lost node has come back.
 	now, again, err := d.look(ctx, s, what, g.Name, node)
