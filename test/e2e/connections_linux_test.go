@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/test/pgclient"
 )
 
 // clientsEnv makes this program act as several clients that each wait on a connection or, with "serve", as a server
@@ -223,6 +224,10 @@ func (c *waiters) ended(t *testing.T, address string, want int) {
 func wait(order string) int {
 	if order == "serve" {
 		return accept()
+	}
+	if rest, ok := strings.CutPrefix(order, insertRows); ok {
+		address, name, _ := strings.Cut(rest, " ")
+		pgclient.Run(context.Background(), address, name, os.Stdout) // until it is killed
 	}
 	var all sync.WaitGroup
 	for _, word := range strings.Fields(order) {

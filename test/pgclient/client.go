@@ -2,6 +2,7 @@ package pgclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -53,7 +54,10 @@ func repeat(ctx context.Context, address string, step func(s *session, connectio
 	for connection := 1; ctx.Err() == nil; connection++ {
 		s, err := connect(address)
 		for err == nil && ctx.Err() == nil {
-			err = step(s, connection)
+			if err = step(s, connection); errors.Is(err, errRefused) { // a standby refuses inserts until it is promoted
+				err = nil
+				time.Sleep(4 * pause)
+			}
 			time.Sleep(pause)
 		}
 		if s != nil {

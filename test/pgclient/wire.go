@@ -19,6 +19,9 @@ const (
 	maxMessage     = 1 << 20
 )
 
+// errRefused means that a statement has failed, and the connection can still be used.
+var errRefused = errors.New("refused")
+
 // A session is one connection as the user postgres, whom the server must trust.
 type session struct {
 	net.Conn
@@ -52,6 +55,7 @@ func (s *session) exchange(kind, body []byte, limit time.Duration) (value string
 	if _, err := s.Write(append(binary.BigEndian.AppendUint32(kind, uint32(len(body)+4)), body...)); err != nil {
 		return "", err
 	}
+	var refusal error
 	for {
 		var head [5]byte
 		if _, err := io.ReadFull(s.in, head[:]); err != nil {
@@ -67,9 +71,9 @@ func (s *session) exchange(kind, body []byte, limit time.Duration) (value string
 		}
 		switch {
 		case head[0] == 'Z':
-			return value, nil
+			return value, refusal
 		case head[0] == 'E':
-			return "", errors.New(string(bytes.ReplaceAll(body, []byte{0}, []byte{' '})))
+			refusal = fmt.Errorf("%w: %s", errRefused, bytes.ReplaceAll(body, []byte{0}, []byte{' '}))
 		case head[0] == 'R' && !bytes.Equal(body, []byte{0, 0, 0, 0}):
 			return "", errors.New("the server wants a password")
 		case head[0] == 'D' && len(body) > 6:
