@@ -14,6 +14,7 @@ type leniency int
 const (
 	strict    leniency = iota
 	patient            // a standby that is starting does not
+	ownOnly            // only that of the group itself does, not those of its same-node set
 	unchecked          // none does, because the operator is naming the first source
 )
 
@@ -23,7 +24,7 @@ func copyObstacle(m *model, of *group, k int) (obstacle, *group) {
 		g := &m.groups[i]
 		fit := replicas.Of(g.st, m.nodes[k].name)
 		excused := fit == replicas.Fit || m.lenient == unchecked || m.lenient == patient && fit == replicas.Starting
-		if !excused && (g == of || g.holder != k && inUse(g)) {
+		if !excused && (g == of || g.holder != k && inUse(g) && m.lenient != ownOnly) {
 			return obstacle{bar: barCopy, copy: fit, of: g.st}, g
 		}
 	}
@@ -55,6 +56,21 @@ func awaitsStandby(m *model, wanted []int, in intent, c choice) bool {
 		m.groups[i].awaits, m.groups[i].wait = true, "it waits, because "+replicas.Sentence(g.st, name)
 	}
 	return true
+}
+
+// startOneAlone starts one member of a set whose data is scattered. Its other copies can then catch up, and it joins
+// the rest.
+func startOneAlone(m *model, wanted []int) {
+	for _, i := range wanted {
+		if g := &m.groups[i]; g.st.Copies != nil && m.ready(g) {
+			m.lenient = ownOnly
+			c := m.choose([]int{i}, intent{phase: state.PhaseRequest, lead: g, alone: true}, -1)
+			if m.lenient = strict; c.node >= 0 {
+				m.settle(g, c.node, "no node has the data of its whole same-node set yet")
+				return
+			}
+		}
+	}
 }
 
 // replicated returns the records of those members that have copies.

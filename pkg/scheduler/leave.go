@@ -407,7 +407,7 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 		}
 		m.note(lead, "it cannot move to "+override.Node+", where the operator has placed it: "+m.sentence(of, &m.nodes[k], o))
 	}
-	if why = replicas.StaleHolder(replicated(m, members), here); why != "" {
+	if why = replicas.Misplaced(replicated(m, members), here); why != "" {
 		c = m.choose(members, intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, optional: true}, at)
 		if c.node >= 0 {
 			return state.CauseCopy, c, why, ""

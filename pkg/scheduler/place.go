@@ -192,6 +192,9 @@ func (m *model) placeFree(wanted []int) []int {
 		for _, i := range wanted {
 			m.groups[i].wait = c.why + replicas.Advice(m.v, replicated(m, wanted))
 		}
+		if replicas.Scattered(m.v, replicated(m, wanted)) {
+			startOneAlone(m, wanted)
+		}
 		return nil
 	}
 	if wait := m.checks.awaited(wanted, in, c.node); wait != "" {

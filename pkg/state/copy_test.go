@@ -31,10 +31,10 @@ func copyStory() []func(*State) Command {
 		boot("n1", "n1-1", 0, true), boot("n2", "n2-1", 0, true), do(Command{NodeServices: &NodeServices{Start: StartAuto}}),
 		start("a", "n1"), do(Command{OnlineGroup: &OnlineGroup{Group: "a", Node: "n1"}}), start("a", "n1"), says("a", "n1", OutcomeOnline),
 		from("n2", copies.Command{Overwrite: &copies.Overwrite{Empty: true}}), from("n2", runs),
-		from("n1", copies.Command{Current: &copies.Current{Node: "n2", Version: 3}}),
+		from("n1", copies.Command{Current: &copies.Current{Node: "n2", Version: 4}}),
 		from("n1", copies.Command{Stale: &copies.Stale{Node: "n2", Sentence: "its connection is lost"}}),
 		do(Command{Proof: &Proof{Node: "n1", Incarnation: 1, Kind: ProofFenced}}), start("a", "n2"),
-		do(Command{By: "root", Copy: &copies.Command{Group: "a", Source: &copies.Source{Node: "n2", Version: 4}}}), start("a", "n2"),
+		do(Command{By: "root", Copy: &copies.Command{Group: "a", Source: &copies.Source{Node: "n2", Version: 5}}}), start("a", "n2"),
 		do(Command{By: "root", Copy: &copies.Command{Group: "a", Discard: &copies.Discard{Node: "n1"}}}),
 	}
 }

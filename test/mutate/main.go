@@ -3,6 +3,8 @@
 //
 //	go run ./test/mutate [-n 180] [-seed 1] [-skip 0] [-time 10m] [-only REGEXP] [PACKAGE...]      default: pkg/scheduler and pkg/state
 //
+// The package "guards" stands for the list in guards.go, of which every mistake must be noticed.
+//
 // The tree is not touched: each mistake is compiled with go test -overlay. The sample is drawn by the seed; -skip goes on where an
 // earlier call ended. What does not compile is not counted, and another one is drawn in its place. A test that hangs has noticed.
 //
@@ -31,6 +33,9 @@ import (
 
 // stages returns the test stages that should detect a mutant, cheapest first.
 func stages(pkg string) [][]string {
+	if pkg == guardsName {
+		return guardStages
+	}
 	return [][]string{{"./" + pkg}, {"./pkg/scenario", "-skip", "^TestFingerprint$"}, {"./test/sim", "-run", "^TestSim$", "-sim.steps=200000"},
 		{"./pkg/scenario", "-run", "^TestFingerprint$"}}
 }
@@ -69,7 +74,7 @@ func main() {
 			fmt.Fprintln(os.Stderr, "mutate:", err)
 			os.Exit(2)
 		}
-		if s.print(os.Stdout) < *least {
+		if s.print(os.Stdout) < *least || pkg == guardsName && len(s.survivors)+s.uncompiled > 0 {
 			status = 1
 		}
 	}
@@ -127,6 +132,9 @@ func sample(list []Mutant, seed uint64) {
 func run(ctx context.Context, pkg string, n, skip int, seed uint64, only string, jobs int, w io.Writer) (*score, error) {
 	pkg = strings.TrimPrefix(filepath.ToSlash(filepath.Clean(pkg)), "./")
 	list, err := Mutants(pkg)
+	if pkg == guardsName {
+		list, err = guardMutants()
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -89,3 +89,10 @@ func TestEquivalentMutantsStillMatchCode(t *testing.T) {
 		t.Error("every mistake is said to change nothing")
 	}
 }
+
+func TestGuardsStillMatchCode(t *testing.T) {
+	t.Chdir("../..")
+	if _, err := guardMutants(); err != nil {
+		t.Error(err)
+	}
+}

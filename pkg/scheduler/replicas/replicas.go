@@ -197,14 +197,21 @@ func Advice(v *state.State, groups []*state.Group) string {
 	return ""
 }
 
-// StaleHolder returns why the node should give up one of the groups that it holds, or "" if its copies are current.
-func StaleHolder(groups []*state.Group, node string) string {
+// Misplaced returns why the node is the wrong one for groups that run there, or are to join those that do. It returns ""
+// if its copies serve.
+func Misplaced(groups []*state.Group, node string) string {
 	for _, g := range groups {
-		if holder, _ := g.Holder(); holder == node && Of(g, node) != Fit {
+		if fit := Of(g, node); fit != Fit && fit != Starting {
 			return Sentence(g, node)
 		}
 	}
 	return ""
+}
+
+// Scattered reports whether each of the groups has a running node with its data, but no such node has the data of all.
+func Scattered(v *state.State, groups []*state.Group) bool {
+	return len(groups) > 1 && !slices.ContainsFunc(groups, func(g *state.Group) bool { return Stands(v, g.Name) != nil }) &&
+		!slices.ContainsFunc(groups[0].Copies.Current, func(node string) bool { return v.Nodes[node].Up() && Misplaced(groups, node) == "" })
 }
 
 // Preferred returns the last primary of free replicated groups, if their start should prefer it to the order of the

@@ -338,10 +338,10 @@ func TestUnmanagedPrimaryIsAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := serving(t)
-			late := l.current("a", "b")
 			l.ok(c)
 			l.want("current a, kept c, partial")
-			l.refused(l.current("a", "b"), "not ONLINE")
+			late := l.current("a", "b")
+			l.refused(late, "not ONLINE")
 			l.ok(state.Command{NodeServices: &state.NodeServices{Start: state.StartAuto}})
 			l.ok(state.Command{ManageGroup: &state.ManageGroup{Group: "db"}})
 			l.ok(l.report("a", state.OutcomeOnline))

@@ -25,6 +25,7 @@ func (s *Set) Promoted(node string) *Set {
 		return nil
 	}
 	w := s.edit()
+	w.Version++ // what was seen of the copies while the group was unmanaged does not count
 	w.Primary, w.Until, w.Chosen = node, time.Time{}, ""
 	return w
 }
@@ -65,7 +66,6 @@ func (s *Set) Unmanage(group, holder string, at time.Time) Outcome {
 		return Outcome{Set: s}
 	}
 	o := Outcome{Set: s.edit()}
-	o.Set.Version++
 	for _, node := range without(s.Current, holder) {
 		o.leave(group, node, Departure{At: at, Cause: Unmanaged, Sentence: "the group was left running UNMANAGED on " + holder})
 	}
