@@ -100,7 +100,9 @@ func (l *Layout) findPgsql(p Place) {
 		log = fmt.Sprintf("/var/log/postgresql/postgresql-%s-%s.log", version, name)
 	}
 	l.Log = l.fill("logfile", log)
-	l.fill("node_list", strings.Join(p.Nodes, " "))
+	// A node that the list lacked would stay current while the primary writes without it.
+	l.Params["node_list"] = strings.Join(p.Nodes, " ")
+	delete(l.Params, "restart_on_promote") // it keeps the timeline, and so hides from a former primary that it has diverged
 	l.Primary = fmt.Sprintf("host=%s port=%s user=%s %s", l.fill("master_ip", p.Address), l.Port, cmp.Or(l.Params["repuser"], "postgres"),
 		l.Params["primary_conninfo_opt"])
 }

@@ -1,0 +1,54 @@
+package postgres
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+// units is where systemd links the enabled units. Tests replace it.
+var units = "/etc/systemd/system"
+
+var startsNotByItself = regexp.MustCompile(`(?m)^\s*(manual|disabled)\b`)
+
+// BootStart says what starts the server outside the cluster, and returns the command against it.
+func (l Layout) BootStart() (what, fix string) {
+	unit := map[string]string{agentData: "postgresql", "/var/lib/pgsql/" + l.Version() + "/data": "postgresql-" + l.Version()}[l.Data]
+	if version, name, ok := debianNames(l.Config); ok {
+		file := filepath.Join(filepath.Dir(l.Config), "start.conf")
+		if text, _ := readFile(file); !startsNotByItself.MatchString(text) {
+			return file + " lets boots and package upgrades start the database", fmt.Sprintf("echo manual >%s && systemctl daemon-reload", file)
+		}
+		unit = "postgresql@" + version + "-" + name
+	}
+	if links, _ := filepath.Glob(filepath.Join(units, "*.wants", unit+".service")); unit != "" && len(links) > 0 {
+		return "the unit " + unit + " starts the database at boot", "systemctl disable " + unit
+	}
+	return "", ""
+}
+
+// Overridden lists the settings that pgsql writes to its own files, and that a later source replaces.
+func (l Layout) Overridden() []string {
+	if l.Tmp == "" {
+		return nil
+	}
+	later := readSettings("", l.Data, l.Options)
+	return slices.DeleteFunc([]string{"primary_conninfo", "synchronous_standby_names"}, func(name string) bool {
+		_, set := later[name]
+		return !set
+	})
+}
+
+// Checksums reports whether the data has checksums. pg_control has the answer at a place that depends on the version, so
+// this reads the header of a page that every database has.
+func (d Directory) Checksums() (on, known bool) {
+	const offset = 8
+	pages, _ := filepath.Glob(d.file("global/[1-9]*[0-9]"))
+	for _, name := range pages {
+		if page, _ := readFile(name); len(page) > offset+2 {
+			return page[offset:offset+2] != "\x00\x00", true
+		}
+	}
+	return false, false
+}
