@@ -22,14 +22,14 @@ type AgentFinding struct {
 	Doubtful    bool   `json:"doubtful,omitempty"` // the application may start all the same
 }
 
-var agentChecks = []Check{
+var agentChecks = append([]Check{
 	{ID: CheckAgentWorks, Severity: api.SeverityError, Title: "every node of the group can run its agents and units", run: checkAgents, Needs: []string{"applications"},
 		Why: "the group cannot start on this node", Fix: "repair the cause that the finding names"},
 	{ID: CheckUnitDisabled, Severity: api.SeverityWarning, Title: "only the cluster starts its units", run: checkAgents,
 		Why: "the application would run on two nodes until the cluster stops one of them", Fix: "disable the unit on this node"},
 	{ID: CheckUnitWatched, Severity: api.SeverityWarning, Title: "systemd watches a process of each unit", run: checkAgents,
 		Why: "if the application fails, it is neither restarted nor moved", Fix: "use the unit that runs the service, or add a monitor"},
-}
+}, promotableChecks...)
 
 func checkAgents(in *Input, h *hits) {
 	in.each(nil, func(n *cluster.Node, f *Facts) {

@@ -37,6 +37,8 @@ type Facts struct {
 	Targets map[string]string `json:"targets,omitempty"`
 	// Agents lists the problems that the node found with the agents and units of its groups.
 	Agents []AgentFinding `json:"agents,omitempty"`
+	// Databases describes the promotable applications that have a copy on the node, by name.
+	Databases map[string]Database `json:"databases,omitempty"`
 	// FenceFaults lists the errors in the definitions of fence devices.
 	FenceFaults []FenceFault `json:"fence_faults,omitempty"`
 	// Secrets gives, for each secret file that a method of type notify names, the reason why it cannot be used, or ""

@@ -133,6 +133,7 @@ var subjects = []struct {
 	{"boot table", lookBootTable},
 	{"space", lookSpace},
 	{"users", lookUsers},
+	{"databases", lookDatabases},
 	{"programs", lookPrograms},
 	{"settings", lookSettings},
 	{"units", lookUnits},

@@ -1,0 +1,241 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// A Database is a node's view of a promotable application.
+type Database struct {
+	AgentDigest string `json:"agent_digest,omitempty"` // SHA-256 of the agent's file; empty if it is not installed
+	Version     string `json:"version,omitempty"`      // PostgreSQL's major version
+	// Config is the configuration file. It is empty while the node has none, and then so are the settings.
+	Config string `json:"config,omitempty"`
+	// Settings has those of DatabaseSettings that are configured.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Overridden lists the settings that pgsql writes, and that ALTER SYSTEM or a start option replaces.
+	Overridden []string `json:"overridden,omitempty"`
+	// Checksums is nil while the node has no data.
+	Checksums *bool `json:"checksums,omitempty"`
+	// BootStart says what starts the server outside the cluster, and BootFix is the command against that.
+	BootStart string `json:"boot_start,omitempty"`
+	BootFix   string `json:"boot_fix,omitempty"`
+}
+
+// DatabaseSettings are the settings that the checks read. None of them is secret.
+var DatabaseSettings = []string{"fsync", "full_page_writes", "hot_standby", "listen_addresses", "max_wal_senders", "synchronous_commit",
+	"wal_keep_segments", "wal_keep_size", "wal_level", "wal_log_hints", "wal_sender_timeout", "primary_slot_name"}
+
+// testedAgents names the release of each agent's file that Holdfast is tested with.
+var testedAgents = map[string]struct{ digest, release string }{
+	cluster.AgentPgsql:   {"78cdd3f79dd74b7c11dd7709ba98b2868a9bdde85c0120c2263dd86eeac7e85e", "resource-agents 4.12.0 of Debian 12"},
+	cluster.AgentPgsqlms: {"c8e8eeab945983be468cfc81bec17d77d8daabb24ce727eac8999967b6ab1254", "PAF 2.3.0 of Debian 12"},
+}
+
+// longSenderTimeout is the wal_sender_timeout above which writes hang noticeably.
+const longSenderTimeout = 10 * time.Second
+
+var promotableChecks = []Check{
+	{ID: "V1220", Severity: api.SeverityError, Title: "a promotable application can run as it is defined", run: checkPromotableDefinition,
+		Why: "its standbys could not follow, or could not take over", Fix: "change the definition as the finding says"},
+	{ID: "V1221", Severity: api.SeverityError, Title: "only the cluster starts a replicated database", run: checkDatabaseBoot, Needs: []string{"databases"},
+		Why: "a former primary would come up writable beside the new one", Fix: "keep the system from starting it"},
+	{ID: "V1222", Severity: api.SeverityError, Title: "the database is set up for standbys", run: checkDatabaseSettings, Needs: []string{"databases"},
+		Why: "no other node would get a current copy", Fix: "change the setting on each node"},
+	{ID: "V1223", Severity: api.SeverityWarning, Title: "a takeover loses no confirmed write", run: checkConfirmedWrites, Needs: []string{"databases"},
+		Why: "a takeover can lose confirmed writes", Fix: "use the agent " + cluster.AgentPgsql + " with rep_mode=sync, or waive this if the loss is acceptable"},
+	{ID: "V1224", Severity: api.SeverityWarning, Title: "the primary notices a lost standby soon", run: checkSenderTimeout, Needs: []string{"databases"},
+		Why: "writes can hang that long when the standby or the link to it fails", Fix: "set wal_sender_timeout = 3s on each node"},
+	{ID: "V1225", Severity: api.SeverityWarning, Title: "a former primary can return without a full copy", run: checkRewind, Needs: []string{"databases"},
+		Why: "the whole database is copied, and until then no other node can take over", Fix: "change the setting on each node"},
+	{ID: "V1226", Severity: api.SeverityWarning, Title: "Holdfast is tested with the promotable agent's version", run: checkAgentVersion, Needs: []string{"databases"},
+		Why: "another version may call Pacemaker in a way that Holdfast does not know, which fails the action",
+		Fix: "try a move, a crash of the primary and a crash of the standby; then waive this"},
+}
+
+func (in *Input) eachPromotable(f func(g *cluster.ResourceGroup, a *cluster.ApplicationController, object string)) {
+	in.eachGroup(func(g *cluster.ResourceGroup) {
+		for _, name := range g.Applications {
+			if a := in.Definition.ApplicationController(name); a != nil && a.Promotable {
+				f(g, a, "application_controller "+name)
+			}
+		}
+	})
+}
+
+func (in *Input) eachDatabase(f func(node string, a *cluster.ApplicationController, object string, db Database)) {
+	in.eachPromotable(func(_ *cluster.ResourceGroup, a *cluster.ApplicationController, object string) {
+		in.each([]string{"databases"}, func(n *cluster.Node, facts *Facts) {
+			if db, ok := facts.Databases[a.Name]; ok {
+				f(n.Name, a, object, db)
+			}
+		})
+	})
+}
+
+func checkPromotableDefinition(in *Input, h *hits) {
+	in.eachPromotable(func(g *cluster.ResourceGroup, a *cluster.ApplicationController, object string) {
+		pgsql := a.Agent == cluster.AgentPgsql
+		if a.RepMode() == "sync" && a.CopyMethod == cluster.NoCopyMethod {
+			h.add("", object, "rep_mode is sync, but copy_method is none, so a crashed primary cannot start again").
+				fixed("leave copy_method out, to use the shipped one")
+		}
+		if isOn(a.Params["restart_on_promote"]) {
+			h.add("", object, "restart_on_promote would hide from a former primary that it has diverged").fixed("leave restart_on_promote out")
+		}
+		if pgsql && a.RepMode() == "async" && len(g.Nodes) > 2 {
+			h.add("", object, "with rep_mode=async and more than two nodes, pgsql lets no standby take over").
+				fixed("use rep_mode=sync, two nodes, or the agent " + cluster.AgentPgsqlms)
+		}
+		if pgsql && a.Params["master_ip"] == "" && len(g.ServiceIPs) == 0 {
+			h.add("", object, "group %s has no service address at which the standbys can reach the primary", g.Name).
+				fixed("add a service address to the group")
+		}
+		if address := in.replicationAddress(g, a); address != "" && g.Ordered() {
+			stageOf := func(class, name string) int {
+				return slices.IndexFunc(in.Definition.Stages(g), func(s []cluster.Step) bool { return slices.Contains(s, cluster.Step{Class: class, Name: name}) })
+			}
+			if stageOf("service_ip", address) >= stageOf("application_controller", a.Name) {
+				h.add("", object, "the address %s does not come before the database, so in a move the standby misses the primary's last WAL", address).
+					fixed("let the address start before the application")
+			}
+		}
+	})
+}
+
+// replicationAddress returns the name of the group's address at which the standbys reach the primary, or "".
+func (in *Input) replicationAddress(g *cluster.ResourceGroup, a *cluster.ApplicationController) string {
+	for _, name := range g.ServiceIPs {
+		if s := in.Definition.ServiceIP(name); s != nil && slices.Contains([]string{"", s.Address, name}, a.Params["master_ip"]) {
+			return name
+		}
+	}
+	return ""
+}
+
+func checkDatabaseBoot(in *Input, h *hits) {
+	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
+		if db.BootStart != "" {
+			h.add(node, object, "%s", db.BootStart).fixed(db.BootFix)
+		}
+	})
+}
+
+func checkDatabaseSettings(in *Input, h *hits) {
+	versions := map[string]string{}
+	in.eachDatabase(func(node string, a *cluster.ApplicationController, object string, db Database) {
+		if first := versions[a.Name]; first == "" {
+			versions[a.Name] = db.Version
+		} else if db.Version != "" && db.Version != first {
+			h.add(node, object, "it is PostgreSQL %s here, and %s on another node", db.Version, first).fixed("use the same major version on all nodes")
+		}
+		if db.Config == "" {
+			return
+		}
+		s := db.Settings
+		listen := cmp.Or(s["listen_addresses"], "localhost")
+		for _, c := range []struct {
+			wrong      bool
+			name, want string
+		}{
+			{s["wal_level"] == "minimal", "wal_level", "replica"},
+			{isOff(s["hot_standby"]), "hot_standby", "on"},
+			{slices.Contains([]string{"0", "1"}, s["max_wal_senders"]), "max_wal_senders", "10"},
+			{slices.Contains([]string{"localhost", "127.0.0.1"}, listen), "listen_addresses", "'*'"},
+		} {
+			if c.wrong {
+				h.add(node, object, "%s is %s", c.name, cmp.Or(s[c.name], listen)).fixed(db.set(c.name, c.want))
+			}
+		}
+		for _, name := range db.Overridden {
+			h.add(node, object, "ALTER SYSTEM or start_opt sets %s, which the agent must set itself", name).
+				fixed("remove it from start_opt, and from postgresql.auto.conf in the data directory")
+		}
+	})
+}
+
+func checkConfirmedWrites(in *Input, h *hits) {
+	in.eachPromotable(func(_ *cluster.ResourceGroup, a *cluster.ApplicationController, object string) {
+		if a.Agent == cluster.AgentPgsqlms {
+			h.add("", object, "pgsqlms does not make the primary wait for a standby").
+				fixed("use the agent " + cluster.AgentPgsql + ". Waive this if the loss is acceptable, or if two nodes name each other in " +
+					"synchronous_standby_names; they then stop writing while one is down")
+		} else if a.RepMode() == "async" {
+			h.add("", object, "with rep_mode=async the primary does not wait for a standby")
+		}
+	})
+	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
+		commit := strings.ToLower(db.Settings["synchronous_commit"])
+		if isOff(commit) || commit == "local" || commit == "remote_write" {
+			h.add(node, object, "synchronous_commit is %s, so a commit does not wait for the standby's disk", commit).fixed(db.set("synchronous_commit", "on"))
+		}
+		if isOff(db.Settings["fsync"]) {
+			h.add(node, object, "fsync is off, so a power cut can lose or damage data on this node").fixed(db.set("fsync", "on"))
+		}
+	})
+}
+
+func checkSenderTimeout(in *Input, h *hits) {
+	in.eachDatabase(func(node string, a *cluster.ApplicationController, object string, db Database) {
+		text := cmp.Or(db.Settings["wal_sender_timeout"], "60s")
+		if _, err := strconv.Atoi(text); err == nil {
+			text += "ms"
+		}
+		limit, err := time.ParseDuration(strings.NewReplacer("min", "m", " ", "").Replace(text))
+		if db.Config != "" && a.RepMode() == "sync" && (err != nil || limit == 0 || limit > longSenderTimeout) {
+			h.add(node, object, "wal_sender_timeout is %s", text).fixed(db.set("wal_sender_timeout", "3s"))
+		}
+	})
+}
+
+func checkRewind(in *Input, h *hits) {
+	in.eachDatabase(func(node string, a *cluster.ApplicationController, object string, db Database) {
+		s := db.Settings
+		if db.Config == "" || a.CopyMethod != "" {
+			return
+		}
+		if db.Checksums != nil && !*db.Checksums && !isOn(s["wal_log_hints"]) {
+			h.add(node, object, "pg_rewind needs data checksums or wal_log_hints, and both are off").fixed(db.set("wal_log_hints", "on"))
+		}
+		if isOff(s["full_page_writes"]) {
+			h.add(node, object, "pg_rewind needs full_page_writes, which is off").fixed(db.set("full_page_writes", "on"))
+		}
+		kept := strings.TrimLeft(cmp.Or(s["wal_keep_size"], s["wal_keep_segments"]), "0kMGTB ") != ""
+		if !kept && cmp.Or(a.Params["replication_slot_name"], a.Params["restore_command"], s["primary_slot_name"]) == "" {
+			h.add(node, object, "the primary keeps no WAL for a standby that was away").fixed(db.set("wal_keep_size", "1GB"))
+		}
+	})
+	in.eachPromotable(func(_ *cluster.ResourceGroup, a *cluster.ApplicationController, object string) {
+		if user := a.Params["repuser"]; user != "" && user != cmp.Or(a.Params["pgdba"], "postgres") && a.CopyMethod == "" {
+			h.add("", object, "pg_rewind connects to the database postgres as %s, who may lack the rights", user).as(api.SeverityInfo).
+				fixed("allow that in pg_hba.conf, and grant pg_checkpoint and the functions that the manual of pg_rewind lists")
+		}
+	})
+}
+
+func checkAgentVersion(in *Input, h *hits) {
+	in.eachDatabase(func(node string, a *cluster.ApplicationController, object string, db Database) {
+		if tested := testedAgents[a.Agent]; db.AgentDigest != "" && db.AgentDigest != tested.digest {
+			h.add(node, object, "this version of %s (SHA-256 %.12s) is not the tested one, from %s", a.Agent, db.AgentDigest, tested.release)
+		}
+	})
+}
+
+func (db Database) set(name, value string) string {
+	return fmt.Sprintf("set %s = %s in %s", name, value, db.Config)
+}
+
+func isOn(value string) bool {
+	return slices.Contains([]string{"on", "true", "yes", "1", "t", "y", "ja"}, strings.ToLower(value))
+}
+
+func isOff(value string) bool {
+	return slices.Contains([]string{"off", "false", "no", "0", "f", "n"}, strings.ToLower(value))
+}
