@@ -13,6 +13,8 @@ import (
 
 const oneInstance = "vrrp_instance web {\ninterface eth0\nvirtual_ipaddress { 10.1.1.10/24 }\n}\n"
 
+const twoNodeCIB = `<cib><configuration><nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes></configuration></cib>`
+
 func TestImportNeedsNoDaemonAndTellsItsOutcome(t *testing.T) {
 	l := newLab(t)
 	l.socket = filepath.Join(t.TempDir(), "nobody")
@@ -29,6 +31,9 @@ func TestImportNeedsNoDaemonAndTellsItsOutcome(t *testing.T) {
 		{"import keepalived -", oneInstance + "virtual_server 10.1.1.10 80 { }", exit.Failed, "", "no file was written"},
 		{"import keepalived -", "", exit.NotFound, "", "has no vrrp_instance"},
 		{"import keepalived /no/such/file", "", exit.NotFound, "", "cannot read /no/such/file"},
+		{"import pacemaker -", twoNodeCIB, exit.OK, "witness: true", "Everything was imported"},
+		{"import pacemaker -", "primitive ip IPaddr2 params ip=10.1.1.10\n", exit.NotFound, "", "cibadmin"},
+		{"import pacemaker", "", exit.Missing, "", "usage"},
 		{"import keepalived", "", exit.Missing, "", "needs a file"},
 		{"import keepalived - -", "", exit.Incorrect, "", "named twice"},
 	} {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/importer"
 	"github.com/holdfast-ha/holdfast/pkg/importer/keepalived"
+	"github.com/holdfast-ha/holdfast/pkg/importer/pacemaker"
 )
 
 const outcome = "The cluster file goes to standard output, and the report to standard error; with -o json, both are in one " +
@@ -23,12 +24,22 @@ const outcome = "The cluster file goes to standard output, and the report to sta
 func Action() grammar.Action {
 	return grammar.Action{Name: "import", Since: grammar.Release3, Doc: "make a cluster file from Pacemaker's or keepalived's configuration",
 		Operations: []grammar.Operation{
+			{Class: "pacemaker", Usage: "CIB.xml [corosync.conf]", Names: grammar.NamesUpToTwo, Verbatim: true, Run: command(fromPacemaker),
+				Doc: "translate the output of cibadmin -Q; '-' is standard input. corosync.conf adds the nodes' addresses and the " +
+					"quorum device. " + outcome},
 			{Class: "keepalived", Usage: "FILE...", Names: grammar.NamesAll, Verbatim: true, Run: command(keepalived.Import),
 				Doc: "translate the keepalived.conf of each node; '-' is standard input. " + outcome},
 		}}
 }
 
 type translator func([]importer.Input) (*importer.Result, error)
+
+func fromPacemaker(files []importer.Input) (*importer.Result, error) {
+	if len(files) == 1 {
+		return pacemaker.Import(files[0], nil)
+	}
+	return pacemaker.Import(files[0], &files[1])
+}
 
 func command(translate translator) func(context.Context, *session.Session, *grammar.Target) error {
 	return func(_ context.Context, s *session.Session, t *grammar.Target) error {
