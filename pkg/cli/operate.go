@@ -156,6 +156,9 @@ func onlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
+	if named := goal.Sources(st, t.Names, node); len(named) > 0 && s.PlanOnly {
+		s.Notice("this would make the data on %s the source of %s", node, console.Join(named))
+	}
 	return s.Do(ctx, t.WhatOf(node), api.Request{Op: api.OpOnline, Groups: t.Names, Node: node}, goal.SourceGoal(st, t.Names, node))
 }
 

@@ -38,9 +38,10 @@ func standbyFailed(j *judge) {
 	})
 }
 
+// copyKept advises to discard a copy only once the source has proven itself, and the node has looked at its data.
 func copyKept(j *judge) {
 	j.eachCopy(func(g *api.Group, c *api.Copy) {
-		if c.State == api.CopyKept {
+		if c.State == api.CopyKept && !g.Copies.New && c.Standby != api.StandbyStarting && LacksData(j.st, g) == nil {
 			j.add(api.Problem{Object: g.Name, Node: c.Node, What: "the copy of " + g.Name + " on " + c.Node + " is kept, and does not follow the primary",
 				Why:     "it may have data that no other copy has",
 				Advice:  "Save what you need from " + c.Node + ". Only then let its copy be overwritten",
@@ -74,7 +75,11 @@ func oneCopy(j *judge) {
 		}
 		for _, node := range others {
 			if g.On(node).Secondary == api.GroupAcquiring {
-				p.Advice = "Wait until " + node + " has caught up. To see how far it is"
+				p.Advice, p.Command = "Wait until "+node+" has caught up. To see how far it is", "clmgr explain "+g.Name
+				break
+			}
+			if n := j.st.Node(node); n != nil && n.State == api.NodeOffline && n.Incarnation > 0 {
+				p.Advice, p.Command = "Start cluster services on "+node+", so that it catches up", "clmgr online node "+node
 			}
 		}
 		j.add(p)

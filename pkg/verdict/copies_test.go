@@ -50,6 +50,11 @@ var copyScenarios = []scenario{
 		"only node1 has a current copy of app_rg, so its failure stops the group", explainApp},
 	{"current copy without a standby", func(st *api.Status) { behind(st, api.CopyCurrent, api.StandbyUnknown, "") }, api.SeverityWarning, "one_copy",
 		"no standby of app_rg is ready", explainApp},
+	{"standby stopped", func(st *api.Status) {
+		behind(st, api.CopyStale, api.StandbyStopped, "")
+		st.Nodes[1].State = api.NodeOffline
+	},
+		api.SeverityWarning, "one_copy", "only node1 has a current copy", "clmgr online node node2"},
 	{"standby failed", func(st *api.Status) { behind(st, api.CopyStale, api.StandbyFailed, api.GroupError) }, api.SeverityWarning, "one_copy",
 		"(and 1 more problem)", explainApp},
 	{"standby of a stopped group failed", func(st *api.Status) {
@@ -113,5 +118,16 @@ func TestMissingStandbyFollowsFromItsNode(t *testing.T) {
 	causes := Causes(st, Judge(st).Problems)
 	if len(causes) != 1 || causes[0].Root.Code != "node_down" || len(causes[0].Effects) != 1 || causes[0].Effects[0].Code != "one_copy" {
 		t.Errorf("%+v", causes)
+	}
+}
+
+func TestDiscardIsNotAdvisedWhileSourceIsInDoubt(t *testing.T) {
+	st := well()
+	g := onlyStale(st, api.NodeNormal)
+	g.Copies.Nodes[0].Standby, g.Copies.Nodes[1].State = api.StandbyFailed, api.CopyKept
+	for _, p := range Judge(st).Problems {
+		if strings.Contains(p.Command, "discard") {
+			t.Errorf("%+v", p)
+		}
 	}
 }

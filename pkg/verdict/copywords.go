@@ -61,6 +61,8 @@ func dataIs(g *api.Group, c *api.Copy) string {
 	switch {
 	case c.State == api.CopyCurrent:
 		return "its copy is current"
+	case c.State == api.CopyKept && g.Copies.New:
+		return "its copy is not the source"
 	case c.State == api.CopyKept:
 		return "its copy is kept until " + discardCommand(g, c.Node)
 	case c.Partial:

@@ -24,7 +24,7 @@ func (bd *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (a
 		}
 	}
 	if view.Definition.Replicated(view.Definition.Group(q.Group)) != nil {
-		explainCopies(new(bd.Status()), &out)
+		explainCopies(view, new(bd.Status()), &out)
 	}
 	return out, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
@@ -67,11 +68,14 @@ func credible(s copies.Standby, n *state.Node, suspended bool) bool {
 	return watched && s.State != "" || n.Alive() && (s.State == copies.Stopped || s.State == copies.Failed)
 }
 
-// secondary returns the state of a standby in PowerHA's words. A stale copy catches up only while the group is held.
+// secondary returns the state of a standby in PowerHA's words. A copy that is not current can catch up, or fail to,
+// only while the group is held.
 func secondary(c *api.Copy, up, held bool) string {
 	active := c.Standby == api.StandbyRunning || c.Standby == api.StandbyStarting
 	switch {
-	case c.Standby == api.StandbyFailed, c.State == api.CopyKept && up:
+	case c.State == api.CopyKept && c.Standby == api.StandbyStarting && held: // an empty copy is about to be filled
+		return api.GroupAcquiring
+	case c.Standby == api.StandbyFailed, c.State == api.CopyKept && up && held:
 		return api.GroupError
 	case c.Standby == api.StandbyRunning && c.State == api.CopyCurrent:
 		return api.GroupOnline
@@ -92,21 +96,20 @@ func forgetCopies(g *api.Group) {
 	}
 }
 
-// awaitStandbys shows a group as queued, and not as lost, while the standby of a current copy is starting: the planner
-// waits for that. It reports whether any group waits.
+// awaitStandbys reports whether a group waits for the standby of a current copy to start. The planner decides nothing
+// meanwhile, but the cluster is not stable, and the group is queued and not lost.
 func awaitStandbys(s *api.Status) (awaited bool) {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		nowhere := !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State != api.GroupOffline })
-		if !nowhere || g.Wanted != api.GroupOnline || g.Suspended || g.Queued != nil {
+		if !nowhere || g.Wanted != api.GroupOnline || g.Suspended {
 			continue
 		}
 		for _, node := range g.Copies.Where(api.CopyCurrent) {
 			if c := g.Copies.On(node); c.Standby != api.StandbyRunning && verdict.Willing(s, g, node) {
-				g.Why, g.Queued = "", &api.PendingStep{Op: "acquire", Group: g.Name, Node: node, Since: cmp.Or(c.StandbySince, s.Node(node).Since),
-					Reason: "waiting for the standby on " + node + " to start"}
-				awaited = true
-				break
+				awaited, g.Why = true, ""
+				g.Queued = cmp.Or(g.Queued, &api.PendingStep{Op: "acquire", Group: g.Name, Node: node, Since: cmp.Or(c.StandbySince, s.Node(node).Since),
+					Reason: "waiting for the standby on " + node + " to start"})
 			}
 		}
 	}
@@ -114,13 +117,17 @@ func awaitStandbys(s *api.Status) (awaited bool) {
 }
 
 // explainCopies adds the copies to the explanation of a group.
-func explainCopies(s *api.Status, e *api.Explanation) {
+func explainCopies(view *state.State, s *api.Status, e *api.Explanation) {
 	g := s.Group(e.Group)
-	if g == nil {
+	if g == nil || g.Copies == nil {
 		return
 	}
 	e.Sentences = append(e.Sentences, verdict.DataSentences(s, g)...)
 	for i := range e.Nodes {
-		e.Nodes[i].Copy = verdict.CopyIs(s, g, e.Nodes[i].Node)
+		n := &e.Nodes[i]
+		n.Copy = verdict.CopyIs(s, g, n.Node)
+		if n.Copy != "" && n.Reason == replicas.Sentence(view.Group(g.Name), n.Node) { // the same in other words, without the progress
+			n.Reason = n.Copy
+		}
 	}
 }

@@ -46,10 +46,16 @@ func TestStandbyIsShownInPowerHAWords(t *testing.T) {
 		"no primary":  {func(_ *state.Node, g *state.Group) { stale(g); g.Instances = nil }, "OFFLINE", "stale", "running"},
 		"failed":      {func(_ *state.Node, g *state.Group) { reports(g, copies.Failed) }, "ERROR SECONDARY", "current", "failed"},
 		"kept":        {func(_ *state.Node, g *state.Group) { stale(g); g.Copies.Kept = []string{"n2"} }, "ERROR SECONDARY", "kept", "running"},
-		"silent":      {func(n *state.Node, _ *state.Group) { n.Lost = &state.Loss{} }, "OFFLINE", "current", "unknown"},
-		"unmanaged":   {func(n *state.Node, _ *state.Group) { n.Services = state.ServicesUnmanaged }, "OFFLINE", "current", "unknown"},
-		"suspended":   {func(_ *state.Node, g *state.Group) { g.Suspended = true }, "OFFLINE", "current", "unknown"},
-		"no source":   {func(_ *state.Node, g *state.Group) { g.Copies, g.Instances = nil, nil }, "OFFLINE", "none", "unknown"},
+		"kept, but empty": {func(_ *state.Node, g *state.Group) {
+			stale(g)
+			g.Copies.Kept = []string{"n2"}
+			reports(g, copies.Starting)
+		},
+			"ACQUIRING SECONDARY", "kept", "starting"},
+		"silent":    {func(n *state.Node, _ *state.Group) { n.Lost = &state.Loss{} }, "OFFLINE", "current", "unknown"},
+		"unmanaged": {func(n *state.Node, _ *state.Group) { n.Services = state.ServicesUnmanaged }, "OFFLINE", "current", "unknown"},
+		"suspended": {func(_ *state.Node, g *state.Group) { g.Suspended = true }, "OFFLINE", "current", "unknown"},
+		"no source": {func(_ *state.Node, g *state.Group) { g.Copies, g.Instances = nil, nil }, "OFFLINE", "none", "unknown"},
 	} {
 		g := &mirrored(c.change).Groups[0]
 		// Older clients take every state but OFFLINE for a holder.
@@ -75,6 +81,9 @@ func TestGroupIsQueuedWhileCurrentStandbyStarts(t *testing.T) {
 		})
 		if got := awaitStandbys(s); got != want || s.Groups[0].Queued != nil != want {
 			t.Errorf("%q: %v, %+v", standby, got, s.Groups[0].Queued)
+		}
+		if got := awaitStandbys(s); got != want { // the planner may have queued it first
+			t.Errorf("%q, queued already: %v", standby, got)
 		}
 	}
 }

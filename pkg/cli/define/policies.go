@@ -13,6 +13,7 @@ import (
 func tellDefaultPolicies(s *session.Session, class *attribute.Class, g *cluster.ResourceGroup) {
 	meanings := map[string]string{
 		"OHN":   fmt.Sprintf("when the cluster starts, it waits for its home node %s (STARTUP=OFAN takes any node that is up)", g.Nodes[0]),
+		"OFAN":  "when the cluster starts, it takes the first node that can run it",
 		"FNPN":  "when its node fails, it moves to the next node in NODES",
 		"BO":    "when a node fails, it stops only there",
 		"FBHPN": "when a node earlier in NODES returns, it moves back there, which interrupts it (FALLBACK=NFB stays)",

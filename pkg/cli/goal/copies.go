@@ -29,6 +29,9 @@ func LossGoal(group, node string) Goal {
 			if len(g.OnlineOn()) > 0 {
 				return text + isOnline(st, g)
 			}
+			if n := st.Node(node); n != nil && n.State == api.NodeOffline {
+				return text + group + " starts when cluster services do: clmgr online node " + node
+			}
 			return text + GroupIs(st, group, "")
 		},
 	}
@@ -40,14 +43,20 @@ func SourceGoal(before *api.Status, groups []string, node string) Goal {
 	online := g.Done
 	g.Done = func(st *api.Status) string {
 		text := ""
-		for _, name := range groups {
-			if c := before.Group(name).Copies; node != "" && c != nil && c.New && c.Class != verdict.Mirror {
-				text += "the data on " + node + " is the source of " + name + "; "
-			}
+		for _, name := range Sources(before, groups, node) {
+			text += "the data on " + node + " is the source of " + name + "; "
 		}
 		return text + online(st)
 	}
 	return g
+}
+
+// Sources lists the groups whose first source is named by bringing them online on the node.
+func Sources(st *api.Status, groups []string, node string) []string {
+	return slices.DeleteFunc(slices.Clone(groups), func(name string) bool {
+		c := st.Group(name).Copies
+		return c.On(node) == nil || !c.New || c.Class == verdict.Mirror
+	})
 }
 
 // DiscardGoal is reached when the copy on a node may be overwritten. The copying itself may take hours.

@@ -53,8 +53,8 @@ func weighDiscard(st *api.Status, g *api.Group, node string) stakes {
 		return stakes{refused: "the copy on " + node + " is current. Only a kept copy can be discarded"}
 	case c.State != api.CopyKept:
 		return stakes{needless: "the copy on " + node + " is not kept: " + verdict.CopyIs(st, g, node)}
-	case len(current) == 0:
-		return stakes{refused: "no copy of " + g.Name + " is current, so this one may be the best. See clmgr explain " + g.Name}
+	case len(current) == 0 || g.Copies.New || verdict.LacksData(st, g) != nil:
+		return stakes{refused: g.Name + " has no current copy that is known to work, so this one may be the best. See clmgr explain " + g.Name}
 	}
 	return stakes{cost: "The copy of " + g.Name + " on " + node + " will be overwritten with the data of " + console.Join(current) +
 		". Whatever only " + node + " has is lost for good, so save what you need first."}
