@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/drbd"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
@@ -23,8 +25,11 @@ import (
 const (
 	rpcInspect = "mirror-inspect"
 	rpcFormat  = "mirror-format"
+	rpcRecord  = "mirror-record"
 
 	inspectLimit = time.Minute
+	// The result is offered to the leader for recordLimit, which allows for an election.
+	recordLimit, recordPause = 30 * time.Second, 250 * time.Millisecond
 	// formatLimit allows for the file system of a large disk.
 	formatLimit = 25 * time.Minute
 )
@@ -40,6 +45,8 @@ type Formatter interface {
 type Mirrors struct {
 	m     *member.Member
 	disks Formatter // nil if this system has no mirrored disks
+	// signature names the content of a disk; tests replace it.
+	signature func(path string) (string, error)
 }
 
 // A question asks one node to inspect or format its disk.
@@ -62,9 +69,17 @@ type finding struct {
 	Refused string `json:"refused,omitempty"`
 }
 
+// A record asks the leader to commit the new source. The ID makes it safe to ask again.
+type record struct {
+	ID     string        `json:"id"`
+	By     string        `json:"by"`
+	Group  string        `json:"group"`
+	Source copies.Source `json:"source"`
+}
+
 // New begins to answer the other nodes.
 func New(own *member.Member, executors executor.Registry) *Mirrors {
-	ms := &Mirrors{m: own}
+	ms := &Mirrors{m: own, signature: repository.Signature}
 	ms.disks, _ = executors[executor.KindMirroredDisk].(Formatter)
 	member.ServeLong(own, rpcInspect, func(ctx context.Context, _ string, q question) (finding, error) {
 		found, err := ms.inspect(ctx, q)
@@ -83,6 +98,9 @@ func New(own *member.Member, executors executor.Registry) *Mirrors {
 		}
 		return failure, nil
 	})
+	member.Serve(own, rpcRecord, func(ctx context.Context, _ string, q record) (state.Result, error) {
+		return own.Commit(ctx, &state.Command{ID: q.ID, By: q.By, Copy: &copies.Command{Group: q.Group, Source: &q.Source}})
+	})
 	return ms
 }
 
@@ -96,7 +114,12 @@ func situationOf(view *state.State, name string) (situation, error) {
 		}
 		return situation{}, api.Errorf(api.CodeNotFound, "the active definition has no mirrored disk %q%s", name, cluster.DidYouMean(name, names))
 	}
-	s := situation{disk: d.MirroredDisk(name), group: d.Group(executor.GroupOf(d, name))}
+	s := situation{disk: d.MirroredDisk(name)}
+	for i := range d.ResourceGroups {
+		if slices.Contains(d.ResourceGroups[i].MirroredDisks, name) {
+			s.group = &d.ResourceGroups[i]
+		}
+	}
 	if s.group == nil {
 		return s, api.Errorf(api.CodeRefused, "mirrored disk %s is in no group, so its nodes are not known. First: "+
 			"clmgr add resource_group NAME ADDRESS=address DEVICE=%s MOUNT_POINT=path", name, s.disk.Device())
@@ -140,7 +163,7 @@ func (ms *Mirrors) inspect(ctx context.Context, q question) (finding, error) {
 	if err != nil {
 		return finding{}, err
 	}
-	switch what, err := repository.Signature(disk); {
+	switch what, err := ms.signature(disk); {
 	case err != nil:
 		return finding{}, err
 	case strings.HasPrefix(what, "the repository volume"):
@@ -252,8 +275,8 @@ func (ms *Mirrors) carryOut(ctx context.Context, who api.Caller, p plan, q quest
 			return 0, api.Errorf(api.CodeRefused, "formatting has failed on node %s: %s. Remove the cause, and run the command again", node, failure)
 		}
 	}
-	result, err := ms.m.Commit(ctx, &state.Command{ID: member.NewID(), By: who.String(),
-		Copy: &copies.Command{Group: p.Group, Source: &copies.Source{Node: p.Source, Version: q.Version, Formatted: true}}})
+	result, err := ms.record(ctx, record{ID: member.NewID(), By: who.String(), Group: p.Group,
+		Source: copies.Source{Node: p.Source, Version: q.Version, Formatted: true}})
 	if err == nil && result.Refused != "" {
 		err = errors.New(result.Refused)
 	}
@@ -262,4 +285,19 @@ func (ms *Mirrors) carryOut(ctx context.Context, who api.Caller, p plan, q quest
 			"If clmgr explain %s shows no current copy: clmgr format mirrored_disk %s FROM=%s", err, p.Group, q.Name, p.Source)
 	}
 	return result.Index, nil
+}
+
+// record has the leader commit the source, and waits until this node knows it.
+func (ms *Mirrors) record(ctx context.Context, q record) (state.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	for {
+		_, result, err := member.AskLeader[state.Result](ctx, ms.m, rpcRecord, q)
+		if err == nil {
+			ms.m.Await(ctx, result.Index)
+		}
+		if err == nil || sleep.For(ctx, recordPause) != nil {
+			return result, err
+		}
+	}
 }
