@@ -28,6 +28,9 @@ func (p *process) hands() executor.Registry {
 	for _, e := range simulated {
 		all = append(all, &hand{inner: e, p: p})
 	}
+	if p.m.r.db != nil {
+		all = append(all, p.replicator(executor.KindPromotable), p.replicator(executor.KindMirroredDisk))
+	}
 	return executor.NewRegistry(all...)
 }
 

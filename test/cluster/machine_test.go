@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/deadman/deadmantest"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -103,6 +104,7 @@ type process struct {
 	m       *machine
 	agent   *agent.Agent
 	metrics *metrics.Metrics // nil unless enabled in the options
+	door    replica.Door
 	ctx     context.Context
 	cancel  context.CancelFunc
 	done    chan struct{}
@@ -190,7 +192,7 @@ func (p *process) options() agent.Options {
 		Node: &config.Node{Name: m.name, StateDir: dir("state"), RunDir: dir("run"), LogDir: dir("log"), Port: peerPort,
 			GossipPort: gossipPort, VoterPort: voterPort, Deadman: config.Deadman{Backend: config.BackendLab}, Witness: m.witness},
 		Version: "test", Logger: log, Clock: m.clock, BootID: m.bootID, ConnectDeadman: p.connectDeadman, Executors: p.hands(),
-		Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
+		Replicas: &p.door, Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
 		Fencer:     &fencer{p: p},
 		Metrics:    p.metrics,

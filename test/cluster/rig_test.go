@@ -79,6 +79,8 @@ type rig struct {
 	slowFormat    time.Duration
 	unformatted   bool // the cluster is formed without formatting the volume
 
+	db *database // nil unless enabled in the options
+
 	router *router // nil if the machines have no interfaces to probe with
 
 	watch     *watch
@@ -100,6 +102,7 @@ type options struct {
 	// a somewhat old state instead of none.
 	snapshots bool
 	metrics   bool // the daemons keep metrics
+	database  bool // the machines can run the replicated group db
 
 	features func(node string) []feature.Feature // nil for the real ones
 }
@@ -171,6 +174,9 @@ func newRig(t testing.TB, o options) *rig {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stopWatch = cancel
+	if o.database {
+		r.db, r.groups["db"] = newDatabase(ctx, r), []string{"db_ip", "db_data"}
+	}
 	r.watch = newWatch(r)
 	go r.watch.run(ctx)
 	return r

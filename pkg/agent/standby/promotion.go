@@ -133,13 +133,13 @@ func (s *Standbys) Probe(ctx context.Context, r executor.Resource, probe Action)
 	res := probe(ctx)
 	s.mu.Lock()
 	g := s.group(r.Group)
-	unsettled := g.Unsettled
+	unsettled, promoting := g.Unsettled, g.promoting != nil
 	s.mu.Unlock()
 	switch {
 	case !unsettled:
 	case res.Status == executor.Stopped:
 		return executor.Result{Status: executor.Degraded, Detail: "its promotion was interrupted, and may still take effect"}
-	case res.Status == executor.Running:
+	case res.Status == executor.Running && !promoting:
 		s.unsettle(g, false)
 	}
 	return res

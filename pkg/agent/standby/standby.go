@@ -109,9 +109,9 @@ func (s *Standbys) Pass(view *state.State) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range view.Definition.ResourceGroups {
-		if g := &view.Definition.ResourceGroups[i]; view.Definition.Replicated(g) != nil {
-			s.group(g.Name)
+	for name, g := range view.Groups {
+		if g.Copies != nil {
+			s.group(name)
 		}
 	}
 	names, self := slices.Sorted(maps.Keys(s.groups)), s.self(view)

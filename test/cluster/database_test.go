@@ -1,0 +1,368 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+)
+
+// A database is a stand-in for PostgreSQL or DRBD, with synchronous replication and a client that writes all the time.
+// Like the real ones it protects nothing by itself: any copy can be promoted, and a primary that is told to go on alone
+// does so. It knows which writes were confirmed, and reports a primary that lacks one, or that is not the only one.
+type database struct {
+	r *rig
+
+	mu        sync.Mutex
+	servers   map[string]*dbServer
+	written   int   // the number of the last write
+	confirmed []int // ascending
+	linkDown  bool  // the replication link, which the daemons do not use
+	lagging   bool  // copies that are behind stay connected, but do not catch up
+}
+
+// A dbServer is the database on one machine. Only rows survives a boot.
+type dbServer struct {
+	rows       []int
+	boot       int
+	up         bool
+	primary    bool
+	promotesAt time.Time       // of a promotion that goes on by itself; zero if there is none
+	waitsFor   map[string]bool // the standbys without which the primary confirms nothing
+
+	slowPromotion bool // Start hangs or fails, and the promotion completes later
+	starts, looks int
+	overwritten   int
+	port          string // that it was started with
+}
+
+const (
+	databaseTick = 100 * time.Millisecond
+	slowBy       = 8 * time.Second
+)
+
+func newDatabase(ctx context.Context, r *rig) *database {
+	db := &database{r: r, servers: map[string]*dbServer{}}
+	for _, n := range r.names {
+		db.servers[n] = &dbServer{}
+	}
+	go func() {
+		for sleep.For(ctx, databaseTick) == nil {
+			db.do(db.tick)
+		}
+	}()
+	return db
+}
+
+// do calls f with the lock held, after noting which machines have died.
+func (db *database) do(f func()) {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	for name, s := range db.servers {
+		m := db.r.machines[name]
+		m.mu.Lock()
+		if !m.on || m.boots != s.boot {
+			s.boot = m.boots
+			s.stop()
+		}
+		m.mu.Unlock()
+	}
+	f()
+}
+
+// on returns the state of a machine's server.
+func (db *database) on(node string) (s dbServer) {
+	db.do(func() { s = *db.servers[node] })
+	return s
+}
+
+func (db *database) confirmations() (n int) {
+	db.do(func() { n = len(db.confirmed) })
+	return n
+}
+
+func (s *dbServer) stop() { s.up, s.primary, s.promotesAt, s.waitsFor = false, false, time.Time{}, nil }
+
+// extends reports whether the server's history continues the other's.
+func (s *dbServer) extends(other *dbServer) bool {
+	n := len(other.rows)
+	return n <= len(s.rows) && (n == 0 || s.rows[n-1] == other.rows[n-1])
+}
+
+func (db *database) streams(from, to string) bool {
+	p, s := db.servers[from], db.servers[to]
+	return s.up && !s.primary && !db.linkDown && db.r.lan.Open(from, to) && p.extends(s)
+}
+
+// missing lists the standbys that a primary waits for in vain.
+func (db *database) missing(primary string) (nodes []string) {
+	for _, n := range db.r.names {
+		if db.servers[primary].waitsFor[n] && !db.streams(primary, n) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// tick completes slow promotions, and makes one write on each primary.
+func (db *database) tick() {
+	for _, name := range db.r.names {
+		p := db.servers[name]
+		if !p.promotesAt.IsZero() && time.Now().After(p.promotesAt) {
+			db.promote(name)
+		}
+		if !p.primary {
+			continue
+		}
+		db.written++
+		p.rows = append(p.rows, db.written)
+		for other, s := range db.servers {
+			if db.streams(name, other) && (p.waitsFor[other] || !db.lagging) {
+				s.rows = append(s.rows, p.rows[len(s.rows):]...)
+			}
+		}
+		if len(db.missing(name)) == 0 {
+			db.confirmed = append(db.confirmed, db.written)
+		}
+	}
+}
+
+func (db *database) promote(node string) {
+	s := db.servers[node]
+	for other, o := range db.servers {
+		if o.primary && other != node {
+			db.r.ledger.broke("%s becomes a primary beside %s", node, other)
+		}
+	}
+	if k := slices.IndexFunc(db.confirmed, func(row int) bool { _, has := slices.BinarySearch(s.rows, row); return !has }); k >= 0 {
+		db.r.ledger.broke("%s becomes the primary, and lacks the confirmed write %d", node, db.confirmed[k])
+	}
+	s.primary, s.promotesAt = true, time.Time{}
+}
+
+// giveUp forgets the confirmed writes that the node lacks, as an operator who accepts their loss does.
+func (db *database) giveUp(node string) {
+	db.do(func() {
+		db.confirmed = slices.DeleteFunc(db.confirmed, func(row int) bool { return !slices.Contains(db.servers[node].rows, row) })
+	})
+}
+
+func (l *ledger) broke(format string, args ...any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.breach(format, args...)
+}
+
+// A replicator runs the database for one process. Snags hold it up at the operations start, stop and rest, at resume
+// (between a Stale and its effect) and at vouch (between seeing a copy caught up and saying so).
+type replicator struct {
+	hand
+	kind    executor.Kind
+	db      *database
+	node    string
+	cluster replica.Cluster
+}
+
+var (
+	_ replica.Replicator = (*replicator)(nil)
+	_ replica.Listener   = (*replicator)(nil)
+)
+
+func (p *process) replicator(kind executor.Kind) *replicator {
+	return &replicator{hand: hand{p: p}, kind: kind, db: p.m.r.db, node: p.m.name, cluster: &p.door}
+}
+
+// change calls f with this machine's server, unless the process has ended.
+func (x *replicator) change(f func(s *dbServer)) {
+	x.db.do(func() {
+		if !x.p.ended.Load() {
+			f(x.db.servers[x.node])
+		}
+	})
+}
+
+func (x *replicator) Kind() executor.Kind                               { return x.kind }
+func (x *replicator) Validate(context.Context, executor.Resource) error { return nil }
+func (x *replicator) Announce(context.Context, executor.Resource) error { return nil }
+
+func (x *replicator) Probe(ctx context.Context, r executor.Resource) executor.Result {
+	if err := x.pass(ctx, "probe", r); err != nil {
+		return executor.Result{Status: executor.Unknown, Err: err}
+	}
+	if x.db.on(x.node).primary {
+		return executor.Result{Status: executor.Running}
+	}
+	return executor.Result{Status: executor.Stopped}
+}
+
+// Monitor makes a write, and so hangs while the primary waits for a standby.
+func (x *replicator) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
+	for r.App != nil && x.frozen() {
+		if err := sleep.For(ctx, databaseTick); err != nil {
+			return executor.Result{Status: executor.Degraded, Err: errors.New("a write did not return")}
+		}
+	}
+	return x.Probe(ctx, r)
+}
+
+func (x *replicator) frozen() (is bool) {
+	x.db.do(func() { is = len(x.db.missing(x.node)) > 0 })
+	return is
+}
+
+func (s *dbServer) start(r executor.Resource) {
+	if !s.up {
+		s.up, s.starts = true, s.starts+1
+		if r.App != nil {
+			s.port = r.App.Params["pgport"]
+		}
+	}
+}
+
+func (x *replicator) Start(ctx context.Context, r executor.Resource) executor.Result {
+	err := x.pass(ctx, "start", r)
+	if err == nil && !x.db.on(x.node).primary {
+		err = x.promote(ctx, r)
+	}
+	if x.p.ended.Load() {
+		err = x.p.dead()
+	}
+	if err != nil {
+		return executor.Result{Status: executor.Stopped, Err: err}
+	}
+	return executor.Result{Status: executor.Running}
+}
+
+func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
+	x.change(func(s *dbServer) { s.start(r) })
+	v := x.cluster.View(r.Group)
+	others := slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return n == x.node })
+	waitsFor := map[string]bool{}
+	for _, n := range x.cluster.Tell(ctx, r.Group, others, replica.Notice{}) {
+		if heard, _ := x.cluster.Attribute(r.Group, n, "heard"); heard != fmt.Sprint(v.Generation) {
+			x.db.r.ledger.broke("%s has answered generation %d, but its attribute is %q on %s", n, v.Generation, heard, x.node)
+		}
+		x.db.do(func() { waitsFor[n] = x.db.streams(x.node, n) && v.Copies.IsCurrent(n) })
+	}
+	for _, n := range others {
+		if !waitsFor[n] {
+			done, err := x.cluster.Stale(ctx, r.Group, n, "it did not follow at the promotion")
+			if err != nil {
+				return err
+			}
+			defer done()
+		}
+	}
+	slow := false
+	x.change(func(s *dbServer) {
+		if s.waitsFor, slow = waitsFor, s.slowPromotion; slow {
+			s.slowPromotion, s.promotesAt = false, time.Now().Add(slowBy)
+			return
+		}
+		x.db.promote(x.node)
+		x.db.r.ledger.take(x.node, r, executor.Generation(ctx))
+	})
+	if slow {
+		return errors.Join(sleep.For(ctx, time.Second), errors.New("the promotion has timed out"))
+	}
+	return nil
+}
+
+func (x *replicator) Hear(_ context.Context, r executor.Resource, n replica.Notice) error {
+	return x.cluster.SetAttribute(r.Group, x.node, "heard", &copies.Value{Text: fmt.Sprint(n.Generation), Reboot: true})
+}
+
+// Stop shuts a primary down, and leaves a standby alone. A mirror cannot be stopped while its writes wait.
+func (x *replicator) Stop(ctx context.Context, r executor.Resource) executor.Result {
+	err := x.pass(ctx, "stop", r)
+	for err == nil && r.Mirror != nil && x.frozen() {
+		err = x.p.sleep(ctx, databaseTick)
+	}
+	if err != nil {
+		return executor.Result{Status: executor.Unknown, Err: err}
+	}
+	x.change(func(s *dbServer) {
+		if s.primary {
+			s.stop()
+			x.db.r.ledger.give(x.node, r)
+		}
+	})
+	return executor.Result{Status: executor.Stopped}
+}
+
+func (x *replicator) Rest(ctx context.Context, r executor.Resource) error {
+	err := x.pass(ctx, "rest", r)
+	x.change(func(s *dbServer) {
+		if s.primary {
+			err = errors.New("it is a primary")
+		} else if err == nil {
+			s.stop()
+		}
+	})
+	return err
+}
+
+func (x *replicator) Follow(ctx context.Context, r executor.Resource, report func(copies.Standby)) {
+	for ; ctx.Err() == nil; _ = sleep.For(ctx, databaseTick) {
+		v, diverged := x.cluster.View(r.Group), false
+		x.change(func(s *dbServer) {
+			p := x.db.servers[v.Holder]
+			if diverged = v.Online && p.primary && !s.primary && !p.extends(s) && !v.Copies.IsCurrent(x.node); diverged {
+				s.stop()
+			} else {
+				s.start(r)
+			}
+		})
+		if !diverged {
+			report(copies.Standby{State: copies.Running})
+			continue
+		}
+		primary, err := x.cluster.Overwrite(ctx, r.Group, false)
+		if err != nil {
+			report(copies.Standby{State: copies.Failed, Sentence: err.Error()})
+			_ = sleep.For(ctx, 2*time.Second)
+			continue
+		}
+		x.change(func(s *dbServer) { s.rows, s.overwritten = slices.Clone(x.db.servers[primary].rows), s.overwritten+1 })
+	}
+}
+
+func (x *replicator) Lead(ctx context.Context, r executor.Resource) {
+	for sleep.For(ctx, 3*databaseTick) == nil {
+		var missing []string
+		x.change(func(*dbServer) { missing = x.db.missing(x.node) })
+		for _, n := range missing {
+			done, err := x.cluster.Stale(ctx, r.Group, n, "its connection has ended")
+			if err != nil {
+				continue
+			}
+			if x.pass(ctx, "resume", r) == nil {
+				x.change(func(s *dbServer) { delete(s.waitsFor, n) })
+			}
+			done()
+		}
+	}
+}
+
+func (x *replicator) Peer(ctx context.Context, r executor.Resource, node string) replica.Progress {
+	p := replica.Progress{Sentence: "it is not connected"}
+	x.change(func(s *dbServer) {
+		if s.looks++; s.primary && x.db.streams(x.node, node) {
+			behind := len(s.rows) - len(x.db.servers[node].rows)
+			if p = (replica.Progress{Current: behind == 0, Sentence: fmt.Sprint(behind, " rows to go")}); p.Current {
+				s.waitsFor[node] = true
+			}
+		}
+	})
+	if p.Current {
+		_ = x.pass(ctx, "vouch", r) // a command that has ended gives its answer even if it is cancelled
+	}
+	return p
+}
