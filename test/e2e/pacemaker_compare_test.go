@@ -165,7 +165,12 @@ func startPostgresUnderPacemaker(t *testing.T, room *hardware.Room, nodes []*mac
 		t.Skip(err)
 	}
 	bin, node1, node2 := postgresPrograms(t), nodes[0], nodes[1]
-	together(nodes, func(m *machine) { m.must("install", "-d", "-o", "postgres", "/var/lib/pgsql", "/run/postgresql") })
+	together(nodes, func(m *machine) {
+		m.must("install", "-d", "-o", "postgres", "/var/lib/pgsql", "/run/postgresql")
+		// Debian 12's crm_attribute (2.1.5) reads "-v -INFINITY" as options, so the unchanged agent never starts. This is
+		// the same score as a number.
+		m.must("sed", "-i", `s/^CAN_NOT_PROMOTE=.*/CAN_NOT_PROMOTE=-1000000/`, "/usr/lib/ocf/resource.d/heartbeat/pgsql")
+	})
 	node1.shell(`cd /var/lib/pgsql && runuser -u postgres -- ` + bin + `/initdb --no-sync -A trust data &&
 		echo "listen_addresses = '*'" >>data/postgresql.conf && printf 'host %s all samenet trust\n' all replication >>data/pg_hba.conf &&
 		tar -cf ` + sharedDir + `/data.tar data`)

@@ -138,7 +138,7 @@ func StatusOn(ctx context.Context, m *machines.Machine) (Status, error) {
 	}
 }
 
-// Await waits until the status on a machine is as wanted, for at most five minutes.
+// Await waits until the status on a machine is as wanted, for at most five minutes. It gives up if a start has failed.
 func (c *Cluster) Await(ctx context.Context, m *machines.Machine, wanted func(Status) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
@@ -147,7 +147,7 @@ func (c *Cluster) Await(ctx context.Context, m *machines.Machine, wanted func(St
 		switch {
 		case err == nil && wanted(s):
 			return nil
-		case ctx.Err() != nil:
+		case ctx.Err() != nil, strings.Contains(last, `fail-count="1000000"`):
 			return errors.Join(ctx.Err(), fmt.Errorf("wait for Pacemaker on %s:\n%s\n%s", m.Name, last,
 				m.Journal("-n", "60", "-u", "corosync", "-u", "pacemaker")))
 		}
