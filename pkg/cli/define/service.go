@@ -45,11 +45,12 @@ var serviceAttrs = []grammar.Argument{
 		"(default on Linux: MOUNT_POINT/" + nfsStateDir + ")"},
 	{"CHECK", "name,...|command", "short form: processes that must run on a node, or a program that must exit with 0 there, for the group " +
 		"to run there. It is for something that runs on all nodes by itself, such as haproxy"},
+	{"PROMOTABLE", "true|false", "short form: AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
 }
 
 // serviceNeeds lists for each word the words that it cannot do without.
 var serviceNeeds = map[string][]string{
-	"START": {"STOP"}, "STOP": {"START"}, "PARAMS": {"AGENT"},
+	"START": {"STOP"}, "STOP": {"START"}, "PARAMS": {"AGENT"}, "PROMOTABLE": {"AGENT"},
 	"DEVICE": {"MOUNT_POINT"}, "MOUNT_POINT": {"DEVICE"}, "TYPE": {"DEVICE", "MOUNT_POINT"}, "OPTIONS": {"DEVICE", "MOUNT_POINT"},
 	"CLIENTS": {"EXPORT"}, "EXPORT_OPTIONS": {"EXPORT"}, "NFS_STATE": {"EXPORT"},
 }

@@ -173,7 +173,8 @@ func (v *service) addApplication(d *cluster.Definition) error {
 	if w["AGENT"]+w["START"] == "" {
 		return nil
 	}
-	if err := v.create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
+	if err := v.create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "PROMOTABLE", w["PROMOTABLE"],
+		"STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
 		return err
 	}
 	g := d.Group(v.group)
