@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -23,7 +25,13 @@ import (
 // withDatabase runs a test on two nodes and a witness. Group db is online on n1, and both copies are current.
 func withDatabase(t *testing.T, test func(r *rig)) {
 	t.Helper()
-	inBubble(t, options{nodes: 2, witnesses: 1, groups: []string{}, database: true}, func(r *rig) {
+	withDatabaseOn(t, options{nodes: 2, witnesses: 1, groups: []string{}}, test)
+}
+
+func withDatabaseOn(t *testing.T, o options, test func(r *rig)) {
+	t.Helper()
+	o.database = true
+	inBubble(t, o, func(r *rig) {
 		r.addDatabase(func(d *cluster.Definition, g *cluster.ResourceGroup) {
 			d.ApplicationControllers = append(d.ApplicationControllers, cluster.ApplicationController{Name: "db_data", Agent: cluster.AgentPgsql,
 				Promotable: true, Params: map[string]string{"pgdata": "/srv/pg", "pgport": "5432", "rep_mode": "sync"}})
@@ -450,4 +458,31 @@ func TestStandbyOfDeletedGroupIsStoppedByNextDaemon(t *testing.T) {
 		r.machines["n2"].startAgent()
 		r.await(time.Minute, "both standbys are stopped", func() bool { return !r.db.on("n1").up && !r.db.on("n2").up })
 	})
+}
+
+func TestRandomFaultsLoseNoConfirmedWrite(t *testing.T) {
+	shapes := []options{{nodes: 2, witnesses: 1}, {nodes: 2, snapshots: true}, {nodes: 3, fence: true}}
+	seeds := []uint64{90, 91, 92}
+	if testing.Short() {
+		seeds = seeds[:1]
+	}
+	if *seed != 0 {
+		seeds = []uint64{*seed}
+	}
+	for _, s := range seeds {
+		o := shapes[s%uint64(len(shapes))]
+		o.seed, o.groups = s, []string{"g1 n2 n1"}
+		t.Run(fmt.Sprintf("seed %d", s), func(t *testing.T) {
+			withDatabaseOn(t, o, func(r *rig) {
+				for range cmp.Or(*rounds, 4) {
+					r.setLink(r.random(3) > 0)
+					time.Sleep(time.Duration(r.random(2000)) * time.Millisecond)
+					_, _ = r.try(api.Request{Op: api.OpMove, Groups: []string{"db"}, Node: r.names[r.random(2)]})
+					r.sufferRandomFaults(1)
+					r.setLink(true)
+					r.await(2*time.Minute, "db runs, and both copies are current", func() bool { return r.settled() && len(r.current()) == 2 })
+				}
+			})
+		})
+	}
 }

@@ -154,8 +154,3 @@ func resolve(d *cluster.Definition, node, label, address, network string, prefix
 	}
 	return a, nil
 }
-
-// MirrorsOf lists the mirrored disks of a group, resolved for the node.
-func MirrorsOf(d *cluster.Definition, g *cluster.ResourceGroup, node string) []executor.Resource {
-	return replica.MirrorsOf(d, g, node)
-}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
 
 // Each system has executors for all kinds of resources, and only AIX has its own error log.
