@@ -16,9 +16,9 @@ import (
 func TestEachSystemHasItsExecutors(t *testing.T) {
 	nobody := func() (Worker, bool) { return nil, false }
 	for name, errorLog := range map[string]bool{"linux": false, "aix": true} {
-		s := Of(&config.Node{System: name}, &executor.Runner{}, nobody, slog.New(slog.DiscardHandler))
+		s := Of(&config.Node{System: name}, &executor.Runner{}, &replica.Door{}, nobody, slog.New(slog.DiscardHandler))
 		for _, kind := range []executor.Kind{executor.KindServiceIP, executor.KindPersistentIP, executor.KindVolumeGroup, executor.KindFileSystem,
-			executor.KindApplication} {
+			executor.KindApplication, executor.KindPromotable, executor.KindMirroredDisk} {
 			if s.Executors[kind] == nil {
 				t.Errorf("%s has no executor for %s", name, kind)
 			}
