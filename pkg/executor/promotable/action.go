@@ -66,12 +66,16 @@ func (c *action) run(ctx context.Context) (exit int, err error) {
 	if err != nil {
 		return -1, err
 	}
-	cmd, err := c.command(ctx, c.server().Params, c.name)
+	s := c.server()
+	cmd, err := c.command(ctx, s.Params, c.name)
 	if err != nil {
 		return -1, err
 	}
 	cmd.Timeout <<= c.stretch
 	cmd.Env = append(cmd.Env, c.environment(cmd.Timeout)...)
+	if !c.isPgsql() { // it passes its own on to the server, which looks there for .pgpass
+		cmd.Env = append(cmd.Env, "HOME="+s.Home())
+	}
 	cmd.Keep = c.name == "start" || !c.isPgsql() && (c.name == "promote" || c.name == "demote" || c.operation == "stop")
 	var o executor.Outcome
 	err = standin.During(ctx, dir, c, func(ctx context.Context, env []string) {

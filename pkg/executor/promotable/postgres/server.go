@@ -71,6 +71,14 @@ func (l Layout) account() (*user.User, error) {
 	return u, nil
 }
 
+// Home returns the home directory of the database's user.
+func (l Layout) Home() string {
+	if u, err := l.account(); err == nil {
+		return u.HomeDir
+	}
+	return "/"
+}
+
 // Prepare creates the directories that the server and its repair need.
 func (l Layout) Prepare() error {
 	u, err := l.account()
