@@ -88,6 +88,8 @@ type Command struct {
 	Trusted bool
 	// Unrecorded skips the action record. It is for commands that change nothing, such as probes and monitors.
 	Unrecorded bool
+	// Expected is an exit status that is logged like 0, because it is a good answer.
+	Expected int
 	// Private restricts the output to the caller, and keeps it out of the log too.
 	Private bool
 }

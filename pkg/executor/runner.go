@@ -541,6 +541,9 @@ func (r *Runner) logEnd(c Command, out Outcome) {
 	if c.Unrecorded {
 		level = slog.LevelDebug
 	}
+	if c.Expected != 0 && out.Exit == c.Expected {
+		out.Err = nil
+	}
 	if out.Err != nil && !c.Unrecorded {
 		level = slog.LevelWarn
 	}

@@ -73,6 +73,9 @@ func (c *action) run(ctx context.Context) (exit int, err error) {
 	}
 	cmd.Timeout <<= c.stretch
 	cmd.Env = append(cmd.Env, c.environment(cmd.Timeout)...)
+	if c.name == "monitor" {
+		cmd.Expected = exitPromoted
+	}
 	if !c.isPgsql() { // it passes its own on to the server, which looks there for .pgpass
 		cmd.Env = append(cmd.Env, "HOME="+s.Home())
 	}

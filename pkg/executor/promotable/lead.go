@@ -210,7 +210,7 @@ func (l *leader) ask(ctx context.Context, v replica.View) {
 		return
 	}
 	if err := l.monitor(ctx); err != nil {
-		if l.judged = ""; ctx.Err() == nil {
+		if l.judged = ""; !errors.Is(err, context.Canceled) {
 			l.log.Warn("the agent's monitor failed on the primary", "application", l.r.Name, "cause", err.Error())
 		}
 		return

@@ -79,6 +79,9 @@ func (a app) promote(ctx context.Context) error {
 	if err := a.records.Save(a.r, executor.AppRecord{State: executor.AppStarted}); err != nil {
 		return err
 	}
+	if a.isPgsql() { // it has scored all standbys, and its post-promote only deletes attributes that nothing here sets
+		return nil
+	}
 	a.tell(ctx, others, replica.Notice{Done: true, Lists: lists})
 	if err := a.notify(ctx, "post", "promote", lists); err != nil {
 		a.log.Warn("the notification after a promotion failed", "application", a.r.Name, "cause", err.Error())
@@ -195,9 +198,9 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 func (a app) demote(ctx context.Context) {
 	if err := a.act(ctx, "demote"); err != nil {
 		a.log.Warn("the agent cannot demote the primary, so its processes are ended", "application", a.r.Name, "cause", err.Error())
-		return
+	} else if !a.isPgsql() { // without it, the next promotion only lacks a check
+		_ = a.o.Cluster.SetAttribute(a.r.Group, a.o.Runner.Node(), demotedAttribute, &copies.Value{Text: "yes", Reboot: true})
 	}
-	_ = a.o.Cluster.SetAttribute(a.r.Group, a.o.Runner.Node(), demotedAttribute, &copies.Value{Text: "yes", Reboot: true}) // only adds a check
 }
 
 // halt leaves no process of the server, and no way for it to come up writable. The caller has the turn.

@@ -1,0 +1,172 @@
+package postgres
+
+import (
+	"encoding/binary"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// debian makes a configuration in Debian's layout, for a data directory that does not exist yet.
+func debian(t *testing.T) (data, config string) {
+	root, old := t.TempDir(), debianConfigs
+	debianConfigs = root + "/etc/*/*/postgresql.conf"
+	t.Cleanup(func() { debianConfigs = old })
+	data, config = root+"/lib/main", root+"/etc/15/main/postgresql.conf"
+	write(t, root+"/etc/14/main/postgresql.conf", "data_directory = '/elsewhere'\n")
+	write(t, config, "data_directory = '"+data+"'\t# a comment\nport = 5432\n#fsync = off\nunix_socket_directories = '/run/a, /tmp'\ninclude_dir 'conf.d'\n")
+	write(t, filepath.Dir(config)+"/conf.d/own.conf", "Port=5433\ncluster_name = 'it''s'\n")
+	return data, config
+}
+
+var here = Place{Self: "node2", Nodes: []string{"node1", "node2"}, Address: "10.0.0.9"}
+
+func TestParametersFollowFromTheMachineAndTheGroup(t *testing.T) {
+	data, config := debian(t)
+	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql,
+		Params: map[string]string{"pgdata": data, "psql": "/own/psql", "node_list": "node2", "restart_on_promote": "true"}}, here)
+	for name, want := range map[string]string{"config": config, "pgport": "5433", "socketdir": "/run/a", "rep_mode": "sync", "master_ip": "10.0.0.9",
+		"node_list": "node1 node2", "restart_on_promote": "", "psql": "/own/psql", "tmpdir": data + ".holdfast/agent"} {
+		if l.Params[name] != want {
+			t.Errorf("%s is %q, want %q", name, l.Params[name], want)
+		}
+	}
+	if l.Version() != "15" || l.Settings["cluster_name"] != "it's" || l.Settings["fsync"] != "" {
+		t.Errorf("version %q, settings %v", l.Version(), l.Settings)
+	}
+}
+
+func TestAgentsOwnDirectoryIsKeptAfterAMoveFromPacemaker(t *testing.T) {
+	data := t.TempDir()
+	write(t, data+"/postgresql.conf", "include '/var/lib/pgsql/tmp/rep_mode.conf' # added by pgsql RA\n")
+	if l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data}}, here); l.Tmp != agentTmp {
+		t.Errorf("tmpdir is %s", l.Tmp)
+	}
+}
+
+func TestPgsqlmsGetsItsConnectionButNoPassword(t *testing.T) {
+	data, config := debian(t)
+	app := &cluster.ApplicationController{Agent: cluster.AgentPgsqlms, Params: map[string]string{"pgdata": data}}
+	want := "-c config_file=" + config + " -c 'primary_conninfo=host=10.0.0.9 port=5433 user=postgres application_name=node2'"
+	if got := Find(app, here).Params["start_opts"]; got != want {
+		t.Errorf("start_opts is %s", got)
+	}
+	write(t, data+"/postgresql.auto.conf", `primary_conninfo = 'host=db password=''a b'' application_name=node1'`)
+	l := Find(app, here)
+	conninfo, env := l.source()
+	if strings.Contains(l.Params["start_opts"]+conninfo, "password") || fmt.Sprint(env) != "[PGPASSWORD=a b]" {
+		t.Errorf("start_opts %q, connection %q, variables %q", l.Params["start_opts"], conninfo, env)
+	}
+}
+
+func TestBootStartAndOverriddenSettingsAreFound(t *testing.T) {
+	data, config := debian(t)
+	old := units
+	units = t.TempDir()
+	t.Cleanup(func() { units = old })
+	write(t, data+"/postgresql.auto.conf", "synchronous_standby_names = ''\n")
+	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data}}, here)
+	if got := l.Overridden(); fmt.Sprint(got) != "[synchronous_standby_names]" {
+		t.Errorf("overridden: %v", got)
+	}
+	for _, step := range []struct{ file, text, says string }{
+		{filepath.Dir(config) + "/start.conf", "# manual: by hand\nauto\n", "start.conf"},
+		{filepath.Dir(config) + "/start.conf", "manual\n", ""},
+		{units + "/multi-user.target.wants/postgresql@15-main.service", "", "the unit"},
+	} {
+		write(t, step.file, step.text)
+		if what, _ := l.BootStart(); !strings.Contains(what, step.says) || step.says == "" && what != "" {
+			t.Errorf("after writing %q to %s: %q", step.text, step.file, what)
+		}
+	}
+}
+
+func TestDiagnosis(t *testing.T) {
+	const segment = 16 << 20
+	const history = "00000003.history|1\t0/3000100\tno recovery target specified\n\n2\t0/5000000\tno recovery target specified\n"
+	for name, c := range map[string]struct {
+		at       position
+		timeline uint64
+		oldest   string
+		want     Need
+	}{
+		"behind the fork":            {position{1, 0x3000000, false, segment}, 3, "0000000000000003", Nothing},
+		"demoted at the fork":        {position{1, 0x3000100, true, segment}, 3, "0000000000000003", Nothing},
+		"past the fork":              {position{1, 0x3000101, true, segment}, 3, "0000000000000003", Rewind},
+		"on the primary's timeline":  {position{3, 0x9000000, false, segment}, 3, "", Nothing},
+		"WAL is gone":                {position{3, 0x6ffffff, false, segment}, 3, "0000000000000007", NewCopy},
+		"WAL since the fork is gone": {position{2, 0x9000000, true, segment}, 3, "0000000000000006", NewCopy},
+		"promoted to the same":       {position{3, 0x9000000, true, segment}, 3, "", NewCopy},
+		"on a later timeline":        {position{4, 0x9000000, false, segment}, 3, "", NewCopy},
+	} {
+		if got := diagnose(c.at, c.timeline, history, c.oldest); got.Need != c.want {
+			t.Errorf("%s: %+v, want %d", name, got, c.want)
+		}
+	}
+}
+
+// The server is a stand-in: a shell under the name postgres.
+func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
+	d, program := Directory(t.TempDir()), filepath.Join(t.TempDir(), "postgres")
+	if err := os.Symlink("/bin/sh", program); err != nil {
+		t.Fatal(err)
+	}
+	server := exec.Command(program, "-c", "echo; read x")
+	server.Dir = string(d)
+	in, _ := server.StdinPipe()
+	out, _ := server.StdoutPipe()
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	_, _ = out.Read(make([]byte, 1))
+	go server.Wait()
+	write(t, d.file("PG_VERSION"), "15\n")
+	for _, c := range []struct {
+		name, status string
+		pid          int
+		state        uint32
+		signal       bool
+		want         Role
+	}{
+		{"standby", "ready", server.Process.Pid, archiveRecovery, true, Standby},
+		{"starting standby", "starting", server.Process.Pid, inProduction, true, Standby},
+		{"being promoted", "ready", server.Process.Pid, archiveRecovery, false, Primary},
+		{"primary with a later signal", "ready", server.Process.Pid, inProduction, true, Primary},
+		{"single-user mode", "", -server.Process.Pid, inProduction, false, Down},
+		{"a backend is left, and the number is reused", "ready", os.Getpid(), inProduction, false, Remains},
+	} {
+		write(t, d.file("postmaster.pid"), fmt.Sprintf("%d\n\n\n\n\n\n\n%s   \n", c.pid, c.status))
+		write(t, d.file("global/pg_control"), string(binary.NativeEndian.AppendUint32(make([]byte, 16), c.state)))
+		if _ = os.Remove(d.file("standby.signal")); c.signal {
+			write(t, d.file("standby.signal"), "")
+		}
+		if got, err := d.Look(); err != nil || got.Role != c.want {
+			t.Errorf("%s: %+v, %v; want role %d", c.name, got, err, c.want)
+		}
+	}
+	if d.Secure() == nil {
+		t.Error("the lock file of a server with processes was removed")
+	}
+	if err := d.Halt(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := d.Secure(); err != nil || !exists(d.file("standby.signal")) || exists(d.file("postmaster.pid")) {
+		t.Errorf("the halted server could come up writable: %v", err)
+	}
+}
