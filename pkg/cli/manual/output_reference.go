@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/discover"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/importer"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 )
 
@@ -47,6 +48,7 @@ var outputs = []struct {
 	{"sync file_collection, verify file_collection; add, modify and delete of user and group", api.RemoteOperation{}, false},
 	{"verify cluster FILE=..., where no cluster can be asked", api.CheckReport{}, false},
 	{"describe agent, describe fence_agent", discover.Description{}, false},
+	{"import pacemaker, import keepalived", importer.Result{}, false},
 	{"explain", api.Explanation{}, false},
 	{"check", check.Checked{}, false},
 	{"simulate", scenario.Report{}, false},

@@ -175,6 +175,7 @@ func (t *translation) balancers(n *node, groups []*group) {
 			}
 		}
 	}
+	var unclear *statement
 	for _, s := range n.root.all("virtual_server", "virtual_server_group") {
 		t.refuse(s, "%s", noBalancer)
 		served := []string{s.arg(1)}
@@ -186,12 +187,16 @@ func (t *translation) balancers(n *node, groups []*group) {
 		}
 		for _, address := range served {
 			// A firewall mark or a range may stand for any address.
-			unclear := address == "fwmark" || strings.Contains(address, "-")
-			for _, g := range groups {
-				if unclear || groupOf[bareAddress(address)] == g.name {
-					t.LeaveOut(g.object(), "%s balances the load on its address", s.element())
-				}
+			if address == "fwmark" || strings.Contains(address, "-") {
+				unclear = cmp.Or(unclear, s)
+			} else if name := groupOf[bareAddress(address)]; name != "" {
+				t.LeaveOut(importer.Group(name), "%s balances the load on its address", s.element())
 			}
+		}
+	}
+	if unclear != nil {
+		for _, g := range groups {
+			t.LeaveOut(g.object(), "%s may balance the load on its address", unclear.element())
 		}
 	}
 }

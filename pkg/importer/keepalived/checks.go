@@ -98,7 +98,7 @@ func (t *translation) needsCondition(g *group, k *tracking) bool {
 
 // readWeight takes the weight from the entry of the list, or else from the block that it names.
 func (k *tracking) readWeight(entry *statement) {
-	if k.entry.keyword() == "track_file" {
+	if k.entry.keyword() == "track_file" { // The manual says the same of a process, but keepalived gives it 0.
 		k.weight = 1
 	}
 	var words []string

@@ -256,6 +256,8 @@ func TestRefusalLeavesOutTheWholeGroupAndNoOther(t *testing.T) {
 		"logic of a template":   {web("{% if x %}", "nopreempt", "{% endif %}")},
 		"quote is not closed":   {web(`notify_master "/bin/x`)},
 		"added to the priority": {"track_file f { file /f }\n" + web("track_file { f }")},
+		"line of its own":       {web("advert_int 1 track_script { x }")},
+		"write each keyword":    {web("state MASTER priority 120")},
 		"word or":               {web("virtual_routes { 10.9.0.0/16 via 10.1.1.1 or 10.1.1.2 }")},
 	} {
 		for i := range files {

@@ -7,6 +7,10 @@ var named = strings.Fields(`vrrp_instance vrrp_sync_group vrrp_script vrrp_track
 	virtual_server virtual_server_group bfd_instance interface state priority virtual_router_id router_id advert_int
 	preempt_delay unicast_src_ip mcast_src_ip interval timeout fall rise weight user script_user`)
 
+// blocks lists the keywords that have a block, apart from the lists of an instance.
+var blocks = strings.Fields(`global_defs vrrp_instance vrrp_sync_group vrrp_script vrrp_track_process vrrp_track_file
+	virtual_server virtual_server_group static_ipaddress notification_email authentication track_bfd`)
+
 // A verdict is the outcome of keywords that become nothing in the cluster file.
 type verdict struct {
 	keywords []string

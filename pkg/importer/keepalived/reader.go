@@ -12,7 +12,7 @@ import (
 
 // Limits on what parameters, loops and includes may expand to.
 const (
-	maxLines     = 100_000
+	maxLines     = 50_000
 	maxLine      = 4096 // keepalived's own is 1024
 	maxRecursion = 64
 )

@@ -91,6 +91,8 @@ func (r reporter) rest(s *statement, verdicts []verdict) {
 			r.refuse(c, "%s", c.problem)
 		case c.remark != "":
 			r.dropped(c, c.remark)
+		case verdicts != nil && crowded(c):
+			r.refuse(c, "keepalived ignores what follows this keyword's value; write each keyword on a line of its own")
 		case c.reported:
 		case used[c.keyword()] && !c.opens:
 			r.dropped(c, noEffect+"a later line has the same keyword")
@@ -99,6 +101,9 @@ func (r reporter) rest(s *statement, verdicts []verdict) {
 		}
 	}
 }
+
+// maxSpellChecks is the number of findings after which no misspellings are looked for, because that is slow.
+const maxSpellChecks = 5000
 
 func (r reporter) judge(s *statement, verdicts []verdict) {
 	known := slices.Clone(ruled)
@@ -124,11 +129,22 @@ func (r reporter) judge(s *statement, verdicts []verdict) {
 		r.refuse(s, "this is the placeholder of a template; import the files that it makes for the nodes")
 		return
 	}
-	if meant := misspelt(s.keyword(), known); meant != "" && !s.opens {
-		r.dropped(s, noEffect+"keepalived ignores this misspelling of "+meant)
-		return
+	if !s.opens && len(r.seen) < maxSpellChecks {
+		if meant := misspelt(s.keyword(), known); meant != "" {
+			r.dropped(s, noEffect+"keepalived ignores this misspelling of "+meant)
+			return
+		}
 	}
 	r.refuse(s, "this keyword is unknown here. If keepalived -t says so too, remove the line")
+}
+
+// crowded reports whether a keyword that takes a value is followed by another keyword, or by a block.
+func crowded(s *statement) bool {
+	if slices.Contains(blocks, s.keyword()) || slices.Contains(lists, s.keyword()) || !s.reported && !elsewhere(s.keyword()) {
+		return false
+	}
+	takesWords := strings.HasPrefix(s.keyword(), "notify") || slices.Contains([]string{"script", "process", "auth_pass"}, s.keyword())
+	return s.opens || !takesWords && len(s.words) > 2 && slices.ContainsFunc(s.words[2:], elsewhere)
 }
 
 // elsewhere reports whether a keyword belongs to some block.
