@@ -40,6 +40,9 @@ func CopyIs(st *api.Status, g *api.Group, node string) string {
 	}
 	switch c.Standby {
 	case api.StandbyFailed:
+		if c.State == api.CopyKept && !g.Copies.New { // that is why it has failed
+			return data
+		}
 		return "its standby has failed" + brackets(c.Detail) + "; " + data
 	case api.StandbyStopped:
 		return "its standby is stopped" + brackets(c.Detail) + "; " + data
