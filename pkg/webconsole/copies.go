@@ -57,9 +57,9 @@ func readyStandbys(g *api.Group) string {
 		}
 	}
 	if len(nodes) == 0 {
-		return ", no standby is ready"
+		return "no standby is ready"
 	}
-	return ", standby on " + strings.Join(nodes, ", ")
+	return "standby on " + strings.Join(nodes, ", ")
 }
 
 // lacksCopy reports whether a node's data keeps a group from moving there.

@@ -18,7 +18,7 @@ func replicatedShop(secondary string, standby api.Copy) api.Status {
 
 func TestCurrentStandbyIsShownAndOffered(t *testing.T) {
 	br := open(t, replicatedShop(api.GroupOnline, api.Copy{State: api.CopyCurrent, Standby: api.StandbyRunning}), func(*servertest.Backend) {})
-	br.shows("1/", "online on node1, standby on node2")
+	br.shows("1/", "online on node1", "standby on node2")
 	br.shows("1/node?n=node2", "db_rg online secondary")
 	br.shows("1/group?n=db_rg", "node1 primary", "node2 online secondary Its copy is current", "The replication is asynchronous", "Move db_rg to node2")
 }

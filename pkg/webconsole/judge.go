@@ -141,7 +141,10 @@ func (o *one) groupRow(g *api.Group) row {
 	case len(on[api.GroupReleasing]) > 0:
 		r.Sign, r.State = moving, "stopping on "+list(on[api.GroupReleasing])
 	case len(on[api.GroupOnline]) > 0:
-		r.Sign, r.State = well, "online on "+list(on[api.GroupOnline])+readyStandbys(g)
+		r.Sign, r.State = well, "online on "+list(on[api.GroupOnline])
+		if text := readyStandbys(g); text != "" { // not in the state, which is followed by the time of the start
+			notes = append(notes, text)
+		}
 	case len(on[api.GroupUnmanaged]) > 0:
 		r.Sign, r.State = warning, "unmanaged on "+list(on[api.GroupUnmanaged])
 	case len(on[api.GroupError]) > 0:
