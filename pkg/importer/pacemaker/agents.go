@@ -127,7 +127,7 @@ func heartbeatAgent(r *cib.Resource) (kind, string) {
 		switch {
 		case slices.Contains([]string{"gfs", "gfs2", "ocfs2"}, p.Text("fstype")):
 			return fileSystem, noClusterFS
-		case builtIn(r, fileSystemParams) && (!cloned || slices.Contains(networkFileSystems, p.Text("fstype"))):
+		case builtIn(r, fileSystemParams) && mountable(p.Text("device"), p.Text("fstype"), cloned):
 			return fileSystem, ""
 		}
 	case "LVM", "LVM-activate":
@@ -146,6 +146,17 @@ func heartbeatAgent(r *cib.Resource) (kind, string) {
 }
 
 var networkFileSystems = strings.Fields("nfs nfs3 nfs4 gpfs glusterfs ceph cifs lustre")
+
+// mountable reports whether Holdfast's own file systems take such a device.
+func mountable(device, fstype string, everywhere bool) bool {
+	switch {
+	case strings.HasPrefix(device, "//"):
+		return false
+	case slices.Contains(networkFileSystems, fstype):
+		return true
+	}
+	return !everywhere && (strings.HasPrefix(device, "/") || !strings.ContainsAny(device, ":/") && fstype != "zfs")
+}
 
 // builtIn reports whether a primitive asks for nothing that Holdfast's own resource lacks.
 func builtIn(r *cib.Resource, known []string) bool {

@@ -98,8 +98,8 @@ func propertyChange(name, value string) string {
 	case "start-failure-is-fatal":
 		return unless(on, "a group whose start has failed always tries its next node")
 	case "placement-strategy":
-		return unless(value == "default" || value == "utilization",
-			"a group takes the first node of its list that has room, not the emptiest or fullest one")
+		return unless(value == "default", "a group takes the first node of its list that has room for all of its resources, "+
+			"and no running group is moved to make room")
 	case "node-health-strategy":
 		return unless(value == "none", "Holdfast has no health attributes; use conditions")
 	case "priority-fencing-delay":

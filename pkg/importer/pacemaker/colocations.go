@@ -134,6 +134,8 @@ func mergeChange(c colocation) string {
 	switch {
 	case c.Score < cib.Infinity:
 		return "the wish becomes a must: they form one group"
+	case c.NoInfluence:
+		return "they form one group, which moves when either of them keeps failing"
 	case c.primary.Promotable && c.Primary.Role != cib.Promoted:
 		return "it names no role, and is taken to mean DRBD's primary"
 	}
@@ -196,7 +198,7 @@ func (t colocations) grantWish(c colocation) {
 	case d == p:
 		t.log.remark(c.Element, c.dependent, "")
 	case single(c.primary, c.Primary.Role) && single(c.dependent, c.Dependent.Role) && d.refusal == "" && p.refusal == "" &&
-		d.nodes == p.nodes && !d.avoids && c.Score > spread(d.scores, d.nodes):
+		d.nodes == p.nodes && !d.avoids && !t.countsUtilization() && c.Score > spread(d.scores, d.nodes):
 		c.dependent.dependent = true
 		merge(d, p)
 		t.log.remark(c.Element, c.dependent, mergeChange(c))
@@ -227,6 +229,9 @@ func (t colocations) keepApart(c colocation) {
 		t.separated[unitPair{d.unit, p.unit}], t.separated[unitPair{p.unit, d.unit}] = true, true
 		if mandatory {
 			d.unit.needs = append(d.unit.needs, p)
+		}
+		if mandatory && slices.ContainsFunc(d.unit.blocks, func(b *block) bool { return b.Promotable }) {
+			t.log.remark(c.Element, d, "once %s is displaced, it starts again only where its copy is current, so you may have to move %s away", d.ID, p.ID)
 		}
 	case !mandatory:
 		t.log.remark(c.Element, d, "left out, because only two groups that each run on one node can stay apart if possible")

@@ -69,7 +69,7 @@ func (t *translation) probeFor(attribute string) *probe {
 func (w *writer) conditions(u *unit) []string {
 	var names []string
 	checks := slices.Clone(u.checks)
-	for _, clone := range followed(u) {
+	for _, clone := range w.followed(u) {
 		checks = append(checks, clone.checks...)
 		if clone.blocks[0].idle() {
 			continue
@@ -77,7 +77,9 @@ func (w *writer) conditions(u *unit) []string {
 		if w.cloneConditions[clone] == "" {
 			w.cloneConditions[clone] = w.b.NewName("condition", clone.name)
 			w.def.Conditions = append(w.def.Conditions, cluster.Condition{Name: w.cloneConditions[clone], Group: clone.name, Required: true})
-			w.log.translated(clone.blocks[0].Element, importer.Group(clone.name))
+			b := clone.blocks[0]
+			w.b.Translated(importer.Element{Kind: "colocation with clone", ID: b.ID, File: w.file, Line: b.Element.Line},
+				importer.Object{Class: "condition", Name: w.cloneConditions[clone]})
 		}
 		names = append(names, w.cloneConditions[clone])
 	}
@@ -99,9 +101,9 @@ func (w *writer) conditions(u *unit) []string {
 }
 
 // followed returns the clones that must run on a unit's node, directly or for each other.
-func followed(u *unit) []*unit {
+func (w *writer) followed(u *unit) []*unit {
 	found, seen := []*unit{u}, map[*unit]bool{u: true}
-	for i := 0; i < len(found); i++ {
+	for i := 0; i < len(found) && w.cib.Spend(len(found[i].follows)); i++ {
 		for _, b := range found[i].follows {
 			if !seen[b.unit] {
 				seen[b.unit], found = true, append(found, b.unit)

@@ -15,9 +15,9 @@ type dependencies struct{ *writer }
 type graph map[*unit][]*unit
 
 // reaches reports whether one unit waits for another, directly or not.
-func (g graph) reaches(from, to *unit) bool {
+func (w dependencies) reaches(g graph, from, to *unit) bool {
 	seen := map[*unit]bool{from: true}
-	for next := []*unit{from}; len(next) > 0; next = next[1:] {
+	for next := []*unit{from}; len(next) > 0 && w.cib.Spend(1+len(g[next[0]])); next = next[1:] {
 		for _, u := range g[next[0]] {
 			if !seen[u] {
 				seen[u], next = true, append(next, u)
@@ -88,7 +88,7 @@ func (w dependencies) orders() graph {
 		if !u.imported() || u.everywhere() {
 			continue
 		}
-		for _, clone := range followed(u) { // Its condition orders the two on each node.
+		for _, clone := range w.followed(u) { // Its condition orders the two on each node.
 			if pair := (unitPair{clone, u}); clone.imported() {
 				starts[u], started[pair], stopped[pair] = append(starts[u], clone), importer.Group(u.name), importer.Group(u.name)
 			}
@@ -107,7 +107,7 @@ func (w dependencies) orders() graph {
 			w.log.translated(l.element, stopped[pair])
 		case started[pair] != nothing:
 			w.log.translated(l.element, started[pair])
-		case l.kind == optionalStart && (!first.nodes.covers(then.nodes) || w.full() || starts.reaches(first, then)):
+		case l.kind == optionalStart && (!first.nodes.covers(then.nodes) || w.full() || w.reaches(starts, first, then)):
 			w.log.changed(l.element, nothing, "left out, because Holdfast's orders always wait, and %s could wait for %s in vain", then.name, first.name)
 		default:
 			if l.kind == parentAndChild {
@@ -163,7 +163,7 @@ func (w dependencies) apartIfPossible(starts graph) {
 		case s.mandatory || !first.imported() || !second.imported():
 		case known != nothing || reversed != nothing:
 			w.log.translated(s.element, nothing)
-		case w.full() || yields.reaches(first, second) || starts.reaches(first, second):
+		case w.full() || w.reaches(yields, first, second) || w.reaches(starts, first, second):
 			w.log.changed(s.element, nothing, "left out, because %s cannot give way to %s", second.name, first.name)
 		default:
 			into := w.add(cluster.Dependency{Apart: []string{first.name, second.name}})

@@ -90,6 +90,9 @@ func (w *writer) group(u *unit, nodes []int) {
 		w.def.ResourceGroups, names = append(w.def.ResourceGroups, g), append(names, g.Name)
 	}
 	u.entry = names[0]
+	if b := u.main(); b.Kind == cib.Primitive { // The primitive itself is reported as the group's resource.
+		w.b.Translated(importer.Element{Kind: "placement of primitive", ID: b.ID, File: w.file, Line: b.Element.Line}, importer.Group(u.name))
+	}
 	if len(names) > 1 {
 		w.def.Dependencies = append(w.def.Dependencies, cluster.Dependency{SameNode: names})
 	}

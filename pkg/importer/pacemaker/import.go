@@ -23,7 +23,7 @@ func Import(cibXML importer.Input, corosyncConf *importer.Input) (*importer.Resu
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", corosyncConf.Name, err)
 	}
-	t := &translation{b: b, def: b.Def, log: newLedger(), blockOf: map[*cib.Resource]*block{},
+	t := &translation{b: b, def: b.Def, file: cibXML.Name, log: newLedger(), blockOf: map[*cib.Resource]*block{},
 		memberOf: map[*cib.Resource]*member{}, probes: map[string]*probe{}, separated: map[unitPair]bool{}}
 	t.nodes = &nodeList{b: b, log: t.log, corosync: ring}
 	if t.cib, err = cib.Read(cibXML.Text, t.nodes.choose); err != nil {
@@ -31,10 +31,12 @@ func Import(cibXML importer.Input, corosyncConf *importer.Input) (*importer.Resu
 	}
 	t.translateCluster()
 	t.analyse()
+	if t.cib.Spend(0) {
+		t.write()
+	}
 	if !t.cib.Spend(0) {
 		return nil, fmt.Errorf("%s: %w", cibXML.Name, cib.ErrTooComplex)
 	}
-	t.write()
 	t.log.report(b, t.cib.Root, cibXML.Name)
 	ring.report()
 	return b.Finish()
@@ -44,6 +46,7 @@ func Import(cibXML importer.Input, corosyncConf *importer.Input) (*importer.Resu
 type translation struct {
 	b     *importer.Builder
 	def   *cluster.Definition
+	file  string
 	cib   *cib.Config
 	log   *ledger
 	nodes *nodeList

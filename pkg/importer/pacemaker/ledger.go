@@ -124,6 +124,9 @@ func (l *ledger) report(b *importer.Builder, root *cib.Element, file string) {
 			name.ID = cmp.Or(e.Get("uname"), e.ID())
 		}
 		v := l.verdictOf(e, around)
+		if v != nil && v.into.Class == "application_monitor" { // no mere detail, because the file has an entry for it
+			name.ID, name.Within = cmp.Or(e.ID(), name.ID), ""
+		}
 		switch {
 		case v != nil:
 			record(b, name, v.outcome, v.into, strings.Join(v.texts, "; "))

@@ -116,6 +116,10 @@ func (t locations) unknownAttribute(l *cib.Location, b *block, name string) {
 		t.log.remark(l.Element, b, "left out, because with two nodes the enqueue server always fails over to its replication server")
 		return
 	}
+	if strings.HasPrefix(name, "#") {
+		t.refuse(b, l.Element, "its rule depends on %s, which Pacemaker sets while it runs", name)
+		return
+	}
 	t.refuse(b, l.Element, "its rule depends on the node attribute %s, which is not in the configuration, so a program sets it. "+
 		"Write a condition with a script instead", name)
 }

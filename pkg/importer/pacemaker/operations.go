@@ -156,6 +156,10 @@ func (w *writer) options(r *cib.Resource, group importer.Object) {
 	w.log.translated(r.Element, group)
 	w.utilization(r.Utilization, group)
 	for name, v := range r.Meta {
+		if name == "target-role" && cib.ParseRole(v.Text) == cib.Stopped {
+			w.b.Note("Some resources are stopped on purpose (target-role), but Holdfast starts every group whole. " +
+				"Take them out of the file if they must not start")
+		}
 		into := group
 		if v.From.Spare { // A default belongs to no single group.
 			into = nothing

@@ -22,10 +22,15 @@ func weight(u *unit, dimension string) int {
 	return sum
 }
 
+func (t *translation) countsUtilization() bool {
+	strategy := t.cib.Properties.Text("placement-strategy")
+	return strategy != "" && strategy != "default"
+}
+
 // chooseDimension makes the scarcest kind of utilization the nodes' capacity, because Holdfast counts only one.
 func (w *writer) chooseDimension(units []*unit) {
 	demand := map[string]int{}
-	if strategy := w.cib.Properties.Text("placement-strategy"); strategy != "" && strategy != "default" {
+	if w.countsUtilization() {
 		for _, u := range units {
 			for _, m := range u.members {
 				for name := range m.Utilization {

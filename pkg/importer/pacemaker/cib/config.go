@@ -87,6 +87,7 @@ type reader struct {
 	readRules  map[*Element]*Rule
 	resources  map[string]*Resource
 	tagged     map[string][]*Resource // by tags and by templates
+	strangeIn  map[*Element]string    // by template: what is unknown in it
 	defaults   struct{ meta, params, op []*set }
 	properties struct{ meta, op Values } // the defaults that old schemas have among the properties
 }

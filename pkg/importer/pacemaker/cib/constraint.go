@@ -47,6 +47,8 @@ type Colocation struct {
 	Score              Score
 	// NodeAttribute is set if the nodes only need the same value of it.
 	NodeAttribute string
+	// NoInfluence means that Primary does not move for the sake of Dependent.
+	NoInfluence bool
 }
 
 // An Order puts an action of one resource before an action of another.
@@ -290,14 +292,16 @@ func (c *constraint) matching(pattern string, add func(End, []string)) {
 
 func (c *constraint) colocation() {
 	e := c.e
-	e.Get("influence") // Holdfast moves a group for any of its resources.
-	e.Get("symmetrical")
+	e.Get("symmetrical") // Pacemaker ignores it.
+	noInfluence := !ParseBool(e.Get("influence"), true)
 	score, attribute := ParseScore(e.Get("score")), e.Get("node-attribute")
 	if attribute == "#uname" || attribute == "#id" {
 		attribute = ""
 	}
 	add := func(dependents, primaries []End, score Score) {
-		c.pairs(dependents, primaries, func(a, b End) { c.Colocations = append(c.Colocations, Colocation{e, a, b, score, attribute}) })
+		c.pairs(dependents, primaries, func(a, b End) {
+			c.Colocations = append(c.Colocations, Colocation{e, a, b, score, attribute, noInfluence})
+		})
 	}
 	if id := cmp.Or(e.Get("rsc"), e.Get("from")); id != "" {
 		add(c.ends(id, ParseRole(cmp.Or(e.Get("rsc-role"), e.Get("from-role"))), ""),

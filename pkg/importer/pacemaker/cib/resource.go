@@ -121,9 +121,11 @@ func IsOption(parameter string) bool {
 
 func (r *reader) readResources(conf *Element) {
 	r.Templates = section(conf, "resources", "template")
+	r.strangeIn = map[*Element]string{}
 	for _, e := range r.Templates {
 		r.tagged[e.ID()] = []*Resource{}
 		r.resource(e, nil) // so that an unused one is understood too
+		r.strangeIn[e] = e.strange()
 		spare(e)
 	}
 	for _, e := range section(conf, "resources", resourceElements...) {
@@ -181,12 +183,16 @@ func (r *reader) resource(e *Element, parent *Resource) *Resource {
 // withTemplate returns the resource's element, followed by that of its template.
 func (r *reader) withTemplate(res *Resource) []*Element {
 	e := res.Element
-	id := e.Get("template")
-	if id == "" {
+	if e.Name != "primitive" || e.Get("template") == "" {
 		return []*Element{e}
 	}
+	id := e.Get("template")
 	template := r.byID[id]
-	if template == nil || template.Name != "template" {
+	what, defined := r.strangeIn[template]
+	if what != "" {
+		res.fail(Fault{e, "its template has " + what})
+	}
+	if !defined {
 		res.fail(Fault{e, "its template " + id + " is not defined"})
 		return []*Element{e}
 	}
