@@ -238,10 +238,7 @@ func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server
 	if err := f.halt(ctx); err != nil {
 		return err
 	}
-	err := f.rejoin(ctx, s, d.Need == postgres.Rewind, func() {
-		f.log.Warn("overwriting this node's copy from the primary", "application", f.r.Name, "why", d.Why)
-		f.report(copies.Starting, "it is being copied from the primary, because "+d.Why)
-	})
+	err := f.rejoin(ctx, s, d, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
 	if err != nil {
 		return fmt.Errorf("%s, and it cannot be copied from the primary: %w", d.Why, err)
 	}

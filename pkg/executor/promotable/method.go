@@ -77,21 +77,23 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	return err
 }
 
-// rejoin overwrites this node's copy from the primary, once the log has allowed it. The caller has the turn.
-func (a app) rejoin(ctx context.Context, s postgres.Server, rewind bool, began func()) error {
+// rejoin overwrites this node's copy from the primary, once the log has allowed it. It calls asking before it
+// asks the log. The caller has the turn.
+func (a app) rejoin(ctx context.Context, s postgres.Server, d postgres.Diagnosis, asking func()) error {
 	if err := errors.Join(s.Check(), s.Prepare()); err != nil {
 		return err
 	}
 	if err := s.Reach(ctx); err != nil {
 		return fmt.Errorf("the primary cannot be reached: %w", err)
 	}
+	asking()
 	primary, err := a.o.Cluster.Overwrite(ctx, a.r.Group, a.dir.Empty() || s.HalfCopied())
 	if err != nil {
 		return err
 	}
-	began()
+	a.log.Warn("overwriting this node's copy from the primary", "application", a.r.Name, "primary", primary, "why", d.Why)
 	if a.ownMethod() {
 		return s.Overwriting(ctx, func() error { return a.callMethod(ctx, "rejoin", primary) })
 	}
-	return s.Rejoin(ctx, rewind)
+	return s.Rejoin(ctx, d.Need == postgres.Rewind)
 }
