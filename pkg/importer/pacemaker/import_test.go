@@ -415,10 +415,17 @@ func TestGroupsBeyondTheLimitsAreRefused(t *testing.T) {
 	}
 }
 
+func TestLargeCIBGivesAFileThatLoads(t *testing.T) {
+	r := mustImport(t, largeCIB(2<<20))
+	if len(r.Groups) < 400 || !strings.Contains(refusals(r), "no room for more groups") {
+		t.Errorf("%d groups; %.200s", len(r.Groups), refusals(r))
+	}
+}
+
 func BenchmarkImport2MB(b *testing.B) {
 	text := largeCIB(2 << 20)
 	for b.Loop() {
-		if r := mustImport(b, text); len(r.Groups) < 1000 {
+		if r := mustImport(b, text); len(r.Groups) < 400 {
 			b.Fatal(refusals(r))
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/importer/pacemaker/cib"
 )
 
@@ -229,59 +228,4 @@ func (t *translation) spreadRefusals() {
 			}
 		}
 	}
-}
-
-// limitSize refuses the units for which a cluster has no room.
-func (t *translation) limitSize() {
-	needed := map[*unit]int{}
-	for _, l := range t.mandatoryLinks() {
-		needed[l.then.unit]++
-	}
-	for _, set := range t.sets {
-		needed[set.tiers[0][0]]++
-	}
-	total := map[string]int{}
-	for _, u := range t.units {
-		if !u.imported() {
-			continue
-		}
-		own := u.objects()
-		own["dependencies"] += needed[u]
-		for _, class := range []string{"groups", "applications", "monitors", "addresses", "file systems", "volume groups", "dependencies"} {
-			if b := u.main(); total[class]+own[class] > cluster.MaxObjects && u.refusal == "" {
-				t.refuse(b, b.Element, "a cluster has at most %d %s", cluster.MaxObjects, class)
-			}
-		}
-		for class, n := range own {
-			if u.refusal == "" {
-				total[class] += n
-			}
-		}
-	}
-}
-
-// objects counts what the unit adds to the definition.
-func (u *unit) objects() map[string]int {
-	count, replicas := map[string]int{}, 0
-	for _, m := range u.members {
-		switch m.kind {
-		case address:
-			count["addresses"]++
-		case fileSystem:
-			count["file systems"]++
-		case volumeGroup:
-			count["volume groups"]++
-		case application, database:
-			count["applications"]++
-			count["monitors"] += len(monitorOps(m))
-		}
-		if m.kind.replicated() {
-			replicas++
-		}
-	}
-	count["groups"] = max(1, replicas)
-	if replicas > 1 {
-		count["dependencies"] = replicas
-	}
-	return count
 }
