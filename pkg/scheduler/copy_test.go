@@ -82,6 +82,9 @@ func TestFirstStartWaitsForSourceAndItsStandby(t *testing.T) {
 	if got := Queued(w.s, start)["db"].Node; got != "n2" {
 		t.Errorf("it is queued for %q", got)
 	}
+	w.standby("n2", copies.Failed)
+	w.says("db", "Its source n2 is not ready. If the data is on another node: clmgr online resource_group db NODE=n1")
+	w.refuses(state.Command{OnlineGroup: &state.OnlineGroup{Group: "db", Node: "n1"}}, "")
 	w.standby("n2", copies.Running)
 	w.want("acquire db n2")
 }

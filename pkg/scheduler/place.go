@@ -94,8 +94,8 @@ func notWanted(g *group) string {
 		return "it is suspended"
 	case g.st.Phase == state.PhaseParked:
 		return "it went offline when the cluster services of its node were stopped; it starts again when a node of its list joins"
-	case g.st.Phase == state.PhaseError:
-		return inError(g)
+	case g.st.Phase == state.PhaseError && !g.retries:
+		return backoff.Sentence(g.st)
 	}
 	return ""
 }

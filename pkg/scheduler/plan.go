@@ -22,12 +22,8 @@ const (
 	OpTimer   = decision.Timer
 )
 
-// A Note says why a group is not where a policy wants it. Node is empty when it is about the whole group.
-type Note struct {
-	Group    string `json:"group"`
-	Node     string `json:"node,omitempty"`
-	Sentence string `json:"sentence"`
-}
+// A Note says why a group is not where a policy wants it.
+type Note = decision.Note
 
 // A Result is a plan.
 type Result struct {

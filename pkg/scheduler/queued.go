@@ -8,10 +8,7 @@ import (
 )
 
 // A Start is a pending start of a group.
-type Start struct {
-	Node   string
-	Reason string // what it waits for, or else why it starts there
-}
+type Start = rehearsal.Start
 
 // Queued returns the groups that the cluster will start unaided if all work in progress succeeds: those between their
 // stop on one node and their start on the next, and those waiting for a group that is starting. It lets operators and
@@ -30,25 +27,8 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 	if len(v.Definition.Conditions) > 0 {
 		plan = hastyPlan(v, now)
 	}
-	out, r := map[string]Start{}, rehearsal.Run{State: v, Now: now}
-	// In the longest chain each group stops after the one before it, and then starts after it.
-	for range 2*len(v.Definition.ResourceGroups) + 2 {
-		before := r.State
-		for _, d := range plan.Decisions {
-			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == OpAcquire && !known {
-				start := Start{Node: d.Node, Reason: waits[d.Group]}
-				if start.Reason == "" {
-					start.Reason = d.Reason
-				}
-				out[d.Group] = start
-			}
-		}
-		if r.Finish(); r.State == before {
-			break
-		}
-		plan = hastyPlan(r.State, now)
-	}
-	return out
+	r := rehearsal.Run{State: v, Now: now}
+	return r.Starts(plan.Decisions, waits, func(next *state.State) []Decision { return hastyPlan(next, now).Decisions })
 }
 
 // hastyPlan is like Plan, but no start waits for the report of a condition.

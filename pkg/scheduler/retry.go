@@ -53,28 +53,8 @@ func (m *model) instanceInError(inst *state.Instance) string {
 
 // lookAtRetry decides whether a group in ERROR is retried now or, if not, when.
 func (m *model) lookAtRetry(g *group) {
-	r := g.st.Retry
-	switch {
-	case g.def.Concurrent():
-	case g.st.Phase != state.PhaseError:
-		g.retries = r != nil && !r.At.IsZero()
-	case r == nil: // given up by a leader without retry support
-		g.retries = !m.old && !backoff.Never(g.def, g.st)
-	case r.At.IsZero():
-	case backoff.Due(r, m.now):
-		g.retries = true
-	default:
-		m.wake(r.At)
+	var at time.Time
+	if g.retries, at = backoff.Retries(g.def, g.st, m.now, m.old); !at.IsZero() {
+		m.wake(at)
 	}
-}
-
-// inError returns what a group in ERROR waits for, or "" if it is retried now.
-func inError(g *group) string {
-	switch r := g.st.Retry; {
-	case g.retries:
-		return ""
-	case r != nil && !r.At.IsZero():
-		return "it is in ERROR; the cluster tries again at " + r.At.UTC().Format(time.RFC3339) + ". To try now: clmgr clear resource_group " + g.def.Name
-	}
-	return "it is in ERROR until a node of its list joins, or until clmgr clear, online or move"
 }

@@ -182,7 +182,7 @@ func (s *State) unsafeDefinition(d *cluster.Definition, keep bool) string {
 			}
 		}
 	}
-	if why := copies.Endangered(s.Definition, d, s.copiesOf, func(group string) []string { return heldNodes(s.Groups[group]) }); why != "" {
+	if why := copies.Endangered(s.Definition, d, copiesIn(s), func(group string) []string { return heldNodes(s.Groups[group]) }); why != "" {
 		return why
 	}
 	if keep {
@@ -214,7 +214,7 @@ func (s *State) holdsAnything(node string) bool {
 
 // install makes the definition the current one, and fits nodes, groups and timers to it.
 func (t *tx) install(d *cluster.Definition) {
-	old, sets, waiting := t.s.Definition, copies.Fit(t.s.Definition, d, t.s.copiesOf), withStandbys(t.s)
+	old, sets, waiting := t.s.Definition, copies.Fit(t.s.Definition, d, copiesIn(t.s)), withStandbys(t.s)
 	t.s.Definition = d
 	t.s.DefinitionVersion++
 	t.ownNodes()

@@ -95,8 +95,11 @@ func fitCopies(t *tx, sets map[string]*copies.Set, waiting []string) {
 func withStandbys(s *State) []string {
 	return slices.DeleteFunc(s.NodeNames(), func(node string) bool {
 		return s.Nodes[node].Services != ServicesStopping ||
-			!slices.ContainsFunc(s.GroupNames(), func(group string) bool { return s.copiesOf(group).IsActive(node) })
+			!slices.ContainsFunc(s.GroupNames(), func(group string) bool { return s.Groups[group].Copies.IsActive(node) })
 	})
 }
 
-func (s *State) copiesOf(group string) *copies.Set { return s.Groups[group].Copies }
+// copiesIn returns a function that finds a group's copies.
+func copiesIn(s *State) func(group string) *copies.Set {
+	return func(group string) *copies.Set { return s.Groups[group].Copies }
+}

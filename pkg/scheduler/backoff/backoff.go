@@ -80,3 +80,29 @@ func OldestFirst(v *state.State, groups, nodes []int) []int {
 	slices.SortStableFunc(out, func(a, b int) int { return failed(a).Compare(failed(b)) })
 	return out
 }
+
+// Retries reports whether an exclusive group is being retried. If its retry is still to come, at says when. old means
+// that some daemon does not support retries.
+func Retries(d *cluster.ResourceGroup, g *state.Group, now time.Time, old bool) (retries bool, at time.Time) {
+	switch r := g.Retry; {
+	case d.Concurrent():
+	case g.Phase != state.PhaseError:
+		retries = r != nil && !r.At.IsZero()
+	case r == nil: // given up by a leader without retry support
+		retries = !old && !Never(d, g)
+	case r.At.IsZero():
+	case Due(r, now):
+		retries = true
+	default:
+		at = r.At
+	}
+	return retries, at
+}
+
+// Sentence says what a group in ERROR waits for.
+func Sentence(g *state.Group) string {
+	if r := g.Retry; r != nil && !r.At.IsZero() {
+		return "it is in ERROR; the cluster tries again at " + r.At.UTC().Format(time.RFC3339) + ". To try now: clmgr clear resource_group " + g.Name
+	}
+	return "it is in ERROR until a node of its list joins, or until clmgr clear, online or move"
+}

@@ -60,3 +60,10 @@ func (d Decision) Command() state.Command {
 	}
 	panic("scheduler: a decision of kind " + string(d.Op))
 }
+
+// A Note says why a group is not where a policy wants it. Node is empty when it is about the whole group.
+type Note struct {
+	Group    string `json:"group"`
+	Node     string `json:"node,omitempty"`
+	Sentence string `json:"sentence"`
+}

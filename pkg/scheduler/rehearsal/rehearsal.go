@@ -2,8 +2,10 @@
 package rehearsal
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/decision"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
@@ -53,4 +55,30 @@ func (r *Run) Finish() {
 				Generation: i.Generation, Outcome: outcome, Applied: r.State.Index}})
 		}
 	}
+}
+
+// A Start is a pending start of a group.
+type Start struct {
+	Node   string
+	Reason string // what it waits for, or else why it starts there
+}
+
+// Starts carries out the decisions, and then those of plan until nothing changes. It returns the first start of each
+// group. waits says what the groups wait for now.
+func (r *Run) Starts(decisions []decision.Decision, waits map[string]string, plan func(*state.State) []decision.Decision) map[string]Start {
+	out := map[string]Start{}
+	// In the longest chain each group stops after the one before it, and then starts after it.
+	for range 2*len(r.State.Definition.ResourceGroups) + 2 {
+		before := r.State
+		for _, d := range decisions {
+			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == decision.Acquire && !known {
+				out[d.Group] = Start{Node: d.Node, Reason: cmp.Or(waits[d.Group], d.Reason)}
+			}
+		}
+		if r.Finish(); r.State == before {
+			break
+		}
+		decisions = plan(r.State)
+	}
+	return out
 }

@@ -3,6 +3,7 @@
 package replicas
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -117,6 +118,9 @@ func Stands(v *state.State, name string) *Standstill {
 		out.Sentence, out.Command = "its mirrored disk is not formatted yet", "clmgr format mirrored_disk "+r.Name
 	case out.Unnamed:
 		out.Sentence, out.Command = "name the node that has the data", "clmgr online resource_group "+name+" NODE=NAME"
+	case s.IsNew() && !copies.IsMirror(r):
+		out.Sentence = "its source " + s.Chosen + " is not ready. If the data is on another node"
+		out.Command = "clmgr online resource_group " + name + " NODE=" + cmp.Or(out.Next, "NAME")
 	case len(out.Newest) == 0:
 		out.Sentence = "it is not known which copy has the newest data. Look at the copies, and name the best one"
 		out.Command = "clmgr confirm data_loss " + name + " NODE=NAME"
