@@ -112,7 +112,7 @@ func propertyChange(name, value string) string {
 	if slices.Contains(internalProperties, name) {
 		return "left out, because it only concerns Pacemaker's own daemons"
 	}
-	return "left out, because it is no option of Pacemaker; an agent or a tool may keep its state there"
+	return "left out, because it is not an option of Pacemaker; an agent or a tool may keep its state there"
 }
 
 // translateAlert makes a notification of Pacemaker's sample alert for mail. Other programs expect its variables.

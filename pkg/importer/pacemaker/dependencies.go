@@ -108,7 +108,7 @@ func (w dependencies) orders() graph {
 		case started[pair] != nothing:
 			w.log.translated(l.element, started[pair])
 		case l.kind == optionalStart && (!first.nodes.covers(then.nodes) || w.full() || w.reaches(starts, first, then)):
-			w.log.changed(l.element, nothing, "left out, because Holdfast's orders always wait, and %s could wait for %s in vain", then.name, first.name)
+			w.log.changed(l.element, nothing, "left out, because Holdfast's orders always wait, and %s could not start while %s is unable to", then.name, first.name)
 		default:
 			if l.kind == parentAndChild {
 				started[pair] = w.add(cluster.Dependency{Parent: first.name, Child: then.entry})

@@ -79,7 +79,7 @@ func (t fencing) read(r *cib.Resource, b *block) *fence {
 	case r.Type == "external/ipmi":
 		f.agent = "fence_ipmilan"
 	case !strings.HasPrefix(r.Type, "fence_") || r.Type == "fence_legacy" || strings.ContainsAny(r.Type, "/ "):
-		t.log.leftOut(r.Element, "left out, because it is no agent of fence-agents. The nodes' watchdogs prove a death instead; "+
+		t.log.leftOut(r.Element, "left out, because it is not an agent of fence-agents. The nodes' watchdogs prove a death instead; "+
 			"without them, add a fence device (docs/fencing.md)")
 		return nil
 	}
@@ -146,7 +146,7 @@ func (t fencing) topology(byID map[string]*fence) map[*fence]nodeSet {
 			f := byID[strings.TrimSpace(id)]
 			switch {
 			case f == nil:
-				t.log.changed(l.Element, nothing, "%s is no fence device of the cluster file, so the level does without it", id)
+				t.log.changed(l.Element, nothing, "%s is not a fence device of the cluster file, so the level does without it", id)
 				continue
 			case slices.Contains(storageAgents, f.agent):
 				t.log.changed(l.Element, nothing, "%s takes disks away, which Holdfast does beside the levels", id)

@@ -171,7 +171,7 @@ func TestTranslations(t *testing.T) {
 		{name: "one-way orders", cib: cibOf(job("x")+job("y")+job("z"), before("x", "y", `symmetrical="false"`)+before("z", "y", `first-action="stop" symmetrical="false"`)),
 			want: []string{"{start: y, after: x}", "{stop: y, after: z}"}},
 		{name: "optional order that would block", cib: cibOf(job("x")+job("y"), before("x", "y", `score="0"`)+`<rsc_location rsc="x" node="a" score="-INFINITY"/>`),
-			want: []string{"!dependencies"}, changed: "in vain"},
+			want: []string{"!dependencies"}, changed: "could not start"},
 		{name: "optional circle", cib: cibOf(job("x")+job("y"), before("x", "y", "")+before("y", "x", `kind="Optional"`)),
 			want: []string{"{parent: x, child: y}", "!after:"}},
 		{name: "clones start in turn on a node that joins",

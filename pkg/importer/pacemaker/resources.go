@@ -30,7 +30,7 @@ func (w *writer) serviceIP(m *member) importer.Object {
 	if mask = cmp.Or(p.Text("cidr_netmask", "netmask"), mask); mask != "" {
 		if ip.Prefix = prefixLength(mask); ip.Prefix == 0 || ip.Prefix > max(32, addr.BitLen()) {
 			ip.Prefix = 0
-			w.log.changed(p.Find("cidr_netmask", "netmask", "ip").From, into, "it is no valid mask, so that of the node's own address is used")
+			w.log.changed(p.Find("cidr_netmask", "netmask", "ip").From, into, "it is not a valid mask, so that of the node's own address is used")
 		}
 	}
 	if nic, _, _ := strings.Cut(p.Text("nic"), ":"); cluster.IsInterface(nic) && !slices.Contains(m.Varying, "nic") {
