@@ -75,7 +75,7 @@ func (w *writer) fileSystem(m *member) importer.Object {
 	case strings.HasPrefix(f.Device, "/"):
 		f.Device = w.device(m, path.Clean(f.Device), into)
 	default:
-		f.Device = w.b.FillIn(into, "/dev/disk/by-id/"+into.Name, "its device, because the CIB has %q", f.Device)
+		f.Device = w.b.FillIn(into, "/dev/vg0/"+into.Name+"_data", "its device, because the CIB has %q", f.Device)
 	}
 	if p.Text("run_fsck") == "no" {
 		f.Check = "none"

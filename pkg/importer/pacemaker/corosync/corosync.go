@@ -1,4 +1,4 @@
-// Package corosync reads corosync.conf.
+// Package corosync reads corosync.conf into a list of settings, each with its sections and its line.
 package corosync
 
 import (
