@@ -284,9 +284,10 @@ func (x *Units) takeOver(ctx context.Context, r executor.Resource, name string) 
 }
 
 // reload makes systemd reread the unit's files, if it has not done so already by forgetting an inactive, unreferenced
-// unit. A reload reads all of the machine's units, and is slow.
+// unit. A reload reads all of the machine's units, and is slow. systemd does not notice the first drop-in of a unit
+// that runs, so that one is always reloaded.
 func (x *Units) reload(ctx context.Context, r executor.Resource) error {
-	if u, err := x.show(ctx, r); err != nil || !u.outdated {
+	if u, err := x.show(ctx, r); err != nil || !u.outdated && u.active != "active" {
 		return err
 	}
 	return x.systemctl(ctx, r, "daemon-reload", askTimeout*3).Err

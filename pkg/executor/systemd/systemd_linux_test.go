@@ -175,6 +175,16 @@ func TestUnits(t *testing.T) {
 		check(t, err)
 		return strings.TrimSpace(string(out))
 	}
+	t.Run("a running unit gets the drop-in only when it is handed over", func(t *testing.T) {
+		r := m.daemon(t, "found", "Restart=always")
+		check(t, exec.CommandContext(t.Context(), m.systemctl, "start", "found").Run())
+		expect(t, x.Probe(t.Context(), r), executor.Running, "")
+		before := show(t, "Restart", "found")
+		expect(t, x.Probe(executor.WithHandover(t.Context()), r), executor.Running, "")
+		if now := show(t, "Restart", "found"); before != "always" || now != "no" {
+			t.Errorf("Restart was %s, and is %s", before, now)
+		}
+	})
 	t.Run("systemd does not restart what the cluster runs, and does so again afterwards", func(t *testing.T) {
 		r := m.daemon(t, "restarts", "Restart=always\nRestartSec=50ms")
 		expect(t, x.Start(t.Context(), r), executor.Running, "started in")
