@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -20,4 +21,11 @@ func (m *member) openOperations() {
 // fit implements operate.Fit.
 type fit struct{ m *member }
 
-func (f fit) Fits(ctx context.Context, c api.DefinitionChange) error { return f.m.fits(ctx, c) }
+func (f fit) Fits(ctx context.Context, c api.DefinitionChange) error {
+	if d, err := define.Decode(c.File, c.YAML); err == nil { // fits reports one that is not valid
+		if err := f.m.adoption.Fits(d); err != nil {
+			return err
+		}
+	}
+	return f.m.fits(ctx, c)
+}

@@ -103,6 +103,19 @@ func TestFoundGroupIsNotStartedElsewhereBeforeItsNodeIsArmed(t *testing.T) {
 	})
 }
 
+func TestRunningGroupIsAddedToUnmanagedCluster(t *testing.T) {
+	inBubble(t, options{groups: []string{"g1 n1 n2 n3"}}, func(r *rig) {
+		r.startElsewise("n2", "g2", "ip", "fs", "app")
+		r.do(api.Request{Op: api.OpStop, Manage: api.ManageUnmanage})
+		r.options.groups, r.groups["g2"] = append(r.options.groups, "g2 n1 n2 n3"), []string{"g2_ip", "g2_fs", "g2_app"}
+		must(t, r.define("n1", r.definition()))
+		time.Sleep(10 * time.Second)
+		r.do(api.Request{Op: api.OpStart})
+		r.settle(10 * time.Second)
+		r.leftRunning("g2", "n2")
+	})
+}
+
 func TestFirstStartIsRefusedForGroupThatLacksItsDisk(t *testing.T) {
 	beforeFirstStart(t, options{groups: []string{"g1 n1 n2 n3"}}, func(r *rig) { r.startElsewise("n2", "g1", "ip", "app") }, func(r *rig) {
 		reply, err := r.try(api.Request{Op: api.OpStart})

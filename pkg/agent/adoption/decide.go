@@ -108,6 +108,9 @@ func twice(g *cluster.ResourceGroup, nodes []string, surveys map[string]survey) 
 // unfit says why a node cannot keep a group, or returns "". A group that runs in part is kept only if its start just
 // has to go on, so that nothing is started beneath something that runs.
 func unfit(g *cluster.ResourceGroup, node string, s survey) string {
+	if len(g.MirroredDisks) > 0 {
+		return fmt.Sprintf("group %s runs on node %s, and a group with a mirrored disk cannot be taken over while it runs. Stop it, and try again", g.Name, node)
+	}
 	things := s.Groups[g.Name]
 	for _, t := range things {
 		if !t.runs() && (t.Status != executor.Stopped || slices.ContainsFunc(things, func(o thing) bool { return o.Stage > t.Stage && o.there() })) {

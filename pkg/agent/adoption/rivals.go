@@ -2,8 +2,10 @@ package adoption
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/rival"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
@@ -29,6 +31,23 @@ func (a *Adoption) Start() {
 			pause = min(max(rivalsEvery, rivalsShare*a.Now().Sub(began)), time.Minute)
 		}
 	})
+}
+
+// Fits refuses a definition that adds a group of another manager while cluster services run on one of the group's nodes,
+// because those would stop the service and start it again. Each node of that manager has its whole configuration.
+func (a *Adoption) Fits(d *cluster.Definition) error {
+	claims, _ := rival.Find(a.needs.Root, d) // a concern says if they cannot be read
+	return addsClaimed(a.View(), d, claims)
+}
+
+func addsClaimed(view *state.State, d *cluster.Definition, claims []rival.Claim) error {
+	for _, c := range claims {
+		if c.Runs && view.Group(c.Group) == nil && slices.ContainsFunc(d.Group(c.Group).Nodes, func(n string) bool { return view.Node(n).Up() }) {
+			return api.Errorf(api.CodeRefused, "nothing was changed, because %s. Adding the group now would stop that service. To take it over, "+
+				"run clmgr offline cluster MANAGE=unmanage, repeat this command, and run clmgr online cluster", c.Sentence())
+		}
+	}
+	return nil
 }
 
 // Rivals describes, for a verification, the other managers that could act on a definition's resources on this node.

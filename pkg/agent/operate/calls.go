@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Do answers api.CallRequest.
@@ -29,6 +31,10 @@ func (o *Operations) adopt(ctx context.Context, r api.Request) (refused string, 
 	}
 	if err := unknownNames(o.View(), r); err != nil {
 		return "", err
+	}
+	start := &state.Command{NodeServices: &state.NodeServices{Nodes: r.Nodes, Start: state.StartAuto}}
+	if o.View().SetAnew(start); scheduler.Admit(o.View(), start, o.Wall()).Refused != "" {
+		return "", nil // the leader refuses it, so nothing must change
 	}
 	return a.Prepare(ctx, r.Nodes)
 }
