@@ -30,7 +30,14 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	s.room, all = bootRoom(t, hardware.Options{Machines: 3, Isolated: true})
 	s.nodes = all[:2]
 	node1, node2 := all[0], all[1]
-	t.Cleanup(s.logFailure)
+	defer func() { // before the machines lose their context
+		for _, m := range s.nodes {
+			if t.Failed() {
+				out, _ := m.try("sh", "-c", "clmgr query events TAIL=12; clmgr check; tail -n 8 /var/log/postgresql/*.log")
+				t.Logf("%s:\n%s", m.name, out)
+			}
+		}
+	}()
 	newPackages(t, all...)
 	prepare(s.nodes...)
 	together(all, func(m *machine) {

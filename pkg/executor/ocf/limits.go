@@ -20,6 +20,12 @@ var onlyForPacemaker = strings.Fields(`ClusterMon NodeUtilization SysInfo azure-
 // Limits lists the features of an agent that do not work under Holdfast; script is the agent's text. An error means
 // that the agent cannot be used at all.
 func Limits(name cluster.AgentName, m *Meta, script []byte) (notes []string, err error) {
+	switch name.String() {
+	case cluster.AgentPgsql:
+		return []string{"it runs as one plain instance, or with standbys if PROMOTABLE is true; rep_mode needs that"}, nil
+	case cluster.AgentPgsqlms:
+		return []string{"it needs PROMOTABLE=true"}, nil
+	}
 	if err := refusePromotable(name, m, nil); err != nil {
 		return nil, err
 	}

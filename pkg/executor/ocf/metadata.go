@@ -228,6 +228,9 @@ func refusePromotable(name cluster.AgentName, m *Meta, params map[string]string)
 		return nil
 	}
 	const then = "; run it with start and stop scripts, which start its full role, or leave the promotion to its own replication manager"
+	if name.String() == cluster.AgentPgsqlms || name.String() == cluster.AgentPgsql && slices.Contains([]string{"sync", "async"}, params["rep_mode"]) {
+		return fmt.Errorf("%s is a promotable agent here; set PROMOTABLE=true to run it with standbys", name)
+	}
 	hot, plain := unpromoted[name.Type]
 	if name.Class != cluster.AgentOCF || name.Provider != "heartbeat" || !plain {
 		return fmt.Errorf("%s is a promotable agent. Its instances start in a lesser role until one of them is promoted, but Holdfast does not promote instances%s", name, then)

@@ -138,7 +138,7 @@ func (c *action) environment(limit time.Duration) []string {
 
 func (c *action) Facts() standin.Facts {
 	v := c.view()
-	return standin.Facts{Resource: c.r.Name, Self: c.o.Runner.Node(), Nodes: v.Nodes, Promoted: v.Holder}
+	return standin.Facts{Resource: c.r.Name, Self: v.Self, Nodes: v.Nodes, Promoted: v.Holder}
 }
 
 // Score answers 1 for a node that the agent has not judged yet. pgsql writes a score only if it can read a different one.

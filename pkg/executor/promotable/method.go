@@ -60,7 +60,7 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	if err := a.recoverPrimary(ctx, s); err != nil {
 		return err
 	}
-	if self := []string{a.o.Runner.Node()}; !a.isPgsql() && a.dir.CrashedStandby() { // its start refuses that, but this starts it
+	if self := []string{a.view().Self}; !a.isPgsql() && a.dir.CrashedStandby() { // its start refuses that, but this starts it
 		c := &action{app: a, name: "notify", phase: "pre", operation: "stop", stretch: stretch,
 			lists: map[string][]string{"slave": self, "stop": self, "start": self}}
 		if _, err := c.run(ctx); err != nil {

@@ -107,7 +107,7 @@ func (a app) synchronous() bool { return a.r.App.RepMode() == "sync" }
 
 // server reads the server's configuration, which a new copy or an administrator may have changed since the last call.
 func (a app) server() postgres.Server {
-	place := postgres.Place{Self: a.o.Runner.Node(), Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
+	place := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
 	return postgres.Server{Layout: postgres.Find(a.r.App, place), Runner: a.o.Runner, Scope: executor.ScopeOf(a.r)}
 }
 

@@ -35,7 +35,7 @@ func (h *holder) Stale(_ context.Context, _, node, _ string) (func(), error) {
 }
 
 func newApp(t *testing.T, c replica.Cluster) app {
-	run, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "a", CgroupRoot: "none"})
+	run, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), CgroupRoot: "none"})
 	if err != nil {
 		t.Fatal(err)
 	}

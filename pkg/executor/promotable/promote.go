@@ -199,7 +199,7 @@ func (a app) demote(ctx context.Context) {
 	if err := a.act(ctx, "demote"); err != nil {
 		a.log.Warn("the agent cannot demote the primary, so its processes are ended", "application", a.r.Name, "cause", err.Error())
 	} else if !a.isPgsql() { // without it, the next promotion only lacks a check
-		_ = a.o.Cluster.SetAttribute(a.r.Group, a.o.Runner.Node(), demotedAttribute, &copies.Value{Text: "yes", Reboot: true})
+		_ = a.o.Cluster.SetAttribute(a.r.Group, a.view().Self, demotedAttribute, &copies.Value{Text: "yes", Reboot: true})
 	}
 }
 
