@@ -185,7 +185,7 @@ func (m *member) openParts() (err error) {
 		return err
 	}
 	m.openConnections()
-	if err = m.openStandbys(); err != nil {
+	if m.standbys, err = newStandbys(m); err != nil {
 		return err
 	}
 	m.openWorker()

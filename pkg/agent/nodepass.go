@@ -52,7 +52,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	}
 	m.watchdog.Reconcile(view, now)
 	m.watchdog.ReconcileNote(now)
-	m.resetIfFrozen(now)
+	resetIfFrozen(m, now)
 	if n.renewing {
 		return // nothing runs here, and nothing may start under the life that is ending
 	}

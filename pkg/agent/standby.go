@@ -5,15 +5,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// openStandbys wires up package standby.
-func (m *member) openStandbys() (err error) {
-	m.standbys, err = standby.New(m.Member, standby.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner})
-	return err
+// newStandbys wires up package standby.
+func newStandbys(m *member) (*standby.Standbys, error) {
+	return standby.New(m.Member, standby.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner})
 }
 
 // resetIfFrozen resets this node if it must release its groups and cannot, because a mirrored disk holds its I/O. Only
 // a commit would thaw the disk, and a node without a lease or a network can make none.
-func (m *member) resetIfFrozen(now lease.Instant) {
+func resetIfFrozen(m *member, now lease.Instant) {
 	if !m.watchdog.LeaseEnds(now, 0) && !m.watchdog.CutOff() {
 		return
 	}
