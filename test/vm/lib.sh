@@ -32,6 +32,7 @@ is() { if [ "$1" = "$2" ]; then ok "$3"; else fail "$3: it is \"$1\" and not \"$
 # machines DISK,... [COMMAND]: two machines with the product's programs on /dev/vdb and these disks after it. The command runs there at each
 # boot, before the daemons. SECONDS of heartbeat= are the watchdog device's timeout. With TARGET=disk,... these
 # come by iSCSI, as /dev/disk, from a third machine: QEMU's own disks know no reservations. The file EXTRA appears in /prog.
+# With OWN=name, machine N also gets the disk nameN.
 machines() {
   ./vm down
   if [ -n "${TARGET:-}" ]; then
@@ -41,9 +42,9 @@ machines() {
   rm -rf "$prog" && mkdir -p "$prog" "$VMLAB/disks" && cp "$BIN"/{clstrmgrd,clworker,cldeadman,clmgr} "$VMLAB/vmagent" "$prog" && ln -s clmgr "$prog/clRGinfo"
   cp -r ../../deploy/examples/types "$prog/types"
   [ -z "${EXTRA:-}" ] || cp "$EXTRA" "$prog"
-  rm -f "$VMLAB/disks/prog.raw" && mke2fs -q -t ext4 -O ^has_journal -d "$prog" "$VMLAB/disks/prog.raw" 96M >/dev/null
+  rm -f "$VMLAB/disks/prog.raw" && mke2fs -q -t ext4 -O ^has_journal -d "$prog" "$VMLAB/disks/prog.raw" 192M >/dev/null
   for n in 1 2; do
-    ./vm start $n "prog,$1" || give_up "machine $n does not start"
+    ./vm start $n "prog,$1${OWN:+,$OWN$n}" || give_up "machine $n does not start"
     T=150 on $n "mkdir -p /etc/holdfast /root/app && echo 'name: n$n' >/etc/holdfast/node.yaml && cat >/root/boot <<'X' && chmod 755 /root/boot && /root/boot
 #!/bin/bash
 modprobe -a dm-mod xfs && modprobe i6300esb heartbeat=${WATCHDOG:-15}
