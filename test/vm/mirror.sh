@@ -13,13 +13,13 @@ cd "$(dirname "$0")" || exit 1
 export VMBOOT=600 VMMEM=400 T=300
 CUTS=${CUTS:-20} SEED=${SEED:-$$} EXTRA=guest/ledger
 RANDOM=$SEED
-consoles=("$VMLAB"/run/{1,2}.console)
+consoles=("$VMLAB"/run/{1,2}.console) witness=/run/holdfast-witness/vm/clstrmgrd.sock
 
 # eventually WHAT COMMAND...: asks seldom, because each question takes processor time from the daemons.
 eventually() {
   local end=$((SECONDS + ${PATIENCE:-400}))
   until "${@:2}" >/dev/null 2>&1; do
-    [ $SECONDS -lt $end ] || { on 3 'clmgr check -v'; give_up "waited in vain: $1"; }
+    [ $SECONDS -lt $end ] || { on 3 "HOLDFAST_SOCKET=$witness clmgr check -v"; give_up "waited in vain: $1"; }
     sleep 2
   done
   ok "$1"
@@ -46,7 +46,7 @@ type_section() {
 
 # The witness is asked, because it never loses its power.
 group=shop_rg
-states() { on 3 "clRGinfo -s $group" | cut -d: -f2,3; }
+states() { on 3 "HOLDFAST_SOCKET=$witness clRGinfo -s $group" | cut -d: -f2,3; }
 is_in() { states | grep -qx "$2:n$1"; }
 # mirrored: the group is online, and the other copy is current. It sets holder and standby.
 mirrored() {
