@@ -188,7 +188,8 @@ X
       drbdadm create-md --force old && drbdadm up old"
   done
   must 1 'drbdadm primary --force old && vgcreate data /dev/drbd0 && lvcreate -y --size 16M --name files data && mkfs.ext4 -q /dev/data/files &&
-    mount /dev/data/files /mnt && echo old >/mnt/old && umount /mnt && vgchange -an data && drbdadm wait-sync old && drbdadm secondary old'
+    mount /dev/data/files /mnt && echo old >/mnt/old && umount /mnt && vgchange -an data'
+  must 1 'until drbdadm dstate old | grep -q UpToDate/UpToDate; do sleep 1; done; drbdadm secondary old'
   must 1 'clmgr add mirrored_disk old DISK=/dev/vg0/old NETWORK=net1 PORT=7790 &&
     clmgr add resource_group old_rg MIRRORED_DISKS=old VOLUME_GROUP=data DEVICE=/dev/data/files MOUNT_POINT=/srv/old'
   refused 1 "drbdadm down" 'clmgr format mirrored_disk old FROM=n1 CONFIRM=old'
