@@ -43,11 +43,11 @@ var pairFaults = []pairFault{
 	{"the standby loses power", func(_, standby *machine, _ func()) { standby.off() }},
 }
 
-// TestBesidePacemaker prints how long each fault interrupts a writing client; `make compare-pacemaker` runs it. Each
+// TestBesidePacemaker prints how long each fault interrupts a writing client, if -rounds is given. Each
 // measurement has new machines, because Pacemaker's old primary needs repairs by hand. It never judges a time.
 func TestBesidePacemaker(t *testing.T) {
 	if *rounds == 0 {
-		t.Skip("a measurement: make compare-pacemaker")
+		t.Skip("a measurement: give -rounds")
 	}
 	c := &comparison{effects: map[[2]string][]effect{}}
 	before := loadAverage()
@@ -160,6 +160,7 @@ order ip_after_demotion Optional: db_all:demote db_ip:stop symmetrical=false
 location first_primary db_all role=Promoted -inf: node2
 `
 
+// startPostgresUnderPacemaker fails on Debian 12, whose crm_attribute (2.1.5) reads the agent's "-v -INFINITY" as options.
 func startPostgresUnderPacemaker(t *testing.T, room *hardware.Room, nodes []*machine) (switchOver func()) {
 	if err := pacemaker.Unavailable(); err != nil {
 		t.Skip(err)
@@ -167,9 +168,6 @@ func startPostgresUnderPacemaker(t *testing.T, room *hardware.Room, nodes []*mac
 	bin, node1, node2 := postgresPrograms(t), nodes[0], nodes[1]
 	together(nodes, func(m *machine) {
 		m.must("install", "-d", "-o", "postgres", "/var/lib/pgsql", "/run/postgresql")
-		// Debian 12's crm_attribute (2.1.5) reads "-v -INFINITY" as options, so the unchanged agent never starts. This is
-		// the same score as a number.
-		m.must("sed", "-i", `s/^CAN_NOT_PROMOTE=.*/CAN_NOT_PROMOTE=-1000000/`, "/usr/lib/ocf/resource.d/heartbeat/pgsql")
 	})
 	node1.shell(`cd /var/lib/pgsql && runuser -u postgres -- ` + bin + `/initdb --no-sync -A trust data &&
 		echo "listen_addresses = '*'" >>data/postgresql.conf && printf 'host %s all samenet trust\n' all replication >>data/pg_hba.conf &&
@@ -183,7 +181,7 @@ func startPostgresUnderPacemaker(t *testing.T, room *hardware.Room, nodes []*mac
 	node1.must("cibadmin", "--delete", "--xml-text", `<rsc_location id="first_primary"/>`)
 	node1.must("crm_resource", "--wait")
 	return func() {
-		node1.must("crm_resource", "--resource", "db_all", "--move", "--promoted", "--node", "node2")
+		node1.must("crm_resource", "--resource", "db_all", "--ban", "--promoted", "--node", "node1")
 		check(t, c.Await(t.Context(), node1.hw, func(s pacemaker.Status) bool { return s.Roles["db_ip@node2"] == "Started" }))
 	}
 }
