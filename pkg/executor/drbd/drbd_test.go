@@ -184,6 +184,23 @@ func TestConnectionEndedByHandIsRepaired(t *testing.T) {
 	}
 }
 
+func TestInvitationStaysValidAfterARefusedConnection(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		b.end() // its kernel keeps waiting with the old secret
+		g.pair.Cut(true)
+		g.awaitCurrent("a")
+		heard := &b.x.mirror(b.r).invitation
+		g.await("an invitation", func() bool { return heard.Load() != nil })
+		first := *heard.Load()
+		g.pair.Cut(false)
+		g.expect(a.shows("connection:StandAlone"), "the old secret was accepted")
+		g.pass(time.Minute)
+		g.expect(*heard.Load() == first, "a standby that answers late would always have the wrong secret")
+		b.follow()
+		g.awaitCurrent("a", "b")
+	})
+}
+
 func TestNothingIsOverwrittenWithoutPermission(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		g.pair.Cut(true)

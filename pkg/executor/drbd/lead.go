@@ -1,6 +1,7 @@
 package drbd
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -122,11 +123,12 @@ func (l *leader) look(ctx context.Context) (invite bool, err error) {
 	return !st.alone() && l.secret != "", nil
 }
 
-// open waits for the peer, with a new secret.
+// open waits for the peer. A retry keeps the secret: with a new one each time, the peer could stay one invitation behind,
+// and DRBD ends the connection on both sides when the secrets differ.
 func (l *leader) open(ctx context.Context, st status) (invite bool, err error) {
 	l.connects.tried()
+	secret := cmp.Or(l.secret, rand.Text())
 	l.secret = ""
-	secret := rand.Text()
 	if err := l.connect(ctx, st, secret, false); err != nil {
 		return false, err
 	}
