@@ -208,7 +208,7 @@ func (m *member) openParts() (err error) {
 	m.openCSPOC()
 	m.openInspection()
 	m.openMigrations()
-	m.openMirrors()
+	m.mirrors = mirrors.New(m.Member, m.opt.Executors)
 	m.openFeatures()
 	m.openOperations()
 	m.openDrill()

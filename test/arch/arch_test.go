@@ -55,7 +55,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Decisions: Who may hold which group, and where it goes next; as pure as the terms"},
 	{"pkg/state/clients", ""},
 	{"pkg/state/concern", ""},
-	{"pkg/state/copies", ""},
+	{"pkg/state/copies", "pkg/cluster"},
+	{"pkg/state/authority", ""},
+	{"pkg/state/locks", ""},
 	{"pkg/state/firing", "pkg/cluster pkg/zone"},
 	{"pkg/state/formats", "pkg/cluster"},
 	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
@@ -69,10 +71,13 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler/holdoff", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/proof", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/record", "pkg/cluster pkg/state"},
-	{"pkg/scheduler/rehearsal", "pkg/state"},
+	{"pkg/scheduler/rehearsal", "pkg/scheduler/decision pkg/scheduler/replicas pkg/state/copies pkg/state"},
 	{"pkg/scheduler/sequence", "pkg/cluster"},
 	{"pkg/scheduler/votes", ""},
-	{"pkg/scheduler", "pkg/cluster pkg/lease pkg/state pkg/scheduler/..."},
+	{"pkg/scheduler/decision", "pkg/state"},
+	{"pkg/scheduler/replicas", "pkg/cluster pkg/state pkg/state/copies pkg/scheduler/record"},
+	{"pkg/scheduler/services", "pkg/state"},
+	{"pkg/scheduler", "pkg/state/copies pkg/cluster pkg/lease pkg/state pkg/scheduler/..."},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
 	{layer, "Helpers: Small jobs that any layer may need"},
@@ -95,6 +100,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/repository/...", "pkg/cluster pkg/lease pkg/durable pkg/repository/... pkg/host"},
 	{"pkg/deadman/...", "pkg/lease pkg/durable pkg/deadman/... pkg/host"},
 	{"pkg/executor/...", "pkg/cluster pkg/cluster/mirror pkg/state/copies pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
+	{"pkg/rival", "pkg/cluster"},
 	{"pkg/monitor", "pkg/cluster pkg/host pkg/stall"},
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
 	{"pkg/metrics", ""},
@@ -106,7 +112,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
 	{"pkg/agent/member/membertest", "pkg/agent/member pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer"},
 	{"pkg/agent/text", "pkg/scrub"},
-	{"pkg/agent/resources", parts + " pkg/agent/scripts pkg/executor pkg/monitor pkg/stall"},
+	{"pkg/agent/resources", parts + " pkg/executor/replica pkg/agent/scripts pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/groups", parts + " pkg/agent/resources pkg/agent/scripts pkg/agent/watchdog pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/grants", parts + " pkg/deadman"},
 	{"pkg/agent/heartbeat", parts + " pkg/gossip pkg/peer"},
@@ -119,9 +125,13 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a separate process, and the code that starts it
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
-	{"pkg/agent/inspect", parts + " pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
+	{"pkg/agent/inspect", parts + " pkg/executor/drbd pkg/executor/replica pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
 	{"pkg/agent/conditions", parts + " pkg/executor pkg/monitor pkg/stall"},
+	{"pkg/agent/standby", parts + " pkg/agent/standby/turn pkg/executor pkg/executor/replica pkg/stall"},
+	{"pkg/agent/standby/turn", ""},
+	{"pkg/agent/mirrors", parts + " pkg/executor pkg/executor/drbd pkg/executor/replica pkg/repository pkg/verify/collect"},
+	{"pkg/agent/adoption", parts + " pkg/agent/resources pkg/executor pkg/rival pkg/verify"},
 	{"pkg/agent/witness", parts + " pkg/deadman"},
 	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
 	{"pkg/agent/define", parts + " pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/config pkg/executor pkg/scenario"},
@@ -155,7 +165,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/backup", parts + " pkg/agent/feature pkg/agent/ledger pkg/backup pkg/executor pkg/host pkg/peer pkg/agent/backup/ledger pkg/identity pkg/zone pkg/archive/answer pkg/archive/catalog pkg/archive/seal pkg/archive/wire pkg/worker pkg/worker/orders"},
 	{"pkg/agent/backup/ledger", "pkg/archive/seal pkg/durable"},
 	{"pkg/agent/rebuild", parts + " pkg/agent/feature pkg/executor pkg/identity pkg/peer pkg/rebuild pkg/crowd pkg/agent/rebuild/protocol pkg/archive/catalog pkg/archive/seal pkg/worker pkg/worker/orders"},
-	{"pkg/agent/update", parts + " pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
+	{"pkg/agent/update", parts + " pkg/verdict pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
 	{"pkg/agent/notices", parts + " pkg/agent/feature pkg/agent/ledger pkg/notify pkg/executor"},
 	{"pkg/agent/rebuild/protocol", "pkg/identity pkg/state"},
 
@@ -187,10 +197,10 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/client", "pkg/api pkg/durable"},
 
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
-	{"pkg/scenario", "pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
+	{"pkg/scenario", "pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
-	{"pkg/verify/collect", "pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
+	{"pkg/verify/collect", "pkg/executor/ocf pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
 	{"pkg/lab/demo", ""},
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 
@@ -199,7 +209,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/snmp/agentx", "pkg/snmp/tree"},
 	{"pkg/snmp/smux", "pkg/snmp/tree"},
 	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
-	{"pkg/importer/...", "pkg/cluster pkg/cluster/condition pkg/config pkg/scrub pkg/secret pkg/importer/..."},
+	{"pkg/importer/...", "pkg/cluster/mirror pkg/cluster pkg/cluster/condition pkg/config pkg/scrub pkg/secret pkg/importer/..."},
 	{"pkg/cli/exit", "pkg/api pkg/attribute"},
 	{"pkg/cli/console", "pkg/api"},
 	{"pkg/cli/goal", "pkg/api pkg/cli/console pkg/cli/exit pkg/verdict"},
@@ -210,10 +220,12 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/cspoc", "pkg/api pkg/client pkg/attribute pkg/cluster " + cliBase},
 	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/identity pkg/lease"},
 	{"pkg/cli/discover", "pkg/cluster pkg/config pkg/executor pkg/executor/fence pkg/executor/ocf " + cliBase}, // reads agents where clmgr runs
-	{"pkg/cli/foretell", "pkg/api " + cliBase},
+	{"pkg/cli/imports", "pkg/importer/... " + cliBase},
+	{"pkg/cli/replicated", "pkg/api pkg/client pkg/verdict " + cliBase},
+	{"pkg/cli/foretell", "pkg/verdict pkg/api " + cliBase},
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
-	{"pkg/cli/drill", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
-	{"pkg/cli/manual", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/..."},
+	{"pkg/cli/drill", "pkg/verdict pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
+	{"pkg/cli/manual", "pkg/importer pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/..."},
 	{"pkg/cli", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/webconsole pkg/cli/... pkg/executor pkg/nim/... pkg/backup"}, // NIM's commands run where clmgr does
 	{"pkg/cli/direct", "pkg/api pkg/archive pkg/archive/answer pkg/archive/seal pkg/archive/stores"},
 	{"pkg/smit", "pkg/cli pkg/cli/console pkg/cli/exit pkg/cli/manual pkg/cli/session"}, // the menus run clmgr, and know the cluster only from its tables
@@ -223,7 +235,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"cmd/clworker", "pkg/worker/... pkg/host"},
 	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
-	{"cmd/clmgr", "pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
+	{"cmd/clmgr", "pkg/executor/promotable/standin pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
 	{"cmd/clstat", "pkg/api pkg/client pkg/verdict pkg/host"},
 	{"cmd/clsnmp", "pkg/api pkg/client pkg/snmp/..."},
 	{"cmd/cllab", "pkg/lab/... pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
@@ -274,7 +286,10 @@ var importers = map[string][]string{
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
-	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
+	"pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/authority",
+	"pkg/state/locks", "pkg/scheduler/decision", "pkg/scheduler/replicas", "pkg/scheduler/services",
+	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
