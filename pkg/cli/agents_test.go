@@ -70,9 +70,9 @@ func TestCompletionOfAgentsAndParameters(t *testing.T) {
 	defer daemon.Close()
 	c := &manual.Completion{Ctx: t.Context(), Client: daemon}
 	for line, want := range map[string]string{
-		"describe agent pgsq":                                         "pgsql",
+		"describe agent postfi":                                       "postfix",
 		"describe fence_agent fence_virs":                             "fence_virsh",
-		"add rg x AGENT=ocf:heartbeat:pgs":                            "AGENT=ocf:heartbeat:pgsql",
+		"add rg x AGENT=ocf:heartbeat:postf":                          "AGENT=ocf:heartbeat:postfix",
 		"add rg x AGENT=ocf:heartbeat:pgsql PARAMS=pgda":              "PARAMS=pgdata:",
 		"modify ac db PARAMS+=pgda":                                   "PARAMS+=pgdata:",
 		"modify ac db PARAMS-=pgda":                                   "PARAMS-=pgdata",

@@ -150,8 +150,8 @@ func TestShells(t *testing.T) {
 			"clmgr add rg x NODES=node1,":     "NODES=node1,node2 NODES=node1,node3",
 			"clmgr set failover -g rg1 -m ne": "next",
 		}
-		if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/pgsql"); err == nil {
-			lines["clmgr add rg x AGENT=ocf:heartbeat:pgs"] = "AGENT=ocf:heartbeat:pgsql"
+		if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/postfix"); err == nil {
+			lines["clmgr add rg x AGENT=ocf:heartbeat:postf"] = "AGENT=ocf:heartbeat:postfix"
 		}
 		for line, want := range lines {
 			if sh.name == "bash" { // it replaces only the text after the last '=' or ':'
