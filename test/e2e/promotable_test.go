@@ -63,8 +63,8 @@ application_controllers:
 resource_groups:
   - {name: %s, nodes: %s, service_ips: [db_svc], applications: [db]}
 `, service, agent, standbyData, more(s.app), group, flow(w.serving()))
-	w.must("node1", "sh", "-ec", `echo "$0" >/tmp/cluster.yaml`, strings.Replace(w.definition(false), "e2e", w.view().Cluster.Name, 1))
-	w.clmgr("node1", "apply", "-f", "/tmp/cluster.yaml")
+	w.must("node1", "sh", "-ec", `echo "$0" >/run/holdfast/cluster.yaml`, strings.Replace(w.definition(false), "e2e", w.view().Cluster.Name, 1))
+	w.clmgr("node1", "apply", "-f", "/run/holdfast/cluster.yaml")
 	w.clmgr("node1", "online", "resource_group", group, "NODE=node1")
 	w.current(2)
 	return w
