@@ -84,6 +84,13 @@ func (v groupRules) replicated() {
 			v.mirrorNodes(p, g)
 		}
 	}
+	for i, r := range v.d.RawDisks {
+		name, ok := strings.CutPrefix(r.Device, mirror.DeviceDir+"/")
+		if at, used := v.usedBy["raw_disk"][r.Name]; ok && used && v.has("mirrored_disk", name) && !slices.Contains(v.d.ResourceGroups[at].MirroredDisks, name) {
+			v.add(fmt.Sprintf("raw_disks[%d].device", i), "name the mirrored disk in group "+v.d.ResourceGroups[at].Name+" too",
+				"%s exists only where the group of mirrored_disk %s runs", r.Device, name)
+		}
+	}
 	for i, f := range v.d.FileSystems {
 		name, ok := strings.CutPrefix(f.Device, mirror.DeviceDir+"/")
 		at := v.groupOf(f.Name)

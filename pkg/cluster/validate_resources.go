@@ -96,7 +96,8 @@ func (v resourceRules) rawDisks() {
 	}
 	for i, r := range v.d.RawDisks {
 		p := fmt.Sprintf("raw_disks[%d]", i)
-		if !isPVID(r.Device) && (!strings.HasPrefix(r.Device, "/dev/") || strings.HasPrefix(r.Device, RawDiskDir+"/")) {
+		name, ours := strings.CutPrefix(r.Device, RawDiskDir+"/")
+		if !isPVID(r.Device) && (!strings.HasPrefix(r.Device, "/dev/") || ours && !v.has("mirrored_disk", name)) {
 			v.add(p+".device", want, "the device %q is not valid", r.Device)
 		} else if strings.HasPrefix(r.Device, "/") {
 			v.absolute(p+".device", r.Device)
