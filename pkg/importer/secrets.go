@@ -40,7 +40,7 @@ func (b *Builder) hideSecrets() {
 func (b *Builder) hideParams(in Object, params map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		value := params[name]
-		if _, marked := config.Marked(value); !marked && value != "" && (secret.Name(name) || holdsSecret(value)) {
+		if _, marked := config.Marked(value); !marked && value != "" && (isSecret(name, value) || holdsSecret(value)) {
 			params[name] = b.FillIn(in, "secret", "the parameter %s, which holds a secret", name)
 		}
 	}
@@ -56,8 +56,12 @@ func (b *Builder) hideArgs(in Object, key, program string, args []string) {
 var passwordOptions = map[string][]string{
 	"mysql": {"-p"}, "mariadb": {"-p"}, "mongo": {"-p"}, "sshpass": {"-p"}, "redis-cli": {"-a"}, "valkey-cli": {"-a"},
 	"curl": {"-u", "--user", "-U", "--proxy-user"}, "ldap": {"-w"}, "ipmitool": {"-P"}, "snmp": {"-c", "-A", "-X"},
-	"check_": {"-p", "-a"}, "sqlcmd": {"-P"},
+	"check_": {"-p", "-a"}, "sqlcmd": {"-P"}, "nsupdate": {"-y"}, "dig": {"-y"},
+	"smbclient": {"-U", "--user"}, "rpcclient": {"-U", "--user"}, "mosquitto_": {"-P"}, "etcdctl": {"--user"},
 }
+
+// leadingFlags matches the flags without a value that curl and the LDAP clients take in one word with a password option.
+var leadingFlags = regexp.MustCompile(`^-(?:[sSfkLIivgq46]+([uU].*)|[xLZv]+(w.*))$`)
 
 // secretArgs returns the indexes of the words of a command that hold a secret. The first word is the program.
 func secretArgs(words []string) []int {
@@ -66,11 +70,14 @@ func secretArgs(words []string) []int {
 	follows := false
 	for i, word := range words {
 		word = strings.Trim(word, `"'`)
-		attached := slices.ContainsFunc(options, func(o string) bool { return len(o) == 2 && len(word) > 2 && word[:2] == o })
+		option := leadingFlags.ReplaceAllString(word, "-$1$2")
+		attached := slices.ContainsFunc(options, func(o string) bool {
+			return len(o) == 2 && len(option) > 2 && option[:2] == o || strings.HasPrefix(option, o+"=")
+		})
 		if i > 0 && (follows || attached || holdsSecret(word)) {
 			found = append(found, i)
 		}
-		follows = slices.Contains(options, word) || strings.HasPrefix(word, "-") && !strings.Contains(word, "=") && secret.Name(word)
+		follows = slices.Contains(options, option) || strings.HasPrefix(word, "-") && !strings.Contains(word, "=") && isSecret(word, "")
 		for program, own := range passwordOptions {
 			if strings.HasPrefix(path.Base(word), program) {
 				options = append(options, own...)
@@ -81,17 +88,34 @@ func secretArgs(words []string) []int {
 }
 
 var (
-	userInURL  = regexp.MustCompile(`://[^/\s:@]*:[^/\s]+@`)
+	// unnamedSecret matches the secrets that only their position gives away.
+	unnamedSecret = regexp.MustCompile(strings.Join([]string{
+		`://[^/\s:@]*:[^/\s]+@`,
+		`jdbc:oracle:\w+:[^/\s@]+/\S+@`,
+		`\w:\S+@(tcp|unix)\(`,        // the data source of a MySQL client
+		`(^|\s)-y\s*hmac[\w-]*:\S+:`, // a TSIG key
+		`://hooks\.slack\.com/|://\S+/(webhooks?|webhookb2|hooks?)/\S{16}|/bot\d+:|://\S+[?&](key|sig)=`,
+	}, "|"))
 	assignment = regexp.MustCompile(`([\w.-]+)=[^\s,;&]`)
 )
 
+// isSecret reports whether a named value is a secret. It is wider than secret.Name, because the file and the report
+// are passed around, and a needless marked place costs little.
+func isSecret(name, value string) bool {
+	lower := strings.ToLower(name)
+	return secret.Name(name) || strings.HasSuffix(lower, "psk") || strings.HasSuffix(lower, "pw") ||
+		strings.HasSuffix(lower, "auth") && strings.Contains(value, ":") && !strings.Contains(value, "://")
+}
+
 // holdsSecret reports whether a value, which may be a whole command or a list of options, seems to contain a secret.
 func holdsSecret(value string) bool {
-	if scrub.Line(value) != value || userInURL.MatchString(value) {
+	if scrub.Line(value) != value || unnamedSecret.MatchString(value) {
 		return true
 	}
-	for _, match := range assignment.FindAllStringSubmatch(value, -1) {
-		if secret.Name(match[1]) {
+	for _, match := range assignment.FindAllStringSubmatchIndex(value, -1) {
+		assigned := value[match[3]+1:]
+		assigned, _, _ = strings.Cut(assigned[:min(len(assigned), maxText)], " ")
+		if isSecret(value[match[2]:match[3]], assigned) {
 			return true
 		}
 	}
