@@ -49,18 +49,37 @@ func (t fencing) write() {
 			}
 		}
 	}
-	targets := t.topology(byID)
+	targets, ruled := t.topology(byID)
 	for _, f := range fences {
 		if f.guess && targets[f] != 0 {
 			f.nodes, f.guess = targets[f], false
 		}
-		t.devices(f)
+		if t.keepToLevels(f, ruled&^targets[f]) {
+			t.devices(f)
+		}
 	}
 	for _, b := range t.blocks {
 		if b.idle() && b.unit.refusal == "" {
 			t.log.leftOut(b.Element, "left out, because a fence device is not started: any node uses it when it has to")
 		}
 	}
+}
+
+// keepToLevels takes from a device the nodes whose levels do not name it. Pacemaker never uses it for them, but Holdfast
+// would try it last, and believe it. It reports whether a node is left.
+func (t fencing) keepToLevels(f *fence, others nodeSet) bool {
+	unused := f.nodes & others
+	switch {
+	case unused == 0 || slices.Contains(storageAgents, f.agent) || f.guess && others != t.nodes.all():
+	case unused == f.nodes:
+		t.log.leftOut(f.Element, "left out, because its nodes have fencing levels, and it is in none that is imported")
+		return false
+	default:
+		f.nodes &^= unused
+		t.log.changed(f.Element, nothing, "it does not fence %s, because it is in no imported level for them",
+			strings.Join(t.nodes.namesOf(unused.list()), ", "))
+	}
+	return true
 }
 
 // read returns the device of a stonith resource, or nil if it becomes none.
@@ -75,6 +94,9 @@ func (t fencing) read(r *cib.Resource, b *block) *fence {
 		return nil
 	case r.Type == "fence_compute" || r.Type == "fence_evacuate":
 		t.log.refused(r.Element, noRemoteNodes)
+		return nil
+	case cib.ParseRole(r.Meta.Text("target-role")) == cib.Stopped:
+		t.log.leftOut(r.Element, "left out, because it is disabled (target-role), and Holdfast would use it. To keep it, enable it and import again")
 		return nil
 	case r.Type == "external/ipmi":
 		f.agent = "fence_ipmilan"
@@ -133,13 +155,23 @@ func (t fencing) readTargets(f *fence) bool {
 	return len(entries)+len(names) > 0
 }
 
-// topology gives the devices their levels, and returns the nodes for which each is named.
-func (t fencing) topology(byID map[string]*fence) map[*fence]nodeSet {
-	targets := map[*fence]nodeSet{}
+// topology gives the devices their levels, and returns the nodes for which each is named, and all nodes with levels.
+func (t fencing) topology(byID map[string]*fence) (targets map[*fence]nodeSet, ruled nodeSet) {
+	targets = map[*fence]nodeSet{}
+	deadman := map[string]bool{}
+	for _, b := range t.blocks {
+		for _, r := range b.others {
+			deadman[r.ID] = slices.Contains(watchdogAgents, r.Type)
+		}
+	}
 	for _, l := range t.cib.Levels {
 		nodes := t.targetsOf(l)
 		if nodes == 0 || l.Index < 1 || l.Index > cluster.MaxFenceLevel {
 			t.log.changed(l.Element, nothing, "left out, because it applies to no node of the cluster")
+			continue
+		}
+		ruled |= nodes
+		if nodes = t.wholeFor(l, nodes, byID, deadman); nodes == 0 {
 			continue
 		}
 		for _, id := range l.Devices {
@@ -161,7 +193,25 @@ func (t fencing) topology(byID map[string]*fence) map[*fence]nodeSet {
 			}
 		}
 	}
-	return targets
+	return targets, ruled
+}
+
+// wholeFor returns the nodes for which a level has all its switches. A part of a level proves nothing, because it may cut
+// only one of two power supplies.
+func (t fencing) wholeFor(l cib.Level, nodes nodeSet, byID map[string]*fence, deadman map[string]bool) nodeSet {
+	for _, id := range l.Devices {
+		id = strings.TrimSpace(id)
+		switch f := byID[id]; {
+		case f == nil && !deadman[id]:
+			t.log.changed(l.Element, nothing, "left out whole, because %s is not in the cluster file, and a part of a level proves nothing", id)
+			return 0
+		case f != nil && !f.guess && nodes&^f.nodes != 0:
+			t.log.changed(l.Element, nothing, "left out for %s, which %s does not fence",
+				strings.Join(t.nodes.namesOf((nodes&^f.nodes).list()), ", "), id)
+			nodes &= f.nodes
+		}
+	}
+	return nodes
 }
 
 func (t fencing) targetsOf(l cib.Level) nodeSet {
@@ -220,6 +270,13 @@ func (t fencing) device(f *fence, nodes []int, into importer.Object) cluster.Fen
 	}
 	timeout := cmp.Or(f.Params.Text("pcmk_off_timeout", "pcmk_reboot_timeout", "stonith-timeout"), t.cib.Properties.Text("stonith-timeout"))
 	d.Timeout = min(cmp.Or(cib.ParseDuration(timeout), time.Minute), time.Hour)
+	if wait := cib.ParseDuration(f.Params.Text("power_wait")); wait >= d.Timeout {
+		d.Timeout = min(wait+time.Minute, time.Hour)
+		t.log.changed(f.Element, into, "its timeout is raised to %s, because power_wait would use it up", cluster.FormatDuration(d.Timeout))
+	}
+	if !t.cib.Properties.Bool("stonith-enabled", true) {
+		t.log.changed(f.Element, into, "fencing is disabled in Pacemaker, but Holdfast uses this device; test it, or take it out of the file")
+	}
 	action := cmp.Or(f.Params.Text("pcmk_reboot_action"), t.cib.Properties.Text("stonith-action"), "reboot")
 	d.PowerOn = action == "reboot" && !d.Storage && d.Switches()
 	if ops := monitorOps(&member{Resource: f.Resource}); len(ops) > 0 {
@@ -264,6 +321,8 @@ func (t fencing) parameters(f *fence, into importer.Object) map[string]string {
 			params[name] = v.Text
 		case name == "interface" && v.Text == "lanplus":
 			params["lanplus"] = "1"
+		case name == "passwd" && f.Params.Text("passwd_method") == "file":
+			params["password"] = t.b.FillIn(into, "secret", "the parameter password, which is in the file that passwd names")
 		case ipmiNames[name] != "":
 			params[ipmiNames[name]] = v.Text
 		case name != "hostname" && name != "interface":

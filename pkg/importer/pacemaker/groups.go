@@ -150,18 +150,23 @@ func (w *writer) fallback(u *unit, nodes []int) cluster.Fallback {
 	return policy
 }
 
-// onReleaseFailure resets the node if Pacemaker would fence it after any member's failed stop.
+// onReleaseFailure resets the node if Pacemaker would fence it after the failed stop of each member.
 func (w *writer) onReleaseFailure(u *unit) string {
 	fenced := w.cib.Properties.Bool("stonith-enabled", true)
+	var spared []*member
 	for _, m := range u.members {
-		for _, op := range m.Ops {
-			if action := op.Meta.Text("on-fail"); op.Name == "stop" && slices.Contains([]string{"block", "ignore"}, action) {
-				fenced = false
-			}
+		if slices.ContainsFunc(m.Ops, func(op *cib.Op) bool {
+			return op.Name == "stop" && slices.Contains([]string{"block", "ignore"}, op.Meta.Text("on-fail"))
+		}) {
+			spared = append(spared, m)
 		}
 	}
-	if fenced {
+	switch {
+	case fenced && len(spared) == 0:
 		return cluster.OnReleaseFailureReset
+	case fenced && len(spared) < len(u.members):
+		w.log.remark(spared[0].Element, u.main(), "its failed stop does not fence the node, and that now holds for its whole group, "+
+			"which waits for you after any failed stop. To reset the node instead, set on_release_failure: reset")
 	}
 	return cluster.OnReleaseFailureError
 }

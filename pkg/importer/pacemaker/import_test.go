@@ -116,6 +116,15 @@ func flat(r *importer.Result) string {
 	return strings.NewReplacer("\n    ", ", ", `"`, "").Replace(text)
 }
 
+func switchFor(id, nodes string, content ...string) string {
+	return primitive(id, "stonith:fence_apc", append(content, params("pcmk_host_list="+nodes))...)
+}
+
+// level returns a topology with one level, for the node a.
+func level(devices string) string {
+	return fmt.Sprintf(`<fencing-topology><fencing-level target="a" index="1" devices=%q/></fencing-topology>`, devices)
+}
+
 var pingClone = wrap("clone", "pings", primitive("gw", "ocf:pacemaker:ping", params("host_list=10.0.0.1 10.0.0.2", "multiplier=10")))
 
 func TestTranslations(t *testing.T) {
@@ -202,6 +211,23 @@ func TestTranslations(t *testing.T) {
 			want: []string{"agent: /usr/sbin/fence_ipmilan, nodes: [a], params: {ip: 10.9.0.1, lanplus: 1}", "plugs: {a: 1}, timeout: 1m, levels: [2]", "plugs: {b: 2,3}", "!action"}},
 		{name: "management board of an unknown node", cib: cibOf(primitive("bmc", "stonith:fence_ipmilan"), `<rsc_location rsc="bmc" node="b" score="-INFINITY"/>`),
 			want: []string{"nodes: [FILL_IN(b)]"}},
+		{name: "fence device outside the levels", cib: cibOf(switchFor("bmc", "a")+switchFor("old", "a")+switchFor("pdu", "a b"), "", level("bmc")),
+			want: []string{"name: bmc", "!name: old", "name: pdu, agent: /usr/sbin/fence_apc, nodes: [b]"}, changed: "does not fence a"},
+		{name: "level with a lost switch", cib: cibOf(job("x")+switchFor("left", "a")+primitive("right", "stonith:external/rackpdu"), "", level("left,right")),
+			want: []string{"!fence_devices"}, changed: "a part of a level"},
+		{name: "level with a switch of another node", cib: cibOf(switchFor("left", "a")+switchFor("right", "b"), "", level("left,right")),
+			want: []string{"!name: left", "name: right"}, changed: "right does not fence"},
+		{name: "level with SBD", cib: cibOf(switchFor("bmc", "a")+primitive("s", "stonith:fence_sbd"), "", level("bmc,s")), want: []string{"levels: [1]"}},
+		{name: "disabled fence device", cib: cibOf(job("x")+switchFor("bmc", "a", meta("target-role=Stopped")), ""),
+			want: []string{"!fence_devices"}, changed: "it is disabled"},
+		{name: "fence device without fencing", cib: cibOf(switchFor("bmc", "a"), "", properties("stonith-enabled=false")), changed: "Holdfast uses this device"},
+		{name: "slow switch", cib: cibOf(switchFor("bmc", "a", params("power_wait=120")), ""), want: []string{"timeout: 3m"}, changed: "power_wait"},
+		{name: "password in a file", cib: cibOf(primitive("bmc", "stonith:external/ipmi", params("hostname=a", "passwd=/etc/bmc", "passwd_method=file")), ""),
+			want: []string{"password: FILL_IN(secret)"}},
+		{name: "one member is not fenced", cib: cibOf(wrap("group", "g", job("x"), job("y", ops(`<op name="stop" on-fail="block"/>`))), ""),
+			want: []string{"!on_release_failure"}, changed: "holds for its whole group"},
+		{name: "patient unmount", cib: cibOf(primitive("x", "Filesystem", params("device=/dev/sdb", "directory=/x", "fstype=xfs", "force_unmount=false"),
+			ops(`<op name="stop" timeout="600"/>`)), ""), want: []string{"stop_timeout: 10m"}, changed: "always ends the processes"},
 		{name: "reservations", cib: cibOf(primitive("pr", "stonith:fence_mpath", params("pcmk_host_map=a:1;b:2")), ""), want: []string{"{key: 2}", "storage: true"}},
 		{name: "SBD", cib: cibOf(job("x")+primitive("s", "stonith:external/sbd"), ""), want: []string{"!fence_devices"}, changed: "deadman"},
 		{name: "mail alert", cib: cibOf(job("x"), "", `<alerts><alert id="m" path="/x/alert_smtp.sh"><recipient value="ops@example.com"/></alert></alerts>`),

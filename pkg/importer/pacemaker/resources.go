@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/importer"
@@ -57,6 +58,9 @@ func prefixLength(mask string) int {
 	return max(0, length)
 }
 
+// usualUnmount is the stop timeout that the Filesystem agent suggests. Only a longer one is somebody's choice.
+const usualUnmount = time.Minute
+
 func (w *writer) fileSystem(m *member) importer.Object {
 	into, p := w.object(m), m.Params
 	f := cluster.FileSystem{Name: into.Name, Device: strings.TrimSpace(p.Text("device")), MountPoint: mountPoint(m),
@@ -79,6 +83,16 @@ func (w *writer) fileSystem(m *member) importer.Object {
 	}
 	if p.Text("run_fsck") == "no" {
 		f.Check = "none"
+	}
+	if !p.Bool("force_unmount", true) {
+		w.log.changed(p["force_unmount"].From, into, "Holdfast always ends the processes that keep it from unmounting")
+	}
+	for _, op := range m.Ops {
+		// Both give the users of the file system half of this time before they kill them.
+		if op.Name == "stop" && op.Timeout() > usualUnmount {
+			f.StopTimeout = min(op.Timeout(), maxTimeout)
+			w.log.changed(op.Element, into, "its timeout becomes stop_timeout")
+		}
 	}
 	w.def.FileSystems = append(w.def.FileSystems, f)
 	w.builtIn(m, into, "device", "directory", "fstype", "options", "run_fsck")
