@@ -137,6 +137,11 @@ compare: build ## the same faults to Holdfast and to keepalived, for docs/measur
 	@set -o pipefail; $(GO) test ./test/e2e -run '^TestBesideKeepalived$$' -count=1 -v -parallel 6 -timeout 0 -rounds $(or $(ROUNDS),3) | \
 	  tee $(CACHE)/tests/compare.log | sed -n '/^[0-9]* rounds on /,/^The witness had/p' || { echo "It failed: see $(CACHE)/tests/compare.log"; exit 1; }
 
+compare-pacemaker: build ## PostgreSQL with a standby under Holdfast and under Pacemaker, for docs/measurements.md: ROUNDS=n (default 3) of under four minutes; a quiet machine, root
+	@mkdir -p $(CACHE)/tests
+	@set -o pipefail; $(GO) test ./test/e2e -run '^TestBesidePacemaker$$' -count=1 -v -timeout 0 -rounds $(or $(ROUNDS),3) | \
+	  tee $(CACHE)/tests/compare-pacemaker.log | sed -n '/^[0-9]* rounds on /,/^Pacemaker ran on/p' || { echo "It failed: see $(CACHE)/tests/compare-pacemaker.log"; exit 1; }
+
 aix-selftest: ## pack tests that are built for AIX, and one script that runs them there, into dist/
 	@GO='$(GO)' ./deploy/package/aix-selftest.sh $(DIST) $(PACKAGE_VERSION)
 
@@ -180,4 +185,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure compare agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean

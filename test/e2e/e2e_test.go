@@ -25,7 +25,7 @@ import (
 var (
 	crashes   = flag.Int("crashes", 30, "TestHundredCrashes: how many crashes in a row")
 	kills     = flag.Int("kills", 50, "TestAgentKilledFiftyTimes: how many")
-	rounds    = flag.Int("rounds", 0, "TestBesideKeepalived: how often each fault is measured; 0 skips the test")
+	rounds    = flag.Int("rounds", 0, "TestBesideKeepalived, TestBesidePacemaker: how often each fault is measured; 0 skips them")
 	flapFor   = flag.Duration("flap", 2*time.Minute, "TestFlappingCut: how long the link goes up and down")
 	labPrefix = flag.String("lab", "e2e", "beginning of the labs' names")
 	binDir    = flag.String("bin", os.Getenv("HOLDFAST_BIN"), "directory of the binaries (default ../../bin)")

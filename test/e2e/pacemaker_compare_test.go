@@ -3,87 +3,133 @@
 package e2e
 
 import (
-	"bufio"
-	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime"
-	"strconv"
-	"strings"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
-	hardware "github.com/holdfast-ha/holdfast/test/machines"
-	"github.com/holdfast-ha/holdfast/test/pacemaker"
+	"github.com/holdfast-ha/holdfast/pkg/lab"
 	"github.com/holdfast-ha/holdfast/test/pgclient"
 )
 
-// A contender runs PostgreSQL with a synchronous standby on two fresh machines, behind recipeAddress.
-type contender struct {
-	name string
-	// start returns when the first node is the primary and the second could take over. The user postgres is trusted.
-	// switchOver asks for a planned move to the second node.
-	start func(t *testing.T, room *hardware.Room, nodes []*machine) (switchOver func())
+// A pair is PostgreSQL with its primary on node1, and a standby on node2 that could take over.
+type pair struct {
+	sql         func(statement string) string
+	startClient func() *pgclient.Record
+	await       func(what string, missing func() string)
+	switchOver  func()
+	powerOff    func(node int) // 0 is the primary
+	// provenDead returns when the primary was known to be dead. It is nil for Pacemaker.
+	provenDead func() time.Time
 }
 
-var contenders = []contender{{"Pacemaker", startPostgresUnderPacemaker}}
+// A contender is a cluster manager with an agent.
+type contender struct {
+	name        string
+	synchronous bool // it promises to keep each confirmed row
+	begin       func(t *testing.T) pair
+}
 
-// A pairFault interrupts the client of a primary and its standby.
+var contenders = []contender{
+	{"Pacemaker with pgsqlms", false, beginPAF},
+	{"Holdfast with pgsqlms", false, func(t *testing.T) pair { return beginRecipeLab(t, "pgsqlms").pair() }},
+	{"Holdfast with pgsql", true, func(t *testing.T) pair { return beginRecipeLab(t, "pgsql").pair() }},
+}
+
+// The rows of the table.
+const (
+	plannedSwitchover = "planned switchover"
+	primaryOff        = "the primary loses power"
+	afterProof        = "of that, after node_dead"
+	standbyOff        = "the standby loses power"
+)
+
+// A pairFault interrupts the client of a pair.
 type pairFault struct {
 	name    string
-	inflict func(primary, standby *machine, switchOver func())
+	inflict func(pair)
 }
 
 var pairFaults = []pairFault{
-	{"planned switchover", func(_, _ *machine, switchOver func()) { switchOver() }},
-	{"the primary loses power", func(primary, _ *machine, _ func()) { primary.off() }},
-	{"the standby loses power", func(_, standby *machine, _ func()) { standby.off() }},
+	{plannedSwitchover, func(p pair) { p.switchOver() }},
+	{primaryOff, func(p pair) { p.powerOff(0) }},
+	{standbyOff, func(p pair) { p.powerOff(1) }},
 }
 
-// TestBesidePacemaker prints how long each fault interrupts a writing client, if -rounds is given. Each
-// measurement has new machines, because Pacemaker's old primary needs repairs by hand. It never judges a time.
+// A pairComparison collects the interruptions, and the confirmed rows that each contender has lost.
+type pairComparison struct {
+	comparison
+	lost map[string]int
+}
+
+// TestBesidePacemaker prints the figures of "Beside Pacemaker" in docs/measurements.md; `make compare-pacemaker` runs
+// it. It never judges a time.
 func TestBesidePacemaker(t *testing.T) {
 	if *rounds == 0 {
-		t.Skip("a measurement: give -rounds")
+		t.Skip("a measurement: make compare-pacemaker")
 	}
-	c := &comparison{effects: map[[2]string][]effect{}}
+	c := &pairComparison{comparison: comparison{effects: map[[2]string][]effect{}}, lost: map[string]int{}}
 	before := loadAverage()
-	var rows, columns []string
-	for _, f := range pairFaults {
-		rows = append(rows, f.name)
-	}
-	for _, who := range contenders {
-		columns = append(columns, who.name)
-		for _, f := range pairFaults {
-			for range *rounds {
-				t.Run(who.name+"/"+f.name, func(t *testing.T) {
-					cell := [2]string{f.name, who.name}
-					c.effects[cell] = append(c.effects[cell], effect{outage: measurePair(t, who, f)})
-				})
-			}
+	var costs []benchCost
+	for range *rounds {
+		for _, who := range contenders {
+			t.Run(who.name, func(t *testing.T) { c.round(t, who) })
 		}
+		t.Run("cost", func(t *testing.T) { costs = append(costs, beginRecipeLab(t, "pgsql").cost()) })
 	}
 	figure("\n%d rounds on %d cores. The load was %s before the run, and %s after it.", *rounds, runtime.NumCPU(), before, loadAverage())
-	c.print("median (worst)", rows, columns)
+	var columns []string
+	lost := "| confirmed rows lost, in all |"
+	for _, who := range contenders {
+		columns = append(columns, who.name)
+		if n, measured := c.lost[who.name]; measured {
+			lost += fmt.Sprintf(" %d |", n)
+		} else {
+			lost += " - |"
+		}
+	}
+	c.print("Fault", []string{plannedSwitchover, primaryOff, afterProof, standbyOff}, columns)
+	figure("%s\n", lost)
+	for _, cost := range costs {
+		figure("%s", cost)
+	}
+	figure("\nPacemaker ran on machines with a systemd each, and Holdfast in labs.")
 }
 
-// measurePair returns the longest time without a confirmed write, and fails if a confirmed one is lost.
-func measurePair(t *testing.T, who contender, f pairFault) time.Duration {
-	psql := filepath.Join(postgresPrograms(t), "psql")
-	room, nodes := bootRoom(t, hardware.Options{Machines: 2, Isolated: true, Disks: map[string]int64{recipeRepository: 64 << 20}})
-	together(nodes, func(m *machine) { m.write("/etc/hosts", "127.0.0.1 localhost\n10.78.1.1 node1\n10.78.1.2 node2\n") })
-	switchOver := who.start(t, room, nodes)
-	query := func(sql string) string {
-		return must(t, "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", psql, "-XqAt", "-h", recipeAddress, "-U", "postgres", "-c", sql)
+// round gives each fault a new pair, because Pacemaker's old primary needs repairs by hand. The pairs run side by side to
+// save time, but none is built or removed while another is measured.
+func (c *pairComparison) round(t *testing.T, who contender) {
+	var building, measuring, all sync.WaitGroup
+	building.Add(len(pairFaults))
+	measuring.Add(len(pairFaults))
+	for _, f := range pairFaults {
+		built, measured := sync.OnceFunc(building.Done), sync.OnceFunc(measuring.Done)
+		all.Go(func() {
+			defer measured() // also if the subtest has failed, or is left out
+			defer built()
+			t.Run(f.name, func(t *testing.T) {
+				p := who.begin(t)
+				built()
+				building.Wait()
+				c.suffer(t, who, p, f)
+				measured()
+				measuring.Wait()
+			})
+		})
 	}
-	query(pgclient.Table)
-	record := startHubClient(t, room)
+	all.Wait()
+}
+
+// suffer records the longest time without a confirmed write, and the confirmed writes that are lost.
+func (c *pairComparison) suffer(t *testing.T, who contender, p pair, f pairFault) {
+	p.sql(pgclient.Table)
+	record := p.startClient()
 	// writesOn waits for five seconds' worth of rows without a break, so that a second interruption is seen too.
 	writesOn := func(since time.Time) {
-		nodes[0].await("the client writes", func() string {
+		p.await("the client writes", func() string {
 			rows := record.Confirmed("")
 			if n := len(rows) - 200; n < 0 || rows[n].At.Before(since) || pgclient.LongestGap(rows, rows[n].At) > time.Second {
 				return fmt.Sprint(len(rows), " rows are confirmed")
@@ -94,94 +140,58 @@ func measurePair(t *testing.T, who contender, f pairFault) time.Duration {
 	writesOn(time.Time{})
 	time.Sleep(rand.N(4 * time.Second)) // so that the fault does not keep step with the monitors
 	began := time.Now()
-	f.inflict(nodes[0], nodes[1], switchOver)
+	f.inflict(p)
 	writesOn(time.Now())
 	rows := record.Confirmed("")
-	if lost := pgclient.Missing(rows, query(pgclient.Rows)); len(lost) > 0 {
+	lost := pgclient.Missing(rows, p.sql(pgclient.Rows))
+	if len(lost) > 0 && who.synchronous {
 		t.Errorf("confirmed rows are lost: %v", lost)
 	}
-	gap := pgclient.LongestGap(rows, began)
-	t.Logf("interrupted for %v; %d rows were confirmed", gap, len(rows))
-	return gap
-}
-
-// postgresPrograms returns the directory of the newest PostgreSQL, or skips the test.
-func postgresPrograms(t *testing.T) string {
-	program := postgresRecipe().program
-	needPrograms(t, program)
-	return filepath.Dir(program)
-}
-
-// hubClientEnv makes the test binary the client, which must run in the network of the machines.
-const hubClientEnv = "HOLDFAST_TEST_PGCLIENT"
-
-func init() {
-	if address := os.Getenv(hubClientEnv); address != "" {
-		pgclient.Run(context.Background(), address, "hub", os.Stdout) // until it is killed
-	}
-}
-
-func startHubClient(t *testing.T, room *hardware.Room) *pgclient.Record {
-	self, err := os.Executable()
-	check(t, err)
-	cmd := exec.CommandContext(t.Context(), "nsenter", "-t", strconv.Itoa(room.Hub()), "-n", self)
-	cmd.Env = append(os.Environ(), hubClientEnv+"="+recipeAddress+":5432")
-	out, err := cmd.StdoutPipe()
-	check(t, err)
-	check(t, hardware.StartChild(cmd))
-	record, done := &pgclient.Record{}, make(chan struct{})
-	go func() {
-		defer close(done)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if err := record.Add("", lines.Text()); err != nil {
-				t.Error(err)
-			}
+	took := map[string]time.Duration{f.name: pgclient.LongestGap(rows, began)}
+	if f.name == primaryOff && p.provenDead != nil {
+		dead := p.provenDead()
+		first := slices.IndexFunc(rows, func(r pgclient.Row) bool { return r.At.After(dead) })
+		if first < 0 {
+			t.Fatalf("no row was confirmed after the proof of death at %v", dead)
 		}
-		_ = cmd.Wait() // it was killed
-	}()
-	t.Cleanup(func() { <-done })
-	return record
+		took[afterProof] = rows[first].At.Sub(dead)
+	}
+	t.Logf("%v at load %s; %d rows were confirmed, and %d of them lost", took, loadAverage(), len(rows), len(lost))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lost[who.name] += len(lost)
+	for row, outage := range took {
+		cell := [2]string{row, who.name}
+		c.effects[cell] = append(c.effects[cell], effect{outage: outage})
+	}
 }
 
-// postgresUnderPacemaker has Debian's agent, with monitors every 3 and 4 seconds. The fence device is a stand-in that
-// needs no time, and the standby is promoted without a restart. Both favour Pacemaker.
-const postgresUnderPacemaker = `property stonith-action=off
-rsc_defaults resource-stickiness=INFINITY migration-threshold=1
-primitive power stonith:fence_room params pcmk_host_list="node1 node2"
-primitive db_ip ocf:heartbeat:IPaddr2 params ip=` + recipeAddress + ` cidr_netmask=24 op monitor interval=10s
-primitive db ocf:heartbeat:pgsql params pgctl=BIN/pg_ctl psql=BIN/psql pgdata=/var/lib/pgsql/data rep_mode=sync \
-  node_list="node1 node2" master_ip=` + recipeAddress + ` restore_command=false \
-  op start timeout=60s op stop timeout=60s op promote timeout=60s op demote timeout=60s op notify timeout=60s \
-  op monitor interval=4s timeout=60s op monitor interval=3s timeout=60s role=Promoted
-clone db_all db meta promotable=true promoted-max=1 clone-max=2 notify=true
-colocation ip_with_primary inf: db_ip db_all:Promoted
-order ip_after_promotion Mandatory: db_all:promote db_ip:start symmetrical=false
-order ip_after_demotion Optional: db_all:demote db_ip:stop symmetrical=false
-location first_primary db_all role=Promoted -inf: node2
-`
-
-// startPostgresUnderPacemaker fails on Debian 12, whose crm_attribute (2.1.5) reads the agent's "-v -INFINITY" as options.
-func startPostgresUnderPacemaker(t *testing.T, room *hardware.Room, nodes []*machine) (switchOver func()) {
-	if err := pacemaker.Unavailable(); err != nil {
-		t.Skip(err)
+// beginRecipeLab starts two nodes and a witness with the default profile. It replaces those of standbySettings that a
+// running server can change with the values of the recipe and of Debian.
+func beginRecipeLab(t *testing.T, agent string) standbyLab {
+	w := beginStandbys(t, agent, setup{profile: "default", noWatch: true})
+	for _, n := range w.serving() {
+		w.must(n, "runuser", "-u", "postgres", "--", "sh", "-ec", `cd "$0"
+printf '%s\n' wal_retrieve_retry_interval=1s wal_keep_size=1GB max_wal_size=1GB >>postgresql.conf
+"$1"/pg_ctl -D . reload`, standbyData, w.bin)
 	}
-	bin, node1, node2 := postgresPrograms(t), nodes[0], nodes[1]
-	together(nodes, func(m *machine) {
-		m.must("install", "-d", "-o", "postgres", "/var/lib/pgsql", "/run/postgresql")
-	})
-	node1.shell(`cd /var/lib/pgsql && runuser -u postgres -- ` + bin + `/initdb --no-sync -A trust data &&
-		echo "listen_addresses = '*'" >>data/postgresql.conf && printf 'host %s all samenet trust\n' all replication >>data/pg_hba.conf &&
-		tar -cf ` + sharedDir + `/data.tar data`)
-	node2.must("tar", "-C", "/var/lib/pgsql", "-xf", sharedDir+"/data.tar")
-	c, err := pacemaker.Start(t.Context(), room, strings.ReplaceAll(postgresUnderPacemaker, "BIN", bin))
-	check(t, err)
-	check(t, c.Await(t.Context(), node1.hw, func(s pacemaker.Status) bool {
-		return s.Roles["db@node1"] == "Promoted" && s.Attributes["db-status@node2"] == "HS:sync"
-	}))
-	node1.must("cibadmin", "--delete", "--xml-text", `<rsc_location id="first_primary"/>`)
-	node1.must("crm_resource", "--wait")
-	return func() {
-		node1.must("crm_resource", "--resource", "db_all", "--ban", "--promoted", "--node", "node1")
-		check(t, c.Await(t.Context(), node1.hw, func(s pacemaker.Status) bool { return s.Roles["db_ip@node2"] == "Started" }))
+	w.whole()
+	return w
+}
+
+func (w standbyLab) pair() pair {
+	since := w.lastEvent()
+	w.t.Cleanup(func() { w.timeline(since) })
+	return pair{
+		sql: w.sql,
+		startClient: func() *pgclient.Record {
+			r := &faultRun{standbyLab: w, record: &pgclient.Record{}}
+			r.startClient(lab.ClientNode, service, "outside")
+			return r.record
+		},
+		await:      w.await,
+		switchOver: func() { w.clmgr("node1", "move", "resource_group", group, "NODE=node2") },
+		powerOff:   func(node int) { check(w.t, w.Crash(w.ctx(), w.nodes[node])) },
+		provenDead: func() time.Time { return w.happened(since, "node_dead", "node1").Time },
 	}
 }
