@@ -3,6 +3,7 @@ package replicated
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -59,6 +60,15 @@ func format(ctx context.Context, s *session.Session, t *grammar.Target) error {
 // formatGoal is reached when the group runs on the source, if it should. The first copy may take hours.
 func formatGoal(disk string, f api.MirrorFormatting) goal.Goal {
 	g := goal.LossGoal(f.Group, f.Source)
+	g.Failed = func(st *api.Status) string {
+		if group := st.Group(f.Group); group != nil {
+			// The cluster plans nothing while the source attaches its disk, and its report from before still stands.
+			if c := group.Copies.On(f.Source); c != nil && slices.Contains([]string{api.StandbyStopped, api.StandbyStarting, api.StandbyUnknown}, c.Standby) {
+				return ""
+			}
+		}
+		return "the disks are formatted, but " + f.Group + " does not start: " + strings.Join(g.Missing(st), "; ")
+	}
 	g.Done = func(st *api.Status) string {
 		return fmt.Sprintf("mirrored disk %s is formatted; %s. The other node gets its copy while the group is online; to follow that: clmgr explain %s",
 			disk, goal.GroupIs(st, f.Group, ""), f.Group)
