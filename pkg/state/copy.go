@@ -94,7 +94,7 @@ func fitCopies(t *tx, sets map[string]*copies.Set, waiting []string) {
 // withStandbys lists the nodes whose services are being stopped while a standby is active there.
 func withStandbys(s *State) []string {
 	return slices.DeleteFunc(s.NodeNames(), func(node string) bool {
-		return s.Nodes[node].Services != ServicesStopping ||
+		return s.Nodes[node] == nil || s.Nodes[node].Services != ServicesStopping ||
 			!slices.ContainsFunc(s.GroupNames(), func(group string) bool { return s.Groups[group].Copies.IsActive(node) })
 	})
 }

@@ -54,8 +54,6 @@ var speaksOfBoth = map[string]string{
 	"pkg/executor/drbd/files.go":                 "mirrored disks are refused on AIX",
 	"pkg/executor/drbd/kernel.go":                "the same",
 	"pkg/agent/inspect/mirrors.go":               "the same",
-	"pkg/importer/keepalived/probes.go":          "a check that it writes for the old nodes, which run Linux",
-	"pkg/importer/pacemaker/conditions.go":       "the same",
 }
 
 // Code that runs on AIX mentions no Linux-only path. A Linux-only file has a build tag, or a name that says so.
