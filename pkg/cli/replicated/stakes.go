@@ -12,8 +12,10 @@ import (
 // weighLoss says what it means to go on with the copy on a node.
 func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 	c, holder := g.Copies.On(node), verdict.Holder(g)
+	// A current copy fails if another database has taken its place. Naming it accepts that database.
+	replaced := c.State == api.CopyCurrent && c.Standby == api.StandbyFailed && holder == ""
 	switch {
-	case c.State == api.CopyCurrent:
+	case c.State == api.CopyCurrent && !replaced:
 		return stakes{needless: "the copy on " + node + " is current, so nothing is given up; " + goal.GroupIs(st, g.Name, "")}
 	case holder != "" && g.On(holder).State == api.Unknown:
 		return stakes{refused: g.Name + " may still run on " + holder + ". First the cluster needs proof that " + holder + " is down; see clmgr explain " + g.Name}
@@ -25,7 +27,13 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 		return stakes{refused: "the copy on " + node + " is half copied, so it cannot be used. Bring back a node with a whole copy, or restore a backup"}
 	}
 	cost := "For " + g.Name + ", " + verdict.Loss(g, node) + "."
+	if replaced {
+		cost = "For " + g.Name + ", whatever " + node + " holds now counts as the data, although its standby has failed. What it lacks is given up."
+	}
 	for _, other := range g.Copies.Where(api.CopyCurrent) {
+		if other == node {
+			continue
+		}
 		n, in := st.Node(other), g.On(other)
 		if verdict.Willing(st, g, other) && g.Wanted == api.GroupOnline && !g.Suspended && in.State == api.GroupOffline && !in.Tried {
 			return stakes{refused: "no loss is needed: " + other + " has the newest data and is up, so " + g.Name +
