@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -30,8 +31,22 @@ func (s *Standbys) concerns(view *state.State, names []string) []concern.Concern
 				What: fmt.Sprintf("%s of group %s is no longer defined for %s, but may still run there", g.Up.Name, name, self),
 				Why:  g.restErr.Error(), Advice: "Stop it by hand on " + self})
 		}
+		if g.task != nil && g.task.role == lead {
+			out = append(out, s.risks(g.task.resource)...)
+		}
 		if c, refused := s.attributes.concern(name); refused && defined {
 			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// risks lists what the executor has found on this node's primary.
+func (s *Standbys) risks(r executor.Resource) (out []concern.Concern) {
+	if x, ok := s.needs.Executors[r.Kind].(replica.Warner); ok {
+		for _, risk := range x.Risks(r) {
+			out = append(out, concern.Concern{Code: risk.Code, Class: "resource_group", Object: r.Group, Group: r.Group,
+				What: fmt.Sprintf("group %s on %s %s", r.Group, s.own.Name(), risk.What), Why: risk.Why, Advice: risk.Advice})
 		}
 	}
 	return out

@@ -71,9 +71,9 @@ func behind(v replica.View) bool {
 }
 
 func (f *follower) pass(ctx context.Context, v replica.View) {
-	kept := v.Copies.IsKept(v.Self)
+	kept, chosen := v.Copies.IsKept(v.Self), v.Copies != nil && v.Copies.Chosen == v.Self
 	f.wasKept = (f.wasKept || kept) && !v.Copies.IsCurrent(v.Self)
-	if now := fmt.Sprint(v.Generation, v.Online, v.Copies.IsCurrent(v.Self), kept); now != f.circumstances {
+	if now := fmt.Sprint(v.Generation, v.Online, v.Copies.IsCurrent(v.Self), kept, chosen); now != f.circumstances {
 		f.circumstances, f.retryAt, f.retry, f.stuckSince = now, time.Time{}, 0, time.Time{}
 	}
 	s, err := f.look(ctx)
@@ -99,6 +99,9 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sight) error {
 	if f.banned.Swap(false) {
 		return errors.Join(errors.New("the agent has failed it, because it is ahead of the new primary"), f.Rest(ctx, f.r))
+	}
+	if err := f.sameDatabase(v); err != nil {
+		return errors.Join(err, f.Rest(ctx, f.r))
 	}
 	if !sight.Ready {
 		f.report(copies.Starting, "it does not accept connections")

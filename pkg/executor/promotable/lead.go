@@ -36,6 +36,7 @@ type watch struct {
 	scores map[string]string
 	marks  map[string]mark
 	seen   postgres.Replication // the last answer
+	full   bool                 // the last query found no free connection
 	faults int
 	last   error // of the agent's monitor
 
@@ -52,7 +53,7 @@ type mark struct {
 func (w *watch) reset() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.scores, w.marks, w.seen, w.faults, w.last = nil, nil, postgres.Replication{}, 0, nil
+	w.scores, w.marks, w.seen, w.full, w.faults, w.last = nil, nil, postgres.Replication{}, false, 0, nil
 }
 
 func (w *watch) score(node string) string {
@@ -124,8 +125,9 @@ func (a app) monitor(ctx context.Context) error {
 type leader struct {
 	app
 	asked, monitored time.Time
-	judged           string // the state that the last successful monitor began with
-	due              bool   // the last query or monitor failed
+	judged           string    // the state that the last successful monitor began with
+	due              bool      // the last query or monitor failed
+	altered, noticed time.Time // the last ALTER SYSTEM, and when it was seen
 	senders          []postgres.Sender
 	stalls           map[int]stall // by sender
 }
@@ -160,7 +162,10 @@ func (l *leader) shouldAsk(v replica.View) bool {
 	if since >= askRarely || slices.ContainsFunc(l.senders, gone) {
 		return true
 	}
-	return since >= askOften && (l.due || slices.ContainsFunc(v.Nodes, func(n string) bool { return l.unsettled(v, n) }))
+	if at := l.dir.Altered(); !at.Equal(l.altered) { // a reload is likely to follow
+		l.altered, l.noticed = at, time.Now()
+	}
+	return since >= askOften && (l.due || time.Since(l.noticed) < askRarely || slices.ContainsFunc(v.Nodes, func(n string) bool { return l.unsettled(v, n) }))
 }
 
 // unsettled reports whether a node is expected to connect, to catch up, or to be gone.
@@ -200,6 +205,9 @@ func (l *leader) ask(ctx context.Context, v replica.View) {
 	l.watch.seen = seen
 	l.watch.mu.Unlock()
 	l.senders = seen.Senders
+	if v.Copies.IsCurrent(v.Self) {
+		_ = l.announceDatabase(v) // an adopted primary had no promotion; the next query tries again
+	}
 	l.dropStalled(v, seen)
 	if l.synchronous() && seen.Names != seen.FileNames { // the agent was killed before its reload, and does not repeat it
 		_ = syscall.Kill(s.PID, syscall.SIGHUP)

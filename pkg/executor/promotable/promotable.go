@@ -268,9 +268,12 @@ func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) 
 	if res.Status != executor.Running {
 		return res
 	}
-	if _, err := a.server().Replication(ctx); ctx.Err() != nil || errors.Is(err, executor.ErrTimeout) {
+	switch _, err := a.server().Replication(ctx); {
+	case ctx.Err() != nil || errors.Is(err, executor.ErrTimeout):
 		return a.unknown(err)
-	} else if err != nil {
+	case a.onlyFull(err): // a restart would also end the clients that are being served
+		return res
+	case err != nil:
 		return a.result(executor.Degraded, "has failed: %v", err)
 	}
 	if fault := a.watch.fault(); errors.Is(fault, standin.ErrUnknown) {

@@ -57,7 +57,10 @@ func (a app) promote(ctx context.Context) error {
 		}
 	}
 	v := a.view()
-	if err := a.announceLineage(ctx, v); err != nil {
+	if err := a.sameDatabase(v); err != nil {
+		return err
+	}
+	if err := errors.Join(a.announceDatabase(v), a.announceLineage(ctx, v)); err != nil {
 		return err
 	}
 	others := slices.DeleteFunc(slices.Clone(v.Alive), func(n string) bool {

@@ -46,6 +46,20 @@ type Listener interface {
 	Hear(ctx context.Context, r executor.Resource, n Notice) error
 }
 
+// A Warner is a Replicator whose Lead can find that a working primary is at risk.
+type Warner interface {
+	// Risks returns the last findings. It never waits, and does not call the Cluster.
+	Risks(r executor.Resource) []Risk
+}
+
+// A Risk is a fault that neither a restart nor a move would mend.
+type Risk struct {
+	Code   string
+	What   string // follows the group's name, such as "can lose confirmed writes"
+	Why    string
+	Advice string
+}
+
 // A Notice tells a standby about a promotion.
 type Notice struct {
 	Generation uint64 `json:"generation"`

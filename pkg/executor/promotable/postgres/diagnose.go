@@ -64,7 +64,7 @@ func (s Server) Diagnose(ctx context.Context, replayed LSN) (Diagnosis, error) {
 	switch {
 	case err != nil:
 		return Diagnosis{}, err
-	case system != s.Dir().systemID():
+	case system != s.Dir().SystemID():
 		return Diagnosis{Foreign, s.Data + " holds another database than the primary"}, nil
 	case s.Dir().fresh():
 		return Diagnosis{}, nil

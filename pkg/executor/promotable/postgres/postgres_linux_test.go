@@ -170,3 +170,11 @@ func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
 		t.Errorf("the halted server could come up writable: %v", err)
 	}
 }
+
+func TestLastErrorIncludesItsDetail(t *testing.T) {
+	l := Layout{Log: t.TempDir() + "/log"}
+	write(t, l.Log, "[7] FATAL:  recovery aborted\n[7] DETAIL:  max_connections = 20 is too low.\n[1] LOG:  shut down\n[1] DETAIL:  other\n")
+	if got := l.LastError(); got != "recovery aborted: max_connections = 20 is too low." {
+		t.Errorf("got %q", got)
+	}
+}

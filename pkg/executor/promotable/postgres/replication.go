@@ -32,6 +32,10 @@ type Replication struct {
 	Names     string   `json:"names"`
 	FileNames string   `json:"file_names"`
 	Senders   []Sender `json:"senders"`
+	// NamesAltered means that ALTER SYSTEM has set synchronous_standby_names.
+	NamesAltered bool `json:"names_altered"`
+	// Commit is the server's synchronous_commit, or "" if a setting of the user or the database hides it.
+	Commit string `json:"commit"`
 }
 
 // A Sender is a row of pg_stat_replication.
@@ -59,6 +63,8 @@ func (r Replication) SendersOf(node string) []Sender {
 const replicationQuery = `select json_build_object('flushed', pg_current_wal_flush_lsn(),
 	'names', current_setting('synchronous_standby_names'),
 	'file_names', (select setting from pg_file_settings where name = 'synchronous_standby_names' order by seqno desc limit 1),
+	'names_altered', exists (select from pg_file_settings where name = 'synchronous_standby_names' and sourcefile like '%/postgresql.auto.conf'),
+	'commit', (select setting from pg_settings where name = 'synchronous_commit' and source not in ('user', 'database', 'database user')),
 	'senders', (select json_agg(r order by pid) from pg_stat_replication r))`
 
 // Replication asks the primary on this node. It fails on a standby.
@@ -73,6 +79,11 @@ func (s Server) Replication(ctx context.Context) (Replication, error) {
 		return r, fmt.Errorf("read the state of the replication: %w", err)
 	}
 	return r, nil
+}
+
+// IsFull reports whether a server has refused a query because all its connections are in use.
+func IsFull(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "too many clients already") || strings.Contains(err.Error(), "remaining connection slots"))
 }
 
 // Checkpoint makes a checkpoint on this node.

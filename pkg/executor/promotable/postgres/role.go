@@ -88,8 +88,21 @@ func (d Directory) control() []byte {
 
 func (d Directory) state() uint32 { return binary.NativeEndian.Uint32(d.control()[16:]) }
 
-func (d Directory) systemID() string {
-	return strconv.FormatUint(binary.NativeEndian.Uint64(d.control()), 10)
+// SystemID returns the number that initdb gave the database and that all its copies share, or "" if it cannot be read.
+func (d Directory) SystemID() string {
+	if id := binary.NativeEndian.Uint64(d.control()); id != 0 {
+		return strconv.FormatUint(id, 10)
+	}
+	return ""
+}
+
+// Altered returns the time of the last ALTER SYSTEM, or zero.
+func (d Directory) Altered() time.Time {
+	info, err := os.Stat(d.file("postgresql.auto.conf"))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // fresh reports whether the directory was copied or rewound, and has not been started since. Its pg_control then

@@ -177,7 +177,7 @@ func (s Server) askPrimary(ctx context.Context, replication bool, statement stri
 	return s.psql(ctx, queryLimit, env, conninfo+" replication="+strconv.FormatBool(replication), statement)
 }
 
-// LastError returns the last fatal message in the server's log, or "".
+// LastError returns the last fatal message in the server's log with its detail, or "".
 func (l Layout) LastError() string {
 	const tail = 16 << 10
 	f, err := os.OpenFile(l.Log, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
@@ -187,10 +187,15 @@ func (l Layout) LastError() string {
 	defer f.Close()
 	_, _ = f.Seek(-tail, io.SeekEnd) // a shorter file is read from its beginning
 	text, _ := io.ReadAll(io.LimitReader(f, tail))
+	next := ""
 	for _, line := range slices.Backward(strings.Split(string(text), "\n")) {
 		if m := fatal.FindStringSubmatch(line); m != nil && !strings.HasPrefix(m[1], "the database system is") {
+			if _, detail, ok := strings.Cut(next, "DETAIL:"); ok {
+				m[1] += ": " + strings.TrimSpace(detail)
+			}
 			return executor.Outcome{Output: m[1]}.LastLine()
 		}
+		next = line
 	}
 	return ""
 }
