@@ -56,7 +56,8 @@ linters:
         - shadow         # `if err := ...; err != nil` inside a function that has an err is no fault here
     misspell:
       locale: UK
-      ignore-rules: [color, organization, signaled, dialing, exportfs, customized, unrecognized] # names in the standard library, and of system commands
+      # Names in the standard library, and words of system commands and of Pacemaker's configuration.
+      ignore-rules: [color, organization, signaled, dialing, exportfs, customized, unrecognized, utilization, serialize, finalization, initialize, mosquitto]
     modernize:
       disable:
         - stringsbuilder # a short text that is put together from five parts reads better with +=

@@ -15,7 +15,7 @@ const (
 	AgentPgsqlms = "ocf:heartbeat:pgsqlms"
 )
 
-// NoCopyMethod, as an application's CopyMethod, switches the shipped method off.
+// NoCopyMethod is the CopyMethod that switches the shipped method off.
 const NoCopyMethod = "none"
 
 // Replicated describes the one resource of a group that has a copy on each of the group's nodes.

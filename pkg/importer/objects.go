@@ -39,7 +39,7 @@ func classOf(key string) string {
 
 // objectOf returns the Object of an entry in one of the definition's lists.
 func objectOf(key string, entry reflect.Value) Object {
-	if x, ok := entry.Interface().(cluster.Dependency); ok {
+	if x, ok := reflect.TypeAssert[cluster.Dependency](entry); ok {
 		return Dependency(x)
 	}
 	return Object{classOf(key), entry.FieldByName("Name").String()}
@@ -69,7 +69,7 @@ func objectsOf(d *cluster.Definition) map[Object]bool {
 func partsOf(d *cluster.Definition, g *cluster.ResourceGroup) []Object {
 	var parts []Object
 	for key, list := range lists(g) {
-		names, ok := list.Interface().([]string)
+		names, ok := reflect.TypeAssert[[]string](list)
 		if !ok || key == "nodes" || key == "serial" || key == "parallel" {
 			continue
 		}

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -83,9 +84,7 @@ func (b *Builder) prune() {
 		}
 		d.Forget(classGroup, g.Name)
 	}
-	for rule, why := range rules {
-		b.leftOut[rule] = why
-	}
+	maps.Copy(b.leftOut, rules)
 	for key, list := range lists(d) {
 		kept := reflect.Zero(list.Type())
 		for i := range list.Len() {

@@ -7,11 +7,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Decision is one step that can be committed now, and an Op is its kind.
-type (
-	Decision = decision.Decision
-	Op       = decision.Op
-)
+// A Decision is one step that can be committed now.
+type Decision = decision.Decision
+
+// An Op is the kind of a Decision.
+type Op = decision.Op
 
 // The kinds of decisions.
 const (

@@ -20,11 +20,14 @@ import (
 // away holds the next step up, not the cluster. Only the operator's word leaves it out; to the cluster it is then a node that is silent, and
 // its lease runs out as any other's does.
 
-// The records of the cluster's CAs, and the command that changes them.
 type (
-	CA         = authority.CA
-	NextCA     = authority.NextCA
-	CAStep     = authority.Step
+	// CA is the record of the cluster's CAs.
+	CA = authority.CA
+	// NextCA is the CA that a rotation brings in.
+	NextCA = authority.NextCA
+	// CAStep is one step of a rotation.
+	CAStep = authority.Step
+	// CAStepName names a step.
 	CAStepName = authority.StepName
 )
 

@@ -39,12 +39,15 @@ type Locks struct {
 	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that are held or waited for
 }
 
-// The records of locks.
 type (
+	// LockSession is a client that may hold locks.
 	LockSession = locks.Session
-	Lock        = locks.Lock
-	LockShare   = locks.Share
-	LockMode    = locks.Mode
+	// Lock is a named lock.
+	Lock = locks.Lock
+	// LockShare is one session's part in a lock.
+	LockShare = locks.Share
+	// LockMode is exclusive or shared.
+	LockMode = locks.Mode
 )
 
 // The modes of a lock.
@@ -56,14 +59,19 @@ const (
 // GoodLockName reports whether name is a valid lock name; see locks.GoodName.
 func GoodLockName(name string) bool { return locks.GoodName(name) }
 
-// The commands of locks.
 type (
-	LockOpen    = locks.Open
-	LockClose   = locks.Close
+	// LockOpen opens a session.
+	LockOpen = locks.Open
+	// LockClose closes a session.
+	LockClose = locks.Close
+	// LockAcquire asks for a lock.
 	LockAcquire = locks.Acquire
+	// LockRelease gives a lock back.
 	LockRelease = locks.Release
-	LockBreak   = locks.Break
-	LocksEnd    = locks.End
+	// LockBreak takes a lock from its holders.
+	LockBreak = locks.Break
+	// LocksEnd ends a node's sessions.
+	LocksEnd = locks.End
 )
 
 // Lock returns a lock, or nil if it is neither held nor waited for.

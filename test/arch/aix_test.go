@@ -22,7 +22,6 @@ var speaksOfBoth = map[string]string{
 	// The importers write these paths into a cluster file, for nodes that run Linux.
 	"pkg/importer/keepalived/probes.go":    "a check of a link",
 	"pkg/importer/pacemaker/conditions.go": "the same",
-	"pkg/importer/pacemaker/resources.go":  "the name of a disk",
 
 	"pkg/api/doc.go":                    "the socket's usual place on Linux; package client knows that of AIX",
 	"pkg/cli/manual/reference.go":       "the same, in the manual",

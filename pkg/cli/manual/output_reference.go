@@ -119,7 +119,12 @@ func OutputReference() string {
 var objectNames = map[string]string{"Checked": "checked", "Collected": "collected", "ErrorOutput": "errorOutput", "LogText": "logText", "Result": "result",
 	"Subsystem": "subsystem"}
 
-func objectName(t reflect.Type) string { return cmp.Or(objectNames[t.Name()], t.Name()) }
+func objectName(t reflect.Type) string {
+	if t.PkgPath() == reflect.TypeFor[importer.Result]().PkgPath() { // other objects have the same names
+		return "Import" + t.Name()
+	}
+	return cmp.Or(objectNames[t.Name()], t.Name())
+}
 
 type jsonField struct {
 	key  string

@@ -135,7 +135,7 @@ func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
 	}
 	defer in.Close()
 	_, _ = out.Read(make([]byte, 1))
-	go server.Wait()
+	go func() { _ = server.Wait() }()
 	write(t, d.file("PG_VERSION"), "15\n")
 	for _, c := range []struct {
 		name, status string
