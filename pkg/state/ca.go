@@ -20,16 +20,17 @@ import (
 // away holds the next step up, not the cluster. Only the operator's word leaves it out; to the cluster it is then a node that is silent, and
 // its lease runs out as any other's does.
 
-type (
-	// CA is the record of the cluster's CAs.
-	CA = authority.CA
-	// NextCA is the CA that a rotation brings in.
-	NextCA = authority.NextCA
-	// CAStep is one step of a rotation.
-	CAStep = authority.Step
-	// CAStepName names a step.
-	CAStepName = authority.StepName
-)
+// CA is the record of the cluster's CAs.
+type CA = authority.CA
+
+// NextCA is the CA that a rotation brings in.
+type NextCA = authority.NextCA
+
+// CAStep is one step of a rotation.
+type CAStep = authority.Step
+
+// CAStepName names a step.
+type CAStepName = authority.StepName
 
 // The steps. A member proposes hold itself, and the operator proposes without.
 const (

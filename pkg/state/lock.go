@@ -39,16 +39,17 @@ type Locks struct {
 	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that are held or waited for
 }
 
-type (
-	// LockSession is a client that may hold locks.
-	LockSession = locks.Session
-	// Lock is a named lock.
-	Lock = locks.Lock
-	// LockShare is one session's part in a lock.
-	LockShare = locks.Share
-	// LockMode is exclusive or shared.
-	LockMode = locks.Mode
-)
+// LockSession is a client that may hold locks.
+type LockSession = locks.Session
+
+// Lock is a named lock.
+type Lock = locks.Lock
+
+// LockShare is one session's part in a lock.
+type LockShare = locks.Share
+
+// LockMode is exclusive or shared.
+type LockMode = locks.Mode
 
 // The modes of a lock.
 const (
@@ -59,20 +60,23 @@ const (
 // GoodLockName reports whether name is a valid lock name; see locks.GoodName.
 func GoodLockName(name string) bool { return locks.GoodName(name) }
 
-type (
-	// LockOpen opens a session.
-	LockOpen = locks.Open
-	// LockClose closes a session.
-	LockClose = locks.Close
-	// LockAcquire asks for a lock.
-	LockAcquire = locks.Acquire
-	// LockRelease gives a lock back.
-	LockRelease = locks.Release
-	// LockBreak takes a lock from its holders.
-	LockBreak = locks.Break
-	// LocksEnd ends a node's sessions.
-	LocksEnd = locks.End
-)
+// LockOpen opens a session.
+type LockOpen = locks.Open
+
+// LockClose closes a session.
+type LockClose = locks.Close
+
+// LockAcquire asks for a lock.
+type LockAcquire = locks.Acquire
+
+// LockRelease gives a lock back.
+type LockRelease = locks.Release
+
+// LockBreak takes a lock from its holders.
+type LockBreak = locks.Break
+
+// LocksEnd ends a node's sessions.
+type LocksEnd = locks.End
 
 // Lock returns a lock, or nil if it is neither held nor waited for.
 func (s *State) Lock(name string) *Lock {
