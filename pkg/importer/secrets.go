@@ -99,10 +99,16 @@ var (
 	assignment = regexp.MustCompile(`([\w.-]+)=[^\s,;&]`)
 )
 
+const shortestKey = 9
+
 // isSecret reports whether a named value is a secret. It is wider than secret.Name, because the file and the report
 // are passed around, and a needless marked place costs little.
 func isSecret(name, value string) bool {
 	lower := strings.ToLower(name)
+	if lower == "key" || lower == "auth" { // unless it is a file, a URL, a switch or the name of a method
+		return len(value) >= shortestKey && !strings.HasPrefix(value, "/") && !strings.Contains(value, "://") ||
+			lower == "auth" && isSecret("user_auth", value)
+	}
 	return secret.Name(name) || strings.HasSuffix(lower, "psk") || strings.HasSuffix(lower, "pw") ||
 		strings.HasSuffix(lower, "auth") && strings.Contains(value, ":") && !strings.Contains(value, "://")
 }
