@@ -262,7 +262,7 @@ must 1 "clmgr offline resource_group $group"
 must 1 'drbdadm verify holdfast-shop && while grep -q VerifyS /proc/drbd; do sleep 1; done; dmesg | grep -q "Online verify done"'
 is "$(on 1 'drbdsetup events2 --now --statistics holdfast-shop | grep -o "out-of-sync:[0-9]*"')" out-of-sync:0 "drbdadm verify finds no difference"
 for n in 1 2; do
-  must $n 'loop=$(losetup --find --show --read-only --direct-io=on /dev/vg0/shop) && e2fsck -fn $loop'
+  must $n 'modprobe loop && loop=$(losetup --find --show --read-only --direct-io=on /dev/vg0/shop) && e2fsck -fn $loop'
   ok "fsck finds nothing on n$n"
 done
 say "$(confirmed) confirmed writes. At the standby's death they waited (s): ${pauses[*]:-not measured}"
