@@ -86,6 +86,7 @@ func TestClusterUpdatesEveryMetric(t *testing.T) {
 		haproxy.start()
 		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes = haproxy }}
 	}, func(r *rig) { observe(r, 5*time.Second) })
+	withDatabaseOn(t, options{nodes: 2, witnesses: 1, groups: []string{}, metrics: true}, func(r *rig) { observe(r, time.Second) })
 	want := slices.DeleteFunc(metrics.Names(), func(name string) bool {
 		// In fake time a step may take no time, so a histogram's sum may be 0.
 		return !strings.HasPrefix(name, "holdfast_") || outOfReach.MatchString(name) || strings.HasSuffix(name, "_sum")

@@ -77,7 +77,7 @@ func (w *world) metricsAreThere() {
 	var text string
 	// Failure series appear only after the first failure, and this cluster has no repository volume, notifications,
 	// backups, witness or conditions.
-	rare := regexp.MustCompile(`^holdfast_executor_failures_total$|^holdfast_node_witness$|^holdfast_(repository|notifications|backup|condition)_`)
+	rare := regexp.MustCompile(`^holdfast_executor_failures_total$|^holdfast_(node_witness|copy_state|standby_state)$|^holdfast_(repository|notifications|backup|condition)_`)
 	w.await("the metrics are there", func() string {
 		r, err := w.Run(w.ctx(), lab.ClientNode, "timeout", "5", "bash", "-c", script)
 		if err != nil {
