@@ -220,6 +220,7 @@ func (m *member) openParts() (err error) {
 func (m *member) openBase(name string, log *slog.Logger) {
 	m.timings = timings.New(m.opt.Node.StateDir, log)
 	m.progress.clock = m.opt.Clock
+	m.opt.Runner.SetNode(name)
 	var mu sync.Mutex
 	det := detector.New(detector.ParamsFor(m.timings.Params()), m.opt.Clock.Now())
 	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },

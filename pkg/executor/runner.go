@@ -31,7 +31,7 @@ type RunnerOptions struct {
 	Dir string
 	// OutputDir is where applications' output goes, Dir/output by default. It should not be next to the cluster's log.
 	OutputDir string
-	// Node is this node's name, for HOLDFAST_NODE and to tell several agents on one machine apart.
+	// Node tells several agents on one machine apart. It is also this node's name, until SetNode.
 	Node string
 	// BootID identifies this boot of the machine. It defaults to the kernel's boot ID combined with the PID namespace.
 	BootID string
@@ -62,6 +62,7 @@ type Runner struct {
 	log      *slog.Logger
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies
+	node      atomic.Pointer[string]
 
 	mu      sync.Mutex
 	blocked map[Scope]error // orphans that Recover could not kill
@@ -104,6 +105,7 @@ func NewRunner(o RunnerOptions) (*Runner, error) {
 	}
 	r := &Runner{o: o, instance: instance, actions: actions, log: o.Logger.With("component", "runner"),
 		blocked: map[Scope]error{}}
+	r.SetNode(o.Node)
 	if r.groups, err = on().cgroups(o.CgroupRoot, instance); err != nil {
 		r.log.Info("actions run without their own cgroups; Holdfast finds their processes by process group and environment",
 			"cause", err.Error())
@@ -119,8 +121,11 @@ func (r *Runner) Cgroup() string {
 	return r.groups.dir
 }
 
-// Node returns the node's configured name.
-func (r *Runner) Node() string { return r.o.Node }
+// SetNode sets this node's name. Most node files have none, so it is known only once the node has joined a cluster.
+func (r *Runner) SetNode(name string) { r.node.Store(&name) }
+
+// Node returns this node's name, for HOLDFAST_NODE.
+func (r *Runner) Node() string { return *r.node.Load() }
 
 // BootID identifies this boot.
 func (r *Runner) BootID() string { return r.o.BootID }

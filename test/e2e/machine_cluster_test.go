@@ -47,7 +47,7 @@ func prepare(all ...*machine) {
 		m.write("/etc/default/holdfast-lab", "DEADMAN_OPTIONS=\"--backend lab --device /mnt/outside/watchdog --holder-socket /run/holdfast/holder.sock\"\n")
 		m.write("/etc/holdfast/node.yaml", "deadman: {backend: lab, device: /mnt/outside/watchdog}\n")
 		for _, do := range []string{"start", "stop"} {
-			m.write("/opt/shop/"+do, "#!/bin/sh\nexec "+sharedDir+"/cllab app "+do+" --app shop --data "+sharedDir+"/shop\n")
+			m.write("/opt/shop/"+do, "#!/bin/sh\necho \"$HOLDFAST_NODE $LOCALNODENAME\" >/run/shop-node\nexec "+sharedDir+"/cllab app "+do+" --app shop --data "+sharedDir+"/shop\n")
 		}
 	}
 }

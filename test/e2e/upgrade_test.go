@@ -18,6 +18,10 @@ const demoUnit = "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n
 // needsNewestFormat is a change that only the current format can store.
 var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
 
+// replicatesData is another. An older leader would start such a group on a stale copy.
+var replicatesData = []string{"clmgr", "-f", "add", "resource_group", "db", "NODES=node2,node3", "ADDRESS=10.78.1.101", "AGENT=ocf:heartbeat:pgsql",
+	"PROMOTABLE=true", "PARAMS=pgdata:/srv/db"}
+
 // oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
 const oldClmgr = "/root/old/clmgr"
 
@@ -58,8 +62,10 @@ func TestUpgradeFromNewestRelease(t *testing.T) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	if out, err := n2.try(needsNewestFormat...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
-		t.Errorf("a change that the daemon of node1 would not understand: %v: %s", err, out)
+	for _, change := range [][]string{needsNewestFormat, replicatesData} {
+		if out, err := n2.try(change...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
+			t.Errorf("%s, which the daemon of node1 would not understand: %v: %s", change, err, out)
+		}
 	}
 	u.install(n1)
 	// node1 has been serving since the old release, under the same arming.
@@ -78,6 +84,9 @@ func TestUpgradeFromNewestRelease(t *testing.T) {
 	n2.await("the group has moved", n2.runs)
 	if out := n1.must("ip", "-o", "address"); strings.Contains(out, "10.78.1.100") {
 		t.Errorf("node1 still has the service IP: %s", out)
+	}
+	if got := n2.must("cat", "/run/shop-node"); strings.TrimSpace(got) != "node2 node2" { // its node file has no name
+		t.Errorf("the start script's HOLDFAST_NODE and LOCALNODENAME are %q", got)
 	}
 	if twice := n1.twice(); twice != "" {
 		t.Errorf("the application ran twice: %s", twice)
