@@ -1,15 +1,13 @@
 package agent
 
 import (
-	"os"
-
 	"github.com/holdfast-ha/holdfast/pkg/agent/adoption"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 )
 
 // newAdoption wires up package adoption.
 func newAdoption(m *member) *adoption.Adoption {
-	return adoption.New(m.Member, adoption.Needs{Worker: m.worker, Node: adopter{m}, Root: os.DirFS("/")})
+	return adoption.New(m.Member, adoption.Needs{Worker: m.worker, Node: adopter{m}, Root: m.opt.Root})
 }
 
 // adopter implements adoption.Node.

@@ -11,9 +11,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -90,6 +92,8 @@ type Options struct {
 	Gateways func() map[string][]netip.Addr
 	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
 	Connections tcpconn.System
+	// Root is the machine's files, in which other cluster managers are found.
+	Root fs.FS
 	// Inspect collects this node's facts for a verification.
 	Inspect func(context.Context, collect.Options) *verify.Facts
 	Exit    func(reason string)
@@ -225,6 +229,9 @@ func New(opt Options) (*Agent, error) {
 	}
 	if opt.Processes == nil {
 		opt.Processes = &monitor.Census{}
+	}
+	if opt.Root == nil {
+		opt.Root = os.DirFS("/")
 	}
 	if opt.Inspect == nil {
 		opt.Inspect = collect.Look

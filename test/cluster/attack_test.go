@@ -283,7 +283,7 @@ func TestReleaseWaitsForAnnouncements(t *testing.T) {
 		r.await(30*time.Second, "its announcement has begun", func() bool { return slow.times.Load() == 0 })
 		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: r.others(from)[0]})
 		r.recover(30 * time.Second)
-		r.await(10*time.Second, "all announcements have ended", func() bool { return r.machines[from].announcing.Load() == 0 })
+		r.await(10*time.Second, "all announcements have ended", func() bool { return r.machines[from].process().announcing.Load() == 0 })
 	})
 }
 

@@ -121,8 +121,8 @@ func (h *hand) Extend(ctx context.Context, r executor.Resource, g executor.Growt
 
 // Announce takes time, and needs the resource until it finishes.
 func (h *hand) Announce(ctx context.Context, r executor.Resource) error {
-	h.p.m.announcing.Add(1)
-	defer h.p.m.announcing.Add(-1)
+	h.p.announcing.Add(1)
+	defer h.p.announcing.Add(-1)
 	if res := h.inner.Probe(ctx, r); res.Status != executor.Running { // all executors probe first
 		return errors.New(res.Detail)
 	}

@@ -20,7 +20,7 @@ func (r *rig) lose(node string, kind executor.Kind, name string) {
 	r.t.Helper()
 	m := r.machines[node]
 	m.mu.Lock()
-	for m.announcing.Load() > 0 { // its checker would mistake that for a release during an announcement
+	for m.proc != nil && m.proc.announcing.Load() > 0 { // its checker would mistake that for a release during an announcement
 		m.mu.Unlock()
 		time.Sleep(time.Millisecond)
 		m.mu.Lock()
@@ -140,6 +140,26 @@ func TestUnrestorableResourceMovesGroup(t *testing.T) {
 		}
 		r.do(api.Request{Op: api.OpResume, Groups: []string{"g2"}})
 		r.await(looks, "after it was resumed the address is put back", r.has("n2", executor.KindServiceIP, "g2_ip"))
+	})
+}
+
+func TestLostResourceThatCannotBeProbedIsNotProbedWithoutPause(t *testing.T) {
+	inBubble(t, options{seed: 62}, func(r *rig) {
+		start := &snag{node: "n1", op: "start", resource: "g1_ip", err: errors.New("the kernel does not answer")}
+		mend := r.snag(start, 1)
+		defer mend()
+		r.lose("n1", executor.KindServiceIP, "g1_ip")
+		for began := time.Now(); start.times.Load() > 0 && time.Since(began) < looks; {
+			time.Sleep(time.Millisecond / 2)
+		}
+		mend = r.snag(&snag{node: "n1", op: "probe", resource: "g1_ip", err: start.err}, 0)
+		before := r.probes.Load()
+		time.Sleep(10 * time.Second)
+		if n := r.probes.Load() - before; n > 100 {
+			t.Errorf("%d probes in 10 s", n)
+		}
+		mend()
+		r.await(looks, "the address is back", r.has("n1", executor.KindServiceIP, "g1_ip"))
 	})
 }
 

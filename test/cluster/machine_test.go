@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"testing/fstest"
 	"testing/synctest"
 	"time"
 
@@ -69,8 +70,6 @@ func (c *driftClock) stand(still bool) {
 
 // A machine is a host on the LAN with a disk, a watchdog with its deadman, and an agent.
 type machine struct {
-	announcing atomic.Int32 // how many of its hands are announcing something
-
 	r    *rig
 	name string
 	host *fake.Host
@@ -110,6 +109,8 @@ type process struct {
 	done    chan struct{}
 	ended   atomic.Bool
 	buried  chan struct{} // closed once its remaining work can have no effect
+
+	announcing atomic.Int32 // how many of its hands are announcing something
 
 	mu     sync.Mutex
 	conns  []net.Conn // to the deadman
@@ -196,6 +197,7 @@ func (p *process) options() agent.Options {
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
 		Fencer:     &fencer{p: p},
 		Metrics:    p.metrics,
+		Root:       fstest.MapFS{},
 		Features:   m.r.features(m.name),
 		StartVoter: p.startVoter, FormatVolume: m.r.formatVolume, OpenVolume: p.openVolume,
 		ListenLocal: func() (net.Listener, error) { return p.listen(":1") },

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -195,7 +196,7 @@ func (l *Losses) watch(ctx context.Context) {
 		case <-timer.C:
 			turn++
 		}
-		w.look(ctx, l.View(), kinds, kinds == nil && turn%rareLooks == 0)
+		unconfirmed := w.look(ctx, l.View(), kinds, kinds == nil && turn%rareLooks == 0)
 		list := w.findings()
 		fresh := l.found.show(list)
 		switch {
@@ -208,6 +209,10 @@ func (l *Losses) watch(ctx context.Context) {
 		}
 		if fresh || len(list) > 0 {
 			l.OnLoop(func() {})
+		}
+		// The loop acts only on a recent finding, and asks for another scan at once. The two would spin.
+		if unconfirmed && sleep.For(ctx, lookAgain) != nil {
+			return
 		}
 		timer.Reset(pause)
 	}
@@ -237,8 +242,8 @@ type sight struct {
 }
 
 // look updates the findings for the given kinds, or for all if kinds is nil. If rare is set, it also checks for address
-// conflicts and for other nodes' resources.
-func (w *resourceWatcher) look(ctx context.Context, view *state.State, kinds map[executor.Kind]bool, rare bool) {
+// conflicts and for other nodes' resources. It reports whether the check of an earlier finding was inconclusive.
+func (w *resourceWatcher) look(ctx context.Context, view *state.State, kinds map[executor.Kind]bool, rare bool) (unconfirmed bool) {
 	here, elsewhere := w.expected(view)
 	var list []sight
 	still := map[string]bool{}
@@ -269,10 +274,13 @@ func (w *resourceWatcher) look(ctx context.Context, view *state.State, kinds map
 			other = w.othersWith(ctx, s.r)
 		}
 		if ctx.Err() != nil {
-			return
+			return false
 		}
+		_, found := w.known[lookKey(s.r)]
+		unconfirmed = unconfirmed || found && results[i].Status == executor.Unknown
 		w.take(s, results[i], other, began)
 	}
+	return unconfirmed
 }
 
 // take records one check of one resource. An inconclusive check changes nothing.
