@@ -47,3 +47,12 @@ func TestMissingPackageFails(t *testing.T) {
 		t.Error("the run passed")
 	}
 }
+
+func TestTimeoutNamesWhatStopsFakeTime(t *testing.T) {
+	var out strings.Builder
+	err := run(&out, filepath.Join(t.TempDir(), "out"), false, []string{"./testdata/stuck", "-vet=off", "-timeout=1s"})
+	_, summary, _ := strings.Cut(out.String(), "The slowest tests:")
+	if !errors.Is(err, errFailed) || strings.Count(summary, "fake time waits for") != 1 || !strings.Contains(summary, "stuck/stuck_test.go:16") {
+		t.Errorf("%v:\n%s", err, out.String())
+	}
+}

@@ -174,7 +174,7 @@ func (r *report) summarise() bool {
 	for _, t := range slices.Concat(r.tests, r.broken) {
 		if t.action == "fail" {
 			fmt.Fprintf(r.out, "FAILED: %s\n", t)
-			for _, line := range lastWords(t.output.String()) {
+			for _, line := range append(lastWords(t.output.String()), timeStoppers(t.output.String())...) {
 				fmt.Fprintln(r.out, "    "+line)
 			}
 		}
