@@ -73,7 +73,7 @@ func (w *Waiting) Look(st *api.Status, now time.Time) {
 		return
 	}
 	w.good = time.Time{}
-	if st.Cluster.State == api.ClusterUnstable {
+	if st.Cluster.State == api.ClusterUnstable || st.Cluster.State == api.Unknown { // as during an election
 		w.settled = time.Time{}
 		return
 	}

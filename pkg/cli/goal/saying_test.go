@@ -3,6 +3,7 @@ package goal
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -73,5 +74,14 @@ func TestInstanceThatStillStartsIsNotSaidToStop(t *testing.T) {
 	st, g := status(api.Instance{Node: "node1", State: api.GroupOnline}, api.Instance{Node: "node2", State: api.GroupAcquiring})
 	if got := notOnline(st, g, ""); len(got) != 1 || got[0] != "starting app_rg on node2" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestElectionIsNoReasonToGiveUp(t *testing.T) {
+	for state, givesUp := range map[string]bool{api.Unknown: false, api.ClusterUnstable: false, api.ClusterStable: true} {
+		w := &Waiting{Goal: Goal{Missing: func(*api.Status) []string { return []string{"starting web"} }}}
+		if w.Look(&api.Status{Cluster: api.Cluster{State: state, AgeSeconds: new(1.0), StaleSeconds: 5}}, time.Now()); (w.Verdict != "") != givesUp {
+			t.Errorf("while the cluster is %s: %q, %q", state, w.Verdict, w.Lacks)
+		}
 	}
 }
