@@ -2,12 +2,20 @@ package agent
 
 import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/standby"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 // newStandbys wires up package standby.
 func newStandbys(m *member) (*standby.Standbys, error) {
-	return standby.New(m.Member, standby.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner})
+	return standby.New(m.Member, standby.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner, Strays: strays{m}})
+}
+
+// strays implements standby.Strays.
+type strays struct{ m *member }
+
+func (s strays) FoundRunning(r executor.Resource, detail string, seen lease.Instant) {
+	s.m.groups.Losses.FoundRunning(r, detail, seen)
 }
 
 // resetIfFrozen resets this node if it must release its groups and cannot, because a mirrored disk holds its I/O. Only

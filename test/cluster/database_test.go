@@ -311,6 +311,10 @@ func (x *replicator) Rest(ctx context.Context, r executor.Resource) error {
 
 func (x *replicator) Follow(ctx context.Context, r executor.Resource, report func(copies.Standby)) {
 	for ; ctx.Err() == nil; _ = sleep.For(ctx, databaseTick) {
+		if x.db.on(x.node).primary {
+			report(copies.Standby{State: copies.Failed, Sentence: "it is running as a primary"})
+			continue
+		}
 		v, diverged := x.cluster.View(r.Group), false
 		x.change(func(s *dbServer) {
 			p := x.db.servers[v.Holder]

@@ -311,7 +311,7 @@ func TestPrimaryOnAnotherNodeIsStoppedAndStandbyIsNot(t *testing.T) {
 		r.db.do(func() { // promoted by hand; no client uses it
 			r.db.servers["n2"].primary, r.db.servers["n2"].waitsFor = true, map[string]bool{"n1": true}
 		})
-		r.await(time.Minute, "n2 is no primary", func() bool { return !r.db.on("n2").primary })
+		r.await(time.Second, "n2 is no primary", func() bool { return !r.db.on("n2").primary })
 		r.setLink(true)
 		r.awaitDatabase("n1", "n1", "n2")
 	})

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -70,7 +71,7 @@ func TestStandbyMaintenance(t *testing.T) {
 		t.Errorf("a copy was made anew: %s", e.Sentence)
 	}
 	step("the standby is promoted by hand", true, func() {
-		stray := w.postmaster("node1")
+		stray, began := w.postmaster("node1"), time.Now()
 		w.must("node1", "runuser", "-u", "postgres", "--", w.bin+"/pg_ctl", "-D", standbyData, "promote")
 		w.await("the second primary is stopped", func() string {
 			if w.postmaster("node1") == stray {
@@ -78,6 +79,7 @@ func TestStandbyMaintenance(t *testing.T) {
 			}
 			return ""
 		})
+		t.Logf("the second primary was stopped after %v", time.Since(began))
 	})
 
 	acknowledged, _ := c.stop()

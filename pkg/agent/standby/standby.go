@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
@@ -35,6 +36,13 @@ type Standbys struct {
 type Needs struct {
 	Executors executor.Registry
 	Runner    *executor.Runner
+	Strays    Strays
+}
+
+// Strays stops what runs on this node although the node does not hold its group.
+type Strays interface {
+	// FoundRunning requests that stop. It does not wait.
+	FoundRunning(r executor.Resource, detail string, seen lease.Instant)
 }
 
 // A group is the local state of one replicated group. Standbys.mu guards it.

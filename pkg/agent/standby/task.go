@@ -117,12 +117,24 @@ func (s *Standbys) run(ctx context.Context, g *group, t *task, x replica.Replica
 		x.Follow(ctx, t.resource, func(now copies.Standby) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if g.task == t && g.report.set(now) {
-				s.wake()
+			if g.task != t || !g.report.set(now) {
+				return
+			}
+			if s.wake(); now.State == copies.Failed {
+				s.own.Go(func(context.Context) { s.findSecondPrimary(ctx, x, t.resource) })
 			}
 		})
 	}
 	return nil
+}
+
+// findSecondPrimary has a failed standby stopped at once if somebody has promoted it. Until the next regular probe, it
+// would confirm writes that are lost.
+func (s *Standbys) findSecondPrimary(ctx context.Context, x replica.Replicator, r executor.Resource) {
+	seen := s.own.Now()
+	if res, v := x.Probe(ctx, r), s.View(r.Group); res.Status == executor.Running && v.Holder != "" && v.Holder != v.Self && !v.HandsOff {
+		s.needs.Strays.FoundRunning(r, res.Detail, seen)
+	}
 }
 
 func (s *Standbys) rest(ctx context.Context, x replica.Replicator, r executor.Resource) error {
