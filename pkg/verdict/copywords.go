@@ -149,7 +149,7 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 			p.Advice, p.Command = "End the quarantine of "+node, "clmgr clear node "+node
 			return p
 		case n.State == api.NodeNormal:
-			p.Advice = "Repair the standby on " + node
+			p.Advice = "Repair the standby on " + node + ", which is tried again by itself"
 		}
 	}
 	switch {

@@ -66,6 +66,15 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	s.awaitWrites()
 	s.rejoin(node2)
 	s.serves(node1)
+
+	for _, m := range s.nodes {
+		m.shell("echo max_connections=60 >/etc/postgresql/" + r.version + "/main/conf.d/limit.conf")
+	}
+	s.typeSection("Change `max_connections`")
+	s.serves(node1)
+	if got := node1.must("runuser", "-u", "postgres", "--", "psql", "-Atc", "show max_connections"); !strings.HasSuffix(strings.TrimSpace(got), "60") {
+		t.Errorf("max_connections is %s", got)
+	}
 	s.verifyRows()
 }
 

@@ -67,6 +67,9 @@ func (c *action) run(ctx context.Context) (exit int, err error) {
 		return -1, err
 	}
 	s := c.server()
+	if c.name == "start" || !c.isPgsql() && (c.name == "demote" || c.operation == "stop") {
+		s.RaiseLimits(ctx)
+	}
 	cmd, err := c.command(ctx, s.Params, c.name)
 	if err != nil {
 		return -1, err

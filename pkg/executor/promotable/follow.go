@@ -17,11 +17,18 @@ const (
 	followTick = 500 * time.Millisecond
 	// patience is how long a copy may fail to follow a reachable primary for no visible reason, before it is copied anew.
 	patience = time.Minute
-	// firstRetry doubles with each failure in a row, up to lastRetry.
+	// firstRetry doubles with each failure in a row, up to longestRetry.
 	firstRetry = time.Second
-	lastRetry  = time.Minute
 	maxStretch = 6
 )
+
+// longestRetry is short while the group may be waiting for this copy, so that a repair takes effect soon.
+func longestRetry(v replica.View) time.Duration {
+	if v.Holder == "" && v.Copies.IsCurrent(v.Self) {
+		return 4 * time.Second
+	}
+	return time.Minute
+}
 
 // A follower keeps one standby up, and repairs its copy.
 type follower struct {
@@ -77,6 +84,9 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 		f.circumstances, f.retryAt, f.retry, f.stuckSince = now, time.Time{}, 0, time.Time{}
 	}
 	s, err := f.look(ctx)
+	if err == nil && s.Role != postgres.Primary {
+		f.announceCheckpoint(ctx, v)
+	}
 	switch {
 	case err != nil:
 	case s.Role == postgres.Primary:
@@ -86,7 +96,7 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 	case time.Now().Before(f.retryAt):
 	default:
 		if err = f.bringUp(ctx, v); err != nil {
-			f.retry = min(max(firstRetry, 2*f.retry), lastRetry)
+			f.retry = min(max(firstRetry, 2*f.retry), longestRetry(v))
 			f.retryAt = time.Now().Add(f.retry)
 		}
 	}
@@ -100,7 +110,7 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sigh
 	if f.banned.Swap(false) {
 		return errors.Join(errors.New("the agent has failed it, because it is ahead of the new primary"), f.Rest(ctx, f.r))
 	}
-	if err := f.sameDatabase(v); err != nil {
+	if err := f.sameCopy(v); err != nil {
 		return errors.Join(err, f.Rest(ctx, f.r))
 	}
 	if !sight.Ready {
@@ -108,12 +118,19 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sigh
 	} else if !behind(v) || f.reported.State != copies.Running {
 		f.report(copies.Running, "")
 	}
-	if !behind(v) || time.Since(f.asked) < time.Second {
+	if since := time.Since(f.asked); since < time.Second || !behind(v) && since < patience {
 		return nil
 	}
 	f.asked = time.Now()
 	s := f.server()
 	now, err := s.Reception(ctx)
+	if lacks := s.Outgrown(ctx, now); len(lacks) > 0 { // it could not be promoted either
+		f.report(copies.Starting, "it is restarted, because the primary has "+lacks[0].String())
+		return f.Rest(ctx, f.r)
+	}
+	if !behind(v) {
+		return nil
+	}
 	before := f.reception
 	f.reception = now
 	// A standby that cannot replay what it receives keeps starting new receivers.

@@ -1,15 +1,20 @@
 package promotable
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
-// databaseAttribute is the system identifier that a node's copy has if it is current. The primary writes it.
-const databaseAttribute = "holdfast-database"
+// The log says which nodes have a current copy. These attributes show whether a node still has that copy.
+const (
+	databaseAttribute   = "holdfast-database"   // its system identifier; the primary writes it
+	checkpointAttribute = "holdfast-checkpoint" // a checkpoint that it has passed; each node writes its own
+)
 
 // announceDatabase records which database the group serves.
 func (a app) announceDatabase(v replica.View) error {
@@ -24,16 +29,43 @@ func (a app) announceDatabase(v replica.View) error {
 	return errors.Join(errs...)
 }
 
-// sameDatabase returns an error if the log calls this node's copy current, but another database has taken its place,
-// as after initdb or with a wrong disk. An operator who names the node as the source accepts what it has.
-func (a app) sameDatabase(v replica.View) error {
+// announceCheckpoint records how far this node's current copy has come. It forgets that while the copy is not current,
+// because a repair may set it back. A failure only leaves the record older, so the next call tries again.
+func (a app) announceCheckpoint(ctx context.Context, v replica.View) {
+	if !v.Copies.IsCurrent(v.Self) {
+		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, nil)
+		return
+	}
+	if a.dir.LastCheckpoint() == a.announcedCheckpoint(v) || a.sameCopy(v) != nil {
+		return
+	}
+	if at, err := unlessHung(ctx, a.dir.LastingCheckpoint); err == nil && at != 0 {
+		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, &copies.Value{Text: at.String()})
+	}
+}
+
+func (a app) announcedCheckpoint(v replica.View) (at postgres.LSN) {
+	text, _ := a.o.Cluster.Attribute(a.r.Group, v.Self, checkpointAttribute)
+	_ = at.UnmarshalText([]byte(text)) // 0 without one
+	return at
+}
+
+// sameCopy returns an error if the log calls this node's copy current, but other data has taken its place, as after
+// initdb, a restore or with a wrong disk. An operator who names the node as the source accepts what it has.
+func (a app) sameCopy(v replica.View) error {
 	if !v.Copies.IsCurrent(v.Self) || v.Copies.Chosen == v.Self {
 		return nil
 	}
+	accept := fmt.Sprintf("clmgr confirm data_loss %s NODE=%s", a.r.Group, v.Self)
 	want, known := a.o.Cluster.Attribute(a.r.Group, v.Self, databaseAttribute)
 	if id := a.dir.SystemID(); known && id != "" && id != want {
 		return fmt.Errorf("%s holds another database than the group last served; put the right one back, or accept this one, "+
-			"as after pg_upgrade: clmgr confirm data_loss %s NODE=%s", a.dir, a.r.Group, v.Self)
+			"as after pg_upgrade: %s", a.dir, accept)
+	}
+	passed := a.announcedCheckpoint(v) // first, because a running server moves on
+	if at := a.dir.LastCheckpoint(); at != 0 && at < passed {
+		return fmt.Errorf("%s holds an older copy than this node had (checkpoint %s, not %s); put the right one back, or accept this one, "+
+			"as after a restore: %s", a.dir, at, passed, accept)
 	}
 	return nil
 }

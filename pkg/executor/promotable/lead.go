@@ -36,6 +36,7 @@ type watch struct {
 	scores map[string]string
 	marks  map[string]mark
 	seen   postgres.Replication // the last answer
+	raised []postgres.Limit     // in that answer
 	full   bool                 // the last query found no free connection
 	faults int
 	last   error // of the agent's monitor
@@ -53,7 +54,7 @@ type mark struct {
 func (w *watch) reset() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.scores, w.marks, w.seen, w.full, w.faults, w.last = nil, nil, postgres.Replication{}, false, 0, nil
+	w.scores, w.marks, w.seen, w.raised, w.full, w.faults, w.last = nil, nil, postgres.Replication{}, nil, false, 0, nil
 }
 
 func (w *watch) score(node string) string {
@@ -146,7 +147,9 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	defer ticker.Stop()
 	for {
 		if v := l.view(); l.shouldAsk(v) {
-			l.ask(ctx, v)
+			if l.ask(ctx, v); !l.due { // a slow disk must not hold up the work on a lost standby
+				l.announceCheckpoint(ctx, v)
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -197,12 +200,13 @@ func (l *leader) ask(ctx context.Context, v replica.View) {
 	if err != nil || s.Role != postgres.Primary {
 		return
 	}
-	seen, err := l.server().Replication(ctx)
+	server := l.server()
+	seen, err := server.Replication(ctx)
 	if err != nil { // the application's monitor reports it
 		return
 	}
 	l.watch.mu.Lock()
-	l.watch.seen = seen
+	l.watch.seen, l.watch.raised = seen, server.RaisedIn(seen.Limits)
 	l.watch.mu.Unlock()
 	l.senders = seen.Senders
 	if v.Copies.IsCurrent(v.Self) {

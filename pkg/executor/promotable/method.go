@@ -51,7 +51,7 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	case a.dir.Empty():
 		return fmt.Errorf("%s has no data", s.Data)
 	}
-	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameDatabase(a.view()), a.halt(ctx)); err != nil {
+	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(a.view()), a.halt(ctx)); err != nil {
 		return err
 	}
 	if err := errors.Join(s.Prepare(), a.dir.Secure()); err != nil {

@@ -207,22 +207,29 @@ func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string
 	return sum
 }
 
-// look finds the server's role. It returns when ctx ends, even if the data's disk hangs.
+// look finds the server's role.
 func (a app) look(ctx context.Context) (postgres.Sight, error) {
-	type answer struct {
-		postgres.Sight
-		err error
+	s, err := unlessHung(ctx, a.dir.Look)
+	if err != nil {
+		return s, fmt.Errorf("read %s: %w", a.dir, err)
 	}
-	done := make(chan answer, 1)
+	return s, nil
+}
+
+// unlessHung returns the result of read, or gives up when ctx ends, because the data's disk may hang.
+func unlessHung[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
+	var value T
+	done := make(chan error, 1)
 	go func() {
-		s, err := a.dir.Look()
-		done <- answer{s, err}
+		var err error
+		value, err = read()
+		done <- err
 	}()
 	select {
-	case got := <-done:
-		return got.Sight, got.err
+	case err := <-done:
+		return value, err
 	case <-ctx.Done():
-		return postgres.Sight{}, fmt.Errorf("read %s: %w", a.dir, context.Cause(ctx))
+		return none, context.Cause(ctx)
 	}
 }
 

@@ -57,12 +57,13 @@ func (a app) promote(ctx context.Context) error {
 		}
 	}
 	v := a.view()
-	if err := a.sameDatabase(v); err != nil {
+	if err := a.sameCopy(v); err != nil {
 		return err
 	}
 	if err := errors.Join(a.announceDatabase(v), a.announceLineage(ctx, v)); err != nil {
 		return err
 	}
+	a.announceCheckpoint(ctx, v) // that of a chosen copy may be lower than the last
 	others := slices.DeleteFunc(slices.Clone(v.Alive), func(n string) bool {
 		return n == v.Self || v.Copies == nil || v.Copies.Standbys[n].State != copies.Running
 	})
@@ -241,5 +242,6 @@ func (a app) stopStandby(ctx context.Context) error {
 			a.log.Warn("the agent cannot stop the standby, so its processes are ended", "application", a.r.Name, "cause", err.Error())
 		}
 	}
+	a.announceCheckpoint(ctx, a.view()) // the shutdown has made one
 	return a.halt(ctx)
 }

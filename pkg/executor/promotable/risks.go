@@ -3,6 +3,7 @@ package promotable
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
@@ -11,7 +12,8 @@ import (
 
 var _ replica.Warner = (*Applications)(nil)
 
-// Risks names the settings of the primary that defeat the synchronous standby, and a lack of connections.
+// Risks names the settings of the primary that defeat the synchronous standby or are not in effect, and a lack of
+// connections.
 func (x *Applications) Risks(r executor.Resource) (out []replica.Risk) {
 	a := x.app(r)
 	a.watch.mu.Lock()
@@ -21,6 +23,16 @@ func (x *Applications) Risks(r executor.Resource) (out []replica.Risk) {
 		out = append(out, replica.Risk{Code: "commits_unsafe", What: "can lose confirmed writes in a takeover",
 			Why:    fmt.Sprintf("synchronous_commit is %s, so commits do not wait for the standby", seen.Commit),
 			Advice: "Run there: ALTER SYSTEM SET synchronous_commit = on; then: SELECT pg_reload_conf()"})
+	}
+	if a.synchronous() && len(seen.Exempt) > 0 {
+		out = append(out, replica.Risk{Code: "commits_unsafe", What: "can lose some confirmed writes in a takeover",
+			Why:    "synchronous_commit is off or local for " + strings.Join(seen.Exempt, ", ") + ", so those commits do not wait for the standby",
+			Advice: "Run there: ALTER " + strings.Join(seen.Exempt, " RESET synchronous_commit; ALTER ") + " RESET synchronous_commit"})
+	}
+	for _, l := range a.watch.raised {
+		out = append(out, replica.Risk{Code: "limit_raised", What: fmt.Sprintf("runs with %s, although %d is configured", l, l.Lower),
+			Why:    "the server starts as a standby, which cannot have less than the last primary",
+			Advice: fmt.Sprintf("Configure %d. To lower it instead, suspend the group, stop and start the primary by hand, and resume the group", l.Value)})
 	}
 	if a.synchronous() && seen.NamesAltered {
 		out = append(out, replica.Risk{Code: "standby_overridden", What: "cannot choose its synchronous standby",

@@ -1,6 +1,7 @@
 package promotable
 
 import (
+	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
@@ -24,29 +25,64 @@ func (c *recorder) Attribute(_, node, name string) (string, bool) {
 }
 
 func (c *recorder) SetAttribute(_, node, name string, v *copies.Value) error {
-	c.values[[2]string{node, name}] = v.Text
+	if delete(c.values, [2]string{node, name}); v != nil {
+		c.values[[2]string{node, name}] = v.Text
+	}
 	return nil
+}
+
+func writeControl(t *testing.T, a app, system, checkpoint uint64) {
+	control := make([]byte, 40)
+	binary.NativeEndian.PutUint64(control, system)
+	binary.NativeEndian.PutUint64(control[32:], checkpoint)
+	global := filepath.Join(string(a.dir), "global")
+	if err := errors.Join(os.MkdirAll(global, 0o700), os.WriteFile(global+"/pg_control", control, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestOlderCopyDoesNotPassForACurrentOne(t *testing.T) {
+	a := newApp(t, &recorder{values: map[[2]string]string{}})
+	current, stale := &copies.Set{Current: []string{"a", "b"}}, &copies.Set{Current: []string{"a"}}
+	for _, step := range []struct {
+		name       string
+		copies     *copies.Set
+		checkpoint uint64
+		refused    bool
+	}{
+		{"the first look", current, 1 << 32, false},
+		{"it moves on", current, 2 << 32, false},
+		{"an older copy is put there", current, 1 << 32, true},
+		{"and stays", current, 1 << 32, true},
+		{"the right one is put back", current, 2 << 32, false},
+		{"it falls behind and is rewound", stale, 200, false},
+		{"it is current again", current, 200, false},
+		{"a backup is restored", current, 100, true},
+		{"an operator accepts that", &copies.Set{Current: []string{"b"}, Chosen: "b"}, 100, false},
+		{"it has been the primary", current, 100, false},
+	} {
+		v := replica.View{Self: "b", Copies: step.copies}
+		writeControl(t, a, 1, step.checkpoint)
+		a.announceCheckpoint(t.Context(), v)
+		if err := a.sameCopy(v); (err != nil) != step.refused {
+			t.Errorf("%s: %v", step.name, err)
+		}
+	}
 }
 
 func TestAnotherDatabaseDoesNotPassForACurrentCopy(t *testing.T) {
 	a := newApp(t, &recorder{values: map[[2]string]string{}})
-	initdb := func(id string) {
-		global := filepath.Join(string(a.dir), "global")
-		if err := errors.Join(os.MkdirAll(global, 0o700), os.WriteFile(global+"/pg_control", []byte(strings.Repeat(id, 20)), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	v := replica.View{Self: "b", Copies: &copies.Set{Current: []string{"a", "b"}}}
-	initdb("1")
-	if err := errors.Join(a.sameDatabase(v), a.announceDatabase(a.view()), a.sameDatabase(v)); err != nil {
+	writeControl(t, a, 1, 100)
+	if err := errors.Join(a.sameCopy(v), a.announceDatabase(a.view()), a.sameCopy(v)); err != nil {
 		t.Fatal(err)
 	}
-	initdb("2")
-	if err := a.sameDatabase(v); err == nil || !strings.Contains(err.Error(), "clmgr confirm data_loss db NODE=b") {
+	writeControl(t, a, 2, 100)
+	if err := a.sameCopy(v); err == nil || !strings.Contains(err.Error(), "clmgr confirm data_loss db NODE=b") {
 		t.Errorf("a swapped directory: %v", err)
 	}
 	v.Copies.Chosen = "b"
-	if err := a.sameDatabase(v); err != nil {
+	if err := a.sameCopy(v); err != nil {
 		t.Errorf("after an operator has named it: %v", err)
 	}
 }
@@ -61,6 +97,7 @@ func TestSettingsThatDefeatTheStandbyAreShown(t *testing.T) {
 		{postgres.Replication{Commit: "remote_apply"}, ""},
 		{postgres.Replication{Commit: "local"}, "commits_unsafe"},
 		{postgres.Replication{Commit: "off"}, "commits_unsafe"},
+		{postgres.Replication{Commit: "on", Exempt: []string{"ROLE app"}}, "commits_unsafe"},
 		{postgres.Replication{NamesAltered: true}, "standby_overridden"},
 	} {
 		a.watch.seen = c.seen

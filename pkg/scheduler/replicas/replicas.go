@@ -145,7 +145,7 @@ func (o *Standstill) wait(v *state.State, s *copies.Set) {
 	}
 	switch n := v.Nodes[o.Newest[0]]; {
 	case n.Up():
-		o.Sentence += ". Repair the standby on " + n.Name
+		o.Sentence += ". Repair the standby on " + n.Name + ", which is tried again by itself"
 	case n.Alive():
 		o.Sentence, o.Command = o.Sentence+". Start cluster services there", "clmgr online node "+n.Name
 		return

@@ -111,16 +111,22 @@ func forkOf(history string, timeline uint64) (LSN, bool) {
 	return 0, false
 }
 
-func (s Server) position(ctx context.Context) (position, error) {
+// controlData returns the fields of pg_control by their labels.
+func (s Server) controlData(ctx context.Context) (map[string]string, error) {
 	out, err := s.run(ctx, executor.Command{Op: "controldata", Path: filepath.Join(s.Bin, "pg_controldata"), Args: []string{s.Data},
 		Timeout: queryLimit, Unrecorded: true})
-	if err != nil {
-		return position{}, err
-	}
 	fields := map[string]string{}
 	for line := range strings.Lines(out) {
 		name, value, _ := strings.Cut(line, ":")
 		fields[name] = strings.TrimSpace(value)
+	}
+	return fields, err
+}
+
+func (s Server) position(ctx context.Context) (position, error) {
+	fields, err := s.controlData(ctx)
+	if err != nil {
+		return position{}, err
 	}
 	checkpoint, err1 := parseLSN(fields["Latest checkpoint location"])
 	recovered, err2 := parseLSN(fields["Minimum recovery ending location"])

@@ -152,7 +152,7 @@ func configOf(data string) string {
 	files, _ := filepath.Glob(debianConfigs)
 	for _, f := range files {
 		s := Settings{}
-		if s.read(f, 0); filepath.Clean(s["data_directory"]) == data {
+		if s.read(f); filepath.Clean(s["data_directory"]) == data {
 			return f
 		}
 	}

@@ -96,6 +96,26 @@ func TestBootStartAndOverriddenSettingsAreFound(t *testing.T) {
 	}
 }
 
+func TestSourceOfASettingIsWhatOverridesTheOthers(t *testing.T) {
+	data, config := debian(t)
+	write(t, data+"/"+AlteredFile, "cluster_name = 'x'\nfsync = 'off'\n")
+	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data, "start_opt": "-c fsync=on"}}, here)
+	for name, want := range map[string]string{"data_directory": config, "wal_level": config, "port": filepath.Dir(config) + "/conf.d/own.conf",
+		"cluster_name": data + "/" + AlteredFile, "fsync": ""} {
+		if got := l.SourceOf(name); got != want {
+			t.Errorf("%s comes from %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestOnlyLimitsAboveTheConfiguredOnesCountAsRaised(t *testing.T) {
+	l := Layout{Settings: Settings{"max_connections": "50", "max_wal_senders": "20", "max_prepared_transactions": "many"}}
+	got := l.RaisedIn(Limits{"max_connections": 100, "max_wal_senders": 15, "max_worker_processes": 9, "max_prepared_transactions": 5})
+	if fmt.Sprint(got) != "[max_connections = 100 max_worker_processes = 9]" {
+		t.Errorf("raised: %v", got)
+	}
+}
+
 func TestDiagnosis(t *testing.T) {
 	const segment = 16 << 20
 	const history = "00000003.history|1\t0/3000100\tno recovery target specified\n\n2\t0/5000000\tno recovery target specified\n"
@@ -152,7 +172,7 @@ func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
 		{"a backend is left, and the number is reused", "ready", os.Getpid(), inProduction, false, Remains},
 	} {
 		write(t, d.file("postmaster.pid"), fmt.Sprintf("%d\n\n\n\n\n\n\n%s   \n", c.pid, c.status))
-		write(t, d.file("global/pg_control"), string(binary.NativeEndian.AppendUint32(make([]byte, 16), c.state)))
+		write(t, d.file("global/pg_control"), string(binary.NativeEndian.AppendUint32(make([]byte, 16), c.state))+strings.Repeat("\x00", 20))
 		if _ = os.Remove(d.file("standby.signal")); c.signal {
 			write(t, d.file("standby.signal"), "")
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -18,6 +17,9 @@ func parseLSN(text string) (LSN, error) {
 	}
 	return LSN(high)<<32 | LSN(low), nil
 }
+
+// String returns PostgreSQL's notation.
+func (n LSN) String() string { return fmt.Sprintf("%X/%X", uint64(n>>32), uint64(n&(1<<32-1))) }
 
 // UnmarshalText reads PostgreSQL's notation.
 func (n *LSN) UnmarshalText(text []byte) (err error) {
@@ -36,6 +38,10 @@ type Replication struct {
 	NamesAltered bool `json:"names_altered"`
 	// Commit is the server's synchronous_commit, or "" if a setting of the user or the database hides it.
 	Commit string `json:"commit"`
+	// Exempt names some roles and databases whose commits wait for no standby, as ALTER does: "ROLE a IN DATABASE b".
+	Exempt []string `json:"exempt"`
+	// Limits are those among the server's options.
+	Limits Limits `json:"limits"`
 }
 
 // A Sender is a row of pg_stat_replication.
@@ -60,25 +66,32 @@ func (r Replication) SendersOf(node string) []Sender {
 	return out
 }
 
-const replicationQuery = `select json_build_object('flushed', pg_current_wal_flush_lsn(),
+var replicationQuery = `select json_build_object('flushed', pg_current_wal_flush_lsn(),
 	'names', current_setting('synchronous_standby_names'),
 	'file_names', (select setting from pg_file_settings where name = 'synchronous_standby_names' order by seqno desc limit 1),
 	'names_altered', exists (select from pg_file_settings where name = 'synchronous_standby_names' and sourcefile like '%/postgresql.auto.conf'),
 	'commit', (select setting from pg_settings where name = 'synchronous_commit' and source not in ('user', 'database', 'database user')),
+	'exempt', array(select coalesce(nullif(concat_ws(' IN ', 'ROLE ' || nullif(setrole, 0)::regrole,
+			(select 'DATABASE ' || quote_ident(datname) from pg_database where oid = setdatabase)), ''), 'ROLE ALL')
+		from pg_db_role_setting, unnest(setconfig) c where c ~* '^synchronous_commit=(off|local|false|no|0)$' order by 1 limit 3),
+	'limits', ` + limitsQuery("source = 'command line'") + `,
 	'senders', (select json_agg(r order by pid) from pg_stat_replication r))`
 
 // Replication asks the primary on this node. It fails on a standby.
 func (s Server) Replication(ctx context.Context) (Replication, error) {
-	var r Replication
-	out, err := s.query(ctx, queryLimit, replicationQuery)
+	return queryObject[Replication](ctx, s, replicationQuery)
+}
+
+func queryObject[T Replication | Reception](ctx context.Context, s Server, query string) (answer T, err error) {
+	out, err := s.query(ctx, queryLimit, query)
 	if err != nil {
-		return r, err
+		return answer, err
 	}
 	_, object, _ := strings.Cut(out, "{") // warnings of the connection come first
-	if err := json.Unmarshal([]byte("{"+object), &r); err != nil {
-		return r, fmt.Errorf("read the state of the replication: %w", err)
+	if err := json.Unmarshal([]byte("{"+object), &answer); err != nil {
+		return answer, fmt.Errorf("read the state of the replication: %w", err)
 	}
-	return r, nil
+	return answer, nil
 }
 
 // IsFull reports whether a server has refused a query because all its connections are in use.
@@ -94,21 +107,19 @@ func (s Server) Checkpoint(ctx context.Context) error {
 
 // Reception is a standby's view of the replication.
 type Reception struct {
-	Replayed LSN
-	Receiver int // the process that streams from the primary, or 0
+	Replayed LSN    `json:"replayed"`
+	Receiver int    `json:"receiver"` // the process that streams from the primary, or 0
+	Paused   bool   `json:"paused"`
+	Limits   Limits `json:"limits"` // only while it is paused
 }
+
+var receptionQuery = `select json_build_object('replayed', pg_last_wal_replay_lsn(),
+	'receiver', (select pid from pg_stat_wal_receiver where status = 'streaming'),
+	'paused', pg_is_wal_replay_paused(), 'limits', ` + limitsQuery("pg_is_wal_replay_paused()") + `)`
 
 // Reception asks the standby on this node.
 func (s Server) Reception(ctx context.Context) (Reception, error) {
-	out, err := s.query(ctx, queryLimit, "select pg_last_wal_replay_lsn(), (select pid from pg_stat_wal_receiver where status = 'streaming')")
-	if err != nil {
-		return Reception{}, err
-	}
-	replayed, pid, _ := strings.Cut(lastLine(out), "|")
-	var r Reception
-	r.Receiver, _ = strconv.Atoi(pid)
-	r.Replayed, err = parseLSN(replayed)
-	return r, err
+	return queryObject[Reception](ctx, s, receptionQuery)
 }
 
 func lastLine(text string) string { return text[strings.LastIndexByte(text, '\n')+1:] }

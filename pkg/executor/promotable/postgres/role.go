@@ -76,9 +76,9 @@ func (d Directory) Look() (Sight, error) {
 }
 
 // control returns the beginning of pg_control, which is the same in all versions: the system's identifier, two version
-// numbers and the state.
+// numbers, the state, a time and the last checkpoint.
 func (d Directory) control() []byte {
-	const size = 20
+	const size = 40
 	text, _ := readFile(d.file("global/pg_control"))
 	if len(text) < size {
 		return make([]byte, size)
@@ -96,9 +96,27 @@ func (d Directory) SystemID() string {
 	return ""
 }
 
+// LastCheckpoint returns the position of the copy's last checkpoint, or 0 if it is not known. It falls only when the copy
+// is replaced.
+func (d Directory) LastCheckpoint() LSN { return LSN(binary.NativeEndian.Uint64(d.control()[32:])) }
+
+// LastingCheckpoint is like LastCheckpoint, but returns no position that a crash could take back.
+func (d Directory) LastingCheckpoint() (LSN, error) {
+	at := d.LastCheckpoint()
+	if d.fresh() { // its first start goes back to the checkpoint of the backup
+		return 0, nil
+	}
+	f, err := os.OpenFile(d.file("global/pg_control"), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	return at, f.Sync()
+}
+
 // Altered returns the time of the last ALTER SYSTEM, or zero.
 func (d Directory) Altered() time.Time {
-	info, err := os.Stat(d.file("postgresql.auto.conf"))
+	info, err := os.Stat(d.file(AlteredFile))
 	if err != nil {
 		return time.Time{}
 	}

@@ -13,6 +13,9 @@ import (
 // Settings are a server's configured parameters. Those that have their default are missing.
 type Settings map[string]string
 
+// AlteredFile is the file in the data directory that ALTER SYSTEM writes.
+const AlteredFile = "postgresql.auto.conf"
+
 const (
 	maxIncludeDepth = 10 // as in PostgreSQL
 	maxFileSize     = 1 << 20
@@ -27,8 +30,8 @@ var (
 // readSettings reads the files itself, because `postgres -C` fails without a data directory.
 func readSettings(config, data, options string) Settings {
 	s := Settings{}
-	s.read(config, 0)
-	s.read(filepath.Join(data, "postgresql.auto.conf"), 0)
+	s.read(config)
+	s.read(filepath.Join(data, AlteredFile))
 	given := optionSettings(options)
 	if _, ok := given["primary_conninfo"]; ok { // the only one whose value has several words
 		_, rest, _ := strings.Cut(options, "primary_conninfo=")
@@ -38,7 +41,29 @@ func readSettings(config, data, options string) Settings {
 	return s
 }
 
-func (s Settings) read(path string, depth int) {
+func (s Settings) read(path string) {
+	eachSetting(path, 0, func(_, name, value string) { s[name] = value })
+}
+
+// SourceOf returns the file whose value of a setting counts, or the main file if none has it. It returns "" if an option
+// overrides the files.
+func (l Layout) SourceOf(setting string) string {
+	if _, given := optionSettings(l.Options)[setting]; given {
+		return ""
+	}
+	source := l.Config
+	for _, path := range []string{l.Config, filepath.Join(l.Data, AlteredFile)} {
+		eachSetting(path, 0, func(file, name, _ string) {
+			if name == setting {
+				source = file
+			}
+		})
+	}
+	return source
+}
+
+// eachSetting visits the settings of a file and of those that it includes, in the server's order.
+func eachSetting(path string, depth int, visit func(file, name, value string)) {
 	text, err := readFile(path)
 	if err != nil || depth > maxIncludeDepth {
 		return
@@ -51,14 +76,14 @@ func (s Settings) read(path string, depth int) {
 		}
 		switch name {
 		case "include", "include_if_exists":
-			s.read(included, depth+1)
+			eachSetting(included, depth+1, visit)
 		case "include_dir":
 			files, _ := filepath.Glob(filepath.Join(included, "[^.]*.conf"))
 			for _, f := range files {
-				s.read(f, depth+1)
+				eachSetting(f, depth+1, visit)
 			}
 		default:
-			s[name] = value
+			visit(path, name, value)
 		}
 	}
 }
