@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,8 @@ type Database struct {
 	Config string `json:"config,omitempty"`
 	// Settings has those of DatabaseSettings that are configured.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Sources has the file that sets each of those, or "" for a start option.
+	Sources map[string]string `json:"sources,omitempty"`
 	// Overridden lists the settings that pgsql writes, and that ALTER SYSTEM or a start option replaces.
 	Overridden []string `json:"overridden,omitempty"`
 	// Checksums is nil while the node has no data.
@@ -228,8 +231,16 @@ func checkAgentVersion(in *Input, h *hits) {
 	})
 }
 
+// set says where to change a setting so that nothing overrides it.
 func (db Database) set(name, value string) string {
-	return fmt.Sprintf("set %s = %s in %s", name, value, db.Config)
+	source, configured := db.Sources[name]
+	switch {
+	case configured && source == "":
+		return fmt.Sprintf("set %s = %s in the application's start options", name, value)
+	case path.Base(source) == "postgresql.auto.conf":
+		return fmt.Sprintf("run on that node: ALTER SYSTEM SET %s = '%s'", name, strings.Trim(value, "'"))
+	}
+	return fmt.Sprintf("set %s = %s in %s", name, value, cmp.Or(source, db.Config))
 }
 
 func isOn(value string) bool {

@@ -100,3 +100,17 @@ func TestFaultsOfPromotableApplications(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceNamesWhereASettingComesFrom(t *testing.T) {
+	for source, want := range map[string]string{"/etc/conf.d/a.conf": "set fsync = on in /etc/conf.d/a.conf", "": "start options",
+		"/data/postgresql.auto.conf": "ALTER SYSTEM SET fsync = 'on'"} {
+		in := healthy()
+		withDatabase(in, func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
+			db.Settings["fsync"], db.Sources = "off", map[string]string{"fsync": source}
+		})
+		in.Only = func(id string) bool { return id == "V1223" }
+		if findings := verify.Run(in).Findings; len(findings) != 1 || !strings.Contains(findings[0].Fix, want) {
+			t.Errorf("from %q: %+v", source, findings)
+		}
+	}
+}

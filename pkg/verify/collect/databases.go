@@ -34,7 +34,7 @@ func lookDatabases(_ context.Context, l *looker) error {
 func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	layout := postgres.Find(a, postgres.Place{Self: node})
 	agent := filepath.Join(ocf.DefaultRoot, "resource.d", strings.ReplaceAll(strings.TrimPrefix(a.Agent, "ocf:"), ":", "/"))
-	db := verify.Database{AgentDigest: FileAt(agent).Digest, Version: layout.Version(), Settings: map[string]string{}}
+	db := verify.Database{AgentDigest: FileAt(agent).Digest, Version: layout.Version(), Settings: map[string]string{}, Sources: map[string]string{}}
 	db.BootStart, db.BootFix = layout.BootStart()
 	if on, known := layout.Dir().Checksums(); known {
 		db.Checksums = &on
@@ -45,7 +45,7 @@ func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	db.Config, db.Overridden = layout.Config, layout.Overridden()
 	for _, name := range verify.DatabaseSettings {
 		if value, ok := layout.Settings[name]; ok {
-			db.Settings[name] = value
+			db.Settings[name], db.Sources[name] = value, layout.SourceOf(name)
 		}
 	}
 	return db
