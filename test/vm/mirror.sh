@@ -172,6 +172,7 @@ faults() {
   : >"$VMLAB/run/$old.console" # its last writes are given up
   boot $old
   eventually "the old copy is kept" says $standby "clmgr explain $group" "discard copy"
+  eventually "its disk is attached" on $old 'drbdsetup dstate 7788'
   sleep 10
   is "$(on $old 'drbdsetup cstate 7788')" StandAlone "the kept copy does not connect"
   must $standby "clmgr discard copy $group NODE=n$old CONFIRM=n$old"
