@@ -48,6 +48,23 @@ func TestWritesGoOnAtOnceAfterTheStandbyIsStale(t *testing.T) {
 	})
 }
 
+func TestWritesDoNotWaitForASlowDisconnection(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		a.Before(func(command string) {
+			if strings.HasPrefix(command, "drbdsetup disconnect") {
+				time.Sleep(time.Second)
+			}
+		})
+		b.crash()
+		write := a.Write()
+		g.pass(time.Millisecond)
+		g.expect(g.confirmed(write), "the write waits for the disconnection")
+		g.pass(2 * time.Second)
+		g.expect(a.ran("drbdsetup disconnect"), "the primary still waits for its peer")
+		g.expect(g.confirmed(a.Write()), "the disconnection has left the disk frozen")
+	})
+}
+
 func TestWritesWaitForTheLogEvenIfTheStandbyBoots(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		g.edit(func() { g.stalled = true })

@@ -151,9 +151,13 @@ func (l *leader) goOnAlone(ctx context.Context, st status, why string) error {
 	defer done()
 	l.vouched.Store(false)
 	l.secret = ""
-	// The writes must go on even if the connection cannot be ended.
+	resume := func() error { return l.setup(ctx, "resume-io", strconv.Itoa(st.minor)) }
+	if st.frozen && !st.alone() { // the writes need not wait for the disconnection, which calls DRBD's handler once more
+		_ = resume()
+	}
+	// Ending a connection freezes the disk. The writes must go on even if it cannot be ended.
 	err = l.disconnect(ctx, st)
-	return errors.Join(err, l.setup(ctx, "resume-io", strconv.Itoa(st.minor)))
+	return errors.Join(err, resume())
 }
 
 var errHealed = errors.New("the mirror is in step again")
