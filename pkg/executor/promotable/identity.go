@@ -29,14 +29,21 @@ func (a app) announceDatabase(v replica.View) error {
 	return errors.Join(errs...)
 }
 
-// announceCheckpoint records how far this node's current copy has come. It forgets that while the copy is not current,
-// because a repair may set it back. A failure only leaves the record older, so the next call tries again.
+// announceCheckpoint is recordCheckpoint for a copy that may have been replaced.
 func (a app) announceCheckpoint(ctx context.Context, v replica.View) {
+	if a.sameCopy(v) == nil {
+		a.recordCheckpoint(ctx, v)
+	}
+}
+
+// recordCheckpoint records how far this node's current copy has come. It forgets that while the copy is not current,
+// because a repair may set it back. A failure only leaves the record older, so the next call tries again.
+func (a app) recordCheckpoint(ctx context.Context, v replica.View) {
 	if !v.Copies.IsCurrent(v.Self) {
 		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, nil)
 		return
 	}
-	if a.dir.LastCheckpoint() == a.announcedCheckpoint(v) || a.sameCopy(v) != nil {
+	if a.dir.LastCheckpoint() == a.announcedCheckpoint(v) {
 		return
 	}
 	if at, err := unlessHung(ctx, a.dir.LastingCheckpoint); err == nil && at != 0 {

@@ -148,7 +148,7 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	for {
 		if v := l.view(); l.shouldAsk(v) {
 			if l.ask(ctx, v); !l.due { // a slow disk must not hold up the work on a lost standby
-				l.announceCheckpoint(ctx, v)
+				l.recordCheckpoint(ctx, v) // whatever serves is the group's data, also after a restore by hand
 			}
 		}
 		select {

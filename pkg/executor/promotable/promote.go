@@ -63,7 +63,7 @@ func (a app) promote(ctx context.Context) error {
 	if err := errors.Join(a.announceDatabase(v), a.announceLineage(ctx, v)); err != nil {
 		return err
 	}
-	a.announceCheckpoint(ctx, v) // that of a chosen copy may be lower than the last
+	a.recordCheckpoint(ctx, v) // that of a chosen copy may be lower than the last
 	others := slices.DeleteFunc(slices.Clone(v.Alive), func(n string) bool {
 		return n == v.Self || v.Copies == nil || v.Copies.Standbys[n].State != copies.Running
 	})

@@ -30,6 +30,7 @@ func (l Layout) NeedsRecovery() bool {
 // Recover lets the agent start a former primary as a standby. It discards nothing, and accepts no connections.
 func (s Server) Recover(ctx context.Context) error {
 	if s.Dir().crashedPrimary() {
+		s.Options += s.raisingOptions(ctx) // it may have more prepared transactions than are configured
 		return s.script(ctx, "recover")
 	}
 	return s.script(ctx, "unlock")

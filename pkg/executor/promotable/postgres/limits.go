@@ -79,9 +79,16 @@ func (s Server) RaiseLimits(ctx context.Context) {
 	if s.Tmp != "" {
 		param = "start_opt"
 	}
-	for _, l := range s.neededLimits(ctx).above(s.configuredLimits()) {
-		s.Params[param] = strings.TrimSpace(fmt.Sprintf("%s -c %s=%d", s.Params[param], l.Name, l.Value))
+	if options := s.raisingOptions(ctx); options != "" {
+		s.Params[param] = strings.TrimSpace(s.Params[param] + options)
 	}
+}
+
+func (s Server) raisingOptions(ctx context.Context) (options string) {
+	for _, l := range s.neededLimits(ctx).above(s.configuredLimits()) {
+		options += fmt.Sprintf(" -c %s=%d", l.Name, l.Value)
+	}
+	return options
 }
 
 // RaisedIn lists the limits among a server's options that RaiseLimits has put there.
