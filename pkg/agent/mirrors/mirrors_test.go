@@ -105,7 +105,7 @@ func TestFromKeepsThePeersCopyOnlyIfItIsRelated(t *testing.T) {
 	for _, c := range []struct {
 		peer *drbd.Metadata
 		keep bool
-	}{{nil, false}, {whole(32, 0), true}, {whole(16, 0), true}, {whole(48, 16), false}, {whole(64, 0), false}} {
+	}{{nil, false}, {whole(32, 0), true}, {whole(16, 0), true}, {&drbd.Metadata{Format: "v08", Current: 48}, false}} {
 		l := newLab(t)
 		l.a.content.Metadata, l.b.content.Metadata = c.peer, whole(32, 16)
 		_, err := l.format("b", func() {})
@@ -125,6 +125,11 @@ func TestRefusalWritesNothingOnEitherNode(t *testing.T) {
 		"half copied":            func(_ *lab, a, _ *drbd.Content) { a.Metadata = &drbd.Metadata{Format: "v08", Current: 16} },
 		"Convert it first":       func(_ *lab, a, _ *drbd.Content) { a.Metadata = &drbd.Metadata{Format: "v09", Whole: true} },
 		"on b. Use FROM=b":       func(_ *lab, a, b *drbd.Content) { a.Metadata, b.Metadata = whole(16, 0), whole(32, 16) },
+		"after a split brain":    func(_ *lab, a, b *drbd.Content) { a.Metadata, b.Metadata = whole(32, 16), whole(48, 16) },
+		"is not a current copy": func(l *lab, a, b *drbd.Content) { // both disks were enlarged
+			a.Holds, b.Holds = "an XFS file system", "an XFS file system"
+			l.name("b")
+		},
 		"clmgr confirm data_loss rg NODE=a": func(l *lab, a, b *drbd.Content) {
 			a.Metadata, b.Metadata = whole(16, 0), whole(32, 0)
 			l.name("b")

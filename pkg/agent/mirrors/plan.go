@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -122,10 +121,12 @@ func (s situation) checkSource(source, peer string, related bool) error {
 		return refuse("has DRBD metadata of format %s, but the module needs %s. Convert it first, with drbdadm create-md", own.Format, here.Format)
 	case own != nil && !own.Whole:
 		return refuse("is only half copied")
-	case own != nil && slices.ContainsFunc(s.group.Nodes, s.copies.IsCurrent) && !s.copies.IsCurrent(source) && other != nil:
+	case s.copies.IsCurrent(peer) && !s.copies.IsCurrent(source) && (own != nil && other != nil || own == nil && other == nil && there.Holds != ""):
 		return refuse("is not a current copy. To go on with it anyway: clmgr confirm data_loss %s NODE=%s", s.group.Name, source)
 	case own != nil && other != nil && other.Whole && other.Parent == own.Current:
 		return refuse("is older than the copy on %s. Use FROM=%[1]s, or erase that copy first with wipefs -a", peer)
+	case own != nil && other != nil && other.Whole && !related && !s.copies.IsCurrent(source):
+		return refuse("may lack writes that the copy on %s has, as after a split brain. If that copy may go, erase it first with wipefs -a", peer)
 	case !related && there.Bytes>>12 < here.Bytes>>12:
 		return refuse("has %d KiB, but on %s only %d KiB. Enlarge it there", here.Bytes>>10, peer, there.Bytes>>10)
 	}
