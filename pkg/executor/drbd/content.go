@@ -42,6 +42,8 @@ type Metadata struct {
 	// Current identifies this generation of the data. Parent is the one that it had when it lost its peer, or 0.
 	Current uint64 `json:"current"`
 	Parent  uint64 `json:"parent,omitempty"`
+
+	history [2]uint64 // the parents before that; only in format v08
 }
 
 // MetadataBytes returns how much DRBD takes from the end of a disk: a bit for each block, the activity log and a header.
@@ -51,21 +53,47 @@ func MetadataBytes(disk int64) int64 {
 	return disk - whole + (whole+covered-1)/covered*block + 9*block
 }
 
+func openDisk(path string) (f *os.File, size int64, err error) {
+	if f, err = os.Open(path); err != nil {
+		return nil, 0, err
+	}
+	forgetCache(f) // DRBD writes past the cache
+	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+		err = fmt.Errorf("read the size of %s: %w", path, err)
+	} else if size < minBytes {
+		err = fmt.Errorf("%s has only %d bytes; a mirrored disk needs %d MiB", path, size, minBytes>>20)
+	}
+	if err != nil {
+		f.Close()
+		return nil, 0, err
+	}
+	return f, size, nil
+}
+
+// readMetadata returns errNoMetadata if the disk has none.
+func readMetadata(path string) (*Metadata, error) {
+	f, size, err := openDisk(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	last := make([]byte, block)
+	if _, err := f.ReadAt(last, size/block*block-block); err != nil {
+		return nil, err
+	}
+	if m := parseMetadata(last); m != nil {
+		return m, nil
+	}
+	return nil, fmt.Errorf("%s %w", path, errNoMetadata)
+}
+
 // readContent reads both ends of a disk.
 func readContent(path string) (Content, error) {
-	f, err := os.Open(path)
+	f, size, err := openDisk(path)
 	if err != nil {
 		return Content{}, err
 	}
 	defer f.Close()
-	forgetCache(f) // DRBD writes past the cache
-	size, err := f.Seek(0, io.SeekEnd)
-	if err != nil {
-		return Content{}, fmt.Errorf("read the size of %s: %w", path, err)
-	}
-	if size < minBytes {
-		return Content{}, fmt.Errorf("%s has only %d bytes; a mirrored disk needs %d MiB", path, size, minBytes>>20)
-	}
 	head, tail := make([]byte, edge), make([]byte, edge)
 	for at, b := range map[int64][]byte{0: head, size/block*block - edge: tail} {
 		if _, err := f.ReadAt(b, at); err != nil {
@@ -105,7 +133,7 @@ func parseMetadata(b []byte) *Metadata {
 	m := &Metadata{Current: be.Uint64(b[8:]) &^ 1, Whole: be.Uint32(b[56:])&consistentFlag != 0}
 	switch be.Uint32(b[60:]) {
 	case 0x8374026b, 0x8374026c: // the second while the activity log is not applied
-		m.Format, m.Parent = "v08", be.Uint64(b[16:])&^1
+		m.Format, m.Parent, m.history = "v08", be.Uint64(b[16:])&^1, [2]uint64{be.Uint64(b[24:]) &^ 1, be.Uint64(b[32:]) &^ 1}
 	case 0x8374026d:
 		m.Format = "v09"
 	default:

@@ -65,6 +65,7 @@ type Mirrors struct {
 var (
 	_ replica.Replicator = (*Mirrors)(nil)
 	_ replica.Listener   = (*Mirrors)(nil)
+	_ replica.Warner     = (*Mirrors)(nil)
 	_ executor.Watcher   = (*Mirrors)(nil)
 )
 
@@ -90,6 +91,8 @@ type memory struct {
 	heard      chan struct{}
 	// trouble is why the holder cannot invite its peer.
 	trouble atomic.Pointer[string]
+	// differingKiB is how much a verification has found to differ between the copies.
+	differingKiB atomic.Int64
 }
 
 // A mirror is one mirrored disk during one call.
@@ -308,12 +311,12 @@ func (m mirror) reattach(ctx context.Context, st status) (status, error) {
 	if err := m.down(ctx, st); err != nil {
 		return st, err
 	}
-	found, err := readContent(m.Disk)
+	found, err := readMetadata(m.Disk)
 	if err != nil {
 		return status{}, err
 	}
-	if found.Metadata == nil {
-		return status{}, fmt.Errorf("%s %w", m.Disk, errNoMetadata)
+	if err := m.sameCopy(found); err != nil {
+		return status{}, err
 	}
 	if err := m.up(ctx); err != nil {
 		return status{}, err

@@ -358,6 +358,70 @@ func TestOnlyABlankReplacementIsFilled(t *testing.T) {
 	})
 }
 
+// restart crashes the nodes, and boots them after a change.
+func (g *rig) restart(change func()) {
+	g.a.crash()
+	g.b.crash()
+	change()
+	g.a.boot()
+	g.b.boot()
+}
+
+func TestDiskThatWasSetBackIsServedOnlyIfAnOperatorAcceptsIt(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		revert := a.Snapshot()
+		b.crash()
+		g.awaitCurrent("a")
+		write := a.Write()
+		b.boot()
+		g.awaitCurrent("a", "b")
+		g.restart(revert)
+		a.awaitFailure("is not the copy that this node had")
+		g.expectError(a.acquire().Err, "clmgr confirm data_loss rg NODE=a")
+		g.expect(a.View("").Copies.IsCurrent("b") && b.Has(write), "the good copy was given up")
+		a.release()
+		g.must(a.choose())
+		a.mustAcquire()
+		g.pass(5 * time.Second)
+		g.restart(func() {})
+		a.mustAcquire()
+	})
+}
+
+func TestCopyIsRecognisedAfterACrashBeforeItsNewGenerationIsRecorded(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		g.pass(5 * time.Second)
+		a.Before(func(command string) {
+			if strings.HasPrefix(command, "drbdsetup resume-io") {
+				g.edit(func() { g.stalled = true })
+			}
+		})
+		b.crash()
+		g.pass(5 * time.Second)
+		g.restart(func() { g.edit(func() { g.stalled = false }) })
+		a.mustAcquire()
+	})
+}
+
+func TestEnlargedDiskIsNotOfferedForErasingWhileNoPrimaryRuns(t *testing.T) {
+	playMirrored(t, func(g *rig, a, _ *node) {
+		g.restart(func() { a.ReplaceDisk(fake.Ext4(fake.DiskBytes / 2)) })
+		a.awaitFailure("clmgr format mirrored_disk shop FROM=a")
+		g.expect(!strings.Contains(a.standby().Sentence, "wipefs"), a.standby().Sentence)
+	})
+}
+
+func TestDifferencesAreShownUntilTheyAreCopied(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		a.FindDifferences()
+		g.await("a warning", func() bool { return len(a.x.Risks(a.r)) == 1 })
+		b.Type("drbdsetup disconnect ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788")
+		g.awaitCurrent("a")
+		g.awaitCurrent("a", "b")
+		g.expect(len(a.x.Risks(a.r)) == 0, "the warning stays")
+	})
+}
+
 func TestConnectionToAnOldAddressDoesNotCount(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		for _, n := range []*node{a, b} {

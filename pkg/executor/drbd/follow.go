@@ -33,6 +33,7 @@ type follower struct {
 	permitted uint64
 	// apart is since when the standby has been without a connection to a running primary.
 	apart time.Time
+	registrar
 }
 
 // Hear takes the holder's invitation to connect.
@@ -81,6 +82,9 @@ func (f *follower) look(ctx context.Context) (copies.Standby, error) {
 		return copies.Standby{State: copies.Stopped, Sentence: "it is not formatted yet: clmgr format mirrored_disk " + f.Name}, nil
 	}
 	st, err := f.status(ctx)
+	if !st.primary {
+		defer func() { f.record(f.mirror, st, view) }()
+	}
 	switch {
 	case err != nil:
 		return copies.Standby{}, err
@@ -151,6 +155,9 @@ func (f *follower) adoptBlankDisk(ctx context.Context, view replica.View) error 
 	switch {
 	case err != nil:
 		return err
+	case found.Holds != "" && (!view.Online || view.Copies.IsKept(f.Node)): // it may be the best copy
+		return fmt.Errorf("%s has %s, but no DRBD metadata at its end. If the disk was enlarged, this keeps its data and erases the other "+
+			"copy: clmgr format mirrored_disk %s FROM=%s", f.Disk, found.Holds, f.Name, f.Node)
 	case found.Holds != "":
 		return fmt.Errorf("%s has %s, but no DRBD metadata. If it is the right disk and may be overwritten: %s", f.Disk, found.Holds, f.wipeCommand())
 	case !view.Online:
@@ -202,8 +209,8 @@ func (f *follower) accept(ctx context.Context, st status, view replica.View) err
 	case f.refusal != nil:
 		return f.refusal
 	case f.connects.attempts > 2:
-		return fmt.Errorf("DRBD keeps ending the connection to %s; dmesg on both nodes says why. If %s is too small or has another "+
-			"mirror's data, take this node offline, and replace the disk or erase it: %s", f.Peer, f.Disk, f.wipeCommand())
+		return fmt.Errorf("DRBD keeps ending the connection to %s; dmesg on both nodes says why. Check that %s is the right disk on both. "+
+			"If it is too small here or has other data, take this node offline, and replace the disk or erase it: %s", f.Peer, f.Disk, f.wipeCommand())
 	}
 	own, peer := f.endpoints()
 	return fmt.Errorf("there is no connection between %s and %s; check network %s, and that no firewall blocks the port", own, peer, f.Network)

@@ -45,11 +45,13 @@ type leader struct {
 	// addressed means that the connection is known to have the definition's addresses.
 	addressed bool
 	connects  backoff
+	registrar
 }
 
 // Lead lets the primary go on when a copy fails, once the log knows, and invites the peer to catch up.
 func (x *Mirrors) Lead(ctx context.Context, r executor.Resource) {
 	l := &leader{mirror: x.mirror(r)}
+	l.differingKiB.Store(0)
 	rung := make(chan struct{}, 1)
 	if err := l.system.Listen(ctx, l.bell(), func() { signal(rung) }); err != nil {
 		l.log.Warn("a lost connection will be noticed up to a second later", "error", err)
@@ -86,6 +88,8 @@ func (l *leader) look(ctx context.Context) (invite bool, err error) {
 	}
 	view := l.cluster.View(l.group)
 	counted := view.Copies.IsCurrent(l.Peer) || l.vouched.Load()
+	l.differingKiB.Store(st.differingKiB())
+	defer l.record(l.mirror, st, view) // last, because writes may be waiting
 	switch {
 	case st.frozen:
 		return false, l.goOnAlone(ctx, st, "the connection to it was lost")
@@ -222,4 +226,16 @@ func (x *Mirrors) Peer(ctx context.Context, r executor.Resource, node string) re
 	}
 	m.vouched.Store(true)
 	return replica.Progress{Current: true}
+}
+
+// Risks reports copies that differ.
+func (x *Mirrors) Risks(r executor.Resource) []replica.Risk {
+	m := x.mirror(r)
+	if m.differingKiB.Load() == 0 {
+		return nil
+	}
+	return []replica.Risk{{Code: "copies_differ", What: "has other data than its copy on " + m.Peer,
+		Why: "drbdadm verify has found blocks that differ, so a disk or the network may be faulty",
+		Advice: fmt.Sprintf("Move the group to the node whose disk you trust. To copy those blocks, run on the other one: drbdadm disconnect %s",
+			m.resource())}}
 }

@@ -156,8 +156,25 @@ func (n *node) Overwrite(ctx context.Context, _ string, empty bool) (string, err
 	return n.other().Name, n.commit(ctx, copies.Command{Overwrite: &copies.Overwrite{Empty: empty}})
 }
 
-func (n *node) Attribute(_, _, _ string) (string, bool)            { return "", false }
-func (n *node) SetAttribute(_, _, _ string, _ *copies.Value) error { return errors.ErrUnsupported }
+func (n *node) Attribute(_, node, name string) (string, bool) {
+	set := n.View("").Copies
+	if set == nil {
+		return "", false
+	}
+	v, ok := set.Attributes[node][name]
+	return v.Text, ok
+}
+
+// SetAttribute loses the write while the log stalls, as if the node crashed before it could be committed.
+func (n *node) SetAttribute(_, node, name string, v *copies.Value) error {
+	n.mu.Lock()
+	stalled := n.stalled
+	n.mu.Unlock()
+	if text, ok := n.Attribute("", node, name); stalled || v == nil && !ok || v != nil && v.Text == text {
+		return nil
+	}
+	return n.apply(copies.Command{From: copies.Sender{Node: n.Name}, Attribute: &copies.Attribute{Node: node, Name: name, Value: v}})
+}
 
 func (n *node) Tell(ctx context.Context, _ string, nodes []string, notice replica.Notice) []string {
 	n.mu.Lock()

@@ -45,6 +45,14 @@ func (s status) mirrored() bool {
 		slices.Contains([]string{"Established", "VerifyS", "VerifyT"}, s.replication)
 }
 
+// differingKiB returns how much drbdadm verify has found to differ. DRBD leaves that until the next connection.
+func (s status) differingKiB() int64 {
+	if !s.mirrored() {
+		return 0
+	}
+	return s.outOfSyncKiB
+}
+
 // copying reports whether one copy is being brought up to date from the other.
 func (s status) copying() bool {
 	return strings.Contains(s.replication, "Sync") || strings.HasPrefix(s.replication, "WFBitMap")

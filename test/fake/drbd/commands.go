@@ -275,7 +275,7 @@ func (m *Machine) events() string {
 	if m.connected() {
 		peerRole = role[m.peer.primary]
 	}
-	if strings.HasPrefix(m.replication, "Sync") {
+	if strings.HasPrefix(m.replication, "Sync") || m.differs {
 		behind = usableKiB / 4
 	}
 	text := fmt.Sprintf("exists resource name:%s role:%s suspended:%s write-ordering:flush\n", m.name, role[m.primary], map[bool]string{true: "fencing", false: "no"}[m.frozen]) +

@@ -61,6 +61,7 @@ type resource struct {
 	local, remote   string
 	secret          string
 	discard         bool
+	differs         bool
 	pending         []int
 }
 
@@ -141,6 +142,22 @@ func (m *Machine) ReplaceDisk(start []byte) {
 		m.pair.check(errors.Join(os.WriteFile(m.Disk, start, 0o600), os.Truncate(m.Disk, DiskBytes)))
 	})
 }
+
+// Snapshot returns a function that sets the disk back to what it has now.
+func (m *Machine) Snapshot() (revert func()) {
+	var md metadata
+	var data []int
+	m.pair.do(func() { md, data = m.metadata(), slices.Clone(m.data) })
+	return func() {
+		m.pair.do(func() {
+			m.data = data
+			m.change(func(now *metadata) { *now = md })
+		})
+	}
+}
+
+// FindDifferences plays a run of drbdadm verify that finds some. The next connection repairs them.
+func (m *Machine) FindDifferences() { m.pair.do(func() { m.differs = true }) }
 
 // Open holds the device open, or closes it.
 func (m *Machine) Open(open bool) { m.pair.do(func() { m.open = open }) }
@@ -346,7 +363,7 @@ func (p *Pair) handshake(a, b *Machine) {
 		}
 	}
 	for _, m := range p.Machines {
-		m.connection, m.replication, m.discard = "Connected", "Established", false
+		m.connection, m.replication, m.discard, m.differs = "Connected", "Established", false, false
 	}
 	for _, m := range p.Machines {
 		switch {
