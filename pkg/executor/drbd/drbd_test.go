@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 	fake "github.com/holdfast-ha/holdfast/test/fake/drbd"
 )
@@ -52,7 +53,7 @@ func TestWritesDoNotWaitForASlowDisconnection(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		a.Before(func(command string) {
 			if strings.HasPrefix(command, "drbdsetup disconnect") {
-				time.Sleep(time.Second)
+				_ = sleep.For(context.Background(), time.Second)
 			}
 		})
 		b.crash()
