@@ -113,7 +113,10 @@ func (s *recipeCluster) form(profile string) {
 // typeSection runs the commands under a heading of the page, each on the nodes that its prompt names.
 func (s *recipeCluster) typeSection(title string) {
 	s.t.Helper()
-	_, section, _ := strings.Cut(s.text, " "+title+"\n")
+	_, section, numbered := strings.Cut(s.text, ". "+title+"\n")
+	if !numbered {
+		_, section, _ = strings.Cut(s.text, "## "+title+"\n")
+	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	lines := promptLine.FindAllStringSubmatch(section, -1)
 	if len(lines) == 0 {
