@@ -19,7 +19,8 @@ import (
 
 const (
 	// lookEvery is the time between two looks at DRBD's state. A lost connection wakes the holder at once.
-	lookEvery = time.Second
+	lookEvery  = time.Second
+	lookRarely = 20 * time.Second
 	// A change of role is tried every retryEvery, for roleLimit. DRBD needs a moment to notice that the old primary is
 	// dead, and udev opens a device briefly after each writer.
 	retryEvery = 100 * time.Millisecond
@@ -133,15 +134,21 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// pause waits until it is time to look again.
-func pause(ctx context.Context, changed, wake <-chan struct{}) {
-	timer := time.NewTimer(lookEvery)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-changed:
-	case <-wake:
-	case <-ctx.Done():
+// pause waits until it is time to look again. A look starts a program, so it is rare while the mirror stays in step.
+func (m mirror) pause(ctx context.Context, seen status, changed, wake <-chan struct{}) {
+	ticker := time.NewTicker(lookEvery)
+	defer ticker.Stop()
+	for range lookRarely / lookEvery {
+		select {
+		case <-ticker.C:
+			if m.stillInStep(seen) {
+				continue
+			}
+		case <-changed:
+		case <-wake:
+		case <-ctx.Done():
+		}
+		return
 	}
 }
 

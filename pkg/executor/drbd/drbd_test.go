@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -46,6 +47,20 @@ func TestWritesGoOnAtOnceAfterTheStandbyIsStale(t *testing.T) {
 		b.boot()
 		g.awaitCurrent("a", "b")
 		g.expect(b.Has(write), "the standby is current without the write")
+	})
+}
+
+func TestMirrorInStepIsRarelyAskedButAFailedDiskIsSeenAtOnce(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		var programs atomic.Int32
+		for _, n := range []*node{a, b} {
+			n.Before(func(string) { programs.Add(1) })
+		}
+		g.pass(time.Minute + 5*lookEvery)
+		g.expect(programs.Load() <= 10, "a healthy mirror starts a program every few seconds")
+		b.BreakDisk(true)
+		g.pass(lookEvery)
+		g.expect(!a.View("").Copies.IsCurrent("b"), "the failed disk still counts as current")
 	})
 }
 

@@ -33,6 +33,7 @@ type follower struct {
 	permitted uint64
 	// apart is since when the standby has been without a connection to a running primary.
 	apart time.Time
+	seen  status // at the last look
 	registrar
 }
 
@@ -68,7 +69,7 @@ func (x *Mirrors) Follow(ctx context.Context, r executor.Resource, report func(c
 			last = now
 			report(now)
 		}
-		pause(ctx, changed, f.heard)
+		f.pause(ctx, f.seen, changed, f.heard)
 	}
 }
 
@@ -82,7 +83,7 @@ func (f *follower) look(ctx context.Context) (copies.Standby, error) {
 		return copies.Standby{State: copies.Stopped, Sentence: "it is not formatted yet: clmgr format mirrored_disk " + f.Name}, nil
 	}
 	st, err := f.status(ctx)
-	if !st.primary {
+	if f.seen = st; !st.primary {
 		defer func() { f.record(f.mirror, st, view) }()
 	}
 	switch {

@@ -90,6 +90,24 @@ func (k kernel) status(ctx context.Context) (status, error) {
 	return all[k.resource()], err
 }
 
+// stillInStep reports whether a mirror that was in step still is, in the same role. Only version 8 has that in a file.
+func (k kernel) stillInStep(seen status) bool {
+	if !seen.mirrored() {
+		return false
+	}
+	role := "Secondary"
+	if seen.primary {
+		role = "Primary"
+	}
+	text, _ := os.ReadFile(k.host.path("/proc/drbd"))
+	for line := range strings.Lines(string(text)) {
+		if w := strings.Fields(line); len(w) > 5 && w[0] == strconv.Itoa(seen.minor)+":" {
+			return w[1] == "cs:Connected" && strings.HasPrefix(w[2], "ro:"+role+"/") && w[3] == "ds:UpToDate/UpToDate" && w[5][0] == 'r' // not suspended
+		}
+	}
+	return false
+}
+
 // busyWith returns an error while one of these commands has not ended, so that it may still take effect.
 func (k kernel) busyWith(ops ...string) error {
 	if err := k.host.runner.Blocked(k.scope); err != nil {

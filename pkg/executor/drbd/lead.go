@@ -45,6 +45,7 @@ type leader struct {
 	// addressed means that the connection is known to have the definition's addresses.
 	addressed bool
 	connects  backoff
+	seen      status // at the last look, unless that failed
 	registrar
 }
 
@@ -65,6 +66,7 @@ func (x *Mirrors) Lead(ctx context.Context, r executor.Resource) {
 		})
 		trouble := ""
 		if err != nil && ctx.Err() == nil {
+			l.seen = status{}
 			if trouble = err.Error(); trouble != last {
 				l.log.Warn("cannot look after the other copy", "error", err)
 			}
@@ -76,14 +78,14 @@ func (x *Mirrors) Lead(ctx context.Context, r executor.Resource) {
 			l.cluster.Tell(call, l.group, []string{l.Peer}, replica.Notice{Lists: map[string][]string{secretList: {l.secret}}})
 			cancel()
 		}
-		pause(ctx, changed, rung)
+		l.pause(ctx, l.seen, changed, rung)
 	}
 }
 
 // look does what the primary's state asks for, and reports whether the peer should be invited.
 func (l *leader) look(ctx context.Context) (invite bool, err error) {
 	st, err := l.status(ctx)
-	if err != nil || !st.primary {
+	if l.seen = st; err != nil || !st.primary {
 		return false, err
 	}
 	view := l.cluster.View(l.group)

@@ -3,6 +3,7 @@ package drbd
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -71,7 +72,7 @@ func (m *Machine) play(words []string) (string, int) {
 	switch words[0] {
 	case "modprobe":
 		if _, dry := options["dry-run"]; !dry {
-			m.pair.check(os.WriteFile(m.Root+"/proc/drbd", []byte("version: 8.4.11 (api:1/proto:86-101)\nsrcversion: 38031647EEF756E2E7AF5CF \n"), 0o600))
+			m.loaded = true
 		}
 		return "", 0
 	case "blkid":
@@ -286,6 +287,27 @@ func (m *Machine) events() string {
 				m.name, m.replication, m.peerDisk, behind)
 	}
 	return text + "exists -\n"
+}
+
+// summarise keeps /proc/drbd up to date. Of the states without a connection, it knows only one.
+func (m *Machine) summarise() {
+	if !m.loaded {
+		return
+	}
+	text := "version: 8.4.11 (api:1/proto:86-101)\nsrcversion: 38031647EEF756E2E7AF5CF \n"
+	if m.resource != nil && m.minor != "" {
+		role := map[bool]string{true: "Primary", false: "Secondary"}
+		connection, peerRole := "WFConnection", "Unknown"
+		if m.connected() {
+			connection, peerRole = strings.Replace(m.replication, "Established", "Connected", 1), role[m.peer.primary]
+		}
+		text += fmt.Sprintf("\n%s: cs:%s ro:%s/%s ds:%s/%s C %s-----\n", m.minor, connection, role[m.primary], peerRole, m.disk, m.peerDisk,
+			map[bool]string{true: "s", false: "r"}[m.frozen])
+	}
+	if text != m.summary {
+		m.summary = text
+		m.pair.check(errors.Join(os.WriteFile(m.Root+"/proc/new", []byte(text), 0o600), os.Rename(m.Root+"/proc/new", m.Root+"/proc/drbd")))
+	}
 }
 
 func (m *Machine) show() string {

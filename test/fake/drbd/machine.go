@@ -41,6 +41,8 @@ type Machine struct {
 	peer             *Machine
 
 	off, broken bool
+	loaded      bool   // the module
+	summary     string // in /proc/drbd
 	data        []int
 	*resource   // nil while it is down
 	wake        func()
@@ -94,6 +96,9 @@ func (p *Pair) do(f func()) {
 	defer p.mu.Unlock()
 	f()
 	p.settle()
+	for _, m := range p.Machines {
+		m.summarise()
+	}
 }
 
 // Cut breaks or mends the link.
@@ -114,7 +119,7 @@ func (m *Machine) Crash() {
 		if m.connected() {
 			m.peer.lose()
 		}
-		m.off, m.resource, m.wake = true, nil, nil
+		m.off, m.resource, m.wake, m.loaded, m.summary = true, nil, nil, false, ""
 		m.pair.check(errors.Join(os.RemoveAll(m.Root+"/run"), os.RemoveAll(m.Root+"/dev"), os.RemoveAll(m.Root+"/proc/drbd")))
 	})
 }
