@@ -57,8 +57,8 @@ func (w standbyLab) cost() benchCost {
 	return c
 }
 
-// throughputLoss compares short slices of one run of pgbench, in half of which the daemons are stopped by a signal. Whole
-// runs differ by more than the effect. The witness is stopped too, because here it shares the processors.
+// throughputLoss compares short slices of one run of pgbench, in half of which the daemons are stopped by a signal.
+// Whole runs differ by more than the effect. The witness is stopped too, because here it shares the processors.
 func (w standbyLab) throughputLoss(pgbench string) (loss, doubt float64) {
 	const slice, pairs = 400 * time.Millisecond, 150
 	var daemons []int

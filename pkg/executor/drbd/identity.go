@@ -50,7 +50,7 @@ func (r *registrar) record(m mirror, st status, view replica.View) {
 	}
 }
 
-// sameCopy returns an error if the log calls this node's copy current, but the disk is another one, or has been set back.
+// sameCopy returns an error if the log calls this node's copy current, but the disk is another one or was set back.
 // An operator who names the node as the source accepts what it has.
 func (m mirror) sameCopy(found *Metadata) error {
 	view := m.cluster.View(m.group)

@@ -63,7 +63,7 @@ func (l Layout) configuredLimits() Limits {
 	return out
 }
 
-// neededLimits returns those of the copy's last primary. There are none if they cannot be read; the start then says why.
+// neededLimits returns those of the copy's last primary. If they cannot be read, the start says why.
 func (s Server) neededLimits(ctx context.Context) Limits {
 	fields, _ := s.controlData(ctx)
 	out := Limits{}

@@ -96,8 +96,8 @@ func (d Directory) SystemID() string {
 	return ""
 }
 
-// LastCheckpoint returns the position of the copy's last checkpoint, or 0 if it is not known. It falls only when the copy
-// is replaced.
+// LastCheckpoint returns the position of the copy's last checkpoint, or 0 if it is not known. It falls only when the
+// copy is replaced.
 func (d Directory) LastCheckpoint() LSN { return LSN(binary.NativeEndian.Uint64(d.control()[32:])) }
 
 // LastingCheckpoint is like LastCheckpoint, but returns no position that a crash could take back.

@@ -45,8 +45,8 @@ func (s Settings) read(path string) {
 	eachSetting(path, 0, func(_, name, value string) { s[name] = value })
 }
 
-// SourceOf returns the file whose value of a setting counts, or the main file if none has it. It returns "" if an option
-// overrides the files.
+// SourceOf returns the file whose value of a setting counts, or the main file if none has it. It returns "" if an
+// option overrides the files.
 func (l Layout) SourceOf(setting string) string {
 	if _, given := optionSettings(l.Options)[setting]; given {
 		return ""
