@@ -52,8 +52,11 @@ type node struct {
 	det   *detector.Detector
 }
 
-// New creates the members and opens their log. Everything stops when the test ends.
+// New creates the members and opens their log. Everything stops when the test ends, before its temporary directories
+// are removed.
 func New(t testing.TB, names ...string) *Cluster {
+	// Clean-ups run in reverse order, and a test's first TempDir registers the removal of all its directories.
+	t.TempDir()
 	c := &Cluster{t: t, Clock: &Clock{began: time.Now()}, nodes: map[string]*node{}, cut: map[string]bool{}, cutAt: map[string]lease.Instant{}}
 	params, err := lease.Profile("")
 	if err != nil {
