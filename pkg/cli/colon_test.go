@@ -41,6 +41,8 @@ waivers: [{name: known, check: V1201, reason: known}]
 file_collections: [{name: conf, files: [/etc/hosts]}]
 stores: [{name: store, directory: /backup}]
 backups: [{name: nightly, store: store, files: [/etc]}]
+conditions: [{name: proxy, processes: [haproxy]}]
+mirrored_disks: [{name: md1, disk: /dev/vg0/md1}]
 `
 
 // fixedAnswer answers a call with the same value each time.

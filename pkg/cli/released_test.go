@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -15,9 +16,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
 )
 
-// Scripts written for the first release keep working. testdata/released.txt lists what they may use: words and their
+// Scripts written for a release keep working. testdata/released.txt lists what they may use: words and their
 // abbreviations, attributes with their values, options, exit statuses, and the keys of -o json/1. Lines are only ever
 // added to it.
+
+var recordRelease = flag.Bool("record-release", false, "add the words of this version to testdata/released.txt")
 
 // offers lists clmgr's current input and output vocabulary, one item per line.
 func offers() []string {
@@ -94,9 +97,17 @@ func offers() []string {
 }
 
 func TestReleasedScriptsKeepWorking(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("testdata", "released.txt"))
+	file := filepath.Join("testdata", "released.txt")
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if *recordRelease {
+		all := slices.Concat(strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"), offers())
+		slices.Sort(all)
+		if err := os.WriteFile(file, []byte(strings.Join(slices.Compact(all), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
 	now := map[string]bool{}
 	for _, o := range offers() {

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// Programs written for the first release keep working: every call that it described still exists, accepts the same
-// input and returns the same fields. Requests and answers may grow.
+// Programs written for a release keep working: every call that it described still exists, accepts the same
+// input and returns the same fields. Requests and answers may grow. testdata/released.json is the openapi.json of the
+// newest release, without its prose.
 func TestReleasedCallsRemainCompatible(t *testing.T) {
 	read := func(path string) any {
 		text, err := os.ReadFile(path)

@@ -9,21 +9,26 @@ import (
 
 // A Release is a commit whose programs and data are in use.
 type Release struct {
+	Name   string // as the documentation calls it
 	Commit string
 	Format int // the newest log format that it understands
 }
 
 // The releases.
 var (
-	First  = Release{"38ff65ebe524cc075b8731ecbca4759c726d9408", 8}
-	Second = Release{"c3489ebf7ff605aea722d09009b4c4748b626452", 9}
+	First  = Release{"38ff65e", "38ff65ebe524cc075b8731ecbca4759c726d9408", 8}
+	Second = Release{"c3489eb", "c3489ebf7ff605aea722d09009b4c4748b626452", 9}
+	Third  = Release{"2439e28b", "2439e28b85de2117f4998d4018ea15818f0f7a96", 10}
 )
 
 // Releases lists all releases, oldest first.
-var Releases = []Release{First, Second}
+var Releases = []Release{First, Second, Third}
 
-// String returns the name that the documentation uses for the release.
-func (r Release) String() string { return r.Commit[:7] }
+// Newest returns the last release.
+func Newest() Release { return Releases[len(Releases)-1] }
+
+// String returns the release's name.
+func (r Release) String() string { return r.Name }
 
 // Missing returns "" if the checkout has the release's commit, and otherwise a line that says what is skipped. The test
 // must run two directories below the root of the checkout.

@@ -39,11 +39,33 @@ func TestDataFromFirstReleaseOpens(t *testing.T) {
 
 // The samples of this release also have backups with their images, a finished update, the members' keys, and encrypted
 // records on the volume.
-func TestDataFromSecondReleaseOpens(t *testing.T) {
+func TestDataFromSecondReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Second) }
+
+// The images of this release are signed.
+func TestDataFromThirdReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Third) }
+
+// This sample also has a witness, a tolerance, conditions of all kinds, and an encrypted image.
+func TestDataWithWitnessOpens(t *testing.T) {
+	lab := backupSampleLab
+	lab.witness = true
+	w, dir := bootSample(t, compat.Third, storedCluster{"witness", 2}, lab)
+	w.backupsAreThere(dir)
+	w.onlineAnywhere("front")
+	w.stillSays(dir, "conditions.json", "condition -v")
+	w.clmgr("node1", "verify", "image", "zoned/node1/1")
+	must(t, "install", "-m", "600", filepath.Join(dir, "backup.key"), w.SharedPath("backup.key"))
+	w.clmgr("node1", "restore", "image", "sealed/node1/1", "TO=/run/opened", "IDENTITY=/shared/backup.key")
+	w.must("node1", "cmp", "/run/conf/name", "/run/opened/run/conf/name")
+	w.definitionIsThere(dir)
+}
+
+// In backupSampleLab each node mounts a file system of its own for the store vault.
+var backupSampleLab = setup{profile: "default", subnet: "10.65", notExclusive: "/run/vault"}
+
+func openSamplesWithBackups(t *testing.T, r compat.Release) {
 	for _, s := range storedClusters {
 		t.Run(s.name, func(t *testing.T) {
-			// Each node mounts a file system of its own for the store vault.
-			w, dir := bootSample(t, compat.Second, s, setup{profile: "default", subnet: "10.65", notExclusive: "/run/vault"})
+			w, dir := bootSample(t, r, s, backupSampleLab)
 			w.backupsAreThere(dir)
 			w.stillSays(dir, "update.json", "update", "node")
 			w.definitionIsThere(dir)
@@ -61,9 +83,7 @@ func bootSample(t *testing.T, r compat.Release, s storedCluster, lab setup) (*wo
 	must(t, "tar", "-xzf", filepath.Join("testdata", "released", r.String(), s.name+".tar.gz"), "-C", dir, "--strip-components=1")
 	lab.nodes, lab.bare = s.nodes, true
 	w := begin(t, lab)
-	for _, n := range w.nodes {
-		check(t, w.Crash(w.ctx(), n))
-	}
+	w.crashAll()
 	must(t, "cp", makeImage(t, t.TempDir()), w.SharedPath("app.img"))
 	for name, text := range map[string]string{
 		"start.sh": "sleep 1000000 </dev/null >/dev/null 2>&1 &\necho $! >/run/beat.pid\n",
@@ -71,9 +91,23 @@ func bootSample(t *testing.T, r compat.Release, s storedCluster, lab setup) (*wo
 	} {
 		check(t, os.WriteFile(w.SharedPath(name), []byte(text), 0o644))
 	}
-	if s.nodes == 2 {
+	if s.nodes == 2 && !lab.witness {
 		must(t, "cp", "--sparse=never", filepath.Join(dir, "repository.vol"), w.SharedPath("repository.vol"))
 	}
+	w.bootOnStoredState(dir)
+	w.onlineAnywhere("rg")
+	return w, dir
+}
+
+func (w *world) crashAll() {
+	for _, n := range w.nodes {
+		check(w.t, w.Crash(w.ctx(), n))
+	}
+}
+
+// bootOnStoredState gives the nodes, which are off, the state directories of an unpacked sample, and boots them.
+func (w *world) bootOnStoredState(dir string) {
+	t := w.t
 	for _, n := range w.nodes {
 		lib := w.NodePath(n, "lib", "")
 		must(t, "find", lib, "-mindepth", "1", "-delete")
@@ -83,8 +117,6 @@ func bootSample(t *testing.T, r compat.Release, s storedCluster, lab setup) (*wo
 	for _, n := range w.nodes {
 		check(t, w.Boot(w.ctx(), n))
 	}
-	w.onlineAnywhere("rg")
-	return w, dir
 }
 
 // definitionIsThere checks the definition, its snapshots, the staged changes and the client's access.
@@ -115,15 +147,15 @@ const backedUpFiles = `mkdir -p /run/conf/sub && cd /run/conf && echo this is $(
 // backupsAreThere gives the nodes their stores back, and uses the old images: one in a directory (zstd), and one that
 // another node keeps (gzip).
 func (w *world) backupsAreThere(dir string) {
-	for _, n := range w.nodes {
+	for _, n := range w.serving() {
 		text, err := os.ReadFile(filepath.Join(dir, "nodes", n, "stores.tar"))
 		check(w.t, err)
 		check(w.t, os.WriteFile(w.SharedPath("stores.tar"), text, 0o600))
 		w.must(n, "sh", "-c", "mkdir -p /run/vault && mount -t tmpfs vault /run/vault && tar -C /run -xpf /shared/stores.tar && "+backedUpFiles)
 	}
 	w.stillSays(dir, "images.json", "image")
-	// The job own has a schedule, so it may have run since.
-	w.stillSays(dir, "backups.json", "backup", "node", `subjects[job=own]`)
+	// The jobs own and zoned have schedules, so they may have run since.
+	w.stillSays(dir, "backups.json", "backup", "node", `subjects[job=own]`, `subjects[job=zoned]`)
 	w.clmgr("node1", "restore", "image", "conf/node1/1", "TO=/run/old")
 	describe := `cd "$1" && find . ! -type d -printf '%p %y %m %U:%G %n %s %l\n' | sort && cat name sub/*`
 	if got, want := w.must("node1", "sh", "-c", describe, "sh", "/run/old/run/conf"), w.must("node1", "sh", "-c", describe, "sh", "/run/conf"); got != want {
@@ -138,14 +170,14 @@ func (w *world) backupsAreThere(dir string) {
 
 // stillSays waits until a query's output contains everything that the release printed into file, except for the given
 // paths.
-func (w *world) stillSays(dir, file, class string, except ...string) {
+func (w *world) stillSays(dir, file, query string, except ...string) {
 	w.t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, file))
 	check(w.t, err)
 	var was any
 	check(w.t, json.Unmarshal(text, &was))
-	w.await("query "+class+" says what it said", func() string {
-		r := w.run("node1", filepath.Join(*binDir, "clmgr"), "-o", "json/1", "query", class)
+	w.await("query "+query+" says what it said", func() string {
+		r := w.run("node1", append([]string{filepath.Join(*binDir, "clmgr"), "-o", "json/1", "query"}, strings.Fields(query)...)...)
 		var now any
 		if err := json.Unmarshal([]byte(r.Stdout), &now); err != nil {
 			return r.Stderr
@@ -188,7 +220,7 @@ func lacking(path string, was, now any, except []string) string {
 }
 
 // moveStore lets a copied store participate by correcting the record of its location. Only a test may do that.
-func moveStore(t *testing.T, raft string) {
+func moveStore(t testing.TB, raft string) {
 	t.Helper()
 	path := filepath.Join(raft, "identity.json")
 	text, err := os.ReadFile(path)

@@ -18,19 +18,22 @@ const demoUnit = "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n
 // needsNewestFormat is a change that only the current format can store.
 var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
 
-// replicatesData is another. An older leader would start such a group on a stale copy.
+// replicatesData needs the third release. An older leader would start such a group on a stale copy.
 var replicatesData = []string{"clmgr", "-f", "add", "resource_group", "db", "NODES=node2,node3", "ADDRESS=10.78.1.101", "AGENT=ocf:heartbeat:pgsql",
 	"PROMOTABLE=true", "PARAMS=pgdata:/srv/db"}
 
 // oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
 const oldClmgr = "/root/old/clmgr"
 
-// The packages of the newest release are upgraded node by node under running groups. In between, old and new daemons
+func TestUpgradeFromNewestRelease(t *testing.T) { upgradeFrom(t, compat.Newest()) }
+
+func TestUpgradeFromSecondRelease(t *testing.T) { upgradeFrom(t, compat.Second) }
+
+// upgradeFrom upgrades the packages of a release node by node under running groups. In between, old and new daemons
 // hand a group to each other and survive a crash. TestPackages upgrades from the first release.
-func TestUpgradeFromNewestRelease(t *testing.T) {
+func upgradeFrom(t *testing.T, from compat.Release) {
 	long(t)
 	t.Parallel()
-	from := compat.Releases[len(compat.Releases)-1]
 	if why := from.Missing(t); why != "" {
 		t.Skip(why)
 	}
@@ -62,7 +65,14 @@ func TestUpgradeFromNewestRelease(t *testing.T) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	for _, change := range [][]string{needsNewestFormat, replicatesData} {
+	var refused [][]string
+	if from.Format < state.Format {
+		refused = append(refused, needsNewestFormat)
+	}
+	if from.Format < compat.Third.Format {
+		refused = append(refused, replicatesData)
+	}
+	for _, change := range refused {
 		if out, err := n2.try(change...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
 			t.Errorf("%s, which the daemon of node1 would not understand: %v: %s", change, err, out)
 		}
@@ -185,8 +195,11 @@ func (u *upgrade) useNewestFormat() {
 			u.t.Errorf("%s simulates: %s", clmgr, out)
 		}
 	}
+	if !u.genuine || u.from.Format == state.Format {
+		return
+	}
 	// It would write the definition back without the attribute that it does not know.
-	if out, err := n1.try(oldClmgr, "modify", "resource_group", "shop_rg", "PRIORITY=3"); u.genuine && (err == nil || !strings.Contains(out, "older than the daemon")) {
+	if out, err := n1.try(oldClmgr, "modify", "resource_group", "shop_rg", "PRIORITY=3"); err == nil || !strings.Contains(out, "older than the daemon") {
 		u.t.Errorf("the old clmgr changes a definition that it cannot read: %v: %s", err, out)
 	}
 }

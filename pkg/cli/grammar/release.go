@@ -10,8 +10,9 @@ const (
 	Release1 Release = iota
 	Release2
 	Release3
+	Release4 // not released yet, so new words belong here
 
-	NewestRelease = Release3
+	NewestRelease = Release4
 )
 
 // laterClasses are the classes of the definition that Release1 did not have.
