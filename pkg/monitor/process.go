@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
@@ -182,8 +183,9 @@ func matchFile(m *cluster.ApplicationMonitor, uid int, whose func(process) Claim
 	return []process{p}, ""
 }
 
+// readPIDFile never quotes the content, because the application's user chooses the file and everybody reads messages.
 func readPIDFile(path string) (int, error) {
-	f, err := os.Open(path)
+	f, err := safepath.OpenRegular(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, fmt.Errorf("the pid file %s does not exist", path)
 	}
@@ -198,7 +200,7 @@ func readPIDFile(path string) (int, error) {
 	first, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n") // postmaster.pid has more lines
 	pid, err := strconv.Atoi(strings.TrimSpace(first))
 	if err != nil || pid < 1 {
-		return 0, fmt.Errorf("the pid file %s has no process number: %q", path, first)
+		return 0, fmt.Errorf("the pid file %s has no process number", path)
 	}
 	return pid, nil
 }

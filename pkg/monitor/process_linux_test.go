@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -210,6 +211,17 @@ func TestPIDFile(t *testing.T) {
 		}
 	}
 	expect(StateStopped, "does not exist")
+	if err := syscall.Mkfifo(file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect(StateStopped, "not a regular file")
+	if err := os.Remove(file); err != nil {
+		t.Fatal(err)
+	}
+	write("secret")
+	if _, says := Look(t.Context(), c); strings.Contains(says, "secret") {
+		t.Errorf("the content is shown: %s", says)
+	}
 	write("")
 	expect(StateStopped, "no process number")
 	write("-7\n")

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -302,7 +303,7 @@ func cause(err error) string {
 
 // emptyDirectory reports whether a directory is empty, ignoring a file system's own lost+found.
 func emptyDirectory(p string) (bool, error) {
-	d, err := os.Open(p)
+	d, err := os.OpenFile(p, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return false, err
 	}
@@ -321,7 +322,7 @@ func lookInside(p string, f *verify.File) {
 			f.Unsafe = strings.TrimPrefix(err.Error(), executor.ErrUnsafe.Error()+": ")
 		}
 	}
-	file, err := os.OpenFile(p, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	file, err := safepath.OpenRegular(p)
 	if err != nil {
 		f.Error = cause(err)
 		return

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -54,7 +55,7 @@ func makeDirectory(p string, mode fs.FileMode) (string, error) {
 	if _, err := os.Lstat(p); err == nil {
 		return "", nil // it has been created meanwhile
 	}
-	if err := os.MkdirAll(p, mode); err != nil {
+	if err := safepath.MkdirAll(p, mode); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("made the directory %s (mode %04o)", p, mode), nil
@@ -65,7 +66,7 @@ func changeMode(p string, mode fs.FileMode) (string, error) {
 		return "", err
 	}
 	// Use the open file, so that the file that is changed is the one that was checked.
-	f, err := os.OpenFile(p, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	f, err := safepath.Open(p, os.O_RDONLY)
 	if err != nil {
 		return "", err
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"syscall"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -27,7 +27,7 @@ func NoAutoMounts(ctx context.Context) []string {
 // CheckInterpreter says why the system could not execute a program, judging by its first line. It does not report a
 // program that is missing or unreadable.
 func CheckInterpreter(path string) error {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	file, err := safepath.OpenRegular(path)
 	if err != nil {
 		return nil
 	}
