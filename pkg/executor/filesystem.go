@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // CheckMountPoint checks a file system's mount point on this node. A missing directory is fine, because it will be
@@ -15,6 +16,9 @@ import (
 func CheckMountPoint(f *cluster.FileSystem) error {
 	if !filepath.IsAbs(f.MountPoint) || filepath.Clean(f.MountPoint) != f.MountPoint || f.MountPoint == "/" {
 		return fmt.Errorf("mount point %q of file system %s must be an absolute path without . and .., but not /", f.MountPoint, f.Name)
+	}
+	if _, err := safepath.Resolve(f.MountPoint); err != nil {
+		return fmt.Errorf("mount point of file system %s: %w", f.Name, err)
 	}
 	info, err := os.Stat(f.MountPoint)
 	if errors.Is(err, os.ErrNotExist) {

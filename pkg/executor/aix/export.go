@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // Exports is the executor of NFS exports. It uses exportfs -i, so that the exports are not in /etc/exports and a reboot
@@ -33,6 +34,9 @@ func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 	errs := []error{x.sys.need("exportfs")}
 	if !filepath.IsAbs(e.Directory) || filepath.Clean(e.Directory) != e.Directory || e.Directory == "/" {
 		errs = append(errs, fmt.Errorf("directory %q of export %s must be an absolute path without . and .., but not /", e.Directory, e.Name))
+	}
+	if _, err := safepath.Resolve(e.Directory); err != nil {
+		errs = append(errs, fmt.Errorf("directory of export %s: %w", e.Name, err))
 	}
 	return errors.Join(errs...)
 }
@@ -93,6 +97,9 @@ func (x *Exports) Start(ctx context.Context, r executor.Resource) executor.Resul
 		return before
 	}
 	e := r.Export
+	if _, err := safepath.Resolve(e.Directory); err != nil {
+		return because(before, fmt.Errorf("export %s: %w", e.Name, err))
+	}
 	if before.Status == executor.Degraded {
 		if o := x.sys.do(ctx, r, "exportfs", "exportfs", "-u", x.directory(r)); o.Err != nil {
 			return because(x.Probe(ctx, r), fmt.Errorf("unexport %s before exporting it with other options: %w", e.Directory, failed(o)))

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
@@ -95,12 +95,12 @@ func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, e
 	return d, nil
 }
 
-// behind returns the path with all symbolic links resolved.
+// behind returns the path with all symbolic links resolved, unless another user's link leads it astray.
 func behind(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		return path
 	}
-	return executor.RealPath(path, func(string) bool { return false })
+	return safepath.Place(path)
 }
 
 // inside picks the innermost mount within the file system, which must be unmounted first.
@@ -190,7 +190,7 @@ func (x *FileSystems) prepare(ctx context.Context, r executor.Resource) error {
 	if d.other != nil {
 		return fmt.Errorf("file system %s cannot be mounted because %s is mounted on %s", f.Name, d.other.device, f.MountPoint)
 	}
-	if err := os.MkdirAll(behind(f.MountPoint), 0o755); err != nil {
+	if err := safepath.MkdirAll(behind(f.MountPoint), 0o755); err != nil {
 		return fmt.Errorf("create the mount point of file system %s: %w", f.Name, err)
 	}
 	return nil

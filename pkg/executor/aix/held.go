@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // Resources that this node has acquired are identified by a record, not by resolving their names again; see
@@ -71,6 +72,9 @@ func (x *FileSystems) identify(ctx context.Context, f *cluster.FileSystem, all [
 func (x *FileSystems) Strayed(_ context.Context, r executor.Resource) []string {
 	f := r.FileSystem
 	h, _, _ := x.sys.mounts.Load(mountKey(f)) // the probe reports any error
+	if _, err := safepath.ResolveBeneath(f.MountPoint, func(p string) bool { return p == h.Point }); err != nil {
+		return []string{err.Error()}
+	}
 	if now := named(f); h.Device != "" && (h.Device != now.Device || h.Point != now.Point) {
 		return []string{fmt.Sprintf("%s is mounted on %s, but the definition now leads to %s on %s", h.Device, h.Point, now.Device, now.Point)}
 	}
@@ -137,6 +141,9 @@ func (x *Exports) directory(r executor.Resource) string {
 // Strayed reports that the export's path no longer leads to the exported directory.
 func (x *Exports) Strayed(_ context.Context, r executor.Resource) []string {
 	name := r.Export.Directory
+	if _, err := safepath.Resolve(name); err != nil {
+		return []string{err.Error()}
+	}
 	if dir := x.directory(r); dir != name && dir != behind(name) {
 		return []string{fmt.Sprintf("%s is exported, but the path %s now leads to %s", dir, name, behind(name))}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/exportfs"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -70,6 +71,9 @@ func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 	if !filepath.IsAbs(e.Directory) || filepath.Clean(e.Directory) != e.Directory || e.Directory == "/" {
 		errs = append(errs, fmt.Errorf("directory %q of export %s must be an absolute path without . and .., but not /", e.Directory, e.Name))
 	}
+	if _, err := safepath.Resolve(e.Directory); err != nil {
+		errs = append(errs, fmt.Errorf("directory of export %s: %w", e.Name, err))
+	}
 	return errors.Join(errs...)
 }
 
@@ -109,7 +113,7 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.En
 // resolved returns the path with all symbolic links resolved, which is the path that exportfs exports.
 func resolved(path string) string {
 	mounts, _ := mtab.Read("self") // without it, mount points are checked for being links
-	return realPath(path, mounts)
+	return placeOf(path, mounts)
 }
 
 // directory returns the directory that is, or would be, exported for the resource.
@@ -122,6 +126,9 @@ func (x *Exports) directory(r executor.Resource) string {
 
 // Strayed reports that the export's path no longer leads to the exported directory.
 func (x *Exports) Strayed(_ context.Context, r executor.Resource) []string {
+	if _, err := safepath.Resolve(r.Export.Directory); err != nil {
+		return []string{err.Error()}
+	}
 	if dir, now := x.directory(r), resolved(r.Export.Directory); dir != now {
 		return []string{fmt.Sprintf("%s is exported, but the path %s now leads to %s", dir, r.Export.Directory, now)}
 	}
@@ -194,6 +201,9 @@ func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 		return err
 	}
 	dir := x.directory(r)
+	if _, err := safepath.Resolve(dir); err != nil {
+		return fmt.Errorf("export %s: %w", e.Name, err)
+	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("export %s: %s is not a directory on this node; check that its file system belongs to the group and is mounted", e.Name, e.Directory)
 	}

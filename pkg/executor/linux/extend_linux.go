@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 var _ executor.Extender = (*FileSystems)(nil)
@@ -151,7 +152,12 @@ func (x *FileSystems) deviceSize(d device) (volume string, bytes int64, err erro
 
 // extendImage grows an image file, and notifies its loop device.
 func extendImage(path, loop string, size int64) error {
-	if err := os.Truncate(path, size); err != nil {
+	image, err := safepath.Open(path, os.O_WRONLY)
+	if err == nil {
+		defer image.Close()
+		err = image.Truncate(size)
+	}
+	if err != nil {
 		return fmt.Errorf("extend the image file: %w", err)
 	}
 	fd, err := unix.Open(loop, unix.O_RDWR|unix.O_CLOEXEC, 0)

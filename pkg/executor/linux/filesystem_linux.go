@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/blockdev"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/busy"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -100,11 +101,11 @@ func (x *FileSystems) deviceOf(ctx context.Context, r executor.Resource) (device
 		}
 		return d, nil
 	}
-	path, err := filepath.EvalSymlinks(d.Path)
+	path, err := safepath.Resolve(d.Path)
 	if err != nil {
 		return d, fmt.Errorf("device of file system %s: %w", f.Name, err)
 	}
-	info, err := os.Stat(path)
+	info, err := safepath.Stat(path)
 	if err != nil {
 		return d, fmt.Errorf("device of file system %s: %w", f.Name, err)
 	}
@@ -391,10 +392,10 @@ func (x *FileSystems) prepare(r executor.Resource, d device) (shared bool, err e
 	if err := hides(f); err != nil {
 		return false, err
 	}
-	if err := makeMountPoint(f.MountPoint); err != nil {
+	if err := safepath.MkdirAll(f.MountPoint, 0o755); err != nil {
 		return false, fmt.Errorf("create the mount point of file system %s: %w", f.Name, err)
 	}
-	if dir, err := os.Open(f.MountPoint); err == nil {
+	if dir, err := safepath.Open(f.MountPoint, unix.O_DIRECTORY); err == nil {
 		names, _ := dir.Readdirnames(1)
 		_ = dir.Close()
 		if len(names) > 0 {
@@ -467,10 +468,11 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 	if f.Options != "" {
 		args = append(args, "-o", f.Options)
 	}
-	args = append(args, "--", d.Path, f.MountPoint)
-	out := x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "mount", Path: tool, Args: args, Trusted: true})
-	if out.Err != nil {
-		return fmt.Errorf("mount file system %s: %w", f.Name, out.Err)
+	err = withMountOperands(f, d, func(operands []string) error {
+		return x.run.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "mount", Path: tool, Args: append(args, operands...), Trusted: true}).Err
+	})
+	if err != nil {
+		return fmt.Errorf("mount file system %s: %w", f.Name, err)
 	}
 	return nil
 }

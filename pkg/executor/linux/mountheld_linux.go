@@ -235,11 +235,13 @@ func (x *FileSystems) Strayed(ctx context.Context, r executor.Resource) []string
 	f, d, point := r.FileSystem, s.held.Device, s.held.Point
 	switch now, err := x.deviceOf(ctx, r); {
 	case err != nil:
-		out = append(out, fmt.Sprintf("%s cannot be found any more, while %s is mounted on %s", f.Device, d.Path, point))
+		out = append(out, fmt.Sprintf("%s cannot be found any more, while %s is mounted on %s (%v)", f.Device, d.Path, point, err))
 	case now.Block && now.Rdev != d.Rdev, !now.Block && (now.Dev != d.Dev || now.Ino != d.Ino):
 		out = append(out, fmt.Sprintf("%s now leads to %s, which is not what was mounted on %s (%s)", f.Device, now.Path, point, s.here[0].Source))
 	}
-	if now := pointOf(f, s.mounts); now != point {
+	if now, err := resolvePoint(f.MountPoint, s.mounts); err != nil {
+		out = append(out, err.Error())
+	} else if now != point {
 		out = append(out, fmt.Sprintf("the file system is mounted on %s, but the path %s now leads to %s", point, f.MountPoint, now))
 	}
 	if c := s.cover(); c != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -30,7 +31,20 @@ func pointOf(f *cluster.FileSystem, mounts []mtab.Mount) string {
 	if !filepath.IsAbs(f.MountPoint) || filepath.Clean(f.MountPoint) != f.MountPoint {
 		return f.MountPoint // a start refuses it
 	}
-	return realPath(f.MountPoint, mounts)
+	return placeOf(f.MountPoint, mounts)
+}
+
+// placeOf is like realPath, but leaves a path as it is if another user's link leads it astray.
+func placeOf(path string, mounts []mtab.Mount) string {
+	if place, err := resolvePoint(path, mounts); err == nil {
+		return place
+	}
+	return safepath.Place(path) // the link's owner may own the mounted file system
+}
+
+// resolvePoint returns where the mount point leads, and an error if a start may refuse a link on the way.
+func resolvePoint(point string, mounts []mtab.Mount) (string, error) {
+	return safepath.ResolveBeneath(point, func(p string) bool { return mtab.On(p, mounts) != nil })
 }
 
 // An owner is another file system of the definition, and its group.
@@ -135,19 +149,4 @@ func hides(f *cluster.FileSystem) error {
 		}
 	}
 	return nil
-}
-
-// makeMountPoint creates the directory and its parents so that everybody can traverse them, whatever the daemon's
-// umask.
-func makeMountPoint(path string) error {
-	if _, err := os.Stat(path); err == nil || !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	if err := makeMountPoint(filepath.Dir(path)); err != nil {
-		return err
-	}
-	if err := os.Mkdir(path, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return err
-	}
-	return os.Chmod(path, 0o755)
 }

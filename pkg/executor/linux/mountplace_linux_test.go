@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // If the path to a mount point contains a link, as /var/run leads to /run, the file system is found and unmounted where
@@ -214,7 +215,7 @@ func TestCreatedMountPointIsAccessibleToAll(t *testing.T) {
 	before := unix.Umask(0o077)
 	t.Cleanup(func() { unix.Umask(before) })
 	point := filepath.Join(t.TempDir(), "a/b")
-	check(t, makeMountPoint(point))
+	check(t, safepath.MkdirAll(point, 0o755))
 	for _, p := range []string{point, filepath.Dir(point)} {
 		if info, err := os.Stat(p); err != nil || info.Mode().Perm() != 0o755 {
 			t.Errorf("%s: %v, %v", p, info.Mode(), err)
