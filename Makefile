@@ -86,6 +86,9 @@ vm: build ## two nodes on emulated machines, LVM, crashes, pauses, NFS: needs ro
 test: ## the quick tests, for every commit: no root, no extra packages, cached. LONG=yes is make test-all
 	@./test/run.sh $(if $(LONG),all,quick)
 
+test-repeat: ## the tests of the packages that differ from BASE (default origin/main), N times (default 10) without the cache
+	@./test/run.sh repeat '$(BASE)' '$(N)'
+
 test-ci: ## the tests that CI adds: those of the operating system's adapters, and chosen lab tests
 	@./test/run.sh ci
 
@@ -185,4 +188,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-ci test-all soak race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean

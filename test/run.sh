@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs one tier of the tests (docs/development/testing.md), and says in one line each what it had to leave out and why.
 #   run.sh quick         make test
+#   run.sh repeat REF N  make test-repeat
 #   run.sh ci            make test-ci
 #   run.sh all           make test-all
 #   run.sh race [all]    make race
@@ -84,6 +85,23 @@ lab() {
   fi
 }
 
+# changed_packages COMMIT: the packages whose files or test data differ from the commit.
+changed_packages() {
+  { git diff --name-only "$1"; git ls-files --others --exclude-standard; } |
+    sed -E "s#/testdata/.*#/testdata#; s#/[^/]*\$##; s#^#$($GO list -m)/#" | sort -u | grep -xFf <(packages) || true
+}
+
+# repeat REF N: a test that fails by chance passes once, and from then on its result comes from the cache.
+repeat() {
+  local base changed others
+  base=$(git merge-base "$1" HEAD) || { echo "Cannot compare with $1. Name the commit that your work began at: make test-repeat BASE=COMMIT" >&2; exit 2; }
+  changed=$(changed_packages "$base")
+  [ -n "$changed" ] || left_out "everything: no package differs from $1"
+  others=$(grep -v '/test/cluster$' <<<"$changed" || true)
+  [ -z "$others" ] || tests repeat -short -count="$2" -timeout 60m -skip "$slow" $others
+  [ "$others" = "$changed" ] || tests repeat-cluster -short -count="$2" -timeout 60m ./test/cluster -run "$(chosen test/cluster/quick.txt)"
+}
+
 # A bubble of testing/synctest has one context of the race detector for all its timers. In Go 1.26, two threads that run
 # timers of one bubble at once (runtime.(*timer).maybeRunChan) overwrite it together and crash, so one thread runs Go
 # code there. Races are found by the order of events, not by two threads that meet.
@@ -111,6 +129,7 @@ quick)
   lab quick-lab -run '^TestFailoverWithFence$'
   left_out "the operating system's adapters, long searches and the other lab tests: make test-ci, make test-all"
   ;;
+repeat) repeat "${2:-origin/main}" "${3:-10}" ;;
 ci)
   missing_tools
   missing_releases
@@ -151,5 +170,5 @@ fuzz)
     done
   done
   ;;
-*) echo "usage: run.sh quick | ci | all | race [all] | fuzz [TIME]" >&2; exit 2 ;;
+*) echo "usage: run.sh quick | repeat [REF [N]] | ci | all | race [all] | fuzz [TIME]" >&2; exit 2 ;;
 esac
