@@ -95,7 +95,7 @@ test-ci: ## the tests that CI adds: those of the operating system's adapters, an
 test-all: ## every test at its full size, with all lab tests: before a release
 	@./test/run.sh all
 
-race: ## the tests of the packages that have goroutines, under the race detector (needs a C compiler); ALL=yes: of all packages
+race: ## the tests of the daemons' packages that have goroutines, under the race detector (needs a C compiler); ALL=yes: of all packages
 	@./test/run.sh race $(ALL)
 
 soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and faults at random on systemd machines (root): SEED=n, FOR=30m, NODES=2|3, WITNESS=true|false, BIN=other programs
@@ -109,9 +109,8 @@ docs: ## write the pages, manuals and completion files that are made from the ta
 pictures: build ## take the pictures of docs/console.md anew (root, chromium)
 	@./test/chromium/pictures.sh
 
-lint: $(GOLANGCI) ## gofmt, vet, linters
+lint: $(GOLANGCI) ## gofmt and the linters, which include all of vet
 	@out=$$(gofmt -l cmd deploy pkg test); [ -z "$$out" ] || { echo "gofmt would change: $$out"; exit 1; }
-	$(GO) vet ./...
 	$(GOLANGCI) run --allow-serial-runners --max-issues-per-linter 0 --max-same-issues 0 ./...
 
 sim: ## the seeded simulation: prints seeds and steps; STEPS=n, SEED=n

@@ -62,6 +62,8 @@ machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|oc
 slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
 # These skip themselves under -short.
 full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut)$'
+# The one lab test of the quick tier.
+failover='^TestFailoverWithFence$'
 # These have no goroutines that could race.
 sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
 
@@ -70,8 +72,8 @@ packages() { $GO list ./... | grep -v '/test/e2e$'; }
 # chosen FILE: a pattern for the tests that a list names.
 chosen() { echo "^($(awk '/^Test/ {print $1}' "$1" | paste -sd'|'))\$"; }
 
-# tests NAME ARGUMENTS: go test. The full output and the time of each test stay in .cache/tests.
-tests() { GO=$GO $GO run ./test/runner -out ".cache/tests/$1" ${each:+-each} -- "${@:2}"; }
+# tests NAME ARGUMENTS: go test. The full output and the time of each test stay in .cache/tests. make lint has vet.
+tests() { GO=$GO $GO run ./test/runner -out ".cache/tests/$1" ${each:+-each} -- -vet=off "${@:2}"; }
 
 # lab NAME ARGUMENTS: lab tests, where this machine allows them. They mostly wait, so more run at once than there are cores.
 lab() {
@@ -110,7 +112,9 @@ race() {
   local all bubbles skip=
   [ -n "$1" ] || skip="$slow|Hdisk" # the emulated disks of AIX take minutes under the race detector
   all=$($GO list ./pkg/... ./test/cluster ./test/sim)
-  [ -n "$1" ] || all=$(grep -Ev "$sequential|/test/|/pkg/(executor/(aix|linux|ocf)|netboot|nim)$" <<<"$all")
+  # A race costs a node only in what the daemons link.
+  [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |
+    grep -Ev "$sequential|/pkg/(agent/update|executor/(aix|linux|ocf))$")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
   tests race-bubbles -race -short -timeout 40m ${skip:+-skip "$skip"} -cpu 1 $bubbles
   tests race -race -short -timeout 20m ${skip:+-skip "$skip"} $(grep -vxF "$bubbles" <<<"$all")
@@ -126,7 +130,7 @@ quick)
   missing_releases
   tests quick -short -timeout 20m -skip "$slow" $(packages | grep -Ev "$machine|/test/(cluster|sim)$")
   tests quick-cluster -short ./test/cluster -run "$(chosen test/cluster/quick.txt)"
-  lab quick-lab -run '^TestFailoverWithFence$'
+  lab quick-lab -run "$failover"
   left_out "the operating system's adapters, long searches and the other lab tests: make test-ci, make test-all"
   ;;
 repeat) repeat "${2:-origin/main}" "${3:-10}" ;;
@@ -134,20 +138,21 @@ ci)
   missing_tools
   missing_releases
   # In one run, so that the packages that wait share the cores with those that compute.
-  tests ci -short -timeout 30m ./test/cluster ./test/sim $(packages | grep -E "$machine")
+  tests ci -short -timeout 30m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim $(packages | grep -E "$machine")
   tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/config ./pkg/server ./pkg/webconsole
-  lab ci-lab -run "$(chosen test/e2e/ci.txt)"
+  lab ci-lab -run "$(chosen test/e2e/ci.txt)" -skip "$failover"
   ;;
 all) # It is long, so it goes on after a failure.
   missing_tools
   missing_releases
   failed=
-  for part in all-packages all-bigendian all-firmware all-simulation all-lab all-race; do
+  for part in all-cross all-packages all-bigendian all-firmware all-simulation all-lab all-race; do
     test/run.sh $part || failed="$failed $part"
     echo "=== $part has ended, $SECONDS s after the start"
   done
   [ -z "$failed" ] || { echo "FAILED:$failed. To repeat one: test/run.sh PART"; exit 1; }
   ;;
+all-cross) make -s cross ;;
 all-packages) tests all -count=1 -timeout 40m $(packages) ;;
 all-bigendian) GO=$GO test/bigendian.sh -count=1 ;;
 all-firmware)
