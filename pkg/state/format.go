@@ -11,6 +11,8 @@ import (
 // understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
+	case c.Copy != nil && c.Copy.Keep != nil:
+		return 11
 	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel,
 		c.Migrate != nil, c.Armed != nil && c.Armed.Number != 0, c.LockOpen != nil && c.LockOpen.Soft != 0, c.ConditionState != nil,
 		c.Copy != nil, c.Acquire != nil && c.Acquire.Found:

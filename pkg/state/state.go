@@ -28,7 +28,8 @@ import (
 //	   applications that do not run as they should, and their restart where they are; the keys of members
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
-const Format = 10
+//	11 a node has its own copy kept
+const Format = 11
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
 // parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.

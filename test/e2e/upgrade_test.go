@@ -9,13 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
 const demoUnit = "[Service]\nExecStart=/bin/sleep infinity\nTimeoutStopSec=10s\n"
 
-// needsNewestFormat is a change that only the current format can store.
+// needsNewestFormat is a change that needs the newest format that a definition can have, that of the third release.
 var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
 
 // replicatesData needs the third release. An older leader would start such a group on a stale copy.
@@ -66,11 +65,8 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 
 	u.install(n3)
 	var refused [][]string
-	if from.Format < state.Format {
-		refused = append(refused, needsNewestFormat)
-	}
 	if from.Format < compat.Third.Format {
-		refused = append(refused, replicatesData)
+		refused = append(refused, needsNewestFormat, replicatesData)
 	}
 	for _, change := range refused {
 		if out, err := n2.try(change...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
@@ -179,7 +175,7 @@ func (u *upgrade) end() {
 	}
 }
 
-// useNewestFormat makes a change that needs the current format, and tries the release's clmgr before and after it. The
+// useNewestFormat makes a change that needs the newest format, and tries the release's clmgr before and after it. The
 // cluster must have the application demo.
 func (u *upgrade) useNewestFormat() {
 	u.t.Helper()
@@ -187,15 +183,15 @@ func (u *upgrade) useNewestFormat() {
 	n1.must(oldClmgr, "test", "cluster")
 	n1.must(oldClmgr, "query", "resource_group", "shop_rg")
 	n1.must(needsNewestFormat...)
-	if f := n1.newestStoredFormat(); f != state.Format {
-		u.t.Errorf("the newest format in the log is %d, want %d", f, state.Format)
+	if f := n1.newestStoredFormat(); f != compat.Third.Format {
+		u.t.Errorf("the newest format in the log is %d, want %d", f, compat.Third.Format)
 	}
 	for _, clmgr := range []string{oldClmgr, "clmgr"} {
 		if out := n1.must(clmgr, "simulate", "--live", "crash node1"); !strings.Contains(out, "shop_rg") {
 			u.t.Errorf("%s simulates: %s", clmgr, out)
 		}
 	}
-	if !u.genuine || u.from.Format == state.Format {
+	if !u.genuine || u.from.Format == compat.Third.Format {
 		return
 	}
 	// It would write the definition back without the attribute that it does not know.

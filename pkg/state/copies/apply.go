@@ -78,6 +78,9 @@ func (c *Command) subject() (node string, forms int) {
 	if c.Overwrite != nil {
 		node, forms = c.From.Node, forms+1
 	}
+	if c.Keep != nil {
+		node, forms = c.From.Node, forms+1
+	}
 	if c.Standby != nil {
 		node, forms = c.From.Node, forms+1
 	}
@@ -113,6 +116,8 @@ func (s *Set) Apply(c *Command, f Facts) Outcome {
 		return s.current(c.Current, c.From, f)
 	case c.Overwrite != nil:
 		return s.overwrite(c.Overwrite, node, f)
+	case c.Keep != nil:
+		return s.keep(c.Keep, node, f)
 	case c.Standby != nil:
 		return s.report(*c.Standby, c.From, f)
 	case c.Attribute != nil:
@@ -207,6 +212,18 @@ func (s *Set) overwrite(c *Overwrite, node string, f Facts) Outcome {
 	w.setStandby(node, Standby{State: Starting, Sentence: "it is being copied from " + f.Holder.Node}, f.Stamp)
 	if !s.IsPartial(node) {
 		o.tell(EventOverwrite, node, "the copy of group %s on node %s is overwritten from node %s", group, node, f.Holder.Node)
+	}
+	return o
+}
+
+func (s *Set) keep(c *Keep, node string, f Facts) Outcome {
+	if s.IsCurrent(node) {
+		return refuse("the copy of group %s on node %s cannot be kept: it is current", f.Group.Name, node)
+	}
+	o := Outcome{Set: s.edit()}
+	o.Set.Kept = with(s.Kept, node)
+	if !s.IsKept(node) {
+		o.tell(EventStandbyFailed, node, "the copy of group %s on node %s is kept%s", f.Group.Name, node, colon(shorten.Middle(c.Sentence, maxSentence)))
 	}
 	return o
 }

@@ -435,3 +435,18 @@ func TestMalformedCommandIsRefused(t *testing.T) {
 	l.group = "none"
 	l.refused(l.discard("a"), "no group")
 }
+
+func TestNodeKeepsItsOwnCopyUntilItIsDiscarded(t *testing.T) {
+	l := serving(t)
+	keep := func() state.Command { return l.from("b", copies.Command{Keep: &copies.Keep{Sentence: "it has more"}}) }
+	l.refused(keep(), "it is current")
+	l.ok(l.stale("a", "b"))
+	l.ok(keep())
+	l.want("current a, kept b c, partial")
+	l.refused(l.overwrite("b", false), "clmgr discard copy")
+	l.ok(state.Command{Copy: &copies.Command{Group: keep().Copy.Group, Discard: &copies.Discard{Node: "b"}}})
+	l.ok(l.overwrite("b", false))
+	if c := keep(); c.Needs() != 11 {
+		t.Errorf("a daemon of format %d would get an entry that it does not know", c.Needs())
+	}
+}

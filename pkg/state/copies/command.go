@@ -13,6 +13,7 @@ type Command struct {
 	Attribute *Attribute `json:"attribute,omitempty"`
 	Source    *Source    `json:"source,omitempty"`
 	Discard   *Discard   `json:"discard,omitempty"`
+	Keep      *Keep      `json:"keep,omitempty"`
 }
 
 // A Sender is the node that proposes a Command.
@@ -46,6 +47,12 @@ type Current struct {
 type Overwrite struct {
 	// Empty means that the node has no data at all, so that there is nothing to keep.
 	Empty bool `json:"empty,omitempty"`
+}
+
+// Keep puts the sender's own copy into Set.Kept, because it may have confirmed writes that the primary lacks. It is
+// refused for a current copy. It can only make a later Overwrite fail.
+type Keep struct {
+	Sentence string `json:"sentence,omitempty"`
 }
 
 // Report is the state of the sender's standby.

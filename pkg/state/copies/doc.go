@@ -23,7 +23,7 @@
 // one which the holder lacks cannot follow, so it is stale before the holder confirms anything.
 //
 // When an operator names a source, the other copies are kept until they follow by themselves or are discarded, so what
-// was given up can still be read.
+// was given up can still be read. So is a copy whose own node finds that the assumptions below did not hold (Keep).
 //
 // The argument uses no clock. It assumes that there is one holder (package state), that the primary waits for each
 // current copy and not just for one of them, that disks keep what they have confirmed, and that nobody promotes or
