@@ -132,6 +132,11 @@ func (a *attributes) commit(ctx context.Context, w write) (refused string) {
 	return ""
 }
 
+// Flush implements replica.Arbiter.
+func (s *Standbys) Flush(ctx context.Context, group string) error {
+	return s.attributes.flush(ctx, group)
+}
+
 // flush waits until the view shows the group's writes so far.
 func (a *attributes) flush(ctx context.Context, group string) error {
 	for {

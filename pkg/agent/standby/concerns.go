@@ -31,8 +31,8 @@ func (s *Standbys) concerns(view *state.State, names []string) []concern.Concern
 				What: fmt.Sprintf("%s of group %s is no longer defined for %s, but may still run there", g.Up.Name, name, self),
 				Why:  g.restErr.Error(), Advice: "Stop it by hand on " + self})
 		}
-		if g.task != nil && g.task.role == lead {
-			out = append(out, s.risks(g.task.resource)...)
+		if g.task != nil {
+			out = append(out, s.risks(g.task.resource, g.task.role)...)
 		}
 		if c, refused := s.attributes.concern(name); refused && defined {
 			out = append(out, c)
@@ -41,13 +41,19 @@ func (s *Standbys) concerns(view *state.State, names []string) []concern.Concern
 	return out
 }
 
-// risks lists what the executor has found on this node's primary.
-func (s *Standbys) risks(r executor.Resource) (out []concern.Concern) {
-	if x, ok := s.needs.Executors[r.Kind].(replica.Warner); ok {
-		for _, risk := range x.Risks(r) {
-			out = append(out, concern.Concern{Code: risk.Code, Class: "resource_group", Object: r.Group, Group: r.Group,
-				What: fmt.Sprintf("group %s on %s %s", r.Group, s.own.Name(), risk.What), Why: risk.Why, Advice: risk.Advice})
-		}
+// risks lists what the executor has found on this node's primary or standby.
+func (s *Standbys) risks(r executor.Resource, role role) (out []concern.Concern) {
+	var found []replica.Risk
+	if x, ok := s.needs.Executors[r.Kind].(replica.Warner); ok && role == lead {
+		found = x.Risks(r)
+	}
+	if x, ok := s.needs.Executors[r.Kind].(replica.Describer); ok && role == follow {
+		found = x.StandbyRisks(r)
+	}
+	for _, risk := range found {
+		out = append(out, concern.Concern{Code: risk.Code, Class: "resource_group", Object: r.Group, Group: r.Group,
+			Critical: risk.Critical, Blocks: risk.Blocks,
+			What: fmt.Sprintf("group %s on %s %s", r.Group, s.own.Name(), risk.What), Why: risk.Why, Advice: risk.Advice, Command: risk.Command})
 	}
 	return out
 }

@@ -83,6 +83,7 @@ func New(own *member.Member, needs Needs) (*Standbys, error) {
 		s.group(name).record = r
 	}
 	member.Serve(own, methodNotice, s.serveNotice)
+	member.Serve(own, methodDescribe, s.serveDescribe)
 	member.Serve(own, methodProgress, s.serveProgress)
 	return s, nil
 }
@@ -152,6 +153,7 @@ func (s *Standbys) viewOf(name string) replica.View {
 		v.Alive = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return !view.Node(n).Alive() })
 		if holder, i := logged.Holder(); i != nil {
 			v.Holder, v.Generation, v.Online = holder, i.Generation, i.State == state.Online
+			v.Planned, v.Isolated = planned(i), isolated(view, logged, holder)
 		}
 	}
 	if g.changed == nil || !sameView(v, g.view) {
@@ -164,9 +166,25 @@ func (s *Standbys) viewOf(name string) replica.View {
 	return g.view
 }
 
+func planned(i *state.Instance) bool {
+	return i.State == state.Releasing && slices.Contains([]state.Cause{state.CauseOffline, state.CauseMove, state.CauseStop, state.CauseStopMove,
+		state.CauseFallback, state.CauseAnew, state.CauseReload, state.CauseDisplaced}, i.Cause)
+}
+
+func isolated(view *state.State, g *state.Group, holder string) bool {
+	if n := view.Node(holder); n == nil || len(n.NetworksDown) == 0 || g.Copies == nil {
+		return false
+	}
+	return slices.ContainsFunc(view.Definition.NetworksOf(view.Definition.Group(g.Name)), func(network string) bool {
+		return view.Node(holder).NetworkDown(network) && slices.ContainsFunc(g.Copies.Current, func(node string) bool {
+			return view.Node(node).Up() && !view.Node(node).NetworkDown(network)
+		})
+	})
+}
+
 func sameView(a, b replica.View) bool {
 	return a.Copies == b.Copies && a.Holder == b.Holder && a.Generation == b.Generation && a.Online == b.Online &&
-		a.HandsOff == b.HandsOff && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Alive, b.Alive)
+		a.HandsOff == b.HandsOff && a.Planned == b.Planned && a.Isolated == b.Isolated && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Alive, b.Alive)
 }
 
 // replicator returns the executor of a replicated resource, or nil if this system has none.

@@ -54,10 +54,13 @@ type Warner interface {
 
 // A Risk is a fault that neither a restart nor a move would mend.
 type Risk struct {
-	Code   string
-	What   string // follows the group's name, such as "can lose confirmed writes"
-	Why    string
-	Advice string
+	Code    string
+	What    string // follows the group's name, such as "can lose confirmed writes"
+	Why     string
+	Advice  string
+	Command string
+	// Critical means that writes are lost or held up. Blocks means that no group should be moved to this standby.
+	Critical, Blocks bool
 }
 
 // A Notice tells a standby about a promotion.
@@ -103,6 +106,10 @@ type View struct {
 	Online     bool
 	// HandsOff means that the group is suspended or unmanaged. Lead then only keeps the writes going.
 	HandsOff bool
+	// Planned means that the holder is releasing the group although nothing has failed.
+	Planned bool
+	// Isolated means that the holder has lost a network of the group that a node with a current copy still has.
+	Isolated bool
 	Copies   *copies.Set
 	// Changed is closed when any of the above has changed.
 	Changed <-chan struct{}
