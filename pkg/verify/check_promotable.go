@@ -15,15 +15,16 @@ import (
 
 // A Database is a node's view of a promotable application.
 type Database struct {
-	AgentDigest string `json:"agent_digest,omitempty"` // SHA-256 of the agent's file; empty if it is not installed
-	Version     string `json:"version,omitempty"`      // PostgreSQL's major version
+	Version string `json:"version,omitempty"` // PostgreSQL's major version
 	// Config is the configuration file. It is empty while the node has none, and then so are the settings.
 	Config string `json:"config,omitempty"`
 	// Settings has those of DatabaseSettings that are configured.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Sources has the file that sets each of those, or "" for a start option.
 	Sources map[string]string `json:"sources,omitempty"`
-	// Overridden lists the settings that pgsql writes, and that ALTER SYSTEM or a start option replaces.
+	// Overruled lists the configured settings that the cluster sets otherwise when it starts the server.
+	Overruled []string `json:"overruled,omitempty"`
+	// Overridden lists the settings that the cluster must change, and cannot.
 	Overridden []string `json:"overridden,omitempty"`
 	// Checksums is nil while the node has no data.
 	Checksums *bool `json:"checksums,omitempty"`
@@ -36,11 +37,8 @@ type Database struct {
 var DatabaseSettings = []string{"fsync", "full_page_writes", "hot_standby", "listen_addresses", "max_wal_senders", "synchronous_commit",
 	"wal_keep_segments", "wal_keep_size", "wal_level", "wal_log_hints", "wal_sender_timeout", "primary_slot_name"}
 
-// testedAgents names the release of each agent's file that Holdfast is tested with.
-var testedAgents = map[string]struct{ digest, release string }{
-	cluster.AgentPgsql:   {"78cdd3f79dd74b7c11dd7709ba98b2868a9bdde85c0120c2263dd86eeac7e85e", "resource-agents 4.12.0 of Debian 12"},
-	cluster.AgentPgsqlms: {"c8e8eeab945983be468cfc81bec17d77d8daabb24ce727eac8999967b6ab1254", "PAF 2.3.0 of Debian 12"},
-}
+// newestDatabase is the newest major version of PostgreSQL that Holdfast is tested with.
+const newestDatabase = 18
 
 // longSenderTimeout is the wal_sender_timeout above which writes hang noticeably.
 const longSenderTimeout = 10 * time.Second
@@ -58,9 +56,11 @@ var promotableChecks = []Check{
 		Why: "writes can hang that long when the standby or the link to it fails", Fix: "set wal_sender_timeout = 3s on each node"},
 	{ID: "V1225", Severity: api.SeverityWarning, Title: "a former primary can return without a full copy", run: checkRewind, Needs: []string{"databases"},
 		Why: "the whole database is copied, and until then no other node can take over", Fix: "change the setting on each node"},
-	{ID: "V1226", Severity: api.SeverityWarning, Title: "Holdfast is tested with the promotable agent's version", run: checkAgentVersion, Needs: []string{"databases"},
-		Why: "another version may call Pacemaker in a way that Holdfast does not know, which fails the action",
+	{ID: "V1226", Severity: api.SeverityWarning, Title: "Holdfast is tested with the promotable application's version", run: checkDatabaseVersion, Needs: []string{"databases"},
+		Why: "a newer version may have files or settings that Holdfast does not know",
 		Fix: "try a move, a crash of the primary and a crash of the standby; then waive this"},
+	{ID: "V1227", Severity: api.SeverityInfo, Title: "the database's configuration agrees with what the cluster sets", run: checkOverruled, Needs: []string{"databases"},
+		Why: "the configured value has no effect", Fix: "remove it. If you need it, put it into the application's parameters or start options"},
 }
 
 func (in *Input) eachPromotable(f func(g *cluster.ResourceGroup, a *cluster.ApplicationController, object string)) {
@@ -92,10 +92,6 @@ func checkPromotableDefinition(in *Input, h *hits) {
 		}
 		if isOn(a.Params["restart_on_promote"]) {
 			h.add("", object, "restart_on_promote would hide from a former primary that it has diverged").fixed("leave restart_on_promote out")
-		}
-		if pgsql && a.RepMode() == "async" && len(g.Nodes) > 2 {
-			h.add("", object, "with rep_mode=async and more than two nodes, pgsql lets no standby take over").
-				fixed("use rep_mode=sync, two nodes, or the agent " + cluster.AgentPgsqlms)
 		}
 		if pgsql && a.Params["master_ip"] == "" && len(g.ServiceIPs) == 0 {
 			h.add("", object, "group %s has no service address at which the standbys can reach the primary", g.Name).
@@ -158,7 +154,7 @@ func checkDatabaseSettings(in *Input, h *hits) {
 			}
 		}
 		for _, name := range db.Overridden {
-			h.add(node, object, "ALTER SYSTEM or start_opt sets %s, which the agent must set itself", name).
+			h.add(node, object, "ALTER SYSTEM or start_opt sets %s, which the cluster must set itself", name).
 				fixed("remove it from start_opt, and from postgresql.auto.conf in the data directory")
 		}
 	})
@@ -223,10 +219,18 @@ func checkRewind(in *Input, h *hits) {
 	})
 }
 
-func checkAgentVersion(in *Input, h *hits) {
-	in.eachDatabase(func(node string, a *cluster.ApplicationController, object string, db Database) {
-		if tested := testedAgents[a.Agent]; db.AgentDigest != "" && db.AgentDigest != tested.digest {
-			h.add(node, object, "this version of %s (SHA-256 %.12s) is not the tested one, from %s", a.Agent, db.AgentDigest, tested.release)
+func checkDatabaseVersion(in *Input, h *hits) {
+	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
+		if version, _ := strconv.Atoi(db.Version); version > newestDatabase {
+			h.add(node, object, "it is PostgreSQL %d, and the newest tested version is %d", version, newestDatabase)
+		}
+	})
+}
+
+func checkOverruled(in *Input, h *hits) {
+	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
+		if len(db.Overruled) > 0 {
+			h.add(node, object, "the cluster starts the server with its own %s", strings.Join(db.Overruled, ", "))
 		}
 	})
 }

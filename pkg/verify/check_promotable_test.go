@@ -48,7 +48,6 @@ var databaseFaults = []struct {
 		a.CopyMethod = "none"
 	}},
 	{"V1220", "", "restart_on_promote", parameter("restart_on_promote", "true")},
-	{"V1220", "", "more than two nodes", parameter("rep_mode", "async")},
 	{"V1220", "", "no service address", func(_ *cluster.ApplicationController, g *cluster.ResourceGroup, _ *verify.Database) {
 		g.ServiceIPs = nil
 	}},
@@ -74,8 +73,11 @@ var databaseFaults = []struct {
 	{"V1224", "n2", "1min", setting("wal_sender_timeout", "1min")},
 	{"V1225", "n2", "wal_log_hints", setting("wal_log_hints", "off")},
 	{"V1225", "n2", "keeps no WAL", setting("wal_keep_size", "0MB")},
-	{"V1226", "n2", "4.12.0", func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
-		db.AgentDigest = "0123"
+	{"V1226", "n2", "PostgreSQL 19", func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
+		db.Version = "19"
+	}},
+	{"V1227", "n2", "recovery_target_time", func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
+		db.Overruled = []string{"recovery_target_time"}
 	}},
 }
 

@@ -129,7 +129,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/inspect", parts + " pkg/executor/drbd pkg/executor/replica pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
 	{"pkg/agent/conditions", parts + " pkg/executor pkg/monitor pkg/stall"},
-	{"pkg/agent/standby", parts + " pkg/agent/standby/turn pkg/executor pkg/executor/replica pkg/stall"},
+	{"pkg/agent/standby", parts + " pkg/agent/standby/turn pkg/peer pkg/executor pkg/executor/replica pkg/stall"},
 	{"pkg/agent/standby/turn", ""},
 	{"pkg/agent/mirrors", parts + " pkg/executor pkg/executor/drbd pkg/executor/replica pkg/repository pkg/verify/collect"},
 	{"pkg/agent/adoption", parts + " pkg/agent/resources pkg/executor pkg/rival pkg/verify"},
@@ -201,7 +201,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scenario", "pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api"},
 	{"pkg/verify", "pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
-	{"pkg/verify/collect", "pkg/executor/ocf pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
+	{"pkg/verify/collect", "pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
 	{"pkg/lab/demo", ""},
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 

@@ -48,7 +48,7 @@ type Worker interface {
 
 // Of returns the System for this node. It is the only place where executors are registered. They call worker, which
 // returns false while the node belongs to no cluster.
-func Of(node *config.Node, run *executor.Runner, replicas replica.Cluster, worker func() (w Worker, ok bool), log *slog.Logger) System {
+func Of(node *config.Node, run *executor.Runner, replicas replica.Arbiter, worker func() (w Worker, ok bool), log *slog.Logger) System {
 	look := func(ctx context.Context, r executor.Resource) (executor.Status, string) {
 		if w, ok := worker(); ok {
 			return w.Look(ctx, r)
@@ -98,7 +98,7 @@ func Teller(own *member.Member, write func(ctx context.Context, text string) err
 	}
 }
 
-func linuxExecutors(run *executor.Runner, replicas replica.Cluster, look script.Look, worker func() (Worker, bool), log *slog.Logger) executor.Registry {
+func linuxExecutors(run *executor.Runner, replicas replica.Arbiter, look script.Look, worker func() (Worker, bool), log *slog.Logger) executor.Registry {
 	mayTake := func(ctx context.Context, r executor.Resource, systemID string) error {
 		if w, ok := worker(); ok {
 			return w.MayTakeVolumeGroup(ctx, r, systemID)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
@@ -33,7 +33,7 @@ func longestRetry(v replica.View) time.Duration {
 // A follower keeps one standby up, and repairs its copy.
 type follower struct {
 	app
-	tell     func(copies.Standby)
+	send     func(copies.Standby)
 	reported copies.Standby
 
 	circumstances string // a change of them ends the wait after a failure
@@ -41,16 +41,26 @@ type follower struct {
 	retry         time.Duration
 	stretch       int // how many starts in a row have timed out
 
+	archiving                    sync.Mutex
+	lag                          lag
+	answered, surveyed, loggedIn time.Time
+
 	asked      time.Time
 	reception  postgres.Reception
 	stuckSince time.Time // since when the copy has not followed a reachable primary; zero while it does
 	copiedIn   uint64    // the generation in which it was last copied for no visible reason
 	wasKept    bool
+	surplus    string // why the copy may have the only instance of a confirmed write
 }
 
 // Follow keeps the standby up until ctx ends.
 func (x *Applications) Follow(ctx context.Context, r executor.Resource, report func(copies.Standby)) {
-	f := &follower{app: x.app(r), tell: report}
+	f := &follower{app: x.app(r), send: report, answered: time.Now()}
+	defer f.standbyRisks.clear()
+	defer f.profile.Store(nil)
+	var archiver sync.WaitGroup
+	defer archiver.Wait()
+	archiver.Go(func() { f.keepArchiving(ctx) })
 	ticker := time.NewTicker(followTick)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
@@ -67,8 +77,8 @@ func (x *Applications) Follow(ctx context.Context, r executor.Resource, report f
 func (f *follower) report(state copies.StandbyState, sentence string) {
 	if s := (copies.Standby{State: state, Sentence: sentence}); s != f.reported {
 		f.reported = s
-		s.Partial = state != copies.Running && postgres.Layout{Data: string(f.dir)}.HalfCopied()
-		f.tell(s)
+		s.Partial = state != copies.Running && f.files().HalfCopied()
+		f.send(s)
 	}
 }
 
@@ -83,9 +93,15 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 	if now := fmt.Sprint(v.Generation, v.Online, v.Copies.IsCurrent(v.Self), kept, chosen); now != f.circumstances {
 		f.circumstances, f.retryAt, f.retry, f.stuckSince = now, time.Time{}, 0, time.Time{}
 	}
-	s, err := f.look(ctx)
+	s, err := f.sight(ctx)
 	if err == nil && s.Role != postgres.Primary {
 		f.announceCheckpoint(ctx, v)
+	}
+	if s.Role != postgres.Standby || !s.Ready {
+		f.forgetServer()
+	}
+	if err == nil {
+		f.showKept(ctx, v)
 	}
 	switch {
 	case err != nil:
@@ -98,6 +114,9 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 		if err = f.bringUp(ctx, v); err != nil {
 			f.retry = min(max(firstRetry, 2*f.retry), longestRetry(v))
 			f.retryAt = time.Now().Add(f.retry)
+			if due := f.stuckSince.Add(patience); time.Now().Before(due) && due.Before(f.retryAt) { // a new copy may help then
+				f.retryAt = due
+			}
 		}
 	}
 	if err != nil && ctx.Err() == nil {
@@ -107,29 +126,34 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 
 // tend watches a running standby, and stops it if its copy needs a repair.
 func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sight) error {
-	if f.banned.Swap(false) {
-		return errors.Join(errors.New("the agent has failed it, because it is ahead of the new primary"), f.Rest(ctx, f.r))
-	}
 	if err := f.sameCopy(v); err != nil {
 		return errors.Join(err, f.Rest(ctx, f.r))
 	}
+	s := f.server()
+	now, err := postgres.Reception{}, errors.New("it does not accept connections")
+	if sight.Ready {
+		now, err = f.inspect(ctx, v, s)
+	}
+	if why := f.needsRestart(ctx, s, sight, now); err == nil && why != "" {
+		f.report(copies.Starting, "it is restarted, because "+why)
+		return f.Rest(ctx, f.r)
+	}
+	if err == nil && v.Holder == "" && v.Copies.IsCurrent(v.Self) {
+		if err := f.holdsPromise(v, now.Replayed); err != nil {
+			return err
+		}
+	}
 	if !sight.Ready {
-		f.report(copies.Starting, "it does not accept connections")
+		f.report(copies.Starting, err.Error())
 	} else if !behind(v) || f.reported.State != copies.Running {
 		f.report(copies.Running, "")
 	}
-	if since := time.Since(f.asked); since < time.Second || !behind(v) && since < patience {
+	if !behind(v) || time.Since(f.asked) < time.Second {
 		return nil
 	}
 	f.asked = time.Now()
-	s := f.server()
-	now, err := s.Reception(ctx)
-	if lacks := s.Outgrown(ctx, now); len(lacks) > 0 { // it could not be promoted either
-		f.report(copies.Starting, "it is restarted, because the primary has "+lacks[0].String())
-		return f.Rest(ctx, f.r)
-	}
-	if !behind(v) {
-		return nil
+	if sight.Ready && err != nil { // a new copy would keep the rules that refuse the login
+		f.stuckSince = time.Time{}
 	}
 	before := f.reception
 	f.reception = now
@@ -148,10 +172,21 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sigh
 	case d.Need != postgres.Nothing:
 		f.report(copies.Starting, d.Why)
 		return f.Rest(ctx, f.r)
-	case time.Since(f.stuckSince) > askRarely:
+	case time.Since(f.stuckSince) > patience/6:
 		f.report(f.reported.State, "it does not follow the primary"+lastError(s))
 	}
 	return nil
+}
+
+// needsRestart says why a running standby could not be promoted, if a start by the cluster would mend that.
+func (f *follower) needsRestart(ctx context.Context, s postgres.Server, sight postgres.Sight, now postgres.Reception) string {
+	if lacks := s.Outgrown(ctx, now); len(lacks) > 0 {
+		return "the primary has " + lacks[0].String()
+	}
+	if setting := s.Deviation(now); setting != "" && f.started.Load() != int64(sight.PID) {
+		return "it runs with " + setting
+	}
+	return ""
 }
 
 func lastError(s postgres.Server) string {
@@ -161,35 +196,6 @@ func lastError(s postgres.Server) string {
 	return ""
 }
 
-// sameLineage is true unless the primary is known to descend from another choice of an operator.
-func (f *follower) sameLineage(v replica.View, s postgres.Server) bool {
-	lineage, ok := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute)
-	return !ok || lineage == "" || lineage == s.Lineage()
-}
-
-// diagnose says what a copy that does not follow the primary needs.
-func (f *follower) diagnose(ctx context.Context, v replica.View, s postgres.Server, replayed postgres.LSN) (postgres.Diagnosis, error) {
-	if !f.sameLineage(v, s) {
-		return postgres.Diagnosis{Need: postgres.NewCopy, Why: "an operator has chosen another copy as the source"}, nil
-	}
-	d, err := s.Diagnose(ctx, replayed)
-	if err != nil && s.Reach(ctx) != nil {
-		f.stuckSince = time.Time{}
-		return d, err
-	}
-	if f.stuckSince.IsZero() {
-		f.stuckSince = time.Now()
-	}
-	// A new copy may not help, so this is tried once with each primary.
-	if d.Need == postgres.Nothing && time.Since(f.stuckSince) > patience<<f.stretch && f.copiedIn != v.Generation &&
-		f.r.App.CopyMethod != cluster.NoCopyMethod {
-		return postgres.Diagnosis{Need: postgres.NewCopy, Why: unexplained}, nil
-	}
-	return d, err
-}
-
-const unexplained = "it has not followed the primary for a minute"
-
 // bringUp starts a standby that is down, after the repair that its copy needs.
 func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 	release, err := f.take(ctx)
@@ -197,8 +203,8 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 		return err
 	}
 	defer release()
-	if s, err := f.look(ctx); err != nil || s.Role == postgres.Primary || s.Role == postgres.Standby {
-		return err // the demotion by pgsqlms has started it meanwhile
+	if s, err := f.sight(ctx); err != nil || s.Role == postgres.Primary || s.Role == postgres.Standby {
+		return err // somebody has started it meanwhile
 	}
 	if err := f.dir.Mounted(); err != nil {
 		return err
@@ -227,44 +233,14 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 		return err
 	}
 	f.stretch, f.reception = 0, postgres.Reception{}
+	f.forgetServer()
+	if now, err := s.Reception(ctx); err == nil && v.Holder == "" && v.Copies.IsCurrent(v.Self) {
+		if err := f.holdsPromise(v, now.Replayed); err != nil {
+			return err
+		}
+	}
 	f.report(copies.Running, "")
 	return nil
 }
 
 func timedOut(err error) bool { return errors.Is(err, executor.ErrTimeout) }
-
-// examine repairs a stopped copy if it cannot follow the primary as it is.
-func (f *follower) examine(ctx context.Context, v replica.View, s postgres.Server) error {
-	if err := errors.Join(f.halt(ctx), s.Prepare()); err != nil {
-		return err
-	}
-	recovery := f.recoverPrimary(ctx, s)
-	d, err := f.diagnose(ctx, v, s, 0)
-	if err != nil || d.Need == postgres.Nothing { // without the primary's answer, it is diagnosed again while it runs
-		return recovery
-	}
-	return f.repair(ctx, v, s, d)
-}
-
-func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server, d postgres.Diagnosis) error {
-	switch {
-	case f.r.App.CopyMethod == cluster.NoCopyMethod:
-		return fmt.Errorf("%s, and the application has no copy method; copy %s from the primary, for example with pg_basebackup", d.Why, s.Data)
-	case v.Copies.IsKept(v.Self) && !f.dir.Empty() && !s.HalfCopied():
-		return fmt.Errorf("%s; its copy is kept until: clmgr discard copy %s NODE=%s", d.Why, f.r.Group, v.Self)
-	case d.Need == postgres.Foreign && !f.wasKept: // nobody has said that it may go
-		return fmt.Errorf("%s; if you do not need it, move it away: mv %s %[2]s.old", d.Why, s.Data)
-	}
-	if err := f.halt(ctx); err != nil {
-		return err
-	}
-	err := f.rejoin(ctx, s, d, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
-	if err != nil {
-		return fmt.Errorf("%s, and it cannot be copied from the primary: %w", d.Why, err)
-	}
-	if d.Why == unexplained {
-		f.copiedIn = v.Generation
-	}
-	f.stuckSince = time.Time{}
-	return nil
-}

@@ -3,134 +3,47 @@ package promotable
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
-	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/standin"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 const (
-	tick = 200 * time.Millisecond // between looks at processes
-	// askOften and askRarely are the pauses between queries while a standby is joining or in doubt, and otherwise.
-	askOften  = 500 * time.Millisecond
-	askRarely = 10 * time.Second
-	// monitorRarely is the pause between the agent's monitors while nothing changes.
-	monitorRarely = 2 * time.Minute
+	tick = 250 * time.Millisecond // between queries of the primary
+	// recordEvery is the pause between entries of the confirmed position in the log.
+	recordEvery = 10 * time.Second
 	// stallLimit is how long a silent node may hold up writes. wal_sender_timeout applies to all other nodes.
 	stallLimit = time.Second
-	// faultsToFail is how many of the agent's monitors must fail in a row.
-	faultsToFail = 3
+	// blindLimit is how long a primary may refuse the cluster's queries before its processes are consulted instead.
+	blindLimit = 3 * time.Second
+	// nearby is the WAL that a standby may lack when the primary begins to wait for it.
+	nearby = 16 << 20
 )
 
-// A watch is what the holder knows of the other copies. It lasts for one promotion, and one daemon.
-type watch struct {
-	mu     sync.Mutex
-	scores map[string]string
-	marks  map[string]mark
-	seen   postgres.Replication // the last answer
-	raised []postgres.Limit     // in that answer
-	full   bool                 // the last query found no free connection
-	faults int
-	last   error // of the agent's monitor
-
-	interrupted int
-	cancel      context.CancelFunc // ends the running monitor
-}
-
-// A mark is a position from which on the primary confirms only writes that a standby has.
-type mark struct {
-	sender int
-	at     postgres.LSN
-}
-
-func (w *watch) reset() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.scores, w.marks, w.seen, w.raised, w.full, w.faults, w.last = nil, nil, postgres.Replication{}, nil, false, 0, nil
-}
-
-func (w *watch) score(node string) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.scores[node]
-}
-
-func (w *watch) setScore(node, score string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.scores == nil {
-		w.scores, w.marks = map[string]string{}, map[string]mark{}
-	}
-	w.scores[node] = score
-	delete(w.marks, node)
-}
-
-func (w *watch) fault() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.faults < faultsToFail {
-		return nil
-	}
-	return w.last
-}
-
-// interrupt ends the running monitor, which may be waiting for the log, and allows none until resume is called.
-func (w *watch) interrupt() (resume func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.interrupted++; w.cancel != nil {
-		w.cancel()
-	}
-	return func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.interrupted--
-	}
-}
-
-// monitor runs the agent's monitor on the primary. The caller has the turn.
-func (a app) monitor(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	w := &a.watch
-	w.mu.Lock()
-	if w.cancel = cancel; w.interrupted > 0 {
-		cancel()
-	}
-	w.mu.Unlock()
-	c := &action{app: a, name: "monitor"}
-	exit, err := c.run(ctx)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	switch {
-	case exit == exitPromoted:
-		w.faults, err = 0, nil
-	case ctx.Err() != nil, c.waiting: // not the server's fault
-	case exit > 0, errors.Is(err, standin.ErrUnknown):
-		w.faults, w.last = w.faults+1, err
-	case err == nil:
-		err = errors.New("the agent's monitor reports a standby")
-	}
-	return err
-}
-
-// A leader runs the agent's monitor whenever the primary's standbys have changed.
+// A leader makes the primary wait for the right standby, and tells the log before it goes on without one.
 type leader struct {
 	app
-	asked, monitored time.Time
-	judged           string    // the state that the last successful monitor began with
-	due              bool      // the last query or monitor failed
-	altered, noticed time.Time // the last ALTER SYSTEM, and when it was seen
-	senders          []postgres.Sender
-	stalls           map[int]stall // by sender
+	current atomic.Pointer[postgres.Server] // read again at each survey
+
+	recorded   time.Time
+	postmaster int
+	ordered    order
+	stalls     map[int]stall // by sender
+}
+
+// An order is the last choice of a standby that has not taken effect yet.
+type order struct {
+	node        string
+	first, last time.Time
 }
 
 // A stall is a standby that lacks WAL, and has not reported progress.
@@ -139,56 +52,77 @@ type stall struct {
 	since time.Time
 }
 
-// Lead watches the primary's standbys until ctx ends.
+// Lead watches the primary and its standbys until ctx ends. Each of its tasks can hang without holding up the others:
+// on the server, on the log, on another node, or on the disk.
 func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	l := &leader{app: x.app(r)}
-	l.watch.reset()
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for {
-		if v := l.view(); l.shouldAsk(v) {
-			if l.ask(ctx, v); !l.due { // a slow disk must not hold up the work on a lost standby
-				l.recordCheckpoint(ctx, v) // whatever serves is the group's data, also after a restore by hand
+	l.watch.restart(l.synchronous())
+	defer l.primaryRisks.clear()
+	if l.readServer(ctx) != nil {
+		return
+	}
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	repeat := func(pause time.Duration, task func()) {
+		tasks.Go(func() {
+			for task(); sleep.For(ctx, pause) == nil; task() {
 			}
+		})
+	}
+	answers := make(chan struct{}, 1)
+	repeat(tick, func() {
+		if l.observe(ctx, *l.current.Load()) == nil && len(answers) == 0 {
+			answers <- struct{}{}
 		}
+	})
+	survey := surveyor{app: l.app}
+	repeat(surveyEvery, func() {
+		if l.serves(ctx) && l.readServer(ctx) == nil {
+			survey.run(ctx, *l.current.Load())
+			l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
+		}
+	})
+	var synced postgres.Tail
+	repeat(time.Second, func() { synced = l.syncTail(ctx, synced) })
+	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-answers:
+		case <-time.After(time.Second):
 		}
+		l.step(ctx)
 	}
 }
 
-func (l *leader) shouldAsk(v replica.View) bool {
-	since := time.Since(l.asked)
-	gone := func(s postgres.Sender) bool { return syscall.Kill(s.PID, 0) != nil }
-	if since >= askRarely || slices.ContainsFunc(l.senders, gone) {
-		return true
+func (l *leader) readServer(ctx context.Context) error {
+	s, err := unlessHung(ctx, func() (postgres.Server, error) { return l.server(), nil })
+	if err == nil {
+		l.current.Store(&s)
 	}
-	if at := l.dir.Altered(); !at.Equal(l.altered) { // a reload is likely to follow
-		l.altered, l.noticed = at, time.Now()
-	}
-	return since >= askOften && (l.due || time.Since(l.noticed) < askRarely || slices.ContainsFunc(v.Nodes, func(n string) bool { return l.unsettled(v, n) }))
+	return err
 }
 
-// unsettled reports whether a node is expected to connect, to catch up, or to be gone.
-func (l *leader) unsettled(v replica.View, node string) bool {
-	own := postgres.Replication{Senders: l.senders}.SendersOf(node)
-	switch {
-	case node == v.Self:
-		return false
-	case !slices.Contains(v.Alive, node):
-		return len(own) > 0
-	case len(own) == 0:
-		return v.Copies != nil && v.Copies.Standbys[node].State == copies.Running
+// syncTail returns the evidence that is on the disk.
+func (l *leader) syncTail(ctx context.Context, synced postgres.Tail) postgres.Tail {
+	now, err := unlessHung(ctx, func() (postgres.Tail, error) {
+		s := l.current.Load()
+		if tail := s.Tail(); tail != synced {
+			return tail, s.SyncTail()
+		}
+		return synced, nil
+	})
+	if err != nil {
+		return synced
 	}
-	return len(own) > 1 || own[0].State != "streaming"
+	return now
 }
 
-func (l *leader) ask(ctx context.Context, v replica.View) {
-	l.asked, l.senders, l.due = time.Now(), nil, true
-	if s, err := l.look(ctx); err != nil || s.Role != postgres.Primary || !s.Ready {
-		l.judged = ""
+// step acts on the last answer. A primary that is failing leaves no standby behind, because that one must take over.
+func (l *leader) step(ctx context.Context) {
+	ctx, cancel := l.watch.interruptible(ctx)
+	defer cancel()
+	if !l.serves(ctx) {
 		return
 	}
 	release, err := l.take(ctx)
@@ -196,59 +130,146 @@ func (l *leader) ask(ctx context.Context, v replica.View) {
 		return
 	}
 	defer release()
-	s, err := l.look(ctx) // a demotion may have had the turn
-	if err != nil || s.Role != postgres.Primary {
+	v, s, blind := l.view(), *l.current.Load(), l.watch.silence() >= blindLimit
+	var seen postgres.Replication
+	l.watch.with(func(g *ledger) { seen = g.seen })
+	switch {
+	case !l.serves(ctx), !blind && seen.Timeline == 0: // a demotion or a promotion has had the turn
+		return
+	case !blind:
+		l.record(ctx, v, s, seen)
+		l.dropStalled(v, seen)
+		l.dropLagging(seen)
+	case !l.inferBonds(ctx, s):
 		return
 	}
-	server := l.server()
-	seen, err := server.Replication(ctx)
-	if err != nil { // the application's monitor reports it
-		return
+	if err := l.fitStandbys(ctx, v, s, blind); err != nil && ctx.Err() == nil {
+		l.log.Warn("cannot change the primary's standby", "application", l.r.Name, "cause", err.Error())
 	}
-	l.watch.mu.Lock()
-	l.watch.seen, l.watch.raised = seen, server.RaisedIn(seen.Limits)
-	l.watch.mu.Unlock()
-	l.senders = seen.Senders
-	if v.Copies.IsCurrent(v.Self) {
-		_ = l.announceDatabase(v) // an adopted primary had no promotion; the next query tries again
-	}
-	l.dropStalled(v, seen)
-	if l.synchronous() && seen.Names != seen.FileNames { // the agent was killed before its reload, and does not repeat it
-		_ = syscall.Kill(s.PID, syscall.SIGHUP)
-	}
-	state := fingerprint(v, seen)
-	if state == l.judged && time.Since(l.monitored) < l.monitorEvery() {
-		l.due = false
-		return
-	}
-	if err := l.monitor(ctx); err != nil {
-		if l.judged = ""; !errors.Is(err, context.Canceled) {
-			l.log.Warn("the agent's monitor failed on the primary", "application", l.r.Name, "cause", err.Error())
-		}
-		return
-	}
-	l.judged, l.monitored, l.asked = state, time.Now(), time.Time{} // the monitor may have changed the state
 }
 
-// monitorEvery is short if the agent has checks that the query does not make.
-func (l *leader) monitorEvery() time.Duration {
-	if p := l.r.App.Params; p["monitor_sql"] != "" || p["maxlag"] != "" {
-		return askRarely
+// inferBonds judges the standbys by processes and files while the primary cannot be asked. It reports whether the
+// primary serves.
+func (l *leader) inferBonds(ctx context.Context, s postgres.Server) bool {
+	names, _ := l.dir.FileNames()
+	var lost []*bond
+	l.watch.with(func(g *ledger) {
+		for node, b := range g.bonds {
+			if !exists(b.sender.PID) || g.synchronous && names != postgres.NamesFor(node) {
+				lost = append(lost, b)
+			}
+		}
+	})
+	if answers, _ := s.Answers(ctx); !answers || l.dir.SystemID() == "" {
+		return false
 	}
-	return monitorRarely
+	l.watch.with(func(g *ledger) {
+		if g.awaited != "" && g.bonds[g.awaited] == nil {
+			g.bonds[g.awaited] = &bond{}
+		}
+		for _, b := range lost {
+			b.broken = "the primary no longer replicates to it"
+		}
+	})
+	return true
 }
 
-// fingerprint is the same for two states in which the agent's monitor does the same.
-func fingerprint(v replica.View, r postgres.Replication) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%q", r.Names)
-	for _, n := range v.Nodes {
-		fmt.Fprint(&b, " ", n)
-		for _, s := range r.SendersOf(n) {
-			fmt.Fprint(&b, " ", s.PID, s.State, s.Sync)
+func exists(pid int) bool { return pid > 0 && !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
+
+// fitStandbys leaves behind the copies that cannot be relied on, and only then changes whom the primary waits for.
+func (l *leader) fitStandbys(ctx context.Context, v replica.View, s postgres.Server, blind bool) error {
+	var awaited string
+	l.watch.with(func(g *ledger) {
+		if !slices.Contains(v.Nodes, g.awaited) { // it has left the group
+			g.forget(g.awaited)
+		}
+		awaited = g.awaited
+	})
+	if awaited != "" { // this mends an override at once, even if the log does not answer
+		l.enforce(ctx, s, awaited, blind)
+	}
+	for _, node := range others(v) {
+		var why string
+		var unreached bool
+		l.watch.with(func(g *ledger) {
+			why, unreached = g.leaving(v, node), len(g.seen.SendersOf(node)) == 0 && (!g.synchronous || g.seen.Names == postgres.NamesFor(node))
+		})
+		if why == "" || unreached && v.Isolated && !v.HandsOff { // the group is about to move to that copy
+			continue
+		}
+		done, err := l.o.Cluster.Stale(ctx, l.r.Group, node, why)
+		if err != nil {
+			return err
+		}
+		defer done()
+		l.watch.with(func(g *ledger) { g.forget(node) })
+	}
+	if !l.synchronous() {
+		return nil
+	}
+	l.watch.with(func(g *ledger) {
+		if g.awaited == "" && awaited == "" && !blind {
+			g.awaited = candidate(v, g)
+		}
+		awaited = g.awaited
+	})
+	l.enforce(ctx, s, awaited, blind)
+	return nil
+}
+
+// candidate returns a node that the primary can begin to wait for without a long pause, or "".
+func candidate(v replica.View, g *ledger) string {
+	for _, node := range others(v) {
+		if runs(v, node) && !v.Copies.IsCurrent(node) && g.unconnected(node) == "" && g.seen.SendersOf(node)[0].Flushed+nearby >= g.seen.Flushed {
+			return node
 		}
 	}
-	return b.String()
+	return ""
+}
+
+// runs reports whether a node is heard, and has reported a running standby.
+func runs(v replica.View, node string) bool {
+	return slices.Contains(v.Alive, node) && v.Copies != nil && v.Copies.Standbys[node].State == copies.Running
+}
+
+// enforce repeats the order to wait for a node until both the server and its file show it.
+func (l *leader) enforce(ctx context.Context, s postgres.Server, node string, blind bool) {
+	const again = 2 * time.Second
+	var names string
+	l.watch.with(func(g *ledger) { names = g.seen.Names })
+	filed, set := l.dir.FileNames()
+	if want := postgres.NamesFor(node); set && filed == want && (blind || names == want) {
+		l.ordered = order{}
+		l.primaryRisks.set(ofOrder)
+		return
+	}
+	if l.ordered.first.IsZero() || l.ordered.node != node {
+		l.ordered = order{node: node, first: time.Now()}
+	}
+	if time.Since(l.ordered.last) < again && (filed == postgres.NamesFor(node) || time.Since(l.ordered.first) >= again) {
+		return
+	}
+	l.ordered.last = time.Now()
+	if err := s.WaitFor(ctx, node); ctx.Err() == nil && time.Since(l.ordered.first) >= again {
+		l.primaryRisks.set(ofOrder, orderRisk(names, err))
+	}
+}
+
+// record tells the log which database serves, and how far it has confirmed commits.
+func (l *leader) record(ctx context.Context, v replica.View, s postgres.Server, seen postgres.Replication) {
+	sight, err := l.sight(ctx)
+	if err != nil || sight.PID == l.postmaster && time.Since(l.recorded) < recordEvery || !v.Copies.IsCurrent(v.Self) {
+		return
+	}
+	if sight.PID != l.postmaster && l.noticeRestore(ctx, v, s) != nil {
+		return
+	}
+	l.postmaster, l.recorded = sight.PID, time.Now()
+	_ = l.announceDatabase(v) // an adopted primary had no promotion; the next round tries again
+	confirmed := postgres.Point{Timeline: seen.Timeline}
+	if l.watch.with(func(g *ledger) { confirmed.At = g.confirmed }); confirmed.At != 0 {
+		_ = l.announcePromise(v, confirmed) // likewise
+	}
 }
 
 // dropStalled ends the connection of a standby that holds up writes, if the cluster does not hear its node either, or
@@ -259,120 +280,34 @@ func (l *leader) dropStalled(v replica.View, r postgres.Replication) {
 	for _, n := range v.Nodes {
 		own := r.SendersOf(n)
 		for _, s := range own {
-			if s.Flushed >= r.Flushed || slices.Contains(v.Alive, n) && len(own) == 1 {
+			if s.Flushed >= r.Flushed || s.State == "backup" {
 				continue
 			}
 			st, known := l.stalls[s.PID]
 			if !known || st.at != s.Flushed {
 				st = stall{s.Flushed, time.Now()}
 			}
-			if stalls[s.PID] = st; time.Since(st.since) >= stallLimit && l.dir.Runs(s.PID) {
+			if stalls[s.PID] = st; time.Since(st.since) >= stallLimit && (!slices.Contains(v.Alive, n) || len(own) > 1) {
 				l.log.Warn("ending the connection of a standby that does not answer", "application", l.r.Name, "node", n)
-				_ = syscall.Kill(s.PID, syscall.SIGTERM)
+				l.dir.Signal(s.PID, syscall.SIGTERM)
 			}
 		}
 	}
 	l.stalls = stalls
 }
 
-// Peer calls a copy current if the agent has scored it, it has replayed what the primary had written, and, in
-// synchronous mode, the primary has waited for it since.
-func (x *Applications) Peer(ctx context.Context, r executor.Resource, node string) replica.Progress {
-	a := x.app(r)
-	w := &a.watch
-	w.mu.Lock()
-	score, m, seen := w.scores[node], w.marks[node], w.seen
-	w.mu.Unlock()
-	if score == "" || negative(score) {
-		return replica.Progress{Sentence: a.unscored(seen, node)}
-	}
-	s := a.server()
-	seen, sender, err := a.following(ctx, s, node)
-	if err == nil && m.sender != sender.PID {
-		m, err = a.mark(ctx, s, node, sender)
-		if err == nil {
-			seen, sender, err = a.following(ctx, s, node)
+// dropLagging applies the parameter maxlag.
+func (l *leader) dropLagging(r postgres.Replication) {
+	l.watch.with(func(g *ledger) {
+		for node, b := range g.bonds {
+			if own := r.SendersOf(node); b.broken == "" && len(own) == 1 && l.exceedsMaxLag(r, own[0]) {
+				b.broken = "it lacks more WAL than maxlag allows"
+			}
 		}
-	}
-	if err != nil {
-		return replica.Progress{Sentence: err.Error()}
-	}
-	// A standby on another timeline reports positions too, but is sent nothing and replays nothing.
-	if reached := min(sender.Sent, sender.Flushed, sender.Replayed); m.sender != sender.PID || reached < m.at {
-		return replica.Progress{Sentence: toGo(seen.Flushed, reached)}
-	}
-	if a.ownMethod() {
-		if err := a.callMethod(ctx, "caught-up", node); err != nil {
-			return replica.Progress{Sentence: err.Error()}
-		}
-	}
-	return replica.Progress{Current: true}
+	})
 }
 
-// following returns the node's only connection, if it streams and, in synchronous mode, is the one that the primary
-// waits for now and after a reload.
-func (a app) following(ctx context.Context, s postgres.Server, node string) (postgres.Replication, postgres.Sender, error) {
-	seen, err := s.Replication(ctx)
-	if err != nil {
-		return seen, postgres.Sender{}, err
-	}
-	own := seen.SendersOf(node)
-	if len(own) != 1 || own[0].State != "streaming" || a.synchronous() && !waitsFor(seen, own[0]) {
-		return seen, postgres.Sender{}, errors.New(a.unscored(seen, node))
-	}
-	return seen, own[0], nil
-}
-
-// waitsFor accepts only the setting that pgsql writes. With a list, another standby could take this one's place unnoticed.
-func waitsFor(r postgres.Replication, s postgres.Sender) bool {
-	return s.Sync == "sync" && r.Names == r.FileNames && strings.EqualFold(strings.Trim(r.Names, `"`), s.Name)
-}
-
-// mark finds the position that a standby must reach.
-//
-// pg_stat_replication calls a standby synchronous as soon as its sender has read the setting. But commits wait only once
-// the checkpointer has read it too, which a busy one puts off. It has when it completes a new checkpoint.
-func (a app) mark(ctx context.Context, s postgres.Server, node string, sender postgres.Sender) (mark, error) {
-	score := a.watch.score(node)
-	if a.synchronous() {
-		if err := s.Checkpoint(ctx); err != nil {
-			return mark{}, err
-		}
-	}
-	seen, err := s.Replication(ctx)
-	if err != nil {
-		return mark{}, err
-	}
-	m := mark{sender.PID, seen.Flushed}
-	a.watch.mu.Lock()
-	defer a.watch.mu.Unlock()
-	if ctx.Err() != nil || score == "" || negative(score) || a.watch.scores[node] != score {
-		return mark{}, errors.New("its state has just changed")
-	}
-	a.watch.marks[node] = m
-	return m, nil
-}
-
-// unscored says why the primary does not count on a node.
-func (a app) unscored(r postgres.Replication, node string) string {
-	own := r.SendersOf(node)
-	switch {
-	case len(own) == 0:
-		return "it is not connected to the primary"
-	case own[0].State != "streaming":
-		return toGo(r.Flushed, own[0].Flushed)
-	case a.synchronous() && r.Names != "" && !strings.EqualFold(strings.Trim(r.Names, `"`), node):
-		return "it follows, but the primary waits only for " + strings.Trim(r.Names, `"`)
-	case a.synchronous():
-		return "it follows, but the primary does not wait for it yet"
-	}
-	return "it follows, but the agent does not allow its promotion"
-}
-
-func toGo(primary, standby postgres.LSN) string {
-	if standby == 0 {
-		return "it is connecting to the primary"
-	}
-	const megabyte = 1 << 20
-	return fmt.Sprintf("%d MB of WAL to go", (primary-min(primary, standby))/megabyte+1)
+func (a app) exceedsMaxLag(r postgres.Replication, s postgres.Sender) bool {
+	most, _ := strconv.ParseUint(a.r.App.Params["maxlag"], 10, 63)
+	return most > 0 && s.Flushed+postgres.LSN(most) < r.Flushed
 }

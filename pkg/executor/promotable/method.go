@@ -11,7 +11,9 @@ import (
 
 // callMethod runs the administrator's copy method, with the agent's variables. A copy may take any time.
 func (a app) callMethod(ctx context.Context, args ...string) error {
-	c, err := a.command(ctx, a.server().Params, "monitor")
+	r, with := a.r, *a.r.App
+	with.Params, r.App = a.server().ParamsForRoot(), &with
+	c, err := a.agents.Command(ctx, r, "monitor")
 	if err != nil {
 		return err
 	}
@@ -29,20 +31,21 @@ func (a app) callMethod(ctx context.Context, args ...string) error {
 func (a app) recoverPrimary(ctx context.Context, s postgres.Server) error {
 	var err error
 	switch {
-	case !s.NeedsRecovery(), a.r.App.CopyMethod == cluster.NoCopyMethod: // the agent's start says what is wrong
-		return nil
+	case !s.NeedsRecovery():
+	case a.r.App.CopyMethod == cluster.NoCopyMethod:
+		err = fmt.Errorf("it has crashed, and the application has no copy method; recover %s by hand, or copy it from the primary", s.Data)
 	case a.ownMethod():
 		err = a.callMethod(ctx, "recover")
 	default:
 		err = s.Recover(ctx)
 	}
-	if err := errors.Join(err, a.dir.Secure()); err != nil {
+	if err := errors.Join(err, s.Secure(ctx), s.NoteUnarchived(ctx)); err != nil {
 		return fmt.Errorf("recover the former primary: %w", err)
 	}
 	return nil
 }
 
-// startStandby starts a server that is down. stretch doubles the time limit so many times. The caller has the turn.
+// startStandby starts the server anew. stretch doubles the time limit so many times. The caller has the turn.
 func (a app) startStandby(ctx context.Context, stretch int) error {
 	s := a.server()
 	switch {
@@ -54,33 +57,25 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(a.view()), a.halt(ctx)); err != nil {
 		return err
 	}
-	if err := errors.Join(s.Prepare(), a.dir.Secure()); err != nil {
+	if err := errors.Join(s.Prepare(ctx), s.Secure(ctx)); err != nil {
 		return err
 	}
 	if err := a.recoverPrimary(ctx, s); err != nil {
 		return err
 	}
-	if self := []string{a.view().Self}; !a.isPgsql() && a.dir.CrashedStandby() { // its start refuses that, but this starts it
-		c := &action{app: a, name: "notify", phase: "pre", operation: "stop", stretch: stretch,
-			lists: map[string][]string{"slave": self, "stop": self, "start": self}}
-		if _, err := c.run(ctx); err != nil {
-			return err
-		}
+	if err := s.Start(ctx, a.limitOf(ctx, "start")<<stretch); err != nil {
+		return err
 	}
-	_, err := (&action{app: a, name: "start", stretch: stretch}).run(ctx)
-	if errors.Is(err, errServerExited) {
-		err = errServerExited
-	}
-	if last := s.LastError(); err != nil && last != "" && (errors.Is(err, errServerExited) || timedOut(err)) {
-		err = fmt.Errorf("%w; the last error in %s is %q", err, s.Log, last)
-	}
+	sight, err := a.sight(ctx)
+	a.started.Store(int64(sight.PID))
+	_ = s.FitSlots(ctx, a.view().Nodes) // the holder names a slot that is left
 	return err
 }
 
 // rejoin overwrites this node's copy from the primary, once the log has allowed it. It calls asking before it
 // asks the log. The caller has the turn.
 func (a app) rejoin(ctx context.Context, s postgres.Server, d postgres.Diagnosis, asking func()) error {
-	if err := errors.Join(s.Check(), s.Prepare()); err != nil {
+	if err := errors.Join(s.Check(), s.Prepare(ctx)); err != nil {
 		return err
 	}
 	if err := s.Reach(ctx); err != nil {

@@ -1,42 +1,36 @@
-// Package promotable runs PostgreSQL with standbys through the OCF agents pgsql and pgsqlms, as they are published.
+// Package promotable runs PostgreSQL with standbys. An application names the OCF agent pgsql or pgsqlms, whose parameters
+// and time limits apply. But the agents' actions are not run: as root they write where the database's user chooses, and
+// they promote and stop a server without regard to its position.
 //
-// The agents start, stop and promote the server, and the primary's monitor decides which standby it waits for. They
-// report to Pacemaker's commands, which package standin answers. A negative score for another node takes that node's copy
-// out of the current ones before the agent may go on (action.go). Any other score makes it current only after the
-// primary has shown that it waits for that node (lead.go).
-//
-// An action of an agent starts about a hundred processes. So the server is watched through its files and processes, and
-// the agent's monitor runs when something has changed.
+// Package copies relies on the holder to commit Stale before its primary confirms a write alone. That is done in
+// ledger.go and lead.go. Two more guards assume nothing about the server's settings: a copy is promoted only at the end
+// of its WAL and of what was promised (replay.go), and is overwritten only if it has no commit that may be confirmed and
+// that the primary lacks (repair.go).
 package promotable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
-	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/standin"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
-	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
 // Options configure the executor. Runner and Cluster are required.
 type Options struct {
 	Runner  *executor.Runner
-	Cluster replica.Cluster
+	Cluster replica.Arbiter
 	Logger  *slog.Logger
 	Root    string // of the agents; default ocf.DefaultRoot
-	Clmgr   string // the program that stands in for Pacemaker's commands; by default the one installed with the daemon
 }
 
 // Applications is the executor of promotable applications.
@@ -48,13 +42,13 @@ type Applications struct {
 	records executor.AppRecords
 
 	mu        sync.Mutex
-	instances map[executor.Scope]*instance
-	installed bool
+	instances map[place]*instance
 }
 
 var (
 	_ replica.Replicator = (*Applications)(nil)
-	_ replica.Listener   = (*Applications)(nil)
+	_ replica.Warner     = (*Applications)(nil)
+	_ replica.Describer  = (*Applications)(nil)
 	_ executor.Watcher   = (*Applications)(nil)
 	_ executor.Timed     = (*Applications)(nil)
 	_ executor.Fitter    = (*Applications)(nil)
@@ -65,7 +59,7 @@ func New(o Options) *Applications {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Applications{o: o, log: o.Logger.With("component", string(executor.KindPromotable)), instances: map[executor.Scope]*instance{},
+	return &Applications{o: o, log: o.Logger.With("component", string(executor.KindPromotable)), instances: map[place]*instance{},
 		agents:  ocf.NewAgents(ocf.AgentOptions{Runner: o.Runner, Root: o.Root, Logger: o.Logger}),
 		records: executor.NewAppRecords(o.Runner, "agents", string(executor.KindPromotable)+".")}
 }
@@ -73,11 +67,21 @@ func New(o Options) *Applications {
 // Kind is executor.KindPromotable.
 func (x *Applications) Kind() executor.Kind { return executor.KindPromotable }
 
+type place struct {
+	scope executor.Scope
+	dir   postgres.Directory
+}
+
 // An instance is what this process remembers of one application.
 type instance struct {
-	turn   chan struct{} // held while the server is acted on
-	banned atomic.Bool   // the agent has failed this standby
-	watch  watch
+	turn    chan struct{} // held while the server is acted on
+	session *postgres.Session
+	started atomic.Int64                     // the postmaster that this daemon has started last
+	faults  atomic.Int32                     // of monitor_sql, in a row
+	profile atomic.Pointer[postgres.Profile] // of the standby
+	watch   watch
+
+	primaryRisks, standbyRisks findings
 }
 
 // An app is an application during one call.
@@ -91,24 +95,26 @@ type app struct {
 func (x *Applications) app(r executor.Resource) app {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	in := x.instances[executor.ScopeOf(r)]
+	at := place{executor.ScopeOf(r), postgres.Directory(postgres.DataOf(r.App))}
+	in := x.instances[at]
 	if in == nil {
-		in = &instance{turn: make(chan struct{}, 1)}
-		x.instances[executor.ScopeOf(r)] = in
+		in = &instance{turn: make(chan struct{}, 1), session: postgres.NewSession()}
+		x.instances[at] = in
 	}
-	return app{x, in, r, postgres.Directory(postgres.DataOf(r.App))}
+	return app{x, in, r, at.dir}
 }
 
 func (a app) view() replica.View { return a.o.Cluster.View(a.r.Group) }
 
-func (a app) isPgsql() bool { return a.r.App.Agent == cluster.AgentPgsql }
+// files is a layout without the configuration, for the files in and beside the data directory.
+func (a app) files() postgres.Layout { return postgres.Layout{Data: string(a.dir)} }
 
 func (a app) synchronous() bool { return a.r.App.RepMode() == "sync" }
 
 // server reads the server's configuration, which a new copy or an administrator may have changed since the last call.
 func (a app) server() postgres.Server {
-	place := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
-	return postgres.Server{Layout: postgres.Find(a.r.App, place), Runner: a.o.Runner, Scope: executor.ScopeOf(a.r)}
+	here := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
+	return postgres.Server{Layout: postgres.Find(a.r.App, here), Runner: a.o.Runner, Scope: executor.ScopeOf(a.r), Session: a.session}
 }
 
 // take waits for the application's turn. It fails while an action of this or an earlier daemon cannot be killed.
@@ -130,56 +136,19 @@ func (a app) take(ctx context.Context) (release func(), err error) {
 	return func() { <-a.turn }, nil
 }
 
-// standins returns the directory of the stand-ins, and fills it on first use.
-func (x *Applications) standins() (string, error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	dir := filepath.Join(x.o.Runner.Dir(), "standins")
-	if x.installed {
-		return dir, nil
-	}
-	clmgr, err := x.clmgr()
-	if err != nil {
-		return "", err
-	}
-	if err := standin.Install(dir, clmgr); err != nil {
-		return "", fmt.Errorf("link the stand-ins for Pacemaker's commands: %w", err)
-	}
-	x.installed = true
-	return dir, nil
-}
-
-func (x *Applications) clmgr() (string, error) {
-	if x.o.Clmgr != "" {
-		return x.o.Clmgr, nil
-	}
-	self, err := host.Program()
-	if err != nil {
-		return "", err
-	}
-	for _, dir := range []string{filepath.Dir(self), filepath.Join(self, "../../bin"), "/usr/bin"} {
-		if _, err := os.Stat(filepath.Join(dir, "clmgr")); err == nil {
-			return filepath.Join(dir, "clmgr"), nil
-		}
-	}
-	return "", fmt.Errorf("clmgr, which stands in for Pacemaker's commands, is neither beside %s nor in /usr/bin; install the package holdfast again", self)
-}
-
 // Fit checks that the agent is installed and knows the parameters.
 func (x *Applications) Fit(ctx context.Context, r executor.Resource) error {
 	_, err := x.agents.Command(ctx, r, "start")
 	return err
 }
 
-// Validate checks the agent, PostgreSQL's programs and the copy method. It does not call the agent's validate-all,
-// which fails on a node that has no copy yet, and in pgsql edits the server's configuration.
+// Validate checks the agent, PostgreSQL's programs and the copy method.
 func (x *Applications) Validate(ctx context.Context, r executor.Resource) error {
 	if err := x.Fit(ctx, r); err != nil {
 		return err
 	}
 	a := x.app(r)
-	_, err := x.clmgr()
-	errs := []error{err, a.server().Check()}
+	errs := []error{a.server().Check()}
 	if a.ownMethod() {
 		errs = append(errs, executor.CheckScript(r.App.CopyMethod))
 	}
@@ -192,23 +161,26 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 // Limit returns the time that an operation may take, across all its actions.
 func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
 	actions := map[string][]string{
-		executor.OpStart: {"start", "start", "notify", "promote", "notify", "monitor"}, // the first is for a recovery
+		executor.OpStart: {"start", "start", "promote", "promote", "monitor"}, // for the recovery, the start, the replay and the promotion
 		executor.OpStop:  {"demote", "monitor"},
 		executor.OpProbe: {"monitor", "monitor"},
 	}
 	var sum time.Duration
 	for _, name := range actions[op] {
-		c, err := x.app(r).command(ctx, r.App.Params, name)
-		if err != nil {
-			return 0
-		}
-		sum += c.Timeout
+		sum += x.app(r).limitOf(ctx, name)
 	}
 	return sum
 }
 
-// look finds the server's role.
-func (a app) look(ctx context.Context) (postgres.Sight, error) {
+// limitOf returns the time for one of the agent's actions.
+func (a app) limitOf(ctx context.Context, action string) time.Duration {
+	const withoutAgent = 2 * time.Minute // its package may be being upgraded
+	c, _ := a.agents.Command(ctx, a.r, action)
+	return cmp.Or(map[string]time.Duration{"promote": a.r.App.StartTimeout, "demote": a.r.App.StopTimeout}[action], c.Timeout, withoutAgent)
+}
+
+// sight finds the server's role.
+func (a app) sight(ctx context.Context) (postgres.Sight, error) {
 	s, err := unlessHung(ctx, a.dir.Look)
 	if err != nil {
 		return s, fmt.Errorf("read %s: %w", a.dir, err)
@@ -240,7 +212,7 @@ func (x *Applications) Probe(ctx context.Context, r executor.Resource) executor.
 	if err := x.o.Runner.Blocked(executor.ScopeOf(r)); err != nil {
 		return a.unknown(err)
 	}
-	s, err := a.look(ctx)
+	s, err := a.sight(ctx)
 	if err != nil {
 		return a.unknown(err)
 	}
@@ -265,30 +237,6 @@ func (x *Applications) Probe(ctx context.Context, r executor.Resource) executor.
 		}
 	}
 	return a.result(executor.Stopped, "is not running")
-}
-
-// Monitor asks the primary one query, and adds the last finding of the agent's monitor. It never waits for that
-// monitor, which may be waiting for the cluster's log.
-func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
-	a := x.app(r)
-	res := x.Probe(ctx, r)
-	if res.Status != executor.Running {
-		return res
-	}
-	switch _, err := a.server().Replication(ctx); {
-	case ctx.Err() != nil || errors.Is(err, executor.ErrTimeout):
-		return a.unknown(err)
-	case a.onlyFull(err): // a restart would also end the clients that are being served
-		return res
-	case err != nil:
-		return a.result(executor.Degraded, "has failed: %v", err)
-	}
-	if fault := a.watch.fault(); errors.Is(fault, standin.ErrUnknown) {
-		return a.unknown(fault)
-	} else if fault != nil {
-		return a.result(executor.Degraded, "has failed: %v", fault)
-	}
-	return res
 }
 
 func (a app) result(s executor.Status, format string, args ...any) executor.Result {

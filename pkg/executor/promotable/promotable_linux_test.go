@@ -34,7 +34,7 @@ func (h *holder) Stale(_ context.Context, _, node, _ string) (func(), error) {
 	return func() { h.done = append(h.done, node) }, nil
 }
 
-func newApp(t *testing.T, c replica.Cluster) app {
+func newApp(t *testing.T, c replica.Arbiter) app {
 	run, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), CgroupRoot: "none"})
 	if err != nil {
 		t.Fatal(err)
@@ -43,56 +43,22 @@ func newApp(t *testing.T, c replica.Cluster) app {
 		App: &cluster.ApplicationController{Agent: cluster.AgentPgsql, Promotable: true, Params: map[string]string{"pgdata": t.TempDir()}}})
 }
 
-func TestNegativeScoreForAnotherNodeIsCommittedFirst(t *testing.T) {
+func TestPrimaryGoesOnAloneOnlyAfterTheLogKnows(t *testing.T) {
 	h := &holder{refuse: errors.New("no majority")}
-	c := &action{app: newApp(t, h), name: "monitor"}
-	if err := c.SetScore(t.Context(), "b", "-INFINITY"); err == nil {
-		t.Error("the agent may go on although the log has not changed")
+	l, lost := &leader{app: newApp(t, h)}, inStep(304)
+	l.r.App.Params["pgdba"], lost.Senders = "no-such-user", nil
+	l.watch.ledger = *soundLedger()
+	l.watch.ledger.take(pair, lost, `"b"`, always)
+	if err := l.fitStandbys(t.Context(), pair, l.server(), false); err == nil || l.ordered.node != "b" {
+		t.Errorf("without the log: %v, and the order is %+v", err, l.ordered)
 	}
-	if score, _ := c.Score("b"); score != "1" {
-		t.Errorf("after a refusal the score is %q, so the agent would not try again", score)
+	isolated := pair
+	h.refuse, isolated.Isolated = nil, true
+	if err := l.fitStandbys(t.Context(), isolated, l.server(), false); err != nil || len(h.stale) > 0 || l.ordered.node != "b" {
+		t.Errorf("a primary without its network has left its successor behind: %v", err)
 	}
-	h.refuse = nil
-	for _, call := range [][2]string{{"a", "-INFINITY"}, {"c", "100"}, {"pg_basebackup", "-1"}, {"b", "-1000"}} {
-		if err := c.SetScore(t.Context(), call[0], call[1]); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if strings.Join(h.stale, " ") != "b" || len(h.done) > 0 {
-		t.Errorf("while the action runs, stale: %v, done: %v", h.stale, h.done)
-	}
-	if c.finish(executor.Outcome{}); len(h.done) != 1 {
-		t.Errorf("after the action, done: %v", h.done)
-	}
-}
-
-func TestPeerNeedsAScoreFromThisPromotion(t *testing.T) {
-	a := newApp(t, &holder{})
-	a.watch.setScore("b", "100")
-	a.watch.reset()
-	a.watch.setScore("c", "-INFINITY")
-	for _, node := range []string{"b", "c"} {
-		if p := a.Peer(t.Context(), a.r, node); p.Current || p.Sentence != "it is not connected to the primary" {
-			t.Errorf("%s: %+v", node, p)
-		}
-	}
-}
-
-func TestPrimaryWaitsOnlyForTheOneNamedStandby(t *testing.T) {
-	for _, c := range []struct {
-		names, file, sync string
-		want              bool
-	}{
-		{`"b"`, `"b"`, "sync", true},
-		{`"b"`, `"b"`, "async", false},
-		{`"b"`, ``, "sync", false}, // the next reload would end the waiting
-		{`b, c`, `b, c`, "sync", false},
-		{`*`, `*`, "sync", false},
-		{`ANY 1 (b, c)`, `ANY 1 (b, c)`, "quorum", false},
-	} {
-		if got := waitsFor(postgres.Replication{Names: c.names, FileNames: c.file}, postgres.Sender{Name: "b", Sync: c.sync}); got != c.want {
-			t.Errorf("%+v: %v", c, got)
-		}
+	if err := l.fitStandbys(t.Context(), pair, l.server(), false); err != nil || l.ordered.node != "" || len(h.stale) != 1 || len(h.done) != 1 {
+		t.Errorf("with the log: %v, the order is %+v, stale: %v, done: %v", err, l.ordered, h.stale, h.done)
 	}
 }
 
@@ -102,12 +68,12 @@ func TestRepairLeavesTheCopyAloneWithoutPermission(t *testing.T) {
 		kept   []string
 		need   postgres.Need
 	}{
-		"no copy method":                 {cluster.NoCopyMethod, nil, postgres.Rewind},
-		"clmgr discard copy db NODE=a":   {"", []string{"a"}, postgres.NewCopy},
-		"move it away":                   {"", nil, postgres.Foreign},
-		"cannot be copied from the prim": {"", nil, postgres.NewCopy},
+		"no copy method":               {cluster.NoCopyMethod, nil, postgres.Rewind},
+		"clmgr discard copy db NODE=a": {"", []string{"a"}, postgres.NewCopy},
+		"move it away":                 {"", nil, postgres.Foreign},
+		"cannot be compared":           {"", nil, postgres.NewCopy},
 	} {
-		f := &follower{app: newApp(t, &holder{}), tell: func(copies.Standby) {}}
+		f := &follower{app: newApp(t, &holder{}), send: func(copies.Standby) {}}
 		f.r.App.CopyMethod, f.r.App.Params["pgdba"] = c.method, "no-such-user"
 		file := filepath.Join(string(f.dir), "data")
 		if err := os.WriteFile(file, nil, 0o600); err != nil {

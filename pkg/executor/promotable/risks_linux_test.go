@@ -32,7 +32,8 @@ func (c *recorder) SetAttribute(_, node, name string, v *copies.Value) error {
 }
 
 func writeControl(t *testing.T, a app, system, checkpoint uint64) {
-	control := make([]byte, 40)
+	control := make([]byte, 52)
+	binary.NativeEndian.PutUint32(control[48:], 1)
 	binary.NativeEndian.PutUint64(control, system)
 	binary.NativeEndian.PutUint64(control[32:], checkpoint)
 	global := filepath.Join(string(a.dir), "global")
@@ -98,9 +99,8 @@ func TestSettingsThatDefeatTheStandbyAreShown(t *testing.T) {
 		{postgres.Replication{Commit: "local"}, "commits_unsafe"},
 		{postgres.Replication{Commit: "off"}, "commits_unsafe"},
 		{postgres.Replication{Commit: "on", Exempt: []string{"ROLE app"}}, "commits_unsafe"},
-		{postgres.Replication{NamesAltered: true}, "standby_overridden"},
 	} {
-		a.watch.seen = c.seen
+		a.watch.ledger = ledger{synchronous: true, seen: c.seen}
 		var codes []string
 		for _, risk := range a.Risks(a.r) {
 			codes = append(codes, risk.Code)
@@ -111,16 +111,20 @@ func TestSettingsThatDefeatTheStandbyAreShown(t *testing.T) {
 	}
 }
 
-func TestFullPrimaryFailsOnlyIfItsCommitsHang(t *testing.T) {
-	a, full := newApp(t, &holder{}), errors.New("FATAL:  sorry, too many clients already")
-	if !a.onlyFull(full) || len(a.Risks(a.r)) != 1 {
-		t.Errorf("a full primary must go on, with a warning: %v", a.Risks(a.r))
+func TestCopyWithoutThePromisedPositionDoesNotServe(t *testing.T) {
+	a := newApp(t, &recorder{values: map[[2]string]string{{"a", promiseAttribute}: "0/200@1"}})
+	v := replica.View{Self: "b", Copies: &copies.Set{Current: []string{"a", "b"}, Primary: "a"}}
+	writeControl(t, a, 1, 100)
+	if err := a.holdsPromise(v, 0x200); err != nil {
+		t.Error(err)
 	}
-	if a.onlyFull(errors.New("connection refused")) || a.onlyFull(nil) || len(a.Risks(a.r)) != 0 {
-		t.Errorf("other results count as full: %v", a.Risks(a.r))
+	if err := a.holdsPromise(v, 0x1f8); err == nil || !strings.Contains(err.Error(), "clmgr confirm data_loss db NODE=b") {
+		t.Errorf("one record short: %v", err)
 	}
-	a.watch.seen = postgres.Replication{Names: "b", Senders: []postgres.Sender{{Name: "b", Sync: "sync"}}}
-	if a.onlyFull(full) {
-		t.Error("a full primary that waits for a lost standby counts as working")
+	if err := a.announcePromise(pair, postgres.Point{Timeline: 2, At: 0x100}); err != nil || a.holdsPromise(v, 0x900) == nil {
+		t.Errorf("a later position on another timeline passes: %v", err)
+	}
+	if v.Copies.Chosen = "b"; a.holdsPromise(v, 0) != nil {
+		t.Error("the operator's choice is refused")
 	}
 }

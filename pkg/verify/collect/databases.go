@@ -2,11 +2,9 @@ package collect
 
 import (
 	"context"
-	"path/filepath"
-	"strings"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
@@ -33,8 +31,7 @@ func lookDatabases(_ context.Context, l *looker) error {
 
 func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	layout := postgres.Find(a, postgres.Place{Self: node})
-	agent := filepath.Join(ocf.DefaultRoot, "resource.d", strings.ReplaceAll(strings.TrimPrefix(a.Agent, "ocf:"), ":", "/"))
-	db := verify.Database{AgentDigest: FileAt(agent).Digest, Version: layout.Version(), Settings: map[string]string{}, Sources: map[string]string{}}
+	db := verify.Database{Version: layout.Version(), Settings: map[string]string{}, Sources: map[string]string{}}
 	db.BootStart, db.BootFix = layout.BootStart()
 	if on, known := layout.Dir().Checksums(); known {
 		db.Checksums = &on
@@ -42,9 +39,9 @@ func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	if len(layout.Settings) == 0 || !FileAt(layout.Config).Exists {
 		return db
 	}
-	db.Config, db.Overridden = layout.Config, layout.Overridden()
+	db.Config, db.Overridden, db.Overruled = layout.Config, layout.Overridden(), layout.Overruled()
 	for _, name := range verify.DatabaseSettings {
-		if value, ok := layout.Settings[name]; ok {
+		if value, ok := layout.Settings[name]; ok && !slices.Contains(db.Overruled, name) {
 			db.Settings[name], db.Sources[name] = value, layout.SourceOf(name)
 		}
 	}

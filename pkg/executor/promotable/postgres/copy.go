@@ -4,6 +4,7 @@ import (
 	"context"
 	_ "embed" // the copy method
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -14,26 +15,27 @@ import (
 //go:embed copy.sh
 var copyScript []byte
 
+// shell returns the command for a function of one of the scripts.
+func (l Layout) shell(script []byte, env, args []string) executor.Command {
+	conninfo, secret := l.source()
+	env = slices.Concat(env, secret, []string{"data=" + l.Data, "work=" + l.Work(), "bin=" + l.Bin, "agent=" + l.Tmp,
+		"primary=" + conninfo + " application_name=holdfast options='-c wal_sender_timeout=60s'"})
+	return executor.Command{Op: args[0], Path: "/bin/sh", Args: append([]string{"-s"}, args...), Stdin: script, Env: env}
+}
+
 func (s Server) script(ctx context.Context, args ...string) error {
-	conninfo, env := s.source()
-	env = append(env, "data="+s.Data, "work="+s.Work(), "bin="+s.Bin, "config="+s.Config, "options="+s.Options, "agent="+s.Tmp,
-		"primary="+conninfo+" application_name=holdfast options='-c wal_sender_timeout=60s'")
-	_, err := s.run(ctx, executor.Command{Op: args[0], Path: "/bin/sh", Args: append([]string{"-s"}, args...), Stdin: copyScript, Env: env})
+	_, err := s.run(ctx, s.shell(copyScript, nil, args))
 	return err
 }
 
-// NeedsRecovery reports whether a server that is down was a primary that was not demoted. Neither agent starts it.
-func (l Layout) NeedsRecovery() bool {
-	return l.Dir().crashedPrimary() || l.Tmp != "" && exists(filepath.Join(l.Tmp, "PGSQL.lock"))
-}
+// NeedsRecovery reports whether a server that is down was a primary that was not shut down.
+func (l Layout) NeedsRecovery() bool { return l.Dir().crashedPrimary() }
 
-// Recover lets the agent start a former primary as a standby. It discards nothing, and accepts no connections.
+// Recover completes a crashed primary's own WAL. It discards nothing, and accepts no connections.
 func (s Server) Recover(ctx context.Context) error {
-	if s.Dir().crashedPrimary() {
-		s.Options += s.raisingOptions(ctx) // it may have more prepared transactions than are configured
-		return s.script(ctx, "recover")
-	}
-	return s.script(ctx, "unlock")
+	options := s.startOptions() + s.raisingOptions(ctx) // it may have more prepared transactions than are configured
+	_, err := s.run(ctx, s.shell(copyScript, []string{"options=" + options}, []string{"recover"}))
+	return err
 }
 
 // Rejoin overwrites the copy from the primary. It tries pg_rewind if rewind is set, and otherwise, or if that fails,
@@ -70,5 +72,5 @@ func (l Layout) Lineage() string {
 
 // SetLineage names the copy.
 func (s Server) SetLineage(ctx context.Context, name string) error {
-	return s.script(ctx, "lineage", name)
+	return s.edit(ctx, "store", s.Dir().file("holdfast_lineage"), name)
 }

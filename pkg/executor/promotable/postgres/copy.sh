@@ -1,8 +1,8 @@
 # The shipped copy method. It runs as the database's user, while the server is down. It may be killed at any point, and
 # the machine may crash: until $work/overwriting is gone, the daemon starts nothing and calls "backup" again.
 #
-# data, config, bin and options describe the server, and primary is the connection string of the primary. work is a
-# directory that outlives the data, and agent is the tmpdir of pgsql.
+# data, bin and options describe the server, and primary is the connection string of the primary. work is a
+# directory that outlives the data.
 set -eu
 umask 077
 
@@ -11,24 +11,14 @@ fail() {
 	exit 1
 }
 
-unlock() {
-	[ -z "$agent" ] || rm -f "$agent/PGSQL.lock"
-}
-
 # Single-user mode has no clients. It keeps all WAL, because pg_rewind reads back to the last common checkpoint.
 recover() {
 	keep=wal_keep_size=1000000
 	[ "$(cat "$data/PG_VERSION")" != 12 ] || keep=wal_keep_segments=60000
-	if [ -n "$agent" ]; then # the configuration includes these, and the agent's start writes them anew
-		mkdir -p "$agent"
-		rm -f "$agent/recovery.conf" "$agent/rep_mode.conf"
-		touch "$agent/recovery.conf" "$agent/rep_mode.conf"
-	fi
 	trap 'touch "$data/standby.signal"' EXIT
-	rm -f "$data/standby.signal"
+	rm -f "$data/standby.signal" "$data/recovery.signal" # a primary has ended its recovery, so that one is a leftover
 	eval "set -- $options"
-	"$bin/postgres" --single -D "$data" -c config_file="$config" "$@" -c $keep template1
-	unlock
+	"$bin/postgres" --single -D "$data" "$@" -c $keep template1
 }
 
 # own lists this node's files in the data directory, which both ways of copying would replace with the primary's.
@@ -58,7 +48,7 @@ begin() {
 end() {
 	tar -C "$data" -xpf "$work/own.tar"
 	touch "$data/standby.signal"
-	unlock
+	rm -f "$work/tail" "$work/kept" # they were about the old copy
 	find "$data" -maxdepth 1 -type f -exec sync {} +
 	[ ! -d "$data/conf.d" ] || find "$data/conf.d/" -exec sync {} +
 	sync "$data"
@@ -137,11 +127,6 @@ backup() {
 	[ -z "$(find "$data/" -maxdepth 0 -perm /027)" ] || chmod 700 "$data"
 	basebackup --pgdata="$data" "$@"
 	end
-}
-
-lineage() {
-	echo "$1" >"$data/holdfast_lineage"
-	sync "$data/holdfast_lineage" "$data"
 }
 
 "$@" </dev/null

@@ -30,7 +30,7 @@ type Diagnosis struct {
 
 // A position is the end of a copy's WAL.
 type position struct {
-	timeline uint64
+	timeline uint32
 	end      LSN
 	primary  bool // it was last shut down as a primary
 	segment  LSN  // the size of a WAL file
@@ -38,25 +38,42 @@ type position struct {
 
 // Reach returns nil if the primary accepts this node's replication connections.
 func (s Server) Reach(ctx context.Context) error {
-	_, _, err := s.identify(ctx)
+	_, err := s.identify(ctx)
 	return err
 }
 
-func (s Server) identify(ctx context.Context) (system string, timeline uint64, err error) {
+// An identity is a primary's system identifier, and the end of its WAL.
+type identity struct {
+	system string
+	Point
+}
+
+func (s Server) identify(ctx context.Context) (identity, error) {
 	out, err := s.askPrimary(ctx, true, "IDENTIFY_SYSTEM")
 	if err != nil {
-		return "", 0, err
+		return identity{}, err
 	}
-	system, rest, _ := strings.Cut(lastLine(out), "|")
-	number, _, _ := strings.Cut(rest, "|")
-	timeline, err = strconv.ParseUint(number, 10, 32)
-	return system, timeline, err
+	fields := append(strings.Split(lastLine(out), "|"), "", "")
+	if end := ParsePoint(fields[2] + "@" + fields[1]); end.Timeline != 0 {
+		return identity{fields[0], end}, nil
+	}
+	return identity{}, fmt.Errorf("the primary's answer to IDENTIFY_SYSTEM is not understood: %q", lastLine(out))
+}
+
+// historyOf asks the primary for the history of its timeline.
+func (s Server) historyOf(ctx context.Context, timeline uint32) (History, error) {
+	if timeline == 1 {
+		return parseHistory(timeline, ""), nil
+	}
+	out, err := s.askPrimary(ctx, true, fmt.Sprintf("TIMELINE_HISTORY %d", timeline))
+	_, text, _ := strings.Cut(out, "|") // the file's name comes first
+	return parseHistory(timeline, text), err
 }
 
 // Diagnose compares this node's copy with the primary's. replayed is the position of a running standby, or 0. The
 // timeline of a running standby is not known for certain, so its diagnosis must be confirmed once it is stopped.
 func (s Server) Diagnose(ctx context.Context, replayed LSN) (Diagnosis, error) {
-	system, timeline, err := s.identify(ctx)
+	primary, err := s.identify(ctx)
 	if err != nil {
 		return Diagnosis{}, err
 	}
@@ -64,30 +81,28 @@ func (s Server) Diagnose(ctx context.Context, replayed LSN) (Diagnosis, error) {
 	switch {
 	case err != nil:
 		return Diagnosis{}, err
-	case system != s.Dir().SystemID():
+	case primary.system != s.Dir().SystemID():
 		return Diagnosis{Foreign, s.Data + " holds another database than the primary"}, nil
 	case s.Dir().fresh():
 		return Diagnosis{}, nil
 	}
 	at.end = max(at.end, replayed)
-	history := ""
-	if at.timeline < timeline {
-		if history, err = s.askPrimary(ctx, true, fmt.Sprintf("TIMELINE_HISTORY %d", timeline)); err != nil {
-			return Diagnosis{}, err
-		}
+	history, err := s.historyOf(ctx, primary.Timeline)
+	if err != nil {
+		return Diagnosis{}, err
 	}
 	// This needs more rights than replication does. Without them, missing WAL shows as a standby that does not follow.
 	oldest, _ := s.askPrimary(ctx, false, "select min(substr(name, 9)) from pg_ls_dir('pg_wal', false, false) name where name ~ '^[0-9A-F]{24}$'")
-	return diagnose(at, timeline, history, lastLine(oldest)), nil
+	return diagnose(at, history, lastLine(oldest)), nil
 }
 
-// diagnose takes the primary's timeline, its history, and the name of its oldest WAL file without the timeline.
-func diagnose(at position, timeline uint64, history, oldest string) Diagnosis {
+// diagnose takes the primary's history, and the name of its oldest WAL file without the timeline.
+func diagnose(at position, history History, oldest string) Diagnosis {
 	var d Diagnosis
-	fork, shared := forkOf(history, at.timeline)
+	fork := history.endOf(at.timeline)
 	switch {
-	case at.timeline == timeline && !at.primary: // each promotion begins a timeline
-	case !shared:
+	case fork == endless && !at.primary: // each promotion begins a timeline
+	case fork == endless, fork == 0:
 		return Diagnosis{NewCopy, fmt.Sprintf("its timeline %d is not part of the primary's history", at.timeline)}
 	case at.end > fork:
 		d, at.end = Diagnosis{Rewind, "it went on after the point at which the primary took over"}, fork
@@ -97,18 +112,6 @@ func diagnose(at position, timeline uint64, history, oldest string) Diagnosis {
 		return Diagnosis{NewCopy, "the primary no longer has the WAL that it needs"}
 	}
 	return d
-}
-
-// forkOf returns the position at which a history left a timeline.
-func forkOf(history string, timeline uint64) (LSN, bool) {
-	_, history, _ = strings.Cut(history, "|") // the file's name comes first
-	for line := range strings.Lines(history) {
-		if words := strings.Fields(line); len(words) >= 2 && words[0] == strconv.FormatUint(timeline, 10) {
-			fork, err := parseLSN(words[1])
-			return fork, err == nil
-		}
-	}
-	return 0, false
 }
 
 // controlData returns the fields of pg_control by their labels.
@@ -137,6 +140,6 @@ func (s Server) position(ctx context.Context) (position, error) {
 		return position{}, fmt.Errorf("read the output of pg_controldata: %w", err)
 	}
 	// The checkpoint's record begins at its location, so the WAL ends after it.
-	return position{timeline: max(timeline, recoveredTimeline), end: max(checkpoint+1, recovered), primary: s.Dir().state() == shutDown,
+	return position{timeline: uint32(max(timeline, recoveredTimeline)), end: max(checkpoint+1, recovered), primary: s.Dir().state() == shutDown,
 		segment: LSN(segment)}, nil
 }

@@ -1,5 +1,8 @@
-// Package postgres knows a PostgreSQL server on this machine: where its files are, its role, its standbys, and how to
-// repair its copy. The agents start, stop and promote it; this package only adds what they lack.
+// Package postgres knows a PostgreSQL server on this machine: where its files are, how to start, stop and promote it,
+// how far its copy has come, and how to repair that.
+//
+// The database's user controls the server's files and all that they name. So every program runs as that user, and root
+// reads only regular files, through package safepath.
 package postgres
 
 import (
@@ -12,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
 // The agents' own defaults.
@@ -33,13 +37,18 @@ type Layout struct {
 	Port    string
 	Options string // of the server, as shell words
 	Log     string // the server's log file, if known
-	Tmp     string // pgsql's directory for its lock and its settings; "" for pgsqlms
+	Tmp     string // the directory of the agent pgsql, if the configuration includes files from it
+	Self    string // this node
+	// Pgsql means that the parameters are those of pgsql, not of pgsqlms.
+	Pgsql, Synchronous bool
 	// Primary is the connection string by which a standby reaches the primary.
 	Primary string
 	// Settings are those of the configuration files and the options.
 	Settings Settings
 	// Params are the agent's parameters, with the defaults that follow from the definition and from this machine.
 	Params map[string]string
+	// Defined are those that stand in the definition. Root can trust only these.
+	Defined map[string]string
 }
 
 // A Place is what the definition says about an application's surroundings.
@@ -59,9 +68,10 @@ func (l Layout) Work() string { return l.Data + ".holdfast" }
 
 // Find works out the layout of a promotable application. What is missing on this machine keeps the agent's default.
 func Find(a *cluster.ApplicationController, p Place) Layout {
-	l := Layout{Data: DataOf(a), Params: map[string]string{}}
+	l := Layout{Data: DataOf(a), Params: map[string]string{}, Defined: a.Params, Self: p.Self,
+		Pgsql: a.Agent != cluster.AgentPgsqlms, Synchronous: a.RepMode() == "sync"}
 	maps.Copy(l.Params, a.Params)
-	if a.Agent == cluster.AgentPgsqlms {
+	if !l.Pgsql {
 		l.findPgsqlms(p)
 	} else {
 		l.Params["rep_mode"] = a.RepMode()
@@ -90,19 +100,15 @@ func (l *Layout) findPgsql(p Place) {
 	l.fill("psql", filepath.Join(l.Bin, "psql"))
 	l.Port = l.fill("pgport", cmp.Or(l.Settings["port"], "5432"))
 	l.Host = cmp.Or(l.Params["pghost"], l.fill("socketdir", l.socketDirectory()))
-	tmp := filepath.Join(l.Work(), "agent")
-	if text, _ := readFile(l.Config); strings.Contains(text, "include '"+agentTmp+"/") { // the agent has run here before
-		tmp = agentTmp
+	text, _ := readFile(l.Config)
+	for _, tmp := range []string{l.Params["tmpdir"], agentTmp, filepath.Join(l.Work(), "agent")} {
+		if l.Tmp == "" && tmp != "" && strings.Contains(text, "include '"+tmp+"/") {
+			l.Tmp = tmp
+		}
 	}
-	l.Tmp = l.fill("tmpdir", tmp)
-	log := filepath.Join(l.Work(), "server.log")
-	if version, name, ok := debianNames(l.Config); ok {
-		log = fmt.Sprintf("/var/log/postgresql/postgresql-%s-%s.log", version, name)
-	}
-	l.Log = l.fill("logfile", log)
-	// A node that the list lacked would stay current while the primary writes without it.
+	l.fill("tmpdir", cmp.Or(l.Tmp, filepath.Join(l.Work(), "agent")))
+	l.Log = l.fill("logfile", l.defaultLog())
 	l.Params["node_list"] = strings.Join(p.Nodes, " ")
-	delete(l.Params, "restart_on_promote") // it keeps the timeline, and so hides from a former primary that it has diverged
 	l.Primary = fmt.Sprintf("host=%s port=%s user=%s %s", l.fill("master_ip", p.Address), l.Port, cmp.Or(l.Params["repuser"], "postgres"),
 		l.Params["primary_conninfo_opt"])
 }
@@ -114,7 +120,7 @@ func (l *Layout) findPgsqlms(p Place) {
 	l.Config = optionSettings(l.Options)["config_file"]
 	if l.Config == "" {
 		if l.Config = configOf(pgdata); filepath.Dir(l.Config) != pgdata {
-			l.Options += " -c config_file=" + l.Config
+			l.Options += " -c config_file=" + executor.ShellWord(l.Config)
 		}
 	}
 	l.Settings = readSettings(l.Config, l.Data, l.Options)
@@ -125,12 +131,7 @@ func (l *Layout) findPgsqlms(p Place) {
 	if l.Primary == "" && p.Address != "" {
 		l.Primary = fmt.Sprintf("host=%s port=%s user=%s", p.Address, l.Port, l.User)
 	}
-	// The agent insists on the node's name, which a configuration that was copied from the primary lacks. A password
-	// must not get into a command line.
-	named := regexp.MustCompile(`\bapplication_name=` + regexp.QuoteMeta(p.Self) + `(\s|$)`)
-	if l.Primary != "" && !named.MatchString(l.Primary) && !password.MatchString(l.Primary) {
-		l.Options += " -c " + quote("primary_conninfo="+l.Primary+" application_name="+p.Self)
-	}
+	l.Log = l.defaultLog()
 	if l.Options != "" {
 		l.Params["start_opts"] = strings.TrimSpace(l.Options)
 	}
@@ -138,9 +139,35 @@ func (l *Layout) findPgsqlms(p Place) {
 
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
-func (l *Layout) socketDirectory() string {
-	first, _, _ := strings.Cut(l.Settings["unix_socket_directories"], ",")
-	return strings.TrimSpace(first)
+func (l *Layout) defaultLog() string {
+	if version, name, ok := debianNames(l.Config); ok {
+		return fmt.Sprintf("/var/log/postgresql/postgresql-%s-%s.log", version, name)
+	}
+	return filepath.Join(l.Work(), "server.log")
+}
+
+// socketDirectories returns those of the next start. A running server says itself where it listens.
+func (l Layout) socketDirectories() []string { return splitList(l.Settings["unix_socket_directories"]) }
+
+func (l *Layout) socketDirectory() string { return append(l.socketDirectories(), "")[0] }
+
+var (
+	versionNumber = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?$`)
+	plainValue    = regexp.MustCompile(`^(-c config_file=)?(/?\w[\w.:@-]*)*$`)
+)
+
+// ParamsForRoot returns the parameters for a program that runs as root. A value that the server's files have chosen
+// must be a plain word or path, and a socket's directory must be a usual one.
+func (l Layout) ParamsForRoot() map[string]string {
+	out := maps.Clone(l.Params)
+	maps.DeleteFunc(out, func(name, value string) bool {
+		socket := name == "socketdir" || name == "pghost"
+		return name != "node_list" && !plainValue.MatchString(value) || socket && value != "/tmp" && !usualSockets.MatchString(value)
+	})
+	for name, value := range l.Defined {
+		out[name] = cmp.Or(out[name], value)
+	}
+	return out
 }
 
 // configOf returns the configuration file of a data directory.
@@ -168,10 +195,10 @@ func debianNames(config string) (version, name string, ok bool) {
 
 // Version returns the major version of the data, or of Debian's configuration while there is no data, or "".
 func (l Layout) Version() string {
-	if text, err := readFile(filepath.Join(l.Data, "PG_VERSION")); err == nil && strings.TrimSpace(text) != "" {
+	if text, err := readFile(filepath.Join(l.Data, "PG_VERSION")); err == nil && versionNumber.MatchString(strings.TrimSpace(text)) {
 		return strings.TrimSpace(text)
 	}
-	if version, _, ok := debianNames(l.Config); ok {
+	if version, _, ok := debianNames(l.Config); ok && versionNumber.MatchString(version) {
 		return version
 	}
 	return ""

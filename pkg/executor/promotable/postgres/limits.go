@@ -73,17 +73,7 @@ func (s Server) neededLimits(ctx context.Context) Limits {
 	return out
 }
 
-// RaiseLimits adds the options to the agent's parameters without which the server would not start as a standby.
-func (s Server) RaiseLimits(ctx context.Context) {
-	param := "start_opts"
-	if s.Tmp != "" {
-		param = "start_opt"
-	}
-	if options := s.raisingOptions(ctx); options != "" {
-		s.Params[param] = strings.TrimSpace(s.Params[param] + options)
-	}
-}
-
+// raisingOptions returns the options without which the server would not start as a standby.
 func (s Server) raisingOptions(ctx context.Context) (options string) {
 	for _, l := range s.neededLimits(ctx).above(s.configuredLimits()) {
 		options += fmt.Sprintf(" -c %s=%d", l.Name, l.Value)
@@ -91,7 +81,7 @@ func (s Server) raisingOptions(ctx context.Context) (options string) {
 	return options
 }
 
-// RaisedIn lists the limits among a server's options that RaiseLimits has put there.
+// RaisedIn lists the limits among a server's options that the cluster has put there.
 func (l Layout) RaisedIn(options Limits) []Limit { return options.above(l.configuredLimits()) }
 
 // Outgrown lists the primary's limits for the lack of which a running standby has stopped its replay.

@@ -39,9 +39,9 @@ var here = Place{Self: "node2", Nodes: []string{"node1", "node2"}, Address: "10.
 func TestParametersFollowFromTheMachineAndTheGroup(t *testing.T) {
 	data, config := debian(t)
 	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql,
-		Params: map[string]string{"pgdata": data, "psql": "/own/psql", "node_list": "node2", "restart_on_promote": "true"}}, here)
+		Params: map[string]string{"pgdata": data, "psql": "/own/psql", "node_list": "node2"}}, here)
 	for name, want := range map[string]string{"config": config, "pgport": "5433", "socketdir": "/run/a", "rep_mode": "sync", "master_ip": "10.0.0.9",
-		"node_list": "node1 node2", "restart_on_promote": "", "psql": "/own/psql", "tmpdir": data + ".holdfast/agent"} {
+		"node_list": "node1 node2", "psql": "/own/psql", "tmpdir": data + ".holdfast/agent"} {
 		if l.Params[name] != want {
 			t.Errorf("%s is %q, want %q", name, l.Params[name], want)
 		}
@@ -60,29 +60,28 @@ func TestAgentsOwnDirectoryIsKeptAfterAMoveFromPacemaker(t *testing.T) {
 }
 
 func TestPgsqlmsGetsItsConnectionButNoPassword(t *testing.T) {
-	data, config := debian(t)
+	data, _ := debian(t)
 	app := &cluster.ApplicationController{Agent: cluster.AgentPgsqlms, Params: map[string]string{"pgdata": data}}
-	want := "-c config_file=" + config + " -c 'primary_conninfo=host=10.0.0.9 port=5433 user=postgres application_name=node2'"
-	if got := Find(app, here).Params["start_opts"]; got != want {
-		t.Errorf("start_opts is %s", got)
+	if got := Find(app, here).startOptions(); !strings.Contains(got, "-c 'primary_conninfo=host=10.0.0.9 port=5433 user=postgres application_name=node2'") {
+		t.Errorf("the options are %s", got)
 	}
 	write(t, data+"/postgresql.auto.conf", `primary_conninfo = 'host=db password=''a b'' application_name=node1'`)
 	l := Find(app, here)
 	conninfo, env := l.source()
-	if strings.Contains(l.Params["start_opts"]+conninfo, "password") || fmt.Sprint(env) != "[PGPASSWORD=a b]" {
-		t.Errorf("start_opts %q, connection %q, variables %q", l.Params["start_opts"], conninfo, env)
+	if strings.Contains(l.startOptions()+conninfo, "a b") || fmt.Sprint(env) != "[PGPASSWORD=a b]" {
+		t.Errorf("start_opts %q, connection %q, variables %q", l.startOptions(), conninfo, env)
 	}
 }
 
-func TestBootStartAndOverriddenSettingsAreFound(t *testing.T) {
+func TestBootStartAndOverruledSettingsAreFound(t *testing.T) {
 	data, config := debian(t)
 	old := units
 	units = t.TempDir()
 	t.Cleanup(func() { units = old })
-	write(t, data+"/postgresql.auto.conf", "synchronous_standby_names = ''\n")
+	write(t, data+"/postgresql.auto.conf", "recovery_target_time = '2020-01-01'\n")
 	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data}}, here)
-	if got := l.Overridden(); fmt.Sprint(got) != "[synchronous_standby_names]" {
-		t.Errorf("overridden: %v", got)
+	if got := l.Overruled(); fmt.Sprint(got) != "[recovery_target_time]" {
+		t.Errorf("overruled: %v", got)
 	}
 	for _, step := range []struct{ file, text, says string }{
 		{filepath.Dir(config) + "/start.conf", "# manual: by hand\nauto\n", "start.conf"},
@@ -118,10 +117,10 @@ func TestOnlyLimitsAboveTheConfiguredOnesCountAsRaised(t *testing.T) {
 
 func TestDiagnosis(t *testing.T) {
 	const segment = 16 << 20
-	const history = "00000003.history|1\t0/3000100\tno recovery target specified\n\n2\t0/5000000\tno recovery target specified\n"
+	const history = "1\t0/3000100\tno recovery target specified\n\n2\t0/5000000\tno recovery target specified\n"
 	for name, c := range map[string]struct {
 		at       position
-		timeline uint64
+		timeline uint32
 		oldest   string
 		want     Need
 	}{
@@ -134,7 +133,7 @@ func TestDiagnosis(t *testing.T) {
 		"promoted to the same":       {position{3, 0x9000000, true, segment}, 3, "", NewCopy},
 		"on a later timeline":        {position{4, 0x9000000, false, segment}, 3, "", NewCopy},
 	} {
-		if got := diagnose(c.at, c.timeline, history, c.oldest); got.Need != c.want {
+		if got := diagnose(c.at, parseHistory(c.timeline, history), c.oldest); got.Need != c.want {
 			t.Errorf("%s: %+v, want %d", name, got, c.want)
 		}
 	}
@@ -180,14 +179,14 @@ func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
 			t.Errorf("%s: %+v, %v; want role %d", c.name, got, err, c.want)
 		}
 	}
-	if d.Secure() == nil {
+	if (Server{Layout: Layout{Data: string(d)}}).Secure(t.Context()) == nil || !exists(d.file("postmaster.pid")) {
 		t.Error("the lock file of a server with processes was removed")
 	}
 	if err := d.Halt(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Secure(); err != nil || !exists(d.file("standby.signal")) || exists(d.file("postmaster.pid")) {
-		t.Errorf("the halted server could come up writable: %v", err)
+	if left := d.Processes(); len(left) > 0 {
+		t.Errorf("the processes %v are left", left)
 	}
 }
 
@@ -196,5 +195,21 @@ func TestLastErrorIncludesItsDetail(t *testing.T) {
 	write(t, l.Log, "[7] FATAL:  recovery aborted\n[7] DETAIL:  max_connections = 20 is too low.\n[1] LOG:  shut down\n[1] DETAIL:  other\n")
 	if got := l.LastError(); got != "recovery aborted: max_connections = 20 is too low." {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestListsAreReadAsTheServerDoes(t *testing.T) {
+	if got := fmt.Sprintf("%q", splitList(` "/a, b" , /c d,"e""f"`)); got != `["/a, b" "/c d" "e\"f"]` {
+		t.Error(got)
+	}
+}
+
+func TestRootGetsOnlyPlainValuesFromTheServersFiles(t *testing.T) {
+	data := t.TempDir()
+	write(t, data+"/postgresql.conf", "port = '1; id'\nunix_socket_directories = '/etc'\n")
+	write(t, data+"/PG_VERSION", "../../../tmp")
+	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data, "start_opt": "-i -E"}}, here)
+	if p := l.ParamsForRoot(); p["pgport"]+p["socketdir"]+l.Version() != "" || p["start_opt"] != "-i -E" || p["master_ip"] != here.Address {
+		t.Errorf("version %q, parameters %v", l.Version(), p)
 	}
 }

@@ -3,50 +3,33 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 )
 
-// An LSN is a position in the write-ahead log.
-type LSN uint64
-
-func parseLSN(text string) (LSN, error) {
-	var high, low uint32
-	if _, err := fmt.Sscanf(text, "%X/%X", &high, &low); err != nil {
-		return 0, fmt.Errorf("%q is not a position in the WAL", text)
-	}
-	return LSN(high)<<32 | LSN(low), nil
-}
-
-// String returns PostgreSQL's notation.
-func (n LSN) String() string { return fmt.Sprintf("%X/%X", uint64(n>>32), uint64(n&(1<<32-1))) }
-
-// UnmarshalText reads PostgreSQL's notation.
-func (n *LSN) UnmarshalText(text []byte) (err error) {
-	*n, err = parseLSN(string(text))
-	return err
-}
-
-// Replication is a primary's view of its standbys.
+// Replication is a primary's view of its standbys and its commits.
 type Replication struct {
-	Flushed LSN `json:"flushed"`
-	// Names is synchronous_standby_names as it is in effect, and FileNames as the next reload will set it.
-	Names     string   `json:"names"`
-	FileNames string   `json:"file_names"`
-	Senders   []Sender `json:"senders"`
-	// NamesAltered means that ALTER SYSTEM has set synchronous_standby_names.
-	NamesAltered bool `json:"names_altered"`
-	// Commit is the server's synchronous_commit, or "" if a setting of the user or the database hides it.
+	Clock    float64 `json:"clock"` // the server's, in seconds
+	Timeline uint32  `json:"timeline"`
+	Flushed  LSN     `json:"flushed"`
+	// Names is synchronous_standby_names as it is in effect.
+	Names   string   `json:"names"`
+	Senders []Sender `json:"senders"`
+	// Commit is synchronous_commit.
 	Commit string `json:"commit"`
 	// Exempt names some roles and databases whose commits wait for no standby, as ALTER does: "ROLE a IN DATABASE b".
 	Exempt []string `json:"exempt"`
-	// Limits are those among the server's options.
-	Limits Limits `json:"limits"`
+	// ExemptSessions has the start of each session of those, by process.
+	ExemptSessions map[int]float64 `json:"exempt_sessions"`
+	// Waiting is the oldest transaction whose commit waits for a standby, or 0.
+	Waiting uint64 `json:"waiting"`
 }
 
 // A Sender is a row of pg_stat_replication.
 type Sender struct {
 	Name     string `json:"application_name"`
+	Address  string `json:"client_addr"`
 	PID      int    `json:"pid"`
 	State    string `json:"state"`
 	Sync     string `json:"sync_state"`
@@ -55,7 +38,10 @@ type Sender struct {
 	Replayed LSN    `json:"replay_lsn"`
 }
 
-// SendersOf returns the connections of a node. There are two while the primary has not noticed the end of the older one.
+// Streams reports whether the receiver has caught up once, and reports its position.
+func (s Sender) Streams() bool { return s.State == "streaming" && s.Flushed != 0 }
+
+// SendersOf returns the connections that use a node's name. Anybody who may replicate can do that.
 func (r Replication) SendersOf(node string) []Sender {
 	var out []Sender
 	for _, s := range r.Senders {
@@ -66,15 +52,20 @@ func (r Replication) SendersOf(node string) []Sender {
 	return out
 }
 
-var replicationQuery = `select json_build_object('flushed', pg_current_wal_flush_lsn(),
-	'names', current_setting('synchronous_standby_names'),
-	'file_names', (select setting from pg_file_settings where name = 'synchronous_standby_names' order by seqno desc limit 1),
-	'names_altered', exists (select from pg_file_settings where name = 'synchronous_standby_names' and sourcefile like '%/postgresql.auto.conf'),
-	'commit', (select setting from pg_settings where name = 'synchronous_commit' and source not in ('user', 'database', 'database user')),
+// CommitsAlone reports whether the server's own setting lets commits end before a standby has them.
+func (r Replication) CommitsAlone() bool { return r.Commit == "off" || r.Commit == "local" }
+
+const replicationQuery = `with exempt as (select setrole, setdatabase from pg_db_role_setting, unnest(setconfig) c
+		where c ~* '^synchronous_commit=(off|local|false|no|0)$')
+	select json_build_object('clock', extract(epoch from now()), 'flushed', pg_current_wal_flush_lsn(),
+	'timeline', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
+	'names', current_setting('synchronous_standby_names'), 'commit', current_setting('synchronous_commit'),
 	'exempt', array(select coalesce(nullif(concat_ws(' IN ', 'ROLE ' || nullif(setrole, 0)::regrole,
 			(select 'DATABASE ' || quote_ident(datname) from pg_database where oid = setdatabase)), ''), 'ROLE ALL')
-		from pg_db_role_setting, unnest(setconfig) c where c ~* '^synchronous_commit=(off|local|false|no|0)$' order by 1 limit 3),
-	'limits', ` + limitsQuery("source = 'command line'") + `,
+		from exempt order by 1 limit 3),
+	'exempt_sessions', (select json_object_agg(pid, extract(epoch from backend_start)) from exempt, pg_stat_get_activity(null)
+		where backend_type = 'client backend' and pid <> pg_backend_pid() and setrole in (0, usesysid) and setdatabase in (0, datid)),
+	'waiting', (select min(backend_xid::text::bigint) from pg_stat_get_activity(null) where wait_event = 'SyncRep'),
 	'senders', (select json_agg(r order by pid) from pg_stat_replication r))`
 
 // Replication asks the primary on this node. It fails on a standby.
@@ -82,44 +73,68 @@ func (s Server) Replication(ctx context.Context) (Replication, error) {
 	return queryObject[Replication](ctx, s, replicationQuery)
 }
 
-func queryObject[T Replication | Reception](ctx context.Context, s Server, query string) (answer T, err error) {
+func queryObject[T Replication | Reception | Profile](ctx context.Context, s Server, query string) (answer T, err error) {
 	out, err := s.query(ctx, queryLimit, query)
 	if err != nil {
 		return answer, err
 	}
-	_, object, _ := strings.Cut(out, "{") // warnings of the connection come first
+	_, object, _ := strings.Cut(out, "{") // warnings come first
 	if err := json.Unmarshal([]byte("{"+object), &answer); err != nil {
 		return answer, fmt.Errorf("read the state of the replication: %w", err)
 	}
 	return answer, nil
 }
 
-// IsFull reports whether a server has refused a query because all its connections are in use.
-func IsFull(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), "too many clients already") || strings.Contains(err.Error(), "remaining connection slots"))
-}
-
 // Checkpoint makes a checkpoint on this node.
 func (s Server) Checkpoint(ctx context.Context) error {
-	_, err := s.query(ctx, checkpointLimit, "checkpoint")
+	_, err := s.queryAside(ctx, checkpointLimit, "checkpoint")
+	if errors.Is(err, ErrNoLogin) {
+		_, err = s.query(ctx, checkpointLimit, "checkpoint")
+	}
 	return err
 }
 
 // Reception is a standby's view of the replication.
 type Reception struct {
-	Replayed LSN    `json:"replayed"`
-	Receiver int    `json:"receiver"` // the process that streams from the primary, or 0
-	Paused   bool   `json:"paused"`
-	Limits   Limits `json:"limits"` // only while it is paused
+	Received LSN `json:"received"` // since the server's start
+	Replayed LSN `json:"replayed"`
+	// Receiver is the process that streams from the primary, or 0. Timeline is the one that it receives.
+	Receiver int    `json:"receiver"`
+	Timeline uint32 `json:"timeline"`
+	// Name is the application_name under which it connects.
+	Name   string `json:"name"`
+	Paused bool   `json:"paused"`
+	Limits Limits `json:"limits"` // only while it is paused
+	// Owned has the values in effect of the settings that a standby's safety rests on.
+	Owned Settings `json:"owned"`
 }
 
-var receptionQuery = `select json_build_object('replayed', pg_last_wal_replay_lsn(),
+var receptionQuery = `select json_build_object('replayed', pg_last_wal_replay_lsn(), 'received', pg_last_wal_receive_lsn(),
 	'receiver', (select pid from pg_stat_wal_receiver where status = 'streaming'),
+	'timeline', (select received_tli from pg_stat_wal_receiver where status = 'streaming'),
+	'name', substring(current_setting('primary_conninfo') from '.*\mapplication_name *= *''?([^ '']*)'),
+	'owned', ` + ownedQuery() + `,
 	'paused', pg_is_wal_replay_paused(), 'limits', ` + limitsQuery("pg_is_wal_replay_paused()") + `)`
 
-// Reception asks the standby on this node.
+// Reception asks the standby on this node. It fails on a primary.
 func (s Server) Reception(ctx context.Context) (Reception, error) {
 	return queryObject[Reception](ctx, s, receptionQuery)
 }
 
+// ResumeReplay ends a pause. At a recovery target that would promote the server, so the caller rules one out.
+func (s Server) ResumeReplay(ctx context.Context) error {
+	_, err := s.query(ctx, queryLimit, "select pg_wal_replay_resume()")
+	return err
+}
+
+// EndQueries ends the transactions on a standby, which may hold up its replay.
+func (s Server) EndQueries(ctx context.Context) error {
+	_, err := s.query(ctx, queryLimit, `select count(pg_terminate_backend(pid)) from pg_stat_activity
+		where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid()`)
+	return err
+}
+
 func lastLine(text string) string { return text[strings.LastIndexByte(text, '\n')+1:] }
+
+// literal quotes a text for SQL.
+func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -32,6 +33,8 @@ type Sight struct {
 	Role  Role
 	PID   int  // the postmaster
 	Ready bool // it accepts connections
+	// Port, Socket and Address say where it listens: its first socket's directory, and its first address.
+	Port, Socket, Address string
 }
 
 // The states in pg_control.
@@ -68,6 +71,9 @@ func (d Directory) Look() (Sight, error) {
 	}
 	const statusLine = 7
 	s := Sight{Role: Primary, PID: pid, Ready: len(lines) > statusLine && strings.TrimSpace(lines[statusLine]) == "ready"}
+	if len(lines) > statusLine {
+		s.Port, s.Socket, s.Address = lines[3], lines[4], lines[5]
+	}
 	// A promotion removes the signal before the first write. A signal that was made later changes nothing.
 	if exists(d.file("standby.signal")) && !(s.Ready && d.state() == inProduction) {
 		s.Role = Standby
@@ -76,15 +82,14 @@ func (d Directory) Look() (Sight, error) {
 }
 
 // control returns the beginning of pg_control, which is the same in all versions: the system's identifier, two version
-// numbers, the state, a time and the last checkpoint.
+// numbers, the state, a time, and the last checkpoint with its beginning and its timeline.
 func (d Directory) control() []byte {
-	const size = 40
+	const size = 52
 	text, _ := readFile(d.file("global/pg_control"))
-	if len(text) < size {
-		return make([]byte, size)
-	}
-	return []byte(text)
+	return append([]byte(text), make([]byte, size)...)[:size]
 }
+
+func (d Directory) checkpointTimeline() uint32 { return binary.NativeEndian.Uint32(d.control()[48:]) }
 
 func (d Directory) state() uint32 { return binary.NativeEndian.Uint32(d.control()[16:]) }
 
@@ -106,21 +111,7 @@ func (d Directory) LastingCheckpoint() (LSN, error) {
 	if d.fresh() { // its first start goes back to the checkpoint of the backup
 		return 0, nil
 	}
-	f, err := os.OpenFile(d.file("global/pg_control"), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return 0, err
-	}
-	defer f.Close()
-	return at, f.Sync()
-}
-
-// Altered returns the time of the last ALTER SYSTEM, or zero.
-func (d Directory) Altered() time.Time {
-	info, err := os.Stat(d.file(AlteredFile))
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
+	return at, syncFile(d.file("global/pg_control"))
 }
 
 // fresh reports whether the directory was copied or rewound, and has not been started since. Its pg_control then
@@ -132,8 +123,13 @@ func (d Directory) crashedPrimary() bool {
 	return (state == inProduction || state == crashRecovery || state == shuttingDown) && !d.fresh()
 }
 
-// CrashedStandby reports whether a server that is down was a standby, and was not shut down.
-func (d Directory) CrashedStandby() bool { return d.state() == archiveRecovery && !d.fresh() }
+// wasPrimary reports whether a server that is down last ran as a primary.
+func (d Directory) wasPrimary() bool {
+	return d.crashedPrimary() || d.state() == shutDown && !d.fresh()
+}
+
+// Recovers reports whether a running primary is replaying its WAL, after one of its processes has crashed.
+func (d Directory) Recovers() bool { return d.state() == crashRecovery }
 
 // Empty reports whether there is certainly no data.
 func (d Directory) Empty() bool {
@@ -159,19 +155,15 @@ func (d Directory) Runs(pid int) bool {
 		return false
 	}
 	proc := "/proc/" + strconv.Itoa(pid)
-	name, _ := readFile(proc + "/comm")
-	if name != "postgres\n" && name != "postmaster\n" {
+	comm, _ := os.ReadFile(proc + "/comm")
+	if name := string(comm); name != "postgres\n" && name != "postmaster\n" {
 		return false
 	}
 	cwd, err := os.Readlink(proc + "/cwd")
 	if errors.Is(err, fs.ErrPermission) { // a container may hide it
 		return true
 	}
-	dir, linkErr := filepath.EvalSymlinks(string(d))
-	if linkErr != nil {
-		dir = string(d)
-	}
-	return strings.TrimSuffix(cwd, " (deleted)") == dir
+	return strings.TrimSuffix(cwd, " (deleted)") == safepath.Place(string(d))
 }
 
 // Processes lists the server's processes, whoever started them.
@@ -192,14 +184,12 @@ func hidden(pid int) bool {
 	return err != nil
 }
 
-// Halt ends the server without its agent: by a fast shutdown, then an immediate one, and then by killing its processes.
+// Halt ends the server quickly: by a fast shutdown, then an immediate one, and then by killing its processes.
 func (d Directory) Halt(ctx context.Context) error {
-	const grace, poll = 2 * time.Second, 20 * time.Millisecond
+	const grace = 2 * time.Second
 	s, _ := d.Look()
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGQUIT} {
-		if d.Runs(s.PID) {
-			_ = syscall.Kill(s.PID, signal)
-		}
+		d.Signal(s.PID, signal)
 		for range grace / poll {
 			if !d.Runs(s.PID) || sleep.For(ctx, poll) != nil {
 				break
@@ -220,28 +210,4 @@ func (d Directory) Halt(ctx context.Context) error {
 		time.Sleep(poll)
 	}
 	return fmt.Errorf("the processes %v of the server in %s cannot be killed", left, d)
-}
-
-// Secure makes a server that is down come up as a standby, whoever starts it. It also removes the lock file of a
-// crashed postmaster, whose number another process may have by now.
-func (d Directory) Secure() error {
-	info, err := os.Stat(d.file("PG_VERSION"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	if pids := d.Processes(); len(pids) > 0 {
-		return fmt.Errorf("the processes %v still use %s", pids, d)
-	}
-	_ = os.Remove(d.file("postmaster.pid"))
-	f, err := os.OpenFile(d.file("standby.signal"), os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
-	if errors.Is(err, fs.ErrExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	defer f.Close()
-	owner := info.Sys().(*syscall.Stat_t)
-	return f.Chown(int(owner.Uid), int(owner.Gid))
 }

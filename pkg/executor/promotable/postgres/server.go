@@ -1,30 +1,28 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/user"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // setpriv changes the user without a PAM session, which would cost time and fill the system's log.
 const setpriv = "/usr/bin/setpriv"
 
 const (
-	queryLimit = 20 * time.Second
+	connectTimeout = "PGCONNECT_TIMEOUT=5"
+	queryLimit     = 20 * time.Second
 	// checkpointLimit is long, because a checkpoint writes all changed pages.
 	checkpointLimit = 30 * time.Minute
 	// oldestVersion has standby.signal.
@@ -36,8 +34,9 @@ var password = regexp.MustCompile(`\bpassword\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+)
 // A Server runs PostgreSQL's programs for one application, as the database's user.
 type Server struct {
 	Layout
-	Runner *executor.Runner
-	Scope  executor.Scope
+	Runner  *executor.Runner
+	Scope   executor.Scope
+	Session *Session
 }
 
 // Dir returns the data directory.
@@ -46,7 +45,7 @@ func (l Layout) Dir() Directory { return Directory(l.Data) }
 // Check returns what this machine lacks for the server. A missing data directory is no fault: it will be copied.
 func (l Layout) Check() error {
 	var errs []error
-	for _, path := range []string{setpriv, filepath.Join(l.Bin, "pg_ctl"), filepath.Join(l.Bin, "psql")} {
+	for _, path := range []string{setpriv, l.pgctl(), l.psqlProgram()} {
 		if _, err := os.Stat(path); err != nil {
 			errs = append(errs, &executor.MissingError{Path: path, Err: fmt.Errorf("%s is not installed here", path)})
 		}
@@ -71,62 +70,38 @@ func (l Layout) account() (*user.User, error) {
 	return u, nil
 }
 
-// Home returns the home directory of the database's user.
-func (l Layout) Home() string {
-	if u, err := l.account(); err == nil {
-		return u.HomeDir
-	}
-	return "/"
-}
-
-// Prepare creates the directories that the server and its repair need.
-func (l Layout) Prepare() error {
+// asUser returns a command that runs c as the database's user.
+func (l Layout) asUser(c executor.Command) (executor.Command, error) {
 	u, err := l.account()
 	if err != nil {
-		return err
+		return c, err
 	}
-	uid, _ := strconv.Atoi(u.Uid)
-	gid, _ := strconv.Atoi(u.Gid)
-	dirs := map[string]fs.FileMode{l.Data: 0o700, l.Work(): 0o700}
-	if filepath.IsAbs(l.Host) {
-		dirs[l.Host] = 0o755
-	}
-	for dir, mode := range dirs {
-		if err := makeDirectory(dir, mode, uid, gid); err != nil {
-			return err
-		}
-	}
-	return nil
+	c.Args = slices.Concat([]string{"--reuid", u.Uid, "--regid", u.Gid, "--init-groups", "--"}, l.withLibraries(c.Path), c.Args)
+	c.Path, c.Trusted = setpriv, true
+	c.Env = slices.Concat(c.Env, []string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username, connectTimeout})
+	return c, nil
 }
 
-func makeDirectory(dir string, mode fs.FileMode, uid, gid int) error {
-	if exists(dir) {
-		return nil
+// withLibraries sets pglibs only after the change of user, because that user may own the directory.
+func (l Layout) withLibraries(program string) []string {
+	if libs := l.Params["pglibs"]; libs != "" {
+		return []string{"/usr/bin/env", "LD_LIBRARY_PATH=" + libs, program}
 	}
-	if err := os.Mkdir(dir, mode); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
+	return []string{program}
+}
+
+func (s Server) outcome(ctx context.Context, c executor.Command) executor.Outcome {
+	c, err := s.asUser(c)
 	if err != nil {
-		return err
+		return executor.Outcome{Exit: -1, Err: err}
 	}
-	defer f.Close()
-	return errors.Join(f.Chown(uid, gid), f.Chmod(mode))
+	c.Scope = s.Scope
+	return s.Runner.Run(ctx, c)
 }
 
 // run runs c.Path as the database's user, and returns its output.
 func (s Server) run(ctx context.Context, c executor.Command) (string, error) {
-	u, err := s.account()
-	if err != nil {
-		return "", err
-	}
-	c.Args = slices.Concat([]string{"--reuid", u.Uid, "--regid", u.Gid, "--init-groups", "--", c.Path}, c.Args)
-	c.Path, c.Scope, c.Trusted = setpriv, s.Scope, true
-	c.Env = append(c.Env, "HOME="+u.HomeDir, "USER="+u.Username, "LOGNAME="+u.Username, "PGCONNECT_TIMEOUT=5")
-	if libs := s.Params["pglibs"]; libs != "" {
-		c.Env = append(c.Env, "LD_LIBRARY_PATH="+libs)
-	}
-	o := s.Runner.Run(ctx, c)
+	o := s.outcome(ctx, c)
 	if o.Err != nil && o.Exit > 0 && o.LastLine() != "" {
 		return "", errors.New(firstError(o))
 	}
@@ -145,24 +120,6 @@ func firstError(o executor.Outcome) string {
 
 var severe = regexp.MustCompile(`\b(error|ERROR|FATAL|PANIC):`)
 
-// psql runs statements, and returns their rows with "|" between the columns.
-func (s Server) psql(ctx context.Context, limit time.Duration, env []string, conninfo string, statements ...string) (string, error) {
-	args := []string{"-XAtqw", "-v", "ON_ERROR_STOP=1", "-d", conninfo + " application_name=holdfast options='-c client_min_messages=error -c statement_timeout=0'"}
-	for _, sql := range statements {
-		args = append(args, "-c", sql)
-	}
-	return s.run(ctx, executor.Command{Op: "query", Path: filepath.Join(s.Bin, "psql"), Args: args, Env: env, Timeout: limit, Unrecorded: true})
-}
-
-// query asks this node's server.
-func (s Server) query(ctx context.Context, limit time.Duration, statements ...string) (string, error) {
-	env := []string{"PGHOST=" + s.Host, "PGPORT=" + s.Port, "PGUSER=" + s.User, "PGDATABASE=" + cmp.Or(s.Params["pgdb"], "postgres")}
-	if secret := s.Params["monitor_password"]; secret != "" {
-		env = append(env, "PGPASSWORD="+secret)
-	}
-	return s.psql(ctx, limit, env, "", statements...)
-}
-
 // source returns the connection string for the primary, and the variable for a password that was part of it.
 func (l Layout) source() (conninfo string, env []string) {
 	if m := password.FindStringSubmatch(l.Primary); m != nil {
@@ -174,13 +131,15 @@ func (l Layout) source() (conninfo string, env []string) {
 // askPrimary asks the primary, over a replication connection or an ordinary one.
 func (s Server) askPrimary(ctx context.Context, replication bool, statement string) (string, error) {
 	conninfo, env := s.source()
-	return s.psql(ctx, queryLimit, env, conninfo+" replication="+strconv.FormatBool(replication), statement)
+	conninfo += " replication=" + strconv.FormatBool(replication) + " application_name=holdfast options='-c client_min_messages=error -c statement_timeout=0'"
+	return s.run(ctx, executor.Command{Op: "query", Path: s.psqlProgram(), Args: []string{"-XAtqw", "-d", conninfo, "-c", statement}, Env: env,
+		Timeout: queryLimit, Unrecorded: true})
 }
 
 // LastError returns the last fatal message in the server's log with its detail, or "".
 func (l Layout) LastError() string {
 	const tail = 16 << 10
-	f, err := os.OpenFile(l.Log, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
+	f, err := safepath.OpenRegular(l.Log)
 	if err != nil {
 		return ""
 	}

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
 // Settings are a server's configured parameters. Those that have their default are missing.
@@ -24,6 +26,7 @@ const (
 var (
 	settingLine = regexp.MustCompile(`(?m)^[ \t]*([A-Za-z_][\w.]*)[ \t]*=?[ \t]*(?:'((?:[^'\\\n]|\\.|'')*)'|([^\s#']+))`)
 	option      = regexp.MustCompile(`(?:^|\s)(?:(?:-c\s*|--)["']?([\w-]+)=|-p\s*)["']?([^\s"']*)`)
+	listItem    = regexp.MustCompile(`"((?:[^"]|"")*)"|[^,\s](?:[^,]*[^,\s])?`)
 	unescape    = strings.NewReplacer(`''`, `'`, `\'`, `'`, `\\`, `\`)
 )
 
@@ -64,7 +67,7 @@ func (l Layout) SourceOf(setting string) string {
 
 // eachSetting visits the settings of a file and of those that it includes, in the server's order.
 func eachSetting(path string, depth int, visit func(file, name, value string)) {
-	text, err := readFile(path)
+	text, err := readConfig(path)
 	if err != nil || depth > maxIncludeDepth {
 		return
 	}
@@ -101,13 +104,64 @@ func optionSettings(options string) Settings {
 	return s
 }
 
-// readFile reads a file that the database's user controls, so it neither blocks on a pipe nor reads without end.
+// splitList reads a list of paths as the server does. ALTER SYSTEM puts each into double quotes.
+func splitList(value string) (items []string) {
+	for _, m := range listItem.FindAllStringSubmatch(value, -1) {
+		if strings.HasPrefix(m[0], `"`) {
+			m[0] = strings.ReplaceAll(m[1], `""`, `"`)
+		}
+		items = append(items, m[0])
+	}
+	return items
+}
+
+// connectionValue returns a plain value of a connection string, or "".
+func connectionValue(conninfo, key string) (value string) {
+	for word := range strings.FieldsSeq(conninfo) {
+		if v, ok := strings.CutPrefix(word, key+"="); ok {
+			value = strings.Trim(v, "'")
+		}
+	}
+	return value
+}
+
+func syncFile(path string) error {
+	f, err := safepath.OpenRegular(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Sync()
+}
+
+// readFile reads a file that the database's user controls, so it neither opens a device nor reads without end.
 func readFile(path string) (string, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, err := safepath.OpenRegular(path)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
+	return readAll(f)
+}
+
+// readConfig refuses a secret of root, which an include can name without any link.
+func readConfig(path string) (string, error) {
+	f, err := safepath.OpenRegular(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return "", err
+	}
+	if owner, mode := info.Sys().(*syscall.Stat_t), info.Mode(); owner.Uid == 0 && mode&0o004 == 0 && (owner.Gid == 0 || mode&0o040 == 0) {
+		return "", os.ErrPermission
+	}
+	return readAll(f)
+}
+
+func readAll(f *os.File) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(f, maxFileSize))
 	return string(text), err
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
-	"slices"
 )
 
 // units is where systemd links the enabled units. Tests replace it.
@@ -26,18 +25,6 @@ func (l Layout) BootStart() (what, fix string) {
 		return "the unit " + unit + " starts the database at boot", "systemctl disable " + unit
 	}
 	return "", ""
-}
-
-// Overridden lists the settings that pgsql writes to its own files, and that a later source replaces.
-func (l Layout) Overridden() []string {
-	if l.Tmp == "" {
-		return nil
-	}
-	later := readSettings("", l.Data, l.Options)
-	return slices.DeleteFunc([]string{"primary_conninfo", "synchronous_standby_names"}, func(name string) bool {
-		_, set := later[name]
-		return !set
-	})
 }
 
 // Checksums reports whether the data has checksums. pg_control has the answer at a place that depends on the version, so

@@ -1,5 +1,6 @@
-// Package standin answers the commands of Pacemaker that promotable agents call. clmgr is linked under their names in a
-// private directory, and passes each call to the daemon over a socket that exists for one action of the agent.
+// Package standin passes the calls of Pacemaker's commands by a promotable agent to a daemon of release 2439e28b. That
+// daemon links clmgr under their names, and goes on running for a while when an upgrade has already replaced clmgr. Later
+// daemons run no action of these agents.
 //
 // A call that cannot be answered kills the action. It never returns an error: pgsql retries a failed write for a day,
 // and after a failed read of a score it lets the primary write alone.

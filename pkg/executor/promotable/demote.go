@@ -1,0 +1,178 @@
+package promotable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+// While a standby waits to take over, a shutdown has these limits. See postgres.Shutdown.
+const (
+	hurriedGrace = 500 * time.Millisecond
+	hurriedStuck = 3 * time.Second
+)
+
+const (
+	// calmGrace is for consumers and the archiver when no standby waits.
+	calmGrace = 10 * time.Second
+	// fileLimit bounds a change to a small file, and an entry in the log.
+	fileLimit = 5 * time.Second
+)
+
+// Stop demotes a primary, and leaves a standby alone. If the shutdown fails, it ends the server's processes.
+func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.Result {
+	a := x.app(r)
+	began := time.Now()
+	rec, err := x.records.Load(r)
+	if res := x.Probe(ctx, r); res.Status == executor.Stopped && rec.State == "" && err == nil {
+		return res // without the turn, which a long copy may have
+	}
+	defer a.watch.interrupt()()
+	release, err := a.take(ctx)
+	if err != nil {
+		return a.unknown(err)
+	}
+	defer release()
+	if x.Probe(ctx, r).Status == executor.Running {
+		a.demote(ctx)
+	}
+	if s, err := a.sight(ctx); err != nil || s.Role != postgres.Standby || x.Probe(ctx, r).Status != executor.Stopped {
+		err = a.halt(ctx)
+		if err != nil {
+			return a.unknown(err)
+		}
+	}
+	if err := x.records.Save(r, executor.AppRecord{}); err != nil {
+		return a.unknown(err)
+	}
+	res := x.Probe(context.WithoutCancel(ctx), r)
+	if res.Status != executor.Stopped {
+		res.Err = fmt.Errorf("after its demotion, %s", res.Detail)
+		return res
+	}
+	return a.result(executor.Stopped, "was demoted in %s", time.Since(began).Round(time.Millisecond))
+}
+
+// demote shuts the primary down, and tells the log what the next one must have.
+func (a app) demote(ctx context.Context) {
+	v, s := a.view(), a.server()
+	limit := a.limitOf(ctx, "demote")
+	var before postgres.LSN
+	a.watch.with(func(l *ledger) { before = l.seen.Flushed.Whole() })
+	if v.Planned { // the shutdown then has little to write, and clients are served meanwhile
+		ctx, cancel := context.WithTimeout(ctx, limit/2)
+		if s.Checkpoint(ctx) == nil {
+			_ = a.observe(ctx, s) // otherwise the last answer will do
+		}
+		cancel()
+	}
+	a.shutDown(ctx, a.shutdownOf(v, limit), "stop_escalate", limit/2)
+	if v.Holder != v.Self || a.dir.Halt(ctx) != nil {
+		return
+	}
+	if err := a.handOver(ctx, v, s, before); err != nil {
+		a.log.Warn("the primary's last position is not recorded", "application", a.r.Name, "cause", err.Error())
+	}
+}
+
+// shutdownOf hurries the shutdown if another copy is current.
+func (a app) shutdownOf(v replica.View, limit time.Duration) postgres.Shutdown {
+	how := postgres.Shutdown{Grace: calmGrace, Stuck: limit}
+	if slices.ContainsFunc(others(v), v.Copies.IsCurrent) {
+		how.Grace, how.Stuck = hurriedGrace, hurriedStuck
+	}
+	a.watch.with(func(l *ledger) {
+		for _, s := range l.seen.Senders {
+			if slices.ContainsFunc(v.Nodes, func(n string) bool { return strings.EqualFold(n, s.Name) && v.Copies.IsCurrent(n) }) {
+				how.Standbys = append(how.Standbys, s.PID)
+			} else {
+				how.Consumers = append(how.Consumers, s.PID)
+			}
+		}
+	})
+	return how
+}
+
+// shutDown ends the fast shutdown after the limit, or after the seconds in a parameter of that name.
+func (a app) shutDown(ctx context.Context, how postgres.Shutdown, param string, limit time.Duration) {
+	if seconds, err := strconv.Atoi(a.r.App.Params[param]); err == nil {
+		limit = time.Duration(seconds) * time.Second
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_, _ = unlessHung(ctx, func() (none struct{}, _ error) {
+		a.dir.ShutDown(ctx, how)
+		return none, nil
+	})
+}
+
+// handOver promises every commit of a primary that was stopped on purpose. One that had to leave may have lost its
+// standby first, and promises only what it has confirmed. before is a position from before the shutdown.
+func (a app) handOver(ctx context.Context, v replica.View, s postgres.Server, before postgres.LSN) error {
+	ctx, cancel := context.WithTimeout(ctx, fileLimit)
+	defer cancel()
+	if !v.Planned {
+		var confirmed postgres.Point
+		if a.watch.with(func(l *ledger) { confirmed = postgres.Point{Timeline: l.seen.Timeline, At: l.confirmed} }); confirmed.At == 0 {
+			return nil
+		}
+		return a.announcePromise(v, confirmed)
+	}
+	last, err := unlessHung(ctx, func() (postgres.Point, error) {
+		a.watch.observing.Lock()
+		defer a.watch.observing.Unlock()
+		last, err := a.dir.LastCommit(before)
+		return last, errors.Join(err, s.SetTail(ctx, postgres.Tail{}), s.SyncTail())
+	})
+	if last.At == 0 {
+		return err
+	}
+	return errors.Join(err, a.announcePromise(v, last), a.o.Cluster.Flush(ctx, a.r.Group))
+}
+
+// halt leaves no process of the server, and no way for it to come up writable. The caller has the turn.
+func (a app) halt(ctx context.Context) error {
+	err := errors.Join(a.dir.Halt(ctx), a.o.Runner.EndScope(context.WithoutCancel(ctx), executor.ScopeOf(a.r), 0, 0))
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fileLimit)
+	defer cancel()
+	if err := a.server().Secure(ctx); err != nil { // a failed disk must not hold the group here; the standby's start tries again
+		a.log.Warn("the stopped server cannot be marked as a standby", "application", a.r.Name, "cause", err.Error())
+	}
+	return a.records.Save(a.r, executor.AppRecord{})
+}
+
+// Rest stops the standby, and returns nil once none of its processes is left.
+func (x *Applications) Rest(ctx context.Context, r executor.Resource) error {
+	a := x.app(r)
+	release, err := a.take(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return a.stopStandby(ctx)
+}
+
+// stopStandby is Rest for a caller that has the turn.
+func (a app) stopStandby(ctx context.Context) error {
+	switch s, err := a.sight(ctx); {
+	case err != nil:
+		return err
+	case s.Role == postgres.Primary:
+		return fmt.Errorf("application %s is running as the primary", a.r.Name)
+	case s.Role == postgres.Standby:
+		a.shutDown(ctx, postgres.Shutdown{Stuck: calmGrace}, "stop_escalate_in_slave", a.limitOf(ctx, "stop")*3/4)
+	}
+	a.announceCheckpoint(ctx, a.view()) // the shutdown has made one
+	return a.halt(ctx)
+}

@@ -1,0 +1,73 @@
+package promotable
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+// loginEvery is the pause between new logins on a standby. They show whether the cluster could ask it after a restart.
+const loginEvery = 15 * time.Second
+
+// inspect asks the running standby for its positions, and notes what would go wrong in a takeover.
+func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Server) (postgres.Reception, error) {
+	now, err := s.Reception(ctx)
+	if err != nil {
+		if time.Since(f.answered) >= blindLimit && ctx.Err() == nil {
+			f.standbyRisks.set(ofReplay, blocking(loginRisk(err))...)
+			f.standbyRisks.set(ofLogin)
+		}
+		return now, err
+	}
+	if f.answered = time.Now(); f.lag.exceeded(now, f.answered) && (v.Copies.IsCurrent(v.Self) || now.Paused) {
+		f.standbyRisks.set(ofReplay, lagRisk(now))
+	} else {
+		f.standbyRisks.set(ofReplay)
+	}
+	if now.Receiver != 0 && v.Online && f.sameLineage(v, s) {
+		f.standbyRisks.set(ofEvidence, evidenceRisk(s.SetTail(ctx, f.tailOf(v, now)))...)
+	}
+	if time.Since(f.surveyed) >= surveyEvery {
+		f.surveyed = time.Now()
+		if profile, err := s.Profile(ctx); err == nil {
+			f.profile.Store(&profile)
+			f.standbyRisks.set(ofSurvey, blocking(configurationRisk(profile)...)...)
+		}
+	}
+	if time.Since(f.loggedIn) >= loginEvery {
+		f.loggedIn = time.Now()
+		if err := s.Login(ctx); err != nil {
+			f.standbyRisks.set(ofLogin, loginRisk(err))
+		} else {
+			f.standbyRisks.set(ofLogin)
+		}
+	}
+	return now, nil
+}
+
+// tailOf returns a following standby's evidence. One that nobody waits for may be ahead of the next primary, with commits
+// that were never confirmed.
+func (f *follower) tailOf(v replica.View, now postgres.Reception) postgres.Tail {
+	if f.synchronous() && v.Copies.IsCurrent(v.Self) {
+		return postgres.Tail{}
+	}
+	return postgres.Tail{After: postgres.Point{Timeline: now.Timeline, At: f.promiseOf(v.Holder).At}}
+}
+
+// forgetServer drops the findings about a server that no longer runs.
+func (f *follower) forgetServer() {
+	f.lag, f.answered, f.loggedIn = lag{}, time.Now(), time.Now()
+	f.profile.Store(nil)
+	for _, by := range []finder{ofSurvey, ofLogin, ofReplay} {
+		f.standbyRisks.set(by)
+	}
+}
+
+func blocking(risks ...replica.Risk) []replica.Risk {
+	for i := range risks {
+		risks[i].Blocks = true
+	}
+	return risks
+}

@@ -1,0 +1,57 @@
+package promotable
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+// faultsToFail is how often monitor_sql must fail in a row.
+const faultsToFail = 3
+
+// Monitor logs in as a new client would. A server that turns the cluster away has not failed: a restart would not change
+// its rules, and would end the clients that it serves.
+func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
+	a := x.app(r)
+	res := x.Probe(ctx, r)
+	if res.Status != executor.Running {
+		return res
+	}
+	s := a.server()
+	err := s.Login(ctx)
+	if err == nil {
+		err = s.RunMonitorSQL(ctx)
+	}
+	switch {
+	case err == nil:
+		a.faults.Store(0)
+		a.primaryRisks.set(ofLogin)
+	case ctx.Err() != nil || errors.Is(err, executor.ErrTimeout):
+		return a.unknown(err)
+	case errors.Is(err, postgres.ErrNoLogin):
+		return a.weighRefusal(ctx, s, res, err)
+	case a.faults.Add(1) >= faultsToFail:
+		a.faults.Store(0)
+		return a.result(executor.Degraded, "has failed: %v", err)
+	}
+	return res
+}
+
+// weighRefusal returns running, and shows the refusal, unless the server answers nobody or has lost its data.
+func (a app) weighRefusal(ctx context.Context, s postgres.Server, running executor.Result, refusal error) executor.Result {
+	recovers := a.dir.Recovers()
+	switch answers, err := s.Answers(ctx); {
+	case a.dir.SystemID() == "":
+	case answers, err != nil:
+		a.primaryRisks.set(ofLogin, loginRisk(refusal))
+		return running
+	case recovers || a.dir.Recovers(): // a restart would begin the same work again
+		a.primaryRisks.set(ofLogin, replica.Risk{Code: "database_recovers", Critical: true, What: "serves no clients",
+			Why: "it replays its WAL, because one of its processes has crashed", Advice: "Wait for it. The server's log shows the cause and the progress"})
+		return running
+	}
+	return a.result(executor.Degraded, "has failed: %v", refusal)
+}

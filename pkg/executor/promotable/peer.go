@@ -1,0 +1,162 @@
+package promotable
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+const describeLimit = 10 * time.Second
+
+// A description is what a node says of its own standby.
+type description struct {
+	postgres.Reception
+	// Down means that no standby runs there. The other fields are empty then.
+	Down    bool              `json:"down,omitempty"`
+	System  string            `json:"system"`
+	Lineage string            `json:"lineage,omitempty"`
+	Profile *postgres.Profile `json:"profile,omitempty"` // a few seconds old
+}
+
+// Describe asks this node's standby for its positions.
+func (x *Applications) Describe(ctx context.Context, r executor.Resource) (json.RawMessage, error) {
+	a := x.app(r)
+	sight, err := a.sight(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if sight.Role != postgres.Standby || !sight.Ready {
+		return json.Marshal(description{Down: true})
+	}
+	s := a.server()
+	now, err := s.Reception(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(description{Reception: now, System: a.dir.SystemID(), Lineage: s.Lineage(), Profile: a.profile.Load()})
+}
+
+func (a app) descriptionOf(ctx context.Context, node string) (d description, err error) {
+	ctx, cancel := context.WithTimeout(ctx, describeLimit)
+	defer cancel()
+	text, err := a.o.Cluster.Description(ctx, a.r.Group, node)
+	if err == nil {
+		err = json.Unmarshal(text, &d)
+	}
+	return d, err
+}
+
+// contradiction says why a sender that was seen before the description is not that of the node's standby, or returns "".
+func (d description) contradiction(primary postgres.Layout, sender postgres.Sender) string {
+	stranger := fmt.Sprintf("a connection from %s uses its name, but its own standby ", addresses([]postgres.Sender{sender}))
+	switch {
+	case d.Down, d.Receiver == 0:
+		return stranger + "is not connected"
+	case !strings.EqualFold(d.Name, sender.Name):
+		return stranger + "uses another"
+	case d.System != primary.Dir().SystemID() || primary.Lineage() != "" && d.Lineage != primary.Lineage():
+		return "its copy does not descend from the primary's"
+	case max(d.Received, d.Replayed) < sender.Flushed:
+		return stranger + "has received less"
+	}
+	return ""
+}
+
+// Peer calls a copy current if both the primary and the copy's own node report that it has replayed a mark, and, in
+// synchronous mode, the primary has waited for it since.
+func (x *Applications) Peer(ctx context.Context, r executor.Resource, node string) replica.Progress {
+	if err := x.app(r).prove(ctx, node); err != nil {
+		return replica.Progress{Sentence: err.Error()}
+	}
+	return replica.Progress{Current: true}
+}
+
+func (a app) prove(ctx context.Context, node string) error {
+	s := a.server()
+	seen, b, err := a.soundBond(ctx, s, node)
+	if err == nil && b == nil {
+		if err = a.bind(ctx, s, node, seen.SendersOf(node)[0]); err == nil {
+			seen, b, err = a.soundBond(ctx, s, node)
+		}
+	}
+	if err != nil || b == nil {
+		return cmp.Or(err, errChanged)
+	}
+	// A standby on another timeline reports positions too, but is sent nothing and replays nothing.
+	sender := seen.SendersOf(node)[0]
+	if reached := min(sender.Sent, sender.Flushed, sender.Replayed); reached < b.mark || a.exceedsMaxLag(seen, sender) {
+		return errors.New(toGo(seen.Flushed, reached))
+	}
+	switch d, err := a.descriptionOf(ctx, node); {
+	case errors.Is(err, replica.ErrOldDaemon): // a rolling upgrade must be able to go on
+	case err != nil:
+		return fmt.Errorf("its node does not say what it has: %w", err)
+	case d.contradiction(s.Layout, sender) != "":
+		return errors.New(d.contradiction(s.Layout, sender))
+	case d.Replayed < b.mark:
+		return errors.New(toGo(seen.Flushed, d.Replayed))
+	}
+	if a.ownMethod() {
+		if err := a.callMethod(ctx, "caught-up", node); err != nil {
+			return err
+		}
+	}
+	a.watch.with(func(*ledger) { b.proven = true })
+	if _, still, err := a.soundBond(ctx, s, node); err != nil || still != b {
+		return cmp.Or(err, errChanged)
+	}
+	_, _ = unlessHung(ctx, func() (struct{}, error) { return struct{}{}, s.SyncTail() }) // without it, a crash only has this copy kept
+	return nil
+}
+
+var errChanged = errors.New("its state has just changed")
+
+// soundBond asks the primary, and fails if anything speaks against the node. The bond is nil if it has none yet.
+func (a app) soundBond(ctx context.Context, s postgres.Server, node string) (seen postgres.Replication, b *bond, err error) {
+	if err := a.observe(ctx, s); err != nil {
+		return seen, nil, err
+	}
+	a.watch.with(func(l *ledger) {
+		why := l.objection(node, 0)
+		if seen, b = l.seen, l.bonds[node]; b != nil {
+			why = cmp.Or(b.broken, why)
+		}
+		if why != "" {
+			err = errors.New(why)
+		}
+	})
+	return seen, b, err
+}
+
+// bind finds the position that a standby must reach over one connection.
+//
+// pg_stat_replication calls a standby synchronous as soon as its sender has read the setting. But commits wait only once
+// the checkpointer has read it too, which a busy one puts off. It has when it completes a new checkpoint.
+func (a app) bind(ctx context.Context, s postgres.Server, node string, sender postgres.Sender) (err error) {
+	b := &bond{sender: sender, mark: ^postgres.LSN(0)}
+	a.watch.with(func(l *ledger) { // from now on, an override breaks it
+		if l.known() {
+			l.bonds[node] = b
+		}
+	})
+	if a.synchronous() {
+		err = s.Checkpoint(ctx)
+	}
+	if err == nil {
+		err = a.observe(ctx, s)
+	}
+	a.watch.with(func(l *ledger) {
+		if b.mark = l.seen.Flushed; err != nil && l.bonds[node] == b {
+			delete(l.bonds, node)
+		}
+	})
+	return err
+}

@@ -1,0 +1,89 @@
+# Changes to the files around a server. This runs as the database's user, who controls every path here, with the
+# variables of copy.sh. agent is the tmpdir of the agent pgsql, if that has run here.
+set -eu
+umask 077
+altered=$data/postgresql.auto.conf
+
+# configure NAME [VALUE] does what ALTER SYSTEM does. Without a value it removes the setting.
+configure() {
+	pattern="^[[:space:]]*$1[[:space:]=]"
+	[ $# = 2 ] || grep -qsi "$pattern" "$altered" || return 0
+	{
+		[ ! -e "$altered" ] || grep -avi "$pattern" "$altered" || [ $? = 1 ]
+		[ $# = 1 ] || printf "%s = '%s'\n" "$1" "$2"
+	} >"$altered.holdfast"
+	chmod --reference="$data/PG_VERSION" "$altered.holdfast"
+	sync "$altered.holdfast"
+	mv -f "$altered.holdfast" "$altered"
+}
+
+# secure [SETTING] makes a server that is down come up as a standby. The number in a crashed postmaster's lock file may
+# belong to another process by now.
+secure() {
+	rm -f "$data/postmaster.pid"
+	if [ ! -e "$data/standby.signal" ]; then
+		: >"$data/standby.signal"
+		chmod --reference="$data/PG_VERSION" "$data/standby.signal"
+	fi
+	[ $# = 0 ] || configure "$1"
+}
+
+# prepare LOG DIRECTORY... creates what a start needs.
+prepare() {
+	mkdir -p "$data" "$work"
+	: >>"$work/tail"
+	: >>"$1"
+	shift
+	[ $# = 0 ] || (umask 022 && mkdir -p "$@")
+	if [ -n "$agent" ]; then # the agent pgsql has made the configuration include these
+		mkdir -p "$agent"
+		rm -f "$agent/PGSQL.lock" "$agent/recovery.conf" "$agent/rep_mode.conf"
+		touch "$agent/recovery.conf" "$agent/rep_mode.conf"
+	fi
+	rm -f "$work/passfile"
+	[ -z "${PGPASSWORD:-}" ] || printf '%s\n' "$PGPASSWORD" | sed 's/[\\:]/\\&/g; s/^/*:*:*:*:/' >"$work/passfile"
+}
+
+# commands configures the parameters that are commands. They may hold secrets, so they come as variables.
+commands() {
+	[ -z "$restore_command" ] || configure restore_command "$restore_command"
+	[ -z "$recovery_end_command" ] || configure recovery_end_command "$recovery_end_command"
+	[ -z "$archive_cleanup_command" ] || configure archive_cleanup_command "$archive_cleanup_command"
+}
+
+# store PATH TEXT writes a file durably.
+store() {
+	mkdir -p "${1%/*}"
+	printf '%s\n' "$2" >"$1"
+	sync "$1" "${1%/*}"
+}
+
+remove() {
+	rm -f "$1"
+}
+
+# owe notes the WAL files that this node has written as the primary, and has not archived.
+owe() {
+	mkdir -p "$work/unarchived"
+	for status in "$data"/pg_wal/archive_status/*.ready; do
+		name=${status##*/}
+		[ ! -e "$status" ] || : >"$work/unarchived/${name%.ready}"
+	done
+}
+
+# disown leaves the files that are still there to the archiver of a server that is about to be promoted.
+disown() {
+	for note in "$work"/unarchived/*; do
+		[ ! -e "$data/pg_wal/archive_status/${note##*/}.ready" ] || rm "$note"
+	done
+}
+
+# archive NAME runs the variable command for one of those files.
+archive() {
+	cd "$data"
+	sh -c "$command"
+	[ ! -e "pg_wal/archive_status/$1.ready" ] || mv "pg_wal/archive_status/$1.ready" "pg_wal/archive_status/$1.done"
+	rm "$work/unarchived/$1"
+}
+
+"$@" </dev/null

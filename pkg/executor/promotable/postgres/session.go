@@ -1,0 +1,248 @@
+package postgres
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/host"
+)
+
+const (
+	// idleLimit ends a session that nobody uses, because it would hold up an administrator's smart shutdown.
+	idleLimit = 15 * time.Second
+	// loginPause keeps refused logins from filling the server's log.
+	loginPause = time.Second
+	endMark    = "holdfast-end "
+	succeeded  = "00000"
+)
+
+// sessionSetup uses SET, which leaves the configured values visible in pg_settings.reset_val.
+const sessionSetup = `set statement_timeout = 0; set search_path = pg_catalog; set client_min_messages = error;
+	set log_statement = none; set log_min_duration_statement = -1; set log_duration = off; set jit = off;
+	set standard_conforming_strings = on; select pg_backend_pid()`
+
+// ErrNoLogin means that no session could be opened. The server may serve its clients all the same.
+var ErrNoLogin = errors.New("the login has failed")
+
+// A Session is a lasting connection to this node's server. It makes frequent queries cheap, and goes on working when
+// the server is full or its access rules change. It is a psql of the database's user, so root opens no socket that this
+// user has named.
+type Session struct {
+	turn chan struct{} // guards the rest
+	link *link
+	idle *time.Timer
+
+	refusal   error
+	refusedAt time.Time
+	refusedBy int // the postmaster
+}
+
+// NewSession returns a session that connects when it is first used.
+func NewSession() *Session { return &Session{turn: make(chan struct{}, 1)} }
+
+// Close ends the connection after the running query. The next query opens another.
+func (c *Session) Close() {
+	c.turn <- struct{}{}
+	defer func() { <-c.turn }()
+	if c.link != nil {
+		c.link.close()
+	}
+}
+
+// query returns the output of statements on this node's server. If ctx ends, the session stays usable.
+func (s Server) query(ctx context.Context, limit time.Duration, statements string) (string, error) {
+	c := s.Session
+	select {
+	case c.turn <- struct{}{}:
+	case <-ctx.Done():
+		return "", context.Cause(ctx)
+	}
+	var out string
+	done := make(chan error, 1)
+	go func() {
+		defer func() { <-c.turn }()
+		if c.idle != nil {
+			c.idle.Stop()
+		}
+		var err error
+		out, err = c.exchange(s.Layout, limit, statements)
+		c.idle = time.AfterFunc(idleLimit, c.Close)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return out, err
+	case <-ctx.Done():
+		return "", context.Cause(ctx)
+	}
+}
+
+// queryAside uses a connection of its own, so that it neither holds up the lasting one nor profits from it.
+func (s Server) queryAside(ctx context.Context, limit time.Duration, statements string) (string, error) {
+	s.Session = NewSession()
+	defer func() { go s.Session.Close() }()
+	return s.query(ctx, limit, statements)
+}
+
+func (c *Session) exchange(l Layout, limit time.Duration, statements string) (string, error) {
+	if c.link != nil && !c.link.closed {
+		if out, err := c.link.exchange(limit, statements); !c.link.closed || errors.Is(err, executor.ErrTimeout) {
+			return out, err
+		}
+	}
+	sight, _ := l.Dir().Look()
+	if c.refusal == nil || sight.PID != c.refusedBy || time.Since(c.refusedAt) >= loginPause {
+		c.link, c.refusal = l.connect(sight)
+		c.refusedAt, c.refusedBy = time.Now(), sight.PID
+	}
+	if c.refusal != nil {
+		return "", fmt.Errorf("%w: %w", ErrNoLogin, c.refusal)
+	}
+	return c.link.exchange(limit, statements)
+}
+
+// routes lists the ways to the running server, as variables for its client programs. The last one uses the password of
+// the standbys, which .pgpass has under the primary's name.
+func (l Layout) routes(s Sight) [][]string {
+	common := []string{"PGPORT=" + cmp.Or(s.Port, l.Port), "PGUSER=" + l.User, "PGDATABASE=postgres", "PGAPPNAME=holdfast"}
+	address := cmp.Or(map[string]string{"*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "localhost": "127.0.0.1", "::": "::1"}[s.Address], s.Address)
+	local := slices.Concat(common, []string{"PGHOST=" + cmp.Or(l.Defined["pghost"], s.Socket, address)})
+	if secret := l.Params["monitor_password"]; secret != "" {
+		local = append(local, "PGPASSWORD="+secret)
+	}
+	out := [][]string{local}
+	if database := l.Params["pgdb"]; database != "" && database != "postgres" {
+		out = append(out, slices.Concat(local, []string{"PGDATABASE=" + database}))
+	}
+	if _, secret := l.source(); address != "" {
+		out = append(out, slices.Concat(common, secret, []string{"PGHOSTADDR=" + address, "PGHOST=" + connectionValue(l.Primary, "host")}))
+	}
+	return out
+}
+
+// connect returns the error of the first route if none works.
+func (l Layout) connect(s Sight) (_ *link, first error) {
+	for _, route := range l.routes(s) {
+		k, err := l.startLink(route)
+		if err != nil {
+			return nil, err
+		}
+		out, err := k.exchange(queryLimit, sessionSetup)
+		if pid, _ := strconv.Atoi(lastLine(out)); err == nil && l.Dir().Runs(pid) {
+			return k, nil
+		}
+		k.close()
+		first = cmp.Or(first, err, fmt.Errorf("another server than that of %s answers", l.Data))
+	}
+	return nil, first
+}
+
+// A link is one run of psql.
+type link struct {
+	cmd    *exec.Cmd
+	in     io.WriteCloser
+	out    io.Closer
+	lines  *bufio.Scanner
+	closed bool
+}
+
+func (l Layout) startLink(route []string) (*link, error) {
+	c, err := l.asUser(executor.Command{Path: "/bin/sh", Args: []string{"-c", `exec "$0" -XAtqw 2>&1`, l.psqlProgram()}, Env: route})
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(c.Path, c.Args...)
+	cmd.Env, cmd.Dir, cmd.SysProcAttr = append(c.Env, "PATH=/usr/bin:/bin"), "/", &syscall.SysProcAttr{Setsid: true}
+	in, out, err := host.StartPiped(context.Background(), cmd)
+	if err != nil {
+		return nil, err
+	}
+	k := &link{cmd: cmd, in: in, out: out, lines: bufio.NewScanner(out)}
+	k.lines.Buffer(nil, maxFileSize)
+	return k, nil
+}
+
+func (l Layout) psqlProgram() string { return cmp.Or(l.Params["psql"], filepath.Join(l.Bin, "psql")) }
+
+// exchange fails if the last of the statements does.
+func (k *link) exchange(limit time.Duration, statements string) (string, error) {
+	overdue := time.AfterFunc(limit, func() { k.in.Close(); k.out.Close() })
+	defer overdue.Stop()
+	fmt.Fprintf(k.in, "%s;\n\\echo %s:SQLSTATE\n", statements, endMark) // if psql has exited, its output says why
+	var text strings.Builder
+	for text.Len() < maxFileSize && k.lines.Scan() {
+		switch state, ends := strings.CutPrefix(k.lines.Text(), endMark); {
+		case ends && state == succeeded:
+			return strings.TrimSpace(text.String()), nil
+		case ends:
+			return "", errors.New(firstError(executor.Outcome{Output: text.String()}))
+		}
+		text.WriteString(k.lines.Text() + "\n")
+	}
+	if k.close(); !overdue.Stop() {
+		return "", fmt.Errorf("the query %w after %s", executor.ErrTimeout, limit)
+	}
+	return "", errors.New(cmp.Or(firstError(executor.Outcome{Output: text.String()}), "psql has exited"))
+}
+
+func (k *link) close() {
+	if k.closed {
+		return
+	}
+	k.closed = true
+	k.in.Close()
+	kill := time.AfterFunc(time.Second, func() { _ = k.cmd.Process.Kill() })
+	go func() {
+		_ = k.cmd.Wait()
+		kill.Stop()
+	}()
+}
+
+// Login returns nil if a new connection works.
+func (s Server) Login(ctx context.Context) error {
+	_, err := s.queryAside(ctx, queryLimit, "select 1")
+	return err
+}
+
+// Answers reports whether the server takes requests for connections, even if it then refuses this user.
+func (s Server) Answers(ctx context.Context) (bool, error) {
+	const rejects, silent = 1, 2
+	sight, _ := s.Dir().Look()
+	for _, route := range s.routes(sight) {
+		o := s.outcome(ctx, executor.Command{Op: "ping", Path: filepath.Join(s.Bin, "pg_isready"), Env: route, Timeout: queryLimit, Unrecorded: true})
+		if o.Exit != rejects && o.Exit != silent {
+			return o.Err == nil, o.Err
+		}
+	}
+	return false, nil
+}
+
+// RunMonitorSQL runs the administrator's own test, if there is one.
+func (s Server) RunMonitorSQL(ctx context.Context) error {
+	const noConnection = 2
+	if s.Params["monitor_sql"] == "" {
+		return nil
+	}
+	sight, _ := s.Dir().Look()
+	o := s.outcome(ctx, executor.Command{Op: "query", Path: s.psqlProgram(), Env: s.routes(sight)[0], Timeout: queryLimit, Unrecorded: true,
+		Args: []string{"-XAtqw", "-U", cmp.Or(s.Params["monitor_user"], s.User), "-d", cmp.Or(s.Params["pgdb"], "template1"), "-c", s.Params["monitor_sql"]}})
+	switch {
+	case o.Exit == noConnection:
+		return fmt.Errorf("%w: %s", ErrNoLogin, firstError(o))
+	case o.Exit > 0:
+		return fmt.Errorf("monitor_sql: %s", firstError(o))
+	}
+	return o.Err
+}

@@ -1,0 +1,83 @@
+package promotable
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+)
+
+// Each node writes these attributes while it is the primary.
+const (
+	// promiseAttribute is a point that the next primary must have.
+	promiseAttribute = "holdfast-confirmed"
+	lineageAttribute = "holdfast-lineage" // see postgres.Layout.Lineage
+)
+
+// restoredLineage begins the name of a lineage that no operator has confirmed: the primary was set back by hand.
+const restoredLineage = "restored-"
+
+func (a app) announcePromise(v replica.View, p postgres.Point) error {
+	return a.o.Cluster.SetAttribute(a.r.Group, v.Self, promiseAttribute, &copies.Value{Text: p.String()})
+}
+
+func (a app) promiseOf(node string) postgres.Point {
+	text, _ := a.o.Cluster.Attribute(a.r.Group, node, promiseAttribute)
+	return postgres.ParsePoint(text)
+}
+
+// promise returns what this node's copy must have before it serves. An operator who names it as the source waives that.
+func (a app) promise(v replica.View) postgres.Point {
+	if v.Copies == nil || v.Copies.Chosen == v.Self {
+		return postgres.Point{}
+	}
+	return a.promiseOf(v.Copies.Primary)
+}
+
+// holdsPromise returns an error unless the copy has replayed what was promised, or has the rest in its WAL.
+func (a app) holdsPromise(v replica.View, replayed postgres.LSN) error {
+	promise := a.promise(v)
+	wal, err := a.dir.WAL()
+	if err != nil || wal.Reaches(replayed, promise) {
+		return err
+	}
+	end, err := wal.Scan(replayed, func(r postgres.Record) bool { return r.End < promise.At })
+	if err != nil || wal.Reaches(end, promise) {
+		return err
+	}
+	return fmt.Errorf("its copy lacks confirmed writes: it ends at %s on timeline %d, and %s has confirmed up to %s on timeline %d; "+
+		"let a node that has them serve, or give them up: clmgr confirm data_loss %s NODE=%s",
+		end, wal.Timeline(), v.Copies.Primary, promise.At, promise.Timeline, a.r.Group, v.Self)
+}
+
+// announceLineage tells the standbys from which choice of an operator the primary's copy descends.
+func (a app) announceLineage(ctx context.Context, v replica.View, s postgres.Server) error {
+	if v.Copies != nil && v.Copies.Chosen == v.Self && v.Copies.Primary != "" && v.Copies.Primary != v.Self {
+		if err := s.SetLineage(ctx, rand.Text()); err != nil {
+			return err
+		}
+	}
+	return a.o.Cluster.SetAttribute(a.r.Group, v.Self, lineageAttribute, &copies.Value{Text: s.Lineage()})
+}
+
+// noticeRestore gives a new lineage to a primary that somebody has started with less than it had confirmed. It will
+// write other WAL at the same positions, so the standbys could not tell otherwise that they have the only old data.
+func (a app) noticeRestore(ctx context.Context, v replica.View, s postgres.Server) error {
+	now, err := s.Replication(ctx)
+	if err != nil {
+		return err
+	}
+	wal, err := a.dir.WAL()
+	if err != nil || wal.Reaches(now.Flushed, a.promiseOf(v.Self)) {
+		return err
+	}
+	if err := s.SetLineage(ctx, restoredLineage+rand.Text()); err != nil {
+		return err
+	}
+	a.watch.with(func(l *ledger) { l.confirmed = 0 })
+	return errors.Join(a.announceLineage(ctx, v, s), a.announcePromise(v, postgres.Point{Timeline: now.Timeline, At: now.Flushed.Whole()}))
+}

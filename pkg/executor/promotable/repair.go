@@ -1,0 +1,129 @@
+package promotable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+)
+
+// sameLineage is true unless the primary is known to descend from another choice of an operator.
+func (f *follower) sameLineage(v replica.View, s postgres.Server) bool {
+	lineage, ok := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute)
+	return !ok || lineage == "" || lineage == s.Lineage()
+}
+
+// diagnose says what a copy that does not follow the primary needs.
+func (f *follower) diagnose(ctx context.Context, v replica.View, s postgres.Server, replayed postgres.LSN) (postgres.Diagnosis, error) {
+	if !f.sameLineage(v, s) {
+		return postgres.Diagnosis{Need: postgres.NewCopy, Why: "an operator has chosen or restored another copy as the source"}, nil
+	}
+	d, err := s.Diagnose(ctx, replayed)
+	if err != nil && s.Reach(ctx) != nil {
+		f.stuckSince = time.Time{}
+		return d, err
+	}
+	if f.stuckSince.IsZero() {
+		f.stuckSince = time.Now()
+	}
+	// A new copy may not help, so this is tried once with each primary.
+	if d.Need == postgres.Nothing && time.Since(f.stuckSince) > patience<<f.stretch && f.copiedIn != v.Generation &&
+		f.r.App.CopyMethod != cluster.NoCopyMethod {
+		return postgres.Diagnosis{Need: postgres.NewCopy, Why: unexplained}, nil
+	}
+	return d, err
+}
+
+const unexplained = "it has not followed the primary for a minute"
+
+// examine repairs a stopped copy if it cannot follow the primary as it is.
+func (f *follower) examine(ctx context.Context, v replica.View, s postgres.Server) error {
+	if err := errors.Join(f.halt(ctx), s.Prepare(ctx)); err != nil {
+		return err
+	}
+	recovery := f.recoverPrimary(ctx, s)
+	d, err := f.diagnose(ctx, v, s, 0)
+	if err != nil || d.Need == postgres.Nothing { // without the primary's answer, it is diagnosed again while it runs
+		return recovery
+	}
+	return f.repair(ctx, v, s, d)
+}
+
+func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server, d postgres.Diagnosis) error {
+	switch {
+	case f.r.App.CopyMethod == cluster.NoCopyMethod:
+		return fmt.Errorf("%s, and the application has no copy method; copy %s from the primary, for example with pg_basebackup", d.Why, s.Data)
+	case v.Copies.IsKept(v.Self) && !f.dir.Empty() && !s.HalfCopied():
+		return fmt.Errorf("%s; its copy is kept until: clmgr discard copy %s NODE=%s", d.Why, f.r.Group, v.Self)
+	case d.Need == postgres.Foreign && !f.wasKept: // nobody has said that it may go
+		return fmt.Errorf("%s; if you do not need it, move it away: mv %s %[2]s.old", d.Why, s.Data)
+	}
+	if err := f.halt(ctx); err != nil {
+		return err
+	}
+	if err := f.protect(ctx, v, s); err != nil {
+		return err
+	}
+	f.archive(ctx, s) // a failure stays on show, and must not leave the group with one copy
+	err := f.rejoin(ctx, s, d, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
+	if err != nil {
+		return fmt.Errorf("%s, and it cannot be copied from the primary: %w", d.Why, err)
+	}
+	if d.Why == unexplained {
+		f.copiedIn = v.Generation
+	}
+	f.stuckSince = time.Time{}
+	return nil
+}
+
+// protect returns nil if the stopped copy may be overwritten. If it may have the only instance of a confirmed write, the
+// log keeps it for an operator.
+func (f *follower) protect(ctx context.Context, v replica.View, s postgres.Server) error {
+	lineage, _ := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute)
+	restored := strings.HasPrefix(lineage, restoredLineage)
+	// Each of these had the copy kept, so the log refuses the overwrite unless an operator has discarded it since.
+	decided := f.wasKept || s.KeptFor() != "" || v.Copies.Left[v.Self].Cause == copies.Overruled || !f.sameLineage(v, s) && !restored
+	if decided || f.dir.Empty() || s.HalfCopied() {
+		return nil
+	}
+	why := "the primary was set back to older data"
+	if f.sameLineage(v, s) {
+		var err error
+		if why, err = s.Surplus(ctx); err != nil {
+			return fmt.Errorf("its copy is left alone, because it cannot be compared with the primary's: %w", err)
+		}
+	}
+	if f.surplus = why; why == "" {
+		return nil
+	}
+	if err := f.o.Cluster.Keep(ctx, f.r.Group, why); err != nil {
+		return fmt.Errorf("%s (the log cannot keep it: %w); save what you need, then move it away: mv %s %[3]s.old", why, err, s.Data)
+	}
+	return errors.Join(errors.New(why), s.SetKeptFor(ctx, why))
+}
+
+// showKept shows that protect has found writes, for as long as no operator has decided about them.
+func (f *follower) showKept(ctx context.Context, v replica.View) {
+	stored := f.files().KeptFor()
+	if v.Copies.IsCurrent(v.Self) && stored != "" { // it was chosen instead
+		_ = f.server().SetKeptFor(ctx, "") // the next pass tries again
+	}
+	if v.Copies.IsKept(v.Self) {
+		f.surplus = cmp.Or(stored, f.surplus)
+	} else if f.surplus != "" && (f.wasKept || v.Copies.IsCurrent(v.Self) || f.dir.Empty()) {
+		f.surplus = ""
+	}
+	if f.surplus == "" {
+		f.standbyRisks.set(ofKept)
+		return
+	}
+	f.standbyRisks.set(ofKept, replica.Risk{Code: "writes_stranded", Critical: true, What: "may have confirmed writes that the primary lacks", Why: f.surplus,
+		Advice: "Nothing overwrites this copy. Save those writes, as docs/replicated-data.md describes. To see the copies", Command: "clmgr explain " + f.r.Group})
+}

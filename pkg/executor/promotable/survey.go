@@ -1,0 +1,124 @@
+package promotable
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+const surveyEvery = 2 * time.Second
+
+// A surveyor compares the primary with what the standbys' own nodes report.
+type surveyor struct {
+	app
+	suspected []replica.Risk // by the last run
+}
+
+func (y *surveyor) run(ctx context.Context, s postgres.Server) {
+	own, err := s.Profile(ctx)
+	if err != nil { // the application's monitor reports a server that cannot be asked
+		return
+	}
+	v := y.view()
+	var seen postgres.Replication
+	y.watch.with(func(l *ledger) { seen = l.seen })
+	found := slices.Concat(configurationRisk(own), primaryProfileRisks(s.Layout, own))
+	if err := s.FitSlots(ctx, v.Nodes); err != nil {
+		found = append(found, replica.Risk{Code: "slot_failed", What: "cannot create its standbys' replication slots", Why: err.Error(),
+			Advice: "Raise max_replication_slots, or correct the parameter replication_slot_name"})
+	}
+	for _, node := range others(v) {
+		senders := seen.SendersOf(node)
+		if len(senders) > 1 {
+			found = append(found, namesakeRisk(node, "connections from "+addresses(senders)+" use the application_name "+node))
+		}
+		if !slices.Contains(v.Alive, node) {
+			continue
+		}
+		d, err := y.descriptionOf(ctx, node)
+		if err != nil { // that node reports it, or is about to be called silent
+			continue
+		}
+		if len(senders) == 1 && senders[0].Streams() {
+			found = append(found, y.doubt(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
+		}
+		if d.Profile != nil {
+			found = slices.Concat(found, differenceRisk(node, own, *d.Profile), slotRisks(node, foreignSlots(s.Layout, v, seen, own), own, *d.Profile))
+		}
+	}
+	// An administrator changes one node after the other, and a standby that connects anew has two connections for a moment.
+	lasting := slices.DeleteFunc(slices.Clone(found), func(r replica.Risk) bool {
+		return !slices.ContainsFunc(y.suspected, func(old replica.Risk) bool { return old.What == r.What })
+	})
+	y.suspected = found
+	y.primaryRisks.set(ofSurvey, lasting...)
+}
+
+// doubt breaks the bond of a node whose own report contradicts the primary. If this node has lost its network, that
+// explains it, and the copy must stay current in order to take over.
+func (y *surveyor) doubt(node string, sender postgres.Sender, why string) []replica.Risk {
+	if why == "" || y.view().Isolated {
+		return nil
+	}
+	y.watch.with(func(l *ledger) {
+		if b := l.bonds[node]; b != nil && b.proven && b.sender.PID == sender.PID && exists(sender.PID) {
+			b.broken = cmp.Or(b.broken, why)
+		}
+	})
+	return []replica.Risk{namesakeRisk(node, why)}
+}
+
+func namesakeRisk(node, why string) replica.Risk {
+	return replica.Risk{Code: "standby_namesake", Critical: true, What: "cannot rely on what is confirmed in the name of " + node, Why: why,
+		Advice: "Give every other replica an application_name of its own in its primary_conninfo, and reload it"}
+}
+
+func differenceRisk(node string, own, theirs postgres.Profile) []replica.Risk {
+	names := own.Differences(theirs)
+	if len(names) == 0 {
+		return nil
+	}
+	return []replica.Risk{{Code: "settings_differ", What: "differs from its standby on " + node + " in " + strings.Join(names, ", "),
+		Why:    "clients would notice that after a move or a takeover",
+		Advice: "Make the same change on both nodes, and reload. Put a setting that is meant to differ into an included file named local.conf"}}
+}
+
+// foreignSlots lists the primary's slots that do not serve the group's own standbys.
+func foreignSlots(l postgres.Layout, v replica.View, seen postgres.Replication, own postgres.Profile) []postgres.Slot {
+	return slices.DeleteFunc(slices.Clone(own.Slots), func(slot postgres.Slot) bool {
+		return slices.ContainsFunc(v.Nodes, func(node string) bool {
+			return slot.Name == l.SlotOf(node) || slices.ContainsFunc(seen.SendersOf(node), func(s postgres.Sender) bool { return s.PID == slot.PID })
+		})
+	})
+}
+
+func slotRisks(node string, foreign []postgres.Slot, own, theirs postgres.Profile) (out []replica.Risk) {
+	var missing, left []string
+	for _, slot := range foreign {
+		if !theirs.HasSlot(slot.Name) {
+			missing = append(missing, slot.Name)
+		}
+	}
+	for _, slot := range theirs.Slots {
+		if slot.PID == 0 && !own.HasSlot(slot.Name) {
+			left = append(left, slot.Name)
+		}
+	}
+	if len(missing) > 0 {
+		out = append(out, replica.Risk{Code: "slots_stay_behind", What: "has replication slots that " + node + " lacks",
+			Why:    "after a move, the consumers of " + strings.Join(missing, ", ") + " cannot go on",
+			Advice: "Create them there too, or have PostgreSQL 17 or later copy them (sync_replication_slots). Otherwise set the consumers up again after a move"})
+	}
+	if len(left) > 0 {
+		out = append(out, replica.Risk{Code: "slots_left_behind", What: "has unused replication slots on " + node,
+			Why:    strings.Join(left, ", ") + " can hold WAL there until the disk is full",
+			Advice: fmt.Sprintf("Run on %s: SELECT pg_drop_replication_slot('%s')", node, left[0])})
+	}
+	return out
+}
