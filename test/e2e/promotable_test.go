@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"flag"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
+
+var postgresDir = flag.String("postgres", "", "the programs of the PostgreSQL with standbys (default: Debian's newest)")
 
 // standbyData is in a directory that each node of a lab has for itself, and that outlives a crash.
 const standbyData = "/var/log/holdfast/postgresql/main"
@@ -37,9 +40,13 @@ type standbyLab struct {
 
 // beginStandbys starts a lab with a new database on node1, and returns once another node's copy is current. By default
 // it has two nodes and a witness. agent is pgsql or pgsqlms, and s.app adds keys to the application.
-func beginStandbys(t testing.TB, agent string, s setup) standbyLab {
+func beginStandbys(t testing.TB, agent string, s setup, params ...string) standbyLab {
 	t.Helper()
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
+	if *postgresDir != "" {
+		bins = []string{*postgresDir}
+		params = append(params, map[string]string{"pgsql": "pgctl: " + bins[0] + "/pg_ctl", "pgsqlms": "bindir: " + bins[0]}[agent])
+	}
 	if len(bins) == 0 {
 		t.Skip("not installed: postgresql")
 	}
@@ -62,7 +69,7 @@ application_controllers:
   - {name: db, agent: "ocf:heartbeat:%s", promotable: true, params: {pgdata: %s}%s}
 resource_groups:
   - {name: %s, nodes: %s, service_ips: [db_svc], applications: [db]}
-`, service, agent, standbyData, more(s.app), group, flow(w.serving()))
+`, service, agent, standbyData+more(strings.Join(params, ", ")), more(s.app), group, flow(w.serving()))
 	w.must("node1", "sh", "-ec", `echo "$0" >/run/holdfast/cluster.yaml`, strings.Replace(w.definition(false), "e2e", w.view().Cluster.Name, 1))
 	w.clmgr("node1", "apply", "-f", "/run/holdfast/cluster.yaml")
 	w.clmgr("node1", "online", "resource_group", group, "NODE=node1")

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/test/compat"
 	hardware "github.com/holdfast-ha/holdfast/test/machines"
 )
 
 var witnessPrompt = regexp.MustCompile(`(?m)^(node[123])# (.*)$`)
 
-// TestRecipePostgreSQLStandby follows docs/recipes/postgresql-standby.md on three fresh machines, with Debian's layout.
-func TestRecipePostgreSQLStandby(t *testing.T) {
-	t.Parallel()
-	long(t)
+// followStandbyRecipe types docs/recipes/postgresql-standby.md on three fresh machines, with Debian's layout, and goes on
+// with a writing client. install puts Holdfast's packages there.
+func followStandbyRecipe(t *testing.T, install func(all []*machine), then func(s *recipeCluster, all []*machine)) {
 	r := postgresRecipe()
 	r.page = "postgresql-standby.md"
 	needPrograms(t, r.program, agentDir+"pgsql", "dpkg")
@@ -29,7 +29,7 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	var all []*machine
 	s.room, all = bootRoom(t, hardware.Options{Machines: 3, Isolated: true})
 	s.nodes = all[:2]
-	node1, node2 := all[0], all[1]
+	node1 := all[0]
 	defer func() { // before the machines lose their context
 		for _, m := range s.nodes {
 			if t.Failed() {
@@ -40,8 +40,8 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	}()
 	newPackages(t, all...)
 	prepare(s.nodes...)
+	install(all)
 	together(all, func(m *machine) {
-		m.install(newVersion)
 		m.write("/etc/hosts", "127.0.0.1 localhost\n10.78.1.1 node1\n10.78.1.2 node2\n10.78.1.3 node3\n")
 		if m != all[2] {
 			m.shell(r.fresh)
@@ -54,10 +54,60 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	s.typeClusterSection(all)
 	s.typeSection("Add the database")
 	s.load = startWriter(t, s.room, r)
+	then(s, all)
+	s.verifyRows()
+}
+
+func TestRecipePostgreSQLStandby(t *testing.T) {
+	t.Parallel()
+	long(t)
+	followStandbyRecipe(t, func(all []*machine) { together(all, func(m *machine) { m.install(newVersion) }) }, (*recipeCluster).useStandby)
+}
+
+// The third release ran the agent's actions. Its servers go on under new daemons, and both kinds hand over to each other.
+func TestStandbyUpgradesFromThirdRelease(t *testing.T) {
+	t.Parallel()
+	long(t)
+	if why := compat.Third.Missing(t); why != "" {
+		t.Skip(why)
+	}
+	followStandbyRecipe(t, func(all []*machine) {
+		oldPackages(t, compat.Third, all...)
+		together(all, func(m *machine) { m.install(oldVersion) })
+	}, func(s *recipeCluster, all []*machine) {
+		node1, node2 := all[0], all[1]
+		upgrade := func(m *machine) {
+			postmaster := "head -1 /var/lib/postgresql/*/main/postmaster.pid"
+			before := node1.shell(postmaster) + node2.shell(postmaster)
+			m.install(newVersion)
+			m.await("the new daemon takes part", m.takesPart)
+			if s.serves(node1); node1.shell(postmaster)+node2.shell(postmaster) != before {
+				t.Errorf("the upgrade of %s has restarted a server", m.name)
+			}
+		}
+		s.serves(node1)
+		upgrade(node1)
+		for _, m := range []*machine{node2, node1} {
+			m.must("clmgr", "move", "resource_group", s.group, "NODE="+m.name)
+			s.serves(m)
+		}
+		upgrade(node2)
+		if f := node1.newestStoredFormat(); f > compat.Third.Format {
+			t.Errorf("the log has format %d, which the witness cannot read", f)
+		}
+		node1.off()
+		node2.await("node2 has taken over", func() string { return s.onlineOn(node2) })
+		s.rejoin(node1)
+		s.serves(node2)
+	})
+}
+
+func (s *recipeCluster) useStandby(all []*machine) {
+	t, r, node1, node2 := s.t, s.recipe, all[0], all[1]
 	s.serves(node1)
 	s.typeSection("Test the failover")
 	s.serves(node2)
-	if out := node1.must("clmgr", "verify", "cluster"); strings.Contains(out, "V122") && !strings.Contains(out, "V1226") {
+	if out := node1.must("clmgr", "verify", "cluster"); strings.Contains(out, "V122") {
 		t.Errorf("the verification objects to the recipe:\n%s", out)
 	}
 
@@ -75,7 +125,6 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	if got := node1.must("runuser", "-u", "postgres", "--", "psql", "-Atc", "show max_connections"); !strings.HasSuffix(strings.TrimSpace(got), "60") {
 		t.Errorf("max_connections is %s", got)
 	}
-	s.verifyRows()
 }
 
 // typeClusterSection types the commands that create the cluster, with the tokens that the first one prints.
@@ -86,7 +135,7 @@ func (s *recipeCluster) typeClusterSection(all []*machine) {
 	for i, line := range witnessPrompt.FindAllStringSubmatch(section, -1) {
 		m, command := all[line[1][len("node")]-'1'], line[2]
 		if strings.Contains(command, "TOKEN") {
-			command, tokens = strings.Replace(command, "TOKEN", tokens[0], 1), tokens[1:]
+			command, tokens = strings.Replace(command, "TOKEN=...", tokens[0], 1), tokens[1:]
 		}
 		if out := m.shell(command); i == 0 {
 			if tokens = tokenLine.FindAllString(out, -1); len(tokens) != 2 {

@@ -37,6 +37,7 @@ type faultRun struct {
 	record           *pgclient.Record
 	clientBoots      map[string]int // the boot in which each node's client was started
 	primary, standby string         // when the current fault began
+	rescued          string         // the rows of the kept copies
 }
 
 // A standbyFault does its damage, and waits for what the cluster owes meanwhile. The test then undoes it.
@@ -69,7 +70,8 @@ var standbyFaults = []standbyFault{
 }
 
 // Real PostgreSQL suffers seeded faults while clients write. No confirmed row is lost, there are never two primaries, and
-// after each fault both copies become current without an operator. A lab's crash does not lose the page cache.
+// after each fault both copies become current without an operator. A lab's crash does not lose the page cache. Other labs
+// get an administrator's mistake before each fault (see blunder).
 func TestStandbyFaults(t *testing.T) {
 	t.Parallel()
 	long(t)
@@ -80,11 +82,7 @@ func TestStandbyFaults(t *testing.T) {
 	for done, seed := 0, *faultSeed; done < *faultCount; done, seed = done+len(standbyFaults), seed+1 {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			r := &faultRun{standbyLab: beginStandbys(t, "pgsql", setup{profile: "default"}), dice: rand.New(rand.NewPCG(seed, 0)),
-				record: &pgclient.Record{}, clientBoots: map[string]int{}}
-			r.sql(pgclient.Table + "; create table ballast (filler text)")
-			r.startClient(lab.ClientNode, service, "outside")
-			r.recover()
+			r := beginFaults(t, seed, setup{profile: "default"}, map[string]int{})
 			order := r.dice.Perm(len(standbyFaults))
 			for _, k := range order[:min(len(order), *faultCount-done)] {
 				r.suffer(kinds[k%len(kinds)])
@@ -92,6 +90,25 @@ func TestStandbyFaults(t *testing.T) {
 			t.Logf("%d rows were confirmed, and none is missing", len(r.record.Confirmed("")))
 		})
 	}
+	for done, seed := 0, *faultSeed; done < *mistakeCount; done, seed = done+mistakesPerLab, seed+1 {
+		t.Run(fmt.Sprint("mistakes,seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			r := beginFaults(t, seed, setup{profile: "default", fence: true}, nil)
+			for range min(mistakesPerLab, *mistakeCount-done) {
+				r.blunder()
+			}
+			t.Logf("%d rows were confirmed", len(r.record.Confirmed("")))
+		})
+	}
+}
+
+// beginFaults starts no clients on the nodes if clientBoots is nil.
+func beginFaults(t *testing.T, seed uint64, s setup, clientBoots map[string]int) *faultRun {
+	r := &faultRun{standbyLab: beginStandbys(t, "pgsql", s), dice: rand.New(rand.NewPCG(seed, 0)), record: &pgclient.Record{}, clientBoots: clientBoots}
+	r.sql(pgclient.Table + "; create table ballast (filler text)")
+	r.startClient(lab.ClientNode, service, "outside")
+	r.recover()
+	return r
 }
 
 func (r *faultRun) suffer(f standbyFault) {
@@ -102,8 +119,7 @@ func (r *faultRun) suffer(f standbyFault) {
 	r.t.Logf("%s: %s, with the primary on %s", began.Format("15:04:05.000"), f.name, r.primary)
 	f.inflict(r)
 	r.recover()
-	rows := r.record.Confirmed("")
-	if lost := pgclient.Missing(rows, r.sql(pgclient.Rows)); len(lost) > 0 {
+	if lost := r.lostRows(); len(lost) > 0 {
 		r.t.Errorf(marks.Overlap+": %d confirmed rows are lost, the first is %v from %s", len(lost), lost[0], lost[0].At.Format("15:04:05.000"))
 	}
 	for _, both := range r.record.TwoPrimaries() {
@@ -116,8 +132,7 @@ func (r *faultRun) suffer(f standbyFault) {
 		pgclient.LongestGap(r.record.Confirmed("outside"), began).Seconds())
 }
 
-// recover mends the hardware, and waits until the cluster could survive the next fault.
-func (r *faultRun) recover() {
+func (r *faultRun) mendHardware() {
 	check(r.t, r.Heal(r.ctx(), ""))
 	for _, n := range r.up() {
 		r.run(n, "tc", "qdisc", "del", "dev", "eth0", "clsact") // fails if there is none
@@ -126,6 +141,11 @@ func (r *faultRun) recover() {
 		r.boot(n)
 	}
 	r.whole()
+}
+
+// recover mends the hardware, and waits until the cluster could survive the next fault.
+func (r *faultRun) recover() {
+	r.mendHardware()
 	r.writes()
 	r.current(2)
 	r.await("the primary waits for its standby", func() string {
@@ -151,6 +171,9 @@ func (r *faultRun) startClient(node, address, name string) {
 
 // startLocalClients gives each node that has booted its client.
 func (r *faultRun) startLocalClients() {
+	if r.clientBoots == nil {
+		return
+	}
 	st, err := r.Status(r.ctx())
 	check(r.t, err)
 	for _, n := range st.Nodes {
