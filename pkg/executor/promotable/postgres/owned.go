@@ -32,7 +32,7 @@ func ownedQuery() string {
 		strings.Join(slices.Sorted(maps.Keys(replaySettings())), ",") + "}'::text[]) name)"
 }
 
-// owned returns the settings that the cluster passes as options. The application's own start options go first.
+// owned returns the settings that the cluster passes as options. The application's own start options overrule them.
 func (l Layout) owned() Settings {
 	const withoutTriggerFile = 16
 	s := replaySettings()
@@ -65,21 +65,20 @@ func (l Layout) owned() Settings {
 
 // startOptions returns the server's options as shell words. A password stays out of them, because every user can list
 // them.
-func (l Layout) startOptions() string {
+func (l Layout) startOptions() (options string) {
 	s := l.owned()
 	s["config_file"] = l.Config
-	s["primary_conninfo"] = password.ReplaceAllString(l.Primary, "") + " application_name=" + strings.ToLower(l.Self)
-	if password.MatchString(l.Primary) {
-		s["primary_conninfo"] += " passfile='" + filepath.Join(l.Work(), "passfile") + "'"
-	}
-	options := l.Options
 	if host := l.Defined["pghost"]; l.Pgsql && host != "" && !filepath.IsAbs(host) {
-		options = "-h " + quote(host) + " " + options
+		s["listen_addresses"] = host
 	}
-	for _, name := range slices.Sorted(maps.Keys(s)) {
-		options += " -c " + quote(name+"="+s[name])
+	for _, name := range slices.Sorted(maps.Keys(s)) { // first, because the server refuses an empty target after a set one
+		options += "-c " + quote(name+"="+s[name]) + " "
 	}
-	return options
+	conninfo := password.ReplaceAllString(l.Primary, "") + " application_name=" + strings.ToLower(l.Self)
+	if password.MatchString(l.Primary) {
+		conninfo += " passfile='" + filepath.Join(l.Work(), "passfile") + "'"
+	}
+	return options + l.Options + " -c " + quote("primary_conninfo="+conninfo)
 }
 
 // Overruled lists the configured settings that have no effect, because the cluster sets them otherwise.
