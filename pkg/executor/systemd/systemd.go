@@ -18,21 +18,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// DefaultTimeout applies to a unit whose timeout is unset or infinite.
+// DefaultTimeout applies to an administrator's method, and to a unit whose timeout systemd does not report.
 const DefaultTimeout = 100 * time.Second
 
 const (
 	askTimeout = 10 * time.Second
-	slack      = 5 * time.Second // added to the unit's own timeout, so that systemd kills it first
+	slack      = 5 * time.Second // between checks of a job that has outlasted the unit's own timeout
 	dropIn     = "50-holdfast.conf"
 )
 
 // The drop-in's text. At machine shutdown, the ordering makes systemd stop the cluster's services first, which then
 // stop the unit in the group's order. The ordering must be removed before they do. Otherwise systemd would delay our
 // own stop of the unit until cluster services have stopped, while they wait for that stop (job_is_runnable in systemd's
-// src/core/job.c).
+// src/core/job.c). It does not name the daemon's unit, because an order also holds for starts.
 const (
-	orderText   = "# Made by holdfast while the cluster runs this unit.\n[Unit]\nBefore=holdfast.service holdfast-services.service\n"
+	orderText   = "# Made by holdfast while the cluster runs this unit.\n[Unit]\nBefore=holdfast-shutdown.service\n"
 	restartText = "[Service]\nRestart=no\n"
 )
 
@@ -91,35 +91,6 @@ func (x *Units) command(scope executor.Scope, op string, limit time.Duration, ar
 		Timeout: limit, Trusted: true, Unrecorded: op == "show", Env: []string{"SYSTEMD_PAGER="}}
 }
 
-// Limit returns the definition's timeout, or else the unit's, plus some time for checking.
-func (x *Units) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
-	if op == executor.OpProbe {
-		return executor.MonitorTimeout(ctx, r, askTimeout)
-	}
-	u, err := x.show(ctx, r)
-	if err != nil {
-		return 0
-	}
-	start, stop := limits(r, u)
-	if op == executor.OpStart {
-		return start + stop + 2*askTimeout
-	}
-	return stop + 2*askTimeout
-}
-
-func limits(r executor.Resource, u unit) (start, stop time.Duration) {
-	or := func(set, own time.Duration) time.Duration {
-		switch {
-		case set > 0:
-			return set
-		case own > 0:
-			return own + slack
-		}
-		return DefaultTimeout
-	}
-	return or(r.App.StartTimeout, u.start), or(r.App.StopTimeout, u.stop)
-}
-
 // Probe asks systemd. A running unit that is handed over gets the drop-in, as if the cluster had started it.
 func (x *Units) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	u, err := x.show(ctx, r)
@@ -127,7 +98,8 @@ func (x *Units) Probe(ctx context.Context, r executor.Resource) executor.Result 
 		return unknown(fmt.Errorf("application %s: %w", r.Name, err))
 	}
 	res := x.judge(r, u)
-	if res.Status == executor.Running && executor.HandedOver(ctx) && !x.taken(u.name) {
+	if res.Status == executor.Running && executor.HandedOver(ctx) && !x.taken(u.name) ||
+		res.Status != executor.Stopped && x.takenByOlder(u.name) {
 		x.keep(ctx, r, u.name)
 	}
 	return res
@@ -198,12 +170,11 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 		return res
 	}
 	x.keep(ctx, r, u.name)
-	start, _ := limits(r, u)
 	if u.active == "failed" { // otherwise it may hit the start rate limit
 		x.systemctl(ctx, r, "reset-failed", askTimeout, u.name)
 	}
 	began := time.Now()
-	o := x.systemctl(ctx, r, "start", start, u.name)
+	o := x.runJob(ctx, r, "start", r.App.StartTimeout, u.start, u.name)
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	switch {
 	case o.Err != nil:
@@ -236,8 +207,11 @@ func (x *Units) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	if err := x.giveBack(ctx, r, u.name); err != nil {
 		x.log.Warn("the drop-in of a unit cannot be removed; at a shutdown, its stop may have to wait", "unit", u.name, "cause", err.Error())
 	}
-	_, limit := limits(r, u)
-	o := x.systemctl(ctx, r, "stop", limit, u.name)
+	args := []string{u.name}
+	if u.queued && u.prerequisite { // at a shutdown its stop waits for the daemon's, which waits for this one
+		args = []string{"--job-mode=ignore-dependencies", u.name}
+	}
+	o := x.runJob(ctx, r, "stop", r.App.StopTimeout, u.stop, args...)
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	if res.Status != executor.Stopped && x.takeOver(context.WithoutCancel(ctx), r, u.name) != nil {
 		x.log.Warn("systemd may restart the unit, which could not be stopped", "unit", u.name)
@@ -262,6 +236,12 @@ func (x *Units) dropInDir(name string) string { return filepath.Join(x.o.Runtime
 func (x *Units) taken(name string) bool {
 	_, err := os.Lstat(filepath.Join(x.dropInDir(name), dropIn))
 	return err == nil
+}
+
+// takenByOlder reports whether the unit has the drop-in of another version.
+func (x *Units) takenByOlder(name string) bool {
+	text, err := os.ReadFile(filepath.Join(x.dropInDir(name), dropIn))
+	return err == nil && !strings.HasPrefix(string(text), orderText)
 }
 
 // takeOver keeps systemd from restarting the unit by itself.

@@ -191,7 +191,7 @@ func TestUnits(t *testing.T) {
 		if now := show(t, "Restart", "restarts"); now != "no" {
 			t.Error("Restart is ", now)
 		}
-		if before := show(t, "Before", "restarts"); !strings.Contains(before, "holdfast-services.service") {
+		if before := show(t, "Before", "restarts"); !strings.Contains(before, "holdfast-shutdown.service") || strings.Contains(before, "holdfast.service") {
 			t.Error("Before is ", before)
 		}
 		pid, err := os.ReadFile(m.root("/run/restarts.pid"))
@@ -274,13 +274,18 @@ func TestUnits(t *testing.T) {
 		}
 	})
 	t.Run("times are the unit's own", func(t *testing.T) {
-		r := m.daemon(t, "timed", "TimeoutStartSec=1min 30s\nTimeoutStopSec=7s")
-		if d := x.Limit(t.Context(), r, executor.OpStop); d != (7+5+20)*time.Second {
-			t.Error("stop: ", d)
+		// The limit applies to each command, so the start takes longer than the limit and the slack together.
+		r := m.daemon(t, "timed", "TimeoutStartSec=2s"+strings.Repeat("\nExecStartPre=/bin/sleep 0.5", 15))
+		if res := x.Start(t.Context(), r); res.Err != nil {
+			t.Error("a start that systemd allows: ", res.Err)
 		}
-		r.App.StartTimeout = time.Second
-		if d := x.Limit(t.Context(), r, executor.OpStart); d != (1+7+5+20)*time.Second {
-			t.Error("start: ", d)
+		r = m.daemon(t, "endless", "TimeoutStartSec=infinity\nExecStartPre=/bin/sleep 1000")
+		if d := x.Limit(t.Context(), r, executor.OpStart); d < 24*time.Hour {
+			t.Error("the limit of an endless start: ", d)
+		}
+		r.App.StartTimeout = 100 * time.Millisecond
+		if res := x.Start(t.Context(), r); res.Err == nil {
+			t.Error("the definition's timeout does not count")
 		}
 	})
 }

@@ -16,18 +16,20 @@ import (
 
 // A unit holds the properties that systemd reports for a unit.
 type unit struct {
-	name        string
-	id          string   // the primary name; the others are aliases
-	names       []string // with its aliases
-	load, error string   // LoadState, LoadError
-	active, sub string
-	file        string // UnitFileState
-	fragment    string // its file
-	dropIns     []string
-	result      string
-	cgroup      string
-	outdated    bool          // its files have changed since systemd loaded them
-	start, stop time.Duration // its own timeouts; 0 if unset or infinite
+	name         string
+	id           string   // the primary name; the others are aliases
+	names        []string // with its aliases
+	load, error  string   // LoadState, LoadError
+	active, sub  string
+	file         string // UnitFileState
+	fragment     string // its file
+	dropIns      []string
+	result       string
+	cgroup       string
+	outdated     bool          // its files have changed since systemd loaded them
+	start, stop  time.Duration // its own timeouts; 0 if unknown
+	queued       bool          // systemd has a job for it
+	prerequisite bool          // it starts before the daemon, and stops after it
 
 	oneshot      bool
 	user         string
@@ -43,7 +45,7 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles,Id,Type,User"
+	"EnvironmentFiles,Id,Type,User,Job,Before"
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -108,6 +110,12 @@ func (u *unit) set(key, value string) {
 	switch key {
 	case "Id":
 		u.id = strings.Join(parseNames(value), "")
+	case "Job":
+		u.queued = value != "" && value != "0"
+	case "Before":
+		u.prerequisite = slices.ContainsFunc(parseNames(value), func(name string) bool {
+			return name == "holdfast.service" || name == "holdfast-prerequisites.target" || name == "resource-agents-deps.target"
+		})
 	case "Type":
 		u.oneshot = value == "oneshot"
 	case "User":
@@ -183,8 +191,11 @@ func parseNames(s string) []string {
 	return names
 }
 
-// parseSpan parses a duration as systemd prints it, such as "1min 30s". It returns 0 for infinity or invalid input.
+// parseSpan parses a duration as systemd prints it, such as "1min 30s". It returns 0 for invalid input.
 func parseSpan(s string) time.Duration {
+	if s == "infinity" || strings.Contains(s, "month") || strings.Contains(s+" ", "y ") {
+		return unlimited
+	}
 	units := map[string]time.Duration{"us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour,
 		"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
 	var sum time.Duration
