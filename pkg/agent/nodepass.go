@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -97,6 +98,7 @@ func (m *member) introduce(view *state.State, now lease.Instant) {
 func (m *member) localView(view *state.State, now lease.Instant) nodeplan.LocalView {
 	v := nodeplan.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp, Now: now}
 	m.watchdog.Show(&v)
+	v.SuspendedStops = scheduler.SuspendedStops(view, m.Name(), m.Wall())
 	v.Groups = m.groups.Local(view)
 	return v
 }

@@ -19,6 +19,7 @@ const refusedPause = 300 * time.Millisecond
 type Duties struct {
 	self    string
 	grantor *lease.Grantor
+	planner scheduler.Planner
 
 	began       lease.Instant                   // time of the term's first Look
 	attempts                                    // power fencing of silent nodes
@@ -210,10 +211,10 @@ func (d *Duties) Unanswered(p Proposal) {
 // Plan runs the scheduler if something has changed since the last run, or if a wall-clock deadline has passed. ok is
 // false if it did not run.
 func (d *Duties) Plan(view *state.State, now lease.Instant, wall time.Time) (res scheduler.Result, ok bool) {
-	if now < d.plansAfter || d.planned == view.Index && (d.nextPlan.IsZero() || wall.Before(d.nextPlan)) {
+	if now < d.plansAfter || d.planned == view.Index && !d.planner.Due(now) && (d.nextPlan.IsZero() || wall.Before(d.nextPlan)) {
 		return scheduler.Result{}, false
 	}
-	res = scheduler.Plan(view, wall)
+	res = d.planner.Plan(view, now, wall)
 	d.planned, d.nextPlan = view.Index, res.Next
 	return res, true
 }

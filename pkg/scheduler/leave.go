@@ -185,6 +185,10 @@ func (m *model) gather(p parts, at int) {
 				m.note(g, "it does not join its same-node set yet, because "+replicas.Sentence(g.st, m.nodes[at].name))
 				continue
 			}
+			if why := unreadyFor(m, []int{i}, at); why != "" {
+				m.note(g, "it does not join its same-node set yet, because "+why)
+				continue
+			}
 			m.unreserve(g, g.holder)
 			g.leave = leaving{cause: state.CauseSameNode, to: at, why: "its same-node set is on " + m.nodes[at].name}
 		}
@@ -200,7 +204,7 @@ func moves(c state.Cause) bool {
 func (m *model) placeLeaving(u *unit, p parts, at int) []int {
 	var going []int
 	for _, i := range p.leaving {
-		if moves(m.groups[i].leave.cause) {
+		if moves(m.groups[i].leave.cause) && !m.groups[i].onlyStops {
 			going = append(going, i)
 		}
 	}
@@ -212,7 +216,7 @@ func (m *model) placeLeaving(u *unit, p parts, at int) []int {
 	if len(u.groups) > 1 {
 		all = append(append(append([]int(nil), going...), p.staying...), p.wanted...)
 	}
-	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true}
+	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, healthy: len(p.staying) > 0}
 	if in.fallover == cluster.FalloverBringOffline && first.leave.cause != state.CauseFailure && first.leave.cause != state.CauseCondition {
 		in.fallover = cluster.FalloverToNextPriority
 	}
@@ -285,7 +289,7 @@ func (m *model) goOn(p parts, failed *group, at int) ([]int, bool) {
 	}
 	all := append(append([]int(nil), p.staying...), p.wanted...)
 	lead := m.leader(&m.units[failed.unit])
-	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true}
+	in := intent{phase: state.PhaseRecover, fallover: lead.def.Fallover, lead: lead, displace: true, healthy: true}
 	c := m.choose(all, in, at)
 	if c.node < 0 && failed == lead { // no node can take all, so the most important decides
 		in.alone = true
@@ -372,7 +376,8 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 			}
 		}
 	}
-	if cause == "" {
+	l := leaving{cause: cause, to: c.node, why: why, voluntary: voluntary, timer: timer}
+	if cause == "" || voluntary && !passGate(m, p.staying, &l) {
 		for _, i := range p.staying {
 			m.reserve(&m.groups[i], at)
 		}
@@ -380,7 +385,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	}
 	for _, i := range p.staying {
 		g := &m.groups[i]
-		g.leave = leaving{cause: cause, to: c.node, why: why, voluntary: voluntary, timer: timer}
+		g.leave = l
 		m.reserve(g, c.node)
 	}
 	for _, i := range p.wanted {
@@ -476,7 +481,7 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 			continue // it was already available when dynamic node priority chose another
 		}
 		o, of := m.obstacle(members, k, situation{leaving: -1, fallback: true})
-		if o.bar == barApart || o.bar == barPartnerMoves {
+		if o.bar == barApart || o.bar == barPartnerMoves || o.bar == barUnready {
 			m.note(lead, "it does not fall back to "+m.nodes[k].name+", because "+m.sentence(of, &m.nodes[k], o))
 		}
 		if o.bar != barNone || m.anyMark(members, k) {

@@ -31,6 +31,8 @@ type model struct {
 	votes   *Votes // for explanations only; nil if not counted
 
 	lenient leniency
+	planner *Planner                        // nil in a prediction
+	unready func(group, node string) string // see unreadyFor
 
 	checks checks
 	pairs  pairs
@@ -48,6 +50,8 @@ type node struct {
 	spread int   // groups with startup OUDP, as planned
 	inSet  []int // by different-nodes set: the group that has the node, as planned; -1 for none
 	evac   bool  // must be evacuated, because it will give up its lease
+
+	stops []string // the suspended groups that it should stop now
 }
 
 // status is the condition of an exclusive group.
@@ -96,6 +100,8 @@ type group struct {
 	blocked bool      // waits for a parent or a start-after target that nobody brings online
 	paused  bool      // has stopped for another group's move, and is placed as if it still ran
 	awaits  bool      // waits to learn whether its conditions pass, or for a standby
+
+	onlyStops bool // suspended, but its node goes down
 }
 
 type membership struct{ set, tier int }
@@ -181,6 +187,7 @@ func (m *model) indexGroups() {
 		}
 		g.list = lists[from:len(lists):len(lists)]
 		g.nets = networks(d, hasIP)
+		liftSuspension(m, g)
 		m.locate(g)
 		m.lookAtRetry(g)
 	}

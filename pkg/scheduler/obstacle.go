@@ -35,6 +35,7 @@ const (
 	barApart
 	barPartnerMoves
 	barCopy
+	barUnready
 )
 
 // nodeBar returns why the node can take no group at all.
@@ -103,7 +104,7 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return n.name + " already runs a group with the startup policy OUDP"
 	case barHere:
 		return "it runs on " + n.name
-	case barCondition:
+	case barCondition, barUnready:
 		return o.other
 	case barCopy:
 		return replicas.Sentence(o.of, n.name)
@@ -122,6 +123,8 @@ type situation struct {
 	request  bool // the operator requested it, so marks count less
 	retry    bool // no node could take it before: likewise
 	displace bool // lower tiers may be displaced
+	healthy  bool // healthy members would stop for it, so the node must be ready
+	spares   bool // the node must be ready if a group there would be displaced
 	leaving  int  // a node that it must leave, or -1
 	picky    bool // conditions that are not required bar a node too, if they count for more than bears
 	bears    int
@@ -176,6 +179,11 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 	}
 	if s.startup && first.def.Startup == cluster.OnlineUsingDistribution && n.spread > 0 {
 		return obstacle{bar: barSpread}, first
+	}
+	if s.fallback || s.healthy || s.spares && m.displacedTier(members, k) >= 0 {
+		if why := unreadyFor(m, members, k); why != "" {
+			return obstacle{bar: barUnready, other: why}, first
+		}
 	}
 	if s.fallback {
 		if o := m.pairs.obstacle(members, k); o.bar != barNone {

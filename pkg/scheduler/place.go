@@ -394,6 +394,7 @@ type intent struct {
 	retry    bool // no node could take it before; marks count less, and no group is disturbed
 	alone    bool // only the most important member, because no node can take all
 	calm     bool // only unmarked nodes where it disturbs no other group
+	healthy  bool // some members run well where they are; calm and optional imply it
 	optional bool // only nodes that the members do not avoid
 	// than, unless nil, admits only nodes that fail a strict subset of these conditions and pass the rest.
 	than []finding
@@ -422,7 +423,7 @@ func (in *intent) wasDynamic() bool {
 
 // choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
-	s := situation{leaving: leaving, displace: in.displace, retry: in.retry}.betterThan(in.than)
+	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, healthy: in.calm || in.optional || in.healthy}.betterThan(in.than)
 	for _, bears := range m.checks.levels(members, in.lead.list) {
 		if s.picky && bears >= s.bears {
 			break
@@ -474,6 +475,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {
 		candidates = slices.Concat([]int{last}, candidates[:at], candidates[at+1:])
 	}
+	s.spares = true
 	c := m.pick(members, m.pairs.sharedLast(members, candidates), in, s)
 	if preferred && c.node == last {
 		c.why = m.nodes[last].name + " was its last primary"

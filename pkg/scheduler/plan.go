@@ -34,7 +34,7 @@ type Result struct {
 }
 
 // Plan returns the next steps for the state. All its decisions can be committed now. Steps that depend on them are
-// planned once their effects are in the state.
+// planned once their effects are in the state. It assumes that each cause will last; a leader uses a Planner.
 func Plan(v *state.State, now time.Time) Result {
 	if v == nil || v.Definition == nil {
 		return Result{}

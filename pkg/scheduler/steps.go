@@ -83,6 +83,10 @@ func (m *model) stopsBefore(g *group) string {
 }
 
 func (m *model) decideRelease(g *group, k int, inst *state.Instance, l *leaving) {
+	if g.onlyStops { // see SuspendedStops
+		m.nodes[k].stops = append(m.nodes[k].stops, g.def.Name)
+		return
+	}
 	to := ""
 	if l.to >= 0 {
 		to = m.nodes[l.to].name
@@ -151,7 +155,7 @@ func (m *model) concurrentBar(g *group, r int) string {
 		return "it is " + string(inst.State) + " there"
 	case g.st.Offline:
 		return wantsOffline
-	case g.st.Suspended:
+	case g.st.Suspended || g.onlyStops:
 		return "it is suspended"
 	case inst != nil && inst.State == state.Error && m.instanceInError(inst) != "":
 		return m.instanceInError(inst)

@@ -94,13 +94,24 @@ func (m *model) fits(ring, to []int) bool {
 
 // exchange lets the groups of a ring leave for their new nodes.
 func (m *model) exchange(ring, to []int) {
+	leaves, pass := make([]leaving, len(ring)), true
+	for x, i := range ring {
+		g, next := &m.groups[i], &m.groups[ring[(x+1)%len(ring)]]
+		leaves[x] = leaving{cause: state.CauseFallback, to: to[x], voluntary: true, timer: g.def.FallbackAt,
+			why: m.nodes[to[x]].name + " comes before " + m.nodes[g.holder].name + " in its list, and " + next.def.Name + " leaves it for a better node of its own"}
+		if slices.ContainsFunc(ring, func(j int) bool { return m.groups[j].def.FallbackAt != "" }) {
+			continue // a timer fires once, so the whole ring goes by it
+		}
+		pass = passGate(m, ring[x:x+1], &leaves[x]) && pass
+	}
+	if !pass {
+		return
+	}
 	for _, i := range ring {
 		m.unreserve(&m.groups[i], m.groups[i].holder)
 	}
 	for x, i := range ring {
-		g, next := &m.groups[i], &m.groups[ring[(x+1)%len(ring)]]
-		g.leave = leaving{cause: state.CauseFallback, to: to[x], voluntary: true, timer: g.def.FallbackAt,
-			why: m.nodes[to[x]].name + " comes before " + m.nodes[g.holder].name + " in its list, and " + next.def.Name + " leaves it for a better node of its own"}
-		m.reserve(g, to[x])
+		m.groups[i].leave = leaves[x]
+		m.reserve(&m.groups[i], to[x])
 	}
 }

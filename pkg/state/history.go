@@ -19,6 +19,7 @@ const (
 	EventNodeUpComplete               = "node_up_complete"
 	EventNodeDown                     = "node_down"
 	EventNodeDownComplete             = "node_down_complete"
+	EventNodeDownForced               = "node_down_forced" // a note: the stop includes suspended groups
 	EventNodeBoot                     = "node_boot"
 	EventNodeLost                     = "node_lost"
 	EventNodeFound                    = "node_found"

@@ -23,7 +23,7 @@ const leaf = "pkg/shorten"
 var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath"}
 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
-const parts = "pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
+const parts = "pkg/internal/gate pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
 // cliBase lists the packages that every clmgr command builds on.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
@@ -68,6 +68,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler/rework", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/measure", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/backoff", "pkg/cluster pkg/state"},
+	{"pkg/internal/gate", "pkg/lease pkg/state"},
 	{"pkg/scheduler/holdoff", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/proof", "pkg/cluster pkg/state"},
 	{"pkg/scheduler/record", "pkg/cluster pkg/state"},
@@ -77,7 +78,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/scheduler/decision", "pkg/state"},
 	{"pkg/scheduler/replicas", "pkg/cluster pkg/state pkg/state/copies pkg/scheduler/record"},
 	{"pkg/scheduler/services", "pkg/state"},
-	{"pkg/scheduler", "pkg/state/copies pkg/cluster pkg/lease pkg/state pkg/scheduler/..."},
+	{"pkg/scheduler", "pkg/internal/gate pkg/state/concern pkg/state/copies pkg/cluster pkg/lease pkg/state pkg/scheduler/..."},
 	{"pkg/leader", "pkg/cluster pkg/lease pkg/detector pkg/state pkg/scheduler"},
 
 	{layer, "Helpers: Small jobs that any layer may need"},
@@ -234,7 +235,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Programs"},
 	{"cmd/fence_powervs", "pkg/powervs"},
 	{"cmd/clworker", "pkg/worker/... pkg/host"},
-	{"cmd/clstrmgrd", "pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
+	{"cmd/clstrmgrd", "pkg/deadman pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
 	{"cmd/clmgr", "pkg/executor/promotable/standin pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
 	{"cmd/clstat", "pkg/api pkg/client pkg/verdict pkg/host"},
@@ -287,7 +288,7 @@ var importers = map[string][]string{
 var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	leaf, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
-	"pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
+	"pkg/internal/gate", "pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
 	"pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/authority",
 	"pkg/state/locks", "pkg/scheduler/decision", "pkg/scheduler/replicas", "pkg/scheduler/services",
 	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}

@@ -19,6 +19,7 @@ var larger = map[string]int{
 	"cmd/cllab":           5800,
 	"pkg/cluster":         4900,
 	"pkg/executor/linux":  6100,
+	"pkg/scheduler":       5000,
 	"pkg/scheduler.model": 145,
 	"pkg/state":           5900,
 	"pkg/state.tx":        145,

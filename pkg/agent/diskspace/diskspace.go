@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -176,6 +177,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 	dir := k.needs.Dir
 	var w watch
 	var kept reserve
+	var full gate.Spell
 	var told, tried lease.Instant
 	var note *state.Note // not yet recorded in the history
 	had := false         // whether there has ever been a reserve
@@ -202,7 +204,10 @@ func (k *Keeper) Keep(ctx context.Context) {
 			if note != nil && k.note(ctx, *note) {
 				note = nil
 			}
-			if w.is == Full && (tried == 0 || now.Sub(tried) >= tryAgain) {
+			// makeWay finds the refuge. The reserve lasts through the usual tolerance, but a long one could use it up.
+			harm := gate.Case{Holds: r.Level() == Full, Patience: min(gate.Patience(k.View(), ""), lease.DefaultTolerance), Refuge: true}
+			harm.Lasted = full.Observe(harm.Holds, now, harm.Patience)
+			if harm.Passes() && (tried == 0 || now.Sub(tried) >= tryAgain) {
 				k.makeWay(ctx)
 				tried = k.Now()
 			}

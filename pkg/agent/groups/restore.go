@@ -11,14 +11,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // What is done about a resource that is not as it must be (resourcewatch.go):
 //
-//   - An address, an export or a disk's device that is gone is put back, with one event. What cannot be put back for a while, or is taken
-//     away again and again, moves the group as an application does that has failed beyond its restarts.
+//   - An address, an export or a disk's device that is gone is put back, with one event. What cannot be put back, or is taken away
+//     again at once, moves the group if that passes package gate.
 //   - A file system that is gone is mounted again, and everything of the group that was acquired after it is stopped before and started
 //     after: an application goes on with files that it had open, and makes new ones in the empty directory below. Mounted under a running
 //     database that would split its data. When it is gone once more on this node the group moves.
@@ -32,12 +33,12 @@ const (
 	eventResourceRestored = "resource_restored"
 	eventAddressTaken     = "address_conflict"
 
-	restorePause   = 200 * time.Millisecond // between attempts to restore a resource
-	restoreLimit   = 5 * time.Second        // how long restoring may keep failing
-	exportLimit    = 30 * time.Second       // an export waits for its server, which may be restarting
-	restoresMany   = 5                      // this many within restoresWithin counts as repeated loss
-	restoresWithin = time.Minute
-	foreignPause   = time.Second // between probes of a group with stray resources here; stops back off
+	restorePause = 200 * time.Millisecond // between attempts to restore a resource
+	restoreLimit = 5 * time.Second        // how long restoring may keep failing
+	exportLimit  = 30 * time.Second       // an export waits for its server, which may be restarting
+	restoresMany = 5                      // this many in a row count as a lasting loss
+	restoreHolds = time.Second            // a resource that stays for this long ends the row
+	foreignPause = time.Second            // between probes of a group with stray resources here; stops back off
 )
 
 // A lossRecord records the remedies tried for the losses of one group at one generation, or of one persistent address.
@@ -62,8 +63,9 @@ const (
 )
 
 // remedyFor picks the remedy for all findings on one group that runs here. The string is the reason for doGiveUp.
-func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, string) {
-	limit, below := restoreLimit, -1
+// refuge is a node that is ready for the group, or "".
+func (b *lossRecord) remedyFor(list []Finding, now lease.Instant, patience time.Duration, refuge string) (remedy, string) {
+	limit, below := max(restoreLimit, patience), -1
 	for i, f := range list {
 		switch {
 		case f.Is == isUnusable:
@@ -73,14 +75,21 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, strin
 		case f.R.FileSystem != nil || f.R.All != nil || f.R.Mirror != nil:
 			below = i
 		case f.R.Export != nil:
-			limit = exportLimit
+			limit = max(limit, exportLimit)
 		}
 	}
 	gone := slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return f.Is != IsGone })
 	if now.Sub(b.retry) > restoreLimit {
 		b.since = 0 // those failures belong to an earlier loss
 	}
-	b.back = slices.DeleteFunc(b.back, func(t lease.Instant) bool { return now.Sub(t) > restoresWithin })
+	if len(b.back) > 0 && now.Sub(b.back[len(b.back)-1]) > restoreHolds {
+		b.back = nil
+	}
+	missing := gate.Case{Holds: b.since != 0, Lasted: now.Sub(b.since), Patience: limit, Refuge: refuge != ""}
+	removed := gate.Case{Holds: len(b.back) >= restoresMany, Patience: limit, Refuge: refuge != ""}
+	if removed.Holds {
+		removed.Lasted = now.Sub(b.back[0])
+	}
 	switch {
 	case len(gone) == 0:
 		return doNothing, ""
@@ -88,10 +97,11 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant) (remedy, strin
 		return doGiveUp, list[below].Why + " again after the group was restarted for it"
 	case below >= 0:
 		return doStartAnew, ""
-	case len(b.back) >= restoresMany:
-		return doGiveUp, fmt.Sprintf("%s, and was put back %d times within a minute; something on this node removes it", gone[0].Why, len(b.back))
-	case b.since != 0 && now.Sub(b.since) >= limit:
-		return doGiveUp, fmt.Sprintf("%s, and the cluster cannot put it back: %s", gone[0].Why, b.failed)
+	case removed.Passes():
+		return doGiveUp, fmt.Sprintf("%s, and was put back %d times in a row; something on this node removes it", gone[0].Why, len(b.back)) +
+			removed.Evidence(refuge)
+	case missing.Passes():
+		return doGiveUp, fmt.Sprintf("%s, and the cluster cannot put it back: %s", gone[0].Why, b.failed) + missing.Evidence(refuge)
 	case now < b.retry:
 		return doNothing, ""
 	}
@@ -201,7 +211,7 @@ func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding,
 		return
 	}
 	record := l.found.recordOf(name, i.Generation)
-	what, why := record.remedyFor(list, now)
+	what, why := record.remedyFor(list, now, gate.Patience(view, l.Name()), gate.Refuge(view, name, l.Name(), false))
 	switch what {
 	case doGiveUp:
 		l.Log().Error("a group keeps losing a resource; moving it away from this node", "group", name, "why", why)

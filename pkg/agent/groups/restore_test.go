@@ -24,9 +24,10 @@ var (
 // Depending on the loss, the resource is restored, the group is restarted, or the group leaves the node.
 func TestRemedies(t *testing.T) {
 	const second = lease.Instant(time.Second)
+	refuge := "n2"
 	ask := func(b *lossRecord, now lease.Instant, list ...Finding) remedy {
 		t.Helper()
-		what, why := b.remedyFor(list, now)
+		what, why := b.remedyFor(list, now, lease.DefaultTolerance, refuge)
 		if (what == doGiveUp) != (why != "") {
 			t.Errorf("remedy %d has the reason %q", what, why)
 		}
@@ -83,8 +84,16 @@ func TestRemedies(t *testing.T) {
 		now += second
 	}
 	is("too often", ask(board.recordOf("g", 7), now, gone(lostIP)), doGiveUp)
+	refuge = ""
+	is("no node is ready", ask(board.recordOf("g", 7), now, gone(lostIP)), doPutBack)
+	refuge = "n2"
 	is("the next generation", ask(board.recordOf("g", 8), now, gone(lostIP)), doPutBack)
-	is("not within a minute", ask(board.recordOf("g", 8), now.Add(restoresWithin), gone(lostIP)), doPutBack)
+	for range 4 * restoresMany {
+		is("an administrator reloads the network", ask(board.recordOf("g", 8), now, gone(lostIP)), doPutBack)
+		board.finish(restored{record: "g", generation: 8})
+		board.takeDone(now)
+		now += 2 * second
+	}
 }
 
 // One check proves most faults, but not the loss of a disk path, or of a persistent address that was never here. An

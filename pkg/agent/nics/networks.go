@@ -2,10 +2,12 @@ package nics
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // testReason is the reason given for a loss that a cluster test simulates.
@@ -18,6 +20,8 @@ type Networks struct {
 
 	lost  map[string]string        // network -> why it is lost here
 	tests map[string]lease.Instant // network -> end of its simulated loss
+
+	silent []concern.Concern // the losses that the probes found
 }
 
 // NetworkNeeds are the parts that Networks informs.
@@ -47,6 +51,12 @@ func (n *Networks) Changed(e Network) {
 		n.lost[e.Name] = e.Detail
 	}
 	n.needs.Volume.NetworksLost(len(n.lost))
+	n.silent = slices.DeleteFunc(n.silent, func(c concern.Concern) bool { return c.Object == e.Name })
+	if e.Silent {
+		n.silent = append(n.silent, concern.Concern{Code: concern.NetworkSilent, Class: "network", Object: e.Name, Quiet: true,
+			What: n.Name() + " has a link to network " + e.Name + ", but gets no answers", Why: e.Detail,
+			Advice: "Check the switch port and the VLAN of " + n.Name()})
+	}
 }
 
 // Pretend makes this node report a network as lost until the given time, for a test. Zero ends the simulation.
@@ -79,6 +89,8 @@ func (n *Networks) Report(view *state.State, now lease.Instant) {
 	if self == nil || inc == 0 || self.Dead != nil || view.Definition == nil {
 		return
 	}
+	n.silent = slices.DeleteFunc(n.silent, func(c concern.Concern) bool { return view.Definition.Network(c.Object) == nil })
+	n.Concerns.Raise("networks", concern.Tidy(n.silent))
 	for _, w := range view.Definition.Networks {
 		if why, down := n.Down(w.Name, now); down != self.NetworkDown(w.Name) {
 			word := "works again"

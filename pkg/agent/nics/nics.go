@@ -41,6 +41,8 @@ type Network struct {
 	Name   string
 	Up     bool
 	Detail string
+	// Silent means that the probes found the loss. They have waited for the tolerance already.
+	Silent bool
 }
 
 // A netWatcher tracks this node's interfaces in one goroutine, from the system's link state and the neighbours that
@@ -357,7 +359,7 @@ func (w *netWatcher) report(now lease.Instant) {
 			if len(detail) > 2 {
 				detail = detail[2:]
 			}
-			w.m.needs.Listener.Network(Network{Name: name, Up: up, Detail: detail})
+			w.m.needs.Listener.Network(Network{Name: name, Up: up, Detail: detail, Silent: !up && w.m.probes.lostBy(name) != lacksNothing})
 		}
 	}
 	for name := range w.failed {

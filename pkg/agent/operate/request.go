@@ -100,7 +100,31 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 	if r.Op == api.OpStart && r.Placement == api.PlacementHome {
 		return o.bringHome(ctx, who, r, reply)
 	}
+	if r.Op == api.OpStop && r.Force {
+		return reply, o.stopSuspended(ctx, r.Nodes)
+	}
 	return reply, nil
+}
+
+// stopSuspended tells the planner that the stop of these nodes (none means all) does not wait for suspended groups.
+func (o *Operations) stopSuspended(ctx context.Context, nodes []string) error {
+	view := o.View()
+	if len(nodes) == 0 {
+		nodes = view.NodeNames()
+	}
+	for _, node := range nodes {
+		for _, group := range view.GroupNames() {
+			if !view.Group(group).Suspended || !view.Instance(group, node).Held || view.Node(node).Services != state.ServicesStopping {
+				continue
+			}
+			_, err := o.Commit(ctx, &state.Command{Note: &state.Note{Event: state.EventNodeDownForced, Node: node, Group: group,
+				Sentence: "node " + node + " goes down, so the suspended group " + group + " is stopped. To start it again, run: clmgr resume resource_group " + group}})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // inOrder sorts interdependent groups into start order or stop order.

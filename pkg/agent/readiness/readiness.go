@@ -116,7 +116,8 @@ func (rd *Readiness) wait(ctx context.Context, view *state.State, pause time.Dur
 	before := rd.roles(view)
 	for ctx.Err() == nil {
 		news, now := rd.News(), rd.View()
-		changed := now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, rd.roles(now))
+		changed := now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, rd.roles(now)) ||
+			rd.ableSince(now) != rd.ableSince(view)
 		if !changed {
 			select {
 			case <-news:
@@ -131,6 +132,15 @@ func (rd *Readiness) wait(ctx context.Context, view *state.State, pause time.Dur
 			return
 		}
 	}
+}
+
+// ableSince changes when this node's services start or a network returns. A fallback may follow, and must not rely on
+// checks from before the maintenance.
+func (rd *Readiness) ableSince(view *state.State) uint64 {
+	if n := view.Node(rd.Name()); n != nil {
+		return n.AbleSince
+	}
+	return 0
 }
 
 // roles returns the state of each group on this node.

@@ -86,6 +86,7 @@ func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowRe
 		every = probeEvery
 	}
 	inputs, _ := bounded(ctx, m, name, quickLimit, func(ctx context.Context) string { return c.inputs(ctx, it) })
+	inputs += fmt.Sprint(m.ableSince(m.View()))
 	if inputs == last.inputs && !due(last.validated, every) {
 		return last
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
+	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -103,7 +104,7 @@ func (c *cut) follow() {
 	if r.vote == there {
 		c.giveVote(f.other, now)
 	}
-	c.bear(r.keep, tolerance, now)
+	c.bear(r.keep, tolerance, c.hasRefuge(f), now)
 }
 
 // notice detects whether the two nodes have lost each other. It is enough that one says so, because a cut may be
@@ -172,8 +173,18 @@ func (c *cut) order(in string, give func(voter.Proc)) (given bool) {
 	return given
 }
 
+// hasRefuge reports whether another node was ready for one of this node's groups when the log last arrived.
+func (c *cut) hasRefuge(f *diskFacts) bool {
+	for _, h := range f.held {
+		if gate.Refuge(c.View(), h.Group, c.Name(), true) != "" {
+			return true
+		}
+	}
+	return len(f.held) == 0
+}
+
 // bear decides whether this node still keeps its groups when it gets grants by mail.
-func (c *cut) bear(keep, tolerance time.Duration, now lease.Instant) {
+func (c *cut) bear(keep, tolerance time.Duration, refuge bool, now lease.Instant) {
 	from := lease.Instant(c.disk.lastNet.Load())
 	if c.since != 0 {
 		from = min(from, c.since) // the voter's host still gets grants for a while after the cut
@@ -184,5 +195,7 @@ func (c *cut) bear(keep, tolerance time.Duration, now lease.Instant) {
 	if lasted > tolerance && (pointless || c.mailLeader() == "") {
 		c.spared = now
 	}
-	c.bears = lasted < keep || c.spared > from && now.Sub(c.spared) < usual
+	// The other node may have been repaired since the cut, and this one would not learn of it.
+	harm := gate.Case{Holds: true, Lasted: lasted, Patience: keep, Refuge: refuge || lasted >= longPatience}
+	c.bears = !harm.Passes() || c.spared > from && now.Sub(c.spared) < usual
 }

@@ -83,8 +83,8 @@ func rule(own, other side, tolerance, soft time.Duration) ruling {
 		return ruling{keep: usual}
 	case own.unplugged() && other.unplugged():
 		return byGroups(own, other, long, long)
-	case own.unplugged(): // that is evidence, not mere silence
-		return ruling{vote: there, why: "this node has lost all its networks"}
+	case own.unplugged(): // the vote moves at once, which harms nothing; the link may be back in a moment
+		return ruling{vote: there, keep: usual, why: "this node has lost all its networks"}
 	case other.unplugged():
 		return ruling{vote: here, keep: long, why: "the other node has lost all its networks"}
 	case asking:

@@ -53,7 +53,7 @@ func TestVoteHostAndHandoverTiming(t *testing.T) {
 		{"the other node says nothing", node(holder, reached), side{}, stays, usual},
 		{"more networks win", node(holder, reached, missed), node(standby, reached, reached), there, usual},
 		{"a network without targets does not count", node(holder, missed, none), node(standby, reached, none), there, usual},
-		{"a pulled cable", unplugged(node(holder, none)), node(standby, none), there, 0},
+		{"a pulled cable", unplugged(node(holder, none)), node(standby, none), there, usual},
 		{"the other's pulled cable", node(holder, none), unplugged(node(standby, none)), here, longPatience},
 		{"a switch that boots", unplugged(node(holder, none)), unplugged(node(standby, none)), here, longPatience},
 		{"the same, before the other node has said so", unplugged(node(holder, none)), side{}, stays, usual},

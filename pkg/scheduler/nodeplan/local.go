@@ -37,6 +37,8 @@ type LocalView struct {
 	CaughtUp bool
 	// Groups holds the groups by name. A missing group has not been probed, and has the zero value.
 	Groups map[string]LocalGroup
+	// SuspendedStops is the result of scheduler.SuspendedStops.
+	SuspendedStops []string
 	// Now is the agent's own clock, for LocalGroup.Foreign and LocalGroup.Releases.
 	Now lease.Instant
 }
@@ -398,12 +400,14 @@ func (l *localPlan) held(name string, g LocalGroup, inst state.Instance) {
 		l.stop(name, g, inst, inst.Since, inst.Sentence)
 	case inst.State == state.Error:
 		l.heal(name, g, inst)
+	case l.view.CaughtUp && slices.Contains(l.view.SuspendedStops, name):
+		l.stop(name, g, inst, 0, "it is suspended, but this node goes down")
 	case leaving || l.view.Soft && l.runsHere(g):
 		l.stop(name, g, inst, 0, "the lease was not renewed in time")
 	case l.view.Isolated && (l.grant == nil || inst.Since <= l.grant.Applied) && (l.runsHere(g) || g.Busy == Idle && g.Seen == SeenStopped):
 		// This excludes groups assigned after that grant. In that case the node is no longer cut off, or is the leader,
 		// and merely lacks a newer grant. It would give such groups back as soon as they arrive.
-		l.stop(name, g, inst, 0, "this node is cut off from the networks, so it hands over its groups")
+		l.stop(name, g, inst, 0, "this node is cut off from the networks, so it hands over its groups; the cut has outlasted the tolerance")
 	case missing || reached && onlyStop && inst.Since <= l.grant.Applied:
 		l.stop(name, g, inst, 0, "the leader no longer grants it to this node")
 	case g.StartFailed == inst.Generation:

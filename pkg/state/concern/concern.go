@@ -1,7 +1,7 @@
 // Package concern holds the known failures that nodes report through the log, so that every node can show them: a
 // standby that could not take over, an overdue backup, a certificate close to expiry. Concerns are for operators. The
-// planner, the leases and the votes never read them; they can only make the leader refuse an operator's request. The
-// package is pure.
+// leases and the votes never read them. They can make the leader refuse an operator's request, and they count when a
+// healthy group would be stopped (package gate). The package is pure.
 package concern
 
 import (
@@ -30,6 +30,10 @@ type Concern struct {
 	Advice  string `json:"advice,omitempty"`
 	Command string `json:"command,omitempty"`
 }
+
+// NetworkSilent is the code for a network on which a node's probes have failed for the whole tolerance, while those of
+// another node were answered.
+const NetworkSilent = "network_silent"
 
 // Is reports whether both are about the same failure, even if its description has changed.
 func (c Concern) Is(other Concern) bool {
