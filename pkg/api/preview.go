@@ -51,6 +51,8 @@ type PreviewStep struct {
 	Group  string `json:"group"`
 	Node   string `json:"node"`
 	Reason string `json:"reason,omitempty"`
+	// Warnings name the processes that a stop would end, because they use the group's file systems.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // String says what happens: "stop app_rg on node1".

@@ -61,6 +61,7 @@ type Needs struct {
 	Clients     Clients
 	Admission   Admission
 	Adoption    Adoption
+	Mounts      Mounts
 }
 
 // Adoption takes over the groups that already run, before a start of cluster services goes to the leader.
@@ -123,6 +124,7 @@ func New(own *member.Member, needs Needs) *Operations {
 		op.Who.Node = from
 		return m.here(ctx, op), nil
 	})
+	member.Serve(own, rpcMountUsers, m.serveMountUsers)
 	return m
 }
 

@@ -55,6 +55,9 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	for _, d := range p.Decisions {
 		out.Steps = append(out.Steps, api.PreviewStep{Op: d.Op, Group: d.Group, Node: d.Node, Reason: d.Reason})
 	}
+	if out.Lacks == "" { // a viewer must not learn what other users run
+		o.addMountUsers(ctx, out.Steps)
+	}
 	for _, name := range view.GroupNames() {
 		g := api.PreviewGroup{Group: name, Before: places(view, name), After: places(p.After, name)}
 		if slices.Equal(g.Before, g.After) {

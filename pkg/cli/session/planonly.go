@@ -76,6 +76,9 @@ func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error
 func PrintPreview(s *Session, p api.Preview) {
 	for _, step := range p.Steps {
 		fmt.Fprintln(s.Out, "  "+console.Printable(step.String()))
+		for _, w := range step.Warnings {
+			fmt.Fprintln(s.Out, "    "+console.Printable(w))
+		}
 	}
 	for _, g := range p.Groups {
 		text := g.String()

@@ -377,6 +377,20 @@ func (x *FileSystems) users(ctx context.Context, r executor.Resource, point stri
 	return users, nil
 }
 
+// MountUsers implements executor.Unmounter.
+func (x *FileSystems) MountUsers(ctx context.Context, r executor.Resource) ([]executor.MountUser, error) {
+	d, err := x.find(ctx, r)
+	if err != nil || d.here == nil {
+		return nil, err
+	}
+	pids, err := x.users(ctx, r, r.FileSystem.MountPoint, false)
+	var out []executor.MountUser
+	for _, pid := range pids {
+		out = append(out, executor.MountUser{PID: pid, MountPoint: r.FileSystem.MountPoint})
+	}
+	return out, err
+}
+
 // holders describes why a mount is busy: processes, or users that fuser cannot see.
 func (x *FileSystems) holders(ctx context.Context, r executor.Resource, point string, users []int) string {
 	if len(users) > 0 {

@@ -651,6 +651,12 @@ func (x *FileSystems) signal(users []busy.User, sig syscall.Signal, done map[int
 		x.log.Warn("ending a process that keeps a file system busy", "mount_point", m.Point, "process", u.String(),
 			"signal", unix.SignalName(sig))
 		_ = syscall.Kill(u.PID, sig)
+		if sig == syscall.SIGTERM {
+			if u.NeedsHangUp() {
+				_ = syscall.Kill(u.PID, syscall.SIGHUP)
+			}
+			_ = syscall.Kill(u.PID, syscall.SIGCONT) // a stopped job handles no signal
+		}
 	}
 }
 

@@ -27,6 +27,25 @@ type User struct {
 
 func (u User) String() string { return fmt.Sprintf("%d (%s, %s %s)", u.PID, u.Command, u.How, u.What) }
 
+// NeedsHangUp reports whether the process behaves like an interactive shell, which survives SIGTERM. Other processes
+// get no SIGHUP, because it could cut their orderly end short.
+func (u User) NeedsHangUp() bool {
+	const terminal, ignored, caught = 4, 30, 31 // fields of proc_pid_stat(5), counted from the state
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", u.PID))
+	f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	if len(f) <= caught {
+		return false
+	}
+	is := func(field int, s unix.Signal) bool {
+		mask, _ := strconv.ParseUint(f[field], 10, 64)
+		return mask&(1<<(s-1)) != 0
+	}
+	// While a shell edits a line it may catch the signals that it otherwise ignores.
+	survives := func(s unix.Signal) bool { return is(ignored, s) || is(caught, s) }
+	return f[terminal] != "0" && is(ignored, unix.SIGTERM) ||
+		survives(unix.SIGTERM) && survives(unix.SIGTSTP) && survives(unix.SIGTTOU)
+}
+
 // usersOf lists the processes that hold the mount through their working directory, root, executable, or an open or
 // mapped file. It works like fuser(1), but without accessing the file system, which may hang.
 func usersOf(m mtab.Mount) ([]User, error) {
