@@ -252,6 +252,29 @@ func TestUnitsKeepDeadmanSafe(t *testing.T) {
 	}
 }
 
+func TestUnitsChangeNoOtherService(t *testing.T) {
+	paths, _ := filepath.Glob("systemd/holdfast*.*")
+	if len(paths) == 0 {
+		t.Fatal("no units")
+	}
+	// These stop other units, or switch a cgroup controller on for all of them.
+	harmful := regexp.MustCompile(`\.(Conflicts|Propagates.*|OnFailure|Delegate|(Startup)?(CPU(Weight|Shares|Quota|Accounting)|(Block)?IO(Weight|Accounting)|AllowedCPUs))$`)
+	for _, path := range paths {
+		for key := range unit(t, path) {
+			if harmful.MatchString(key) {
+				t.Errorf("%s has %s", path, key)
+			}
+		}
+	}
+}
+
+func TestDaemonWaitsForNoOtherService(t *testing.T) {
+	after := unit(t, "systemd/holdfast.service")["Unit.After"]
+	if !slices.Equal(after, []string{"holdfast-prerequisites.target holdfast-deadman.service"}) {
+		t.Errorf("a restart of the daemon may wait for %v", after)
+	}
+}
+
 func TestScriptsParse(t *testing.T) {
 	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "package/aix-selftest.sh",
 		"package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",
@@ -334,7 +357,7 @@ func TestInstallerWithEmulatedSRC(t *testing.T) {
 	did := read(t, calls)
 	for _, want := range []string{
 		"mkssys -s hfdeadman -p " + dir + "/cldeadman -a --backend halt --socket " + root + "/var/run/holdfast/deadman.sock -u 0 -S -n 15 -f 9 -R -Q -w 30 -E 0 ",
-		"mkssys -s clstrmgrES -p " + dir + "/clstrmgrd -a --config " + root + "/etc/holdfast/node.yaml -u 0 -S -n 15 -f 9 -R -Q -w 30 -E 10 ",
+		"mkssys -s clstrmgrES -p " + dir + "/clstrmgrd -a --config " + root + "/etc/holdfast/node.yaml --services-script " + dir + "/holdfast_shutdown -u 0 -S -n 15 -f 9 -R -Q -w 30 -E 10 ",
 		"mkitab -i rctcpip hfdeadman:2:once:/usr/bin/startsrc -s hfdeadman >/dev/null 2>&1", "mkitab -i hfdeadman holdfast:2:once:/usr/bin/startsrc -s clstrmgrES ",
 	} {
 		if !strings.Contains(did, want) {

@@ -18,7 +18,7 @@ START_ON_BOOT) echo "$ONBOOT" ;;
 STATE) echo "$STATE" ;;
 QUORUM) echo "$QUORUM: 1 of 3 voters alive" ;;
 ARMED) # not before the stop in the background has been noted, because the script then kills it
-    if grep -q '^clmgr offline' calls; then echo false; else echo true; fi ;;
+    if [ "$STATE" != NORMAL ] || grep -q '^clmgr offline' calls; then echo false; else echo true; fi ;;
 esac
 `
 
@@ -47,9 +47,10 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 		{name: "shutdown of a node that an operator has stopped", action: "shutdown", env: "STATE=OFFLINE"},
 		{name: "shutdown with groups left unmanaged", action: "shutdown", env: "STATE=UNMANAGED"},
 		{name: "shutdown without a quorum does not wait for one", action: "shutdown", env: "QUORUM=no", want: offline + " TIMEOUT=0", marked: true},
-		{name: "the daemon is stopped", action: "daemon-stop", env: "JOB=stop", want: "systemctl stop holdfast-services.service"},
+		{name: "the daemon is stopped", action: "daemon-stop", env: "JOB=stop", want: offline + " TIMEOUT=0", marked: true},
+		{name: "the daemon is stopped with the machine", action: "daemon-stop", env: "SYSTEM=stopping"},
 		{name: "the daemon is stopped while cluster services start", action: "daemon-stop", env: "UNIT=activating",
-			want: "systemctl stop holdfast-services.service\n" + offline},
+			want: "systemctl stop holdfast-services.service\n" + offline + " TIMEOUT=0", marked: true},
 		{name: "the daemon is restarted", action: "daemon-stop", env: "JOB=restart"},
 		{name: "shutdown without a cluster", action: "shutdown", env: "NODE="},
 	} {
@@ -104,12 +105,13 @@ func TestStartOfDaemonUndoesItsStop(t *testing.T) {
 			c := exec.Command(services, action)
 			c.Dir = dir
 			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
-				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "NODE=node1", "LATE=", "JOB="+w.job, "STATE="+w.state)
+				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "HOLDFAST_MARK="+filepath.Join(dir, "mark"),
+				"HOLDFAST_STARTING="+filepath.Join(dir, "starting"), "QUORUM=yes", "NODE=node1", "LATE=", "JOB="+w.job, "STATE="+w.state)
 			if out, err := c.CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v\n%s", action, err, out)
 			}
 		}
-		if n := strings.Count(read(t, calls), "systemctl start --no-block holdfast-services.service"); n != w.starts {
+		if n := strings.Count(read(t, calls), "clmgr online node node1"); n != w.starts {
 			t.Errorf("%s of a node that is %s: %d starts, want %d", w.job, w.state, n, w.starts)
 		}
 	}

@@ -2,17 +2,16 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
+	"path/filepath"
+	"reflect"
 	"runtime/debug"
 	"slices"
-	"syscall"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
@@ -63,6 +62,7 @@ func run(args []string, stderr io.Writer) int {
 	show := fs.Bool("version", false, "print the version and exit")
 	check := fs.Bool("check", false, "check this machine for everything that the daemon needs, report problems, and exit; the daemon may be running")
 	volume := fs.String("repository", "", "with --check: check this disk, which is to become the repository volume")
+	script := fs.String("services-script", "", "run `PROGRAM` with daemon-stop before SIGTERM ends the daemon, and with daemon-start after its start")
 	if err := fs.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			return exitOK
@@ -78,21 +78,60 @@ func run(args []string, stderr io.Writer) int {
 		return exitOK
 	}
 	node, err := loadNode(fs, file, *instance)
+	if !*check {
+		return runDaemon(launch{file: *file, node: node, script: servicesScript(*script)}, err, stderr)
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
 		return exitUsage
 	}
 	machine.UseSystem(node)
-	if *check {
-		return runCheck(node, *volume, os.Stdout)
+	return runCheck(node, *volume, os.Stdout)
+}
+
+// A launch is one attempt to start the daemon.
+type launch struct {
+	file   string
+	node   *config.Node
+	script servicesScript
+	// refusal is why the administrator's node file is not in use. file is then the last good copy.
+	refusal error
+	ready   bool
+}
+
+// runDaemon runs the daemon with its node file, or with the last good copy if that saves the node from a reset. unusable
+// is the error from reading the file.
+func runDaemon(l launch, unusable error, stderr io.Writer) int {
+	last, status := loadLastGood(l.file), exitUsage
+	if unusable == nil && last != nil {
+		if err := checkSameMember(last, l.node); err != nil && holdsGroups(last) {
+			unusable = err
+		}
 	}
-	log, err := openLog(node, "clstrmgr.debug", stderr)
-	if err != nil {
-		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
-		return exitError
+	if unusable != nil {
+		fmt.Fprintf(stderr, "clstrmgrd: %v\n", unusable)
+	} else {
+		unusable = l.serve(stderr)
+		if status = statusOf(unusable); unusable == nil || l.ready || status == exitFinal && reflect.DeepEqual(last, l.node) {
+			return status
+		}
 	}
-	defer log.flush(flushLimit)
-	return serve(*file, node, log)
+	if last == nil || !holdsGroups(last) {
+		return status
+	}
+	fmt.Fprintln(stderr, "clstrmgrd: this node holds groups, so the daemon runs with its previous settings")
+	l.file, l.node, l.refusal = lastGoodPath(l.file), last, unusable
+	return statusOf(l.serve(stderr))
+}
+
+func statusOf(err error) int {
+	switch {
+	case err == nil:
+		return exitOK
+	case agent.NeedsAdministrator(err):
+		return exitFinal
+	}
+	return exitError
 }
 
 // loadNode reads the node file that the flags name, and sets file to its path.
@@ -113,8 +152,22 @@ func loadNode(fs *flag.FlagSet, file *string, instance string) (node *config.Nod
 	return node, config.CheckNodeFile(*file)
 }
 
-func serve(file string, node *config.Node, log *logs) int {
-	stderr := log.stderr
+// serve runs the daemon to its end. It has printed the error that it returns.
+func (l *launch) serve(stderr io.Writer) error {
+	file, node := l.file, l.node
+	text, _ := os.ReadFile(file) // a missing file means the defaults, and so does an empty copy
+	machine.UseSystem(node)
+	log, err := openLog(node, "clstrmgr.debug", stderr)
+	if err != nil && l.refusal != nil { // no log is worth a reset
+		node.LogDir = filepath.Join(node.RunDir, "logs")
+		log, err = openLog(node, "clstrmgr.debug", stderr)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
+		return err
+	}
+	defer log.flush(flushLimit)
+	stderr = log.stderr
 	if node.Witness {
 		restrictWitness(log.Logger)
 	} else {
@@ -123,18 +176,27 @@ func serve(file string, node *config.Node, log *logs) int {
 		stayResident(log.Logger)
 		stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	ctx, stop := l.script.untilStopped(log.Logger)
 	defer stop()
 	release, err := agent.HoldMachine(node)
 	if err != nil {
 		log.Error("clstrmgrd cannot start", "error", err)
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
-		return exitError
+		return err
 	}
 	defer release()
 	a, err := agent.New(agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
-		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path,
-		Ready: func() { _, _ = daemon.SdNotify(false, daemon.SdNotifyReady) },
+		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal,
+		Ready: func() {
+			l.ready = true
+			if l.refusal == nil && !node.Witness {
+				if err := saveLastGood(file, text); err != nil {
+					log.Warn("cannot keep a copy of the node file, so a mistake in it would prevent a restart", "error", err)
+				}
+			}
+			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
+			go l.script.run(ctx, "daemon-start", log.Logger)
+		},
 		Exit: func(reason string) {
 			log.Error("the daemon ends immediately", "reason", reason)
 			fmt.Fprintf(stderr, "clstrmgrd: %s\n", reason)
@@ -147,12 +209,8 @@ func serve(file string, node *config.Node, log *logs) int {
 	if err != nil {
 		log.Error("clstrmgrd ends", "error", err)
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
-		if agent.NeedsAdministrator(err) {
-			return exitFinal
-		}
-		return exitError
 	}
-	return exitOK
+	return err
 }
 
 // stayResident locks the process in memory if it is permitted to.

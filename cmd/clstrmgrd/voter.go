@@ -34,6 +34,9 @@ func runVoter(args []string, stderr io.Writer) int {
 	}
 	var err error
 	if o.Node, err = config.LoadNode(*file); err != nil {
+		o.Node = loadLastGood(*file) // the file was changed under the running daemon
+	}
+	if o.Node == nil {
 		fmt.Fprintf(stderr, "clstrmgrd voter: %v\n", err)
 		return exitUsage
 	}

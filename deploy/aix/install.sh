@@ -303,7 +303,7 @@ define() {
     # The deadman first: it must be there before the daemon asks for it.
     subsystem hfdeadman holdfast "$BIN/cldeadman" "--backend halt --socket $RUN/deadman.sock" 0 "$LOG/log/cldeadman.out"
     # shellcheck disable=SC2086 # SYNONYM is two words, or none
-    subsystem $DAEMON $GROUP "$BIN/clstrmgrd" "--config $CONFIG/node.yaml" 10 "$LOG/log/clstrmgrd.out" $SYNONYM
+    subsystem $DAEMON $GROUP "$BIN/clstrmgrd" "--config $CONFIG/node.yaml --services-script $BIN/holdfast_shutdown" 10 "$LOG/log/clstrmgrd.out" $SYNONYM
     boot hfdeadman rctcpip "/usr/bin/startsrc -s hfdeadman"
     boot holdfast hfdeadman "/usr/bin/startsrc -s $DAEMON"
     boot hfresume holdfast "$BIN/holdfast_shutdown resume"
@@ -407,7 +407,12 @@ restart() {
     # A daemon that cannot start would cost the node its lease. Status 2 means that it refuses its node file.
     refusal=$("$BIN/clstrmgrd" --config "$CONFIG/node.yaml" --check 2>&1)
     [ $? != 2 ] || die "the new daemon would not start, so the old one still runs: $refusal"
-    stopsrc -s "$DAEMON" >/dev/null || die "stopsrc -s $DAEMON failed: the old daemon still runs"
+    # Without this mark the daemon hands its groups over.
+    { mkdir -p "$RUN" && touch "$RUN/restarting"; } || die "cannot write to $RUN: the old daemon still runs"
+    if ! stopsrc -s "$DAEMON" >/dev/null; then
+        rm -f "$RUN/restarting"
+        die "stopsrc -s $DAEMON failed: the old daemon still runs"
+    fi
     i=0
     while active "$DAEMON" && [ $i -lt 500 ]; do # without a pause: sleep knows whole seconds only
         i=$((i + 1))

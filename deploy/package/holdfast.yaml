@@ -28,6 +28,7 @@ contents:
   - {src: deploy/systemd/holdfast-deadman.service, dst: /usr/lib/systemd/system/holdfast-deadman.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-services.service, dst: /usr/lib/systemd/system/holdfast-services.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-shutdown.service, dst: /usr/lib/systemd/system/holdfast-shutdown.service, file_info: {mode: 0644}}
+  - {src: deploy/systemd/holdfast-prerequisites.target, dst: /usr/lib/systemd/system/holdfast-prerequisites.target, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-softdog.service, dst: /usr/lib/systemd/system/holdfast-softdog.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-snmp.service, dst: /usr/lib/systemd/system/holdfast-snmp.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/holdfast-witness@.service, dst: /usr/lib/systemd/system/holdfast-witness@.service, file_info: {mode: 0644}}

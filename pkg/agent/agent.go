@@ -97,6 +97,8 @@ type Options struct {
 	// Inspect collects this node's facts for a verification.
 	Inspect func(context.Context, collect.Options) *verify.Facts
 	Exit    func(reason string)
+	// NodeFileRefusal, if set, is why Node holds the previous daemon's settings and not those of the node file.
+	NodeFileRefusal error
 	// NodeFile is the path of the node file, for the repository voter's process.
 	NodeFile     string
 	StartVoter   func(context.Context, VoterOptions) (VoterProc, error)

@@ -20,7 +20,7 @@ func (a *Agent) auditLog() *slog.Logger { return a.host.AuditLog() }
 
 // openInspection wires up package inspect.
 func (m *member) openInspection() {
-	m.Concerns.Raise("node_file", inspect.NodeFileConcerns(m.opt.Node, m.Name()))
+	m.Concerns.Raise("node_file", append(inspect.NodeFileConcerns(m.opt.Node, m.Name()), inspect.RefusedNodeFile(m.opt.NodeFileRefusal, m.Name())...))
 	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),
 		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: m.opt.dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
 		Fencing: m.fencing, Watchdog: m.watchdog, Board: m.shown, Daemon: m.a, Rings: &m.rings, Log: &m.raft, Links: &m.links}

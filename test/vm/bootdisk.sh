@@ -33,7 +33,7 @@ configure() {
   local units=etc/systemd/system i
   install -m 755 "$HERE"/../../bin/{clstrmgrd,clworker,cldeadman} usr/sbin
   install -m 755 "$HERE/../../bin/clmgr" "$VMLAB/vmagent" usr/bin
-  install -m 644 "$HERE"/../../deploy/systemd/holdfast{,-deadman}.service $units
+  install -m 644 "$HERE"/../../deploy/systemd/holdfast{.service,-deadman.service,-prerequisites.target} $units
   mkdir -p etc/holdfast
   echo "name: n$N" >etc/holdfast/node.yaml
   echo "n$N" >etc/hostname

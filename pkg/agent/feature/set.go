@@ -38,7 +38,7 @@ func Open(features []Feature, env Env) *Set {
 func restartCommand(n *config.Node) string {
 	switch {
 	case n.OnAIX():
-		return "stopsrc -s clstrmgrES; until startsrc -s clstrmgrES; do sleep 1; done"
+		return "touch /var/run/holdfast/restarting; stopsrc -s clstrmgrES; until startsrc -s clstrmgrES; do sleep 1; done"
 	case n.Instance() != "":
 		return "systemctl restart holdfast-witness@" + n.Instance()
 	}
