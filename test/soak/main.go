@@ -31,6 +31,8 @@ type options struct {
 	bin, units    string
 	logs, subnet  string
 	printCommands bool
+	quiet         bool
+	limit         int // of operations in the quiet mode
 	withWitness   bool
 	released      bool // the programs know neither witnesses nor conditions
 }
@@ -48,12 +50,14 @@ func main() {
 	flag.IntVar(&o.nodes, "nodes", 0, "2 or 3 (default: 2 for an even seed, 3 for an odd one)")
 	flag.BoolVar(&o.withWitness, "witness", false, "two nodes have a witness, and no repository disk (default: if the seed is a multiple of 4)")
 	flag.IntVar(&o.from, "from", 1, "the first round")
-	flag.StringVar(&o.steps, "steps", "", "use only these kinds of steps, with commas between them: "+strings.Join(stepNames(), ", "))
+	flag.StringVar(&o.steps, "steps", "", "use only these kinds of steps, with commas between them: "+strings.Join(stepNames(allSteps), ", "))
 	flag.StringVar(&o.bin, "bin", "bin", "the directory of the programs under test")
 	flag.StringVar(&o.units, "units", "deploy/systemd", "the directory of their units")
 	flag.StringVar(&o.logs, "logs", os.TempDir(), "where a failure leaves a directory with the machines' logs")
 	flag.StringVar(&o.subnet, "subnet", "10.97.1", "the machines' network, which the host does not see")
 	flag.BoolVar(&o.printCommands, "v", false, "print what the commands print")
+	flag.BoolVar(&o.quiet, "quiet", false, "only routine, with the default profile. Its steps are: "+strings.Join(stepNames(routineSteps), ", "))
+	flag.IntVar(&o.limit, "operations", 0, "with -quiet: end after this many operations")
 	flag.Parse()
 	if o.nodes == 0 {
 		o.nodes = 2 + int(o.seed%2)

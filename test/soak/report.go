@@ -31,6 +31,9 @@ func (s *soak) report(cause error) {
 	if len(s.nodes) == 2 {
 		again += fmt.Sprintf(" WITNESS=%t", s.withWitness)
 	}
+	if s.quiet {
+		again += " QUIET=yes"
+	}
 	if s.steps != "" {
 		again += " STEPS=" + s.steps
 	}

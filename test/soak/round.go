@@ -199,17 +199,10 @@ func (r *round) judged(what string, untouchable []string, watch time.Duration, d
 		do()
 		return
 	}
-	describe := func() map[string]string {
-		all := map[string]string{}
-		for name, p := range r.pids() {
-			all[name] = fmt.Sprintf("%d on %s", p.pid, p.node)
-		}
-		return all
-	}
-	before := describe()
+	before := r.processNames()
 	output := do()
 	r.pause(watch)
-	r.judge.Operated(judge.Operation{What: what, Output: output, Before: before, After: describe(), Untouchable: untouchable})
+	r.judge.Operated(judge.Operation{What: what, Output: output, Before: before, After: r.processNames(), Untouchable: untouchable})
 	r.operations++
 	if !r.faulty {
 		r.judge.Expect(r.now(), fmt.Sprintf("%q", what))

@@ -40,7 +40,9 @@ install -D -t "$1/usr/bin" "$2/clmgr"
 install -D -t "$1/usr/lib/holdfast" "$3/holdfast-services"
 install -m 644 -t "$1/usr/lib/systemd/system" "$3"/holdfast.service "$3"/holdfast-deadman.service "$3"/holdfast-shutdown.service
 [ ! -e "$3/holdfast-witness@.service" ] || install -m 644 -t "$1/usr/lib/systemd/system" "$3/holdfast-witness@.service"
+[ ! -e "$3/holdfast-prerequisites.target" ] || install -m 644 -t "$1/usr/lib/systemd/system" "$3/holdfast-prerequisites.target"
 install -D -m 644 "$3/session.conf" "$1/usr/lib/systemd/system/session-.scope.d/50-holdfast.conf"
+[ ! -e "$3/../package/postinstall" ] || install "$3/../package/postinstall" "$1/opt/soak"
 for name in web db shop; do install "$4" "$1/opt/soak/$name"; done
 chmod -R u=rwX,go=rX "$1"
 chmod 755 "$1"/opt/soak/*`
@@ -84,7 +86,6 @@ func (s *soak) install() error {
 func (s *soak) address(host int) string { return fmt.Sprintf("%s.%d", s.subnet, host) }
 
 const clusterFile = `name: soak
-settings: {profile: careful}
 networks: [lan]
 file_systems:
   - {name: db_fs, device: /dev/disk/by-id/wwn-db, mount_point: /srv/db, type: ext4}
@@ -100,7 +101,11 @@ application_controllers:
 `
 
 func (s *soak) definition() string {
-	text := clusterFile + "nodes:\n"
+	text := clusterFile
+	if !s.quiet {
+		text += "settings: {profile: careful}\n"
+	}
+	text += "nodes:\n"
 	for _, n := range s.nodes {
 		text += fmt.Sprintf("  - {name: %s, addresses: {lan: %s/24}}\n", n.Name, n.Address())
 	}

@@ -87,7 +87,10 @@ func (s *soak) run(kinds []step) error {
 	}
 	s.settle()
 	end := time.Now().Add(s.length)
-	for number := s.from; s.ctx.Err() == nil && time.Now().Before(end); number++ {
+	if s.quiet {
+		s.playQuietly(kinds, end)
+	}
+	for number := s.from; !s.quiet && s.ctx.Err() == nil && time.Now().Before(end); number++ {
 		s.newRound(number).play(kinds)
 		s.rounds++
 	}

@@ -40,9 +40,9 @@ var allSteps = []step{
 	{"break-standby", 2, (*round).breakStandby, false},
 }
 
-func stepNames() []string {
+func stepNames(steps []step) []string {
 	var names []string
-	for _, s := range allSteps {
+	for _, s := range steps {
 		names = append(names, s.name)
 	}
 	return names
@@ -53,19 +53,23 @@ func chooseSteps(o options) ([]step, error) {
 	impossible := func(s step) bool {
 		return s.name == "lose-witness" && !o.withWitness || strings.HasPrefix(s.name, "check-") && o.released
 	}
+	known := allSteps
+	if o.quiet {
+		known = routineSteps
+	}
 	if o.steps == "" {
-		return slices.DeleteFunc(slices.Clone(allSteps), impossible), nil
+		return slices.DeleteFunc(slices.Clone(known), impossible), nil
 	}
 	var chosen []step
 	for name := range strings.SplitSeq(o.steps, ",") {
-		i := slices.Index(stepNames(), name)
+		i := slices.Index(stepNames(known), name)
 		if i < 0 {
-			return nil, fmt.Errorf("there is no step %q; the steps are %s", name, strings.Join(stepNames(), ", "))
+			return nil, fmt.Errorf("there is no step %q; the steps are %s", name, strings.Join(stepNames(known), ", "))
 		}
-		if impossible(allSteps[i]) {
+		if impossible(known[i]) {
 			return nil, fmt.Errorf("the step %s needs a witness or conditions, which this cluster lacks", name)
 		}
-		chosen = append(chosen, allSteps[i])
+		chosen = append(chosen, known[i])
 	}
 	return chosen, nil
 }

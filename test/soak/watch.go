@@ -137,3 +137,12 @@ func (s *soak) pids() map[string]process {
 	}
 	return all
 }
+
+// processNames identifies the process of each service for the judge.
+func (s *soak) processNames() map[string]string {
+	all := map[string]string{}
+	for name, p := range s.pids() {
+		all[name] = fmt.Sprintf("%d on %s", p.pid, p.node)
+	}
+	return all
+}

@@ -1,4 +1,4 @@
-// Package judge decides whether a cluster has kept the four rules of the soak. Its input is timestamped observations
+// Package judge decides whether a cluster has kept the rules of the soak. Its input is timestamped observations
 // from outside. It has no clock and no I/O, and imports nothing from the product.
 package judge
 
@@ -18,6 +18,7 @@ const (
 	AllIsWell Rule = `"All is well" is true`
 	NoHarm    Rule = "what the plan does not stop keeps running"
 	Returns   Rule = "after the repairs the service returns without an operator"
+	Routine   Rule = "routine changes no process and resets no node"
 )
 
 // The time limits for the cluster. They are generous, because the soak is not about speed. No overlap is allowed,

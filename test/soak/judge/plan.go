@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -33,6 +34,20 @@ func (j *Judge) Operated(o Operation) {
 			j.find(NoHarm, "%s is suspended, but after %q its process is %s and not %s", name, o.What, after, before)
 		} else if !stops(o.Output, name) {
 			j.find(NoHarm, "no plan stops %s, but after %q its process is %s and not %s", name, o.What, after, before)
+		}
+	}
+}
+
+// LeftAlone records the processes at the beginning of the quiet mode and now, and the nodes that were reset.
+func (j *Judge) LeftAlone(first, now map[string]string, reset []string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, node := range reset {
+		j.find(Routine, "%s was reset", node)
+	}
+	for _, name := range slices.Sorted(maps.Keys(first)) {
+		if now[name] != first[name] {
+			j.find(Routine, "the process of %s is %s and not %s", name, cmp.Or(now[name], "none"), first[name])
 		}
 	}
 }
