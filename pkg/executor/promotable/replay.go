@@ -63,8 +63,11 @@ func (a app) awaitReplay(ctx context.Context, v replica.View, s postgres.Server)
 			return end, nil
 		case next == end.At && still >= lagLimit:
 			return end, fmt.Errorf("it has received WAL up to %s, but its files end at %s", now.Received, end.At)
+		case now.Received.Whole() == end.At && still >= lagLimit: // it has confirmed no more, and rejects the next record
+			return end, nil
 		case still >= nudge:
 			nudge *= 4
+			a.log.Info("the promotion waits for the replay", "application", a.r.Name, "replayed", end, "received", now.Received, "next", next)
 			if err := a.freeReplay(ctx, s, now); err != nil {
 				return end, err
 			}

@@ -122,7 +122,8 @@ func (w WAL) Scan(from LSN, more func(Record) bool) (end LSN, err error) {
 // A walReader returns io.EOF for whatever is not a valid record, as the server's recovery ends there too.
 type walReader struct {
 	WAL
-	at, previous LSN // the next byte, and the beginning of the last record
+	at, previous LSN  // the next byte, and the beginning of the last record
+	unlinked     bool // the first record is taken as it is
 
 	file           *os.File
 	buffer         []byte
@@ -139,9 +140,9 @@ func (r *walReader) next() (Record, error) {
 		return Record{}, err
 	}
 	size, previous := LSN(binary.NativeEndian.Uint32(header)), LSN(binary.NativeEndian.Uint64(header[8:]))
-	// A standby writes into recycled files, so the rest of its last page has valid records of an older file.
-	linked := previous == r.previous || r.previous == 0 && previous < begin && (opensPage || begin-previous <= r.segment)
-	if size < recordHeader || !linked {
+	// After the end of the WAL, a page can have valid records from a recycled file or from another page.
+	if size < recordHeader || previous >= begin || r.previous != 0 && previous != r.previous ||
+		r.previous == 0 && !opensPage && !r.unlinked && !r.precedes(previous, begin) {
 		return Record{}, io.EOF
 	}
 	var sum uint32
@@ -159,6 +160,20 @@ func (r *walReader) next() (Record, error) {
 	}
 	r.previous, r.at = begin, (r.at+unit-1)/unit*unit
 	return Record{r.at, manager == ofTransaction && slices.Contains([]byte{commit, prepare, commitPrepared}, kind&0x70)}, nil
+}
+
+// precedes reports whether the record at previous ends where the next begins. If its file is gone, it must at least be
+// nearer than any record of a recycled file.
+func (w WAL) precedes(previous, begin LSN) bool {
+	r := walReader{WAL: w, at: previous, buffer: make([]byte, w.page), unlinked: true}
+	defer func() { r.file.Close() }()
+	if _, err := r.next(); err != nil {
+		return r.file == nil && begin-previous <= w.segment
+	}
+	if r.at%r.page == 0 {
+		r.skipHeader()
+	}
+	return r.at == begin
 }
 
 func (r *walReader) skipHeader() {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -103,6 +104,22 @@ func TestRealServer(t *testing.T) {
 		}
 		if got, err := s.Dir().LastCommit(first); err != nil || got.Timeline != 2 || got.At <= second+2500000 || got.At > last {
 			t.Errorf("the last commit is at %v (%v), want %s", got, err, last)
+		}
+	})
+
+	t.Run("an old record after the end does not count", func(t *testing.T) {
+		all := func(Record) bool { return true }
+		end, _ := wal.Scan(last, all)
+		old, _ := wal.Scan(first, func(Record) bool { return false })
+		name := func(at LSN) string { return s.Dir().file(fmt.Sprintf("pg_wal/00000002%016X", uint64(at/wal.segment))) }
+		for _, r := range [][2]LSN{{first, old}, {s.Dir().LastCheckpoint(), end}} {
+			from, _ := os.ReadFile(name(r[0]))
+			to, _ := os.ReadFile(name(end))
+			copy(to[end%wal.segment:], from[r[0]%wal.segment:][:r[1]-r[0]])
+			write(t, name(end), string(to))
+			if got, err := wal.Scan(end, all); err != nil || got != end {
+				t.Errorf("with the record from %s, the WAL ends at %s instead of %s: %v", r[0], got, end, err)
+			}
 		}
 	})
 
