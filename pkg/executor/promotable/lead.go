@@ -75,10 +75,9 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 			answers <- struct{}{}
 		}
 	})
-	survey := surveyor{app: l.app}
 	repeat(surveyEvery, func() {
 		if l.serves(ctx) && l.readServer(ctx) == nil {
-			survey.run(ctx, *l.current.Load())
+			l.survey(ctx, *l.current.Load())
 			l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
 		}
 	})

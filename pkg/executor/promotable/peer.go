@@ -41,7 +41,13 @@ func (x *Applications) Describe(ctx context.Context, r executor.Resource) (json.
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(description{Reception: now, System: a.dir.SystemID(), Lineage: s.Lineage(), Profile: a.profile.Load()})
+	d := description{Reception: now, System: a.dir.SystemID(), Lineage: s.Lineage(), Profile: a.profile.Load()}
+	if d.Profile == nil { // it has just started, or is suspended
+		if profile, err := s.Profile(ctx); err == nil {
+			d.Profile = &profile
+		}
+	}
+	return json.Marshal(d)
 }
 
 func (a app) descriptionOf(ctx context.Context, node string) (d description, err error) {
@@ -108,6 +114,9 @@ func (a app) prove(ctx context.Context, node string) error {
 		if err := a.callMethod(ctx, "caught-up", node); err != nil {
 			return err
 		}
+	}
+	for range 2 { // otherwise all would seem well until the next surveys
+		a.survey(ctx, s)
 	}
 	a.watch.with(func(*ledger) { b.proven = true })
 	if _, still, err := a.soundBond(ctx, s, node); err != nil || still != b {

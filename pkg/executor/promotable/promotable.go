@@ -82,6 +82,7 @@ type instance struct {
 	watch   watch
 
 	primaryRisks, standbyRisks findings
+	suspected                  suspicions
 }
 
 // An app is an application during one call.

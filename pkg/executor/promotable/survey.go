@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
@@ -14,20 +15,33 @@ import (
 
 const surveyEvery = 2 * time.Second
 
-// A surveyor compares the primary with what the standbys' own nodes report.
-type surveyor struct {
-	app
-	suspected []replica.Risk // by the last run
+// suspicions are the findings of the last survey.
+type suspicions struct {
+	mu    sync.Mutex
+	risks []replica.Risk
 }
 
-func (y *surveyor) run(ctx context.Context, s postgres.Server) {
+// confirm returns those of the risks that the last survey has found too. An administrator changes one node after the
+// other, and a standby that connects anew has two connections for a moment.
+func (s *suspicions) confirm(found []replica.Risk) []replica.Risk {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	lasting := slices.DeleteFunc(slices.Clone(found), func(r replica.Risk) bool {
+		return !slices.ContainsFunc(s.risks, func(old replica.Risk) bool { return old.Code == r.Code })
+	})
+	s.risks = found
+	return lasting
+}
+
+// survey compares the primary with what the standbys' own nodes report.
+func (a app) survey(ctx context.Context, s postgres.Server) {
 	own, err := s.Profile(ctx)
 	if err != nil { // the application's monitor reports a server that cannot be asked
 		return
 	}
-	v := y.view()
+	v := a.view()
 	var seen postgres.Replication
-	y.watch.with(func(l *ledger) { seen = l.seen })
+	a.watch.with(func(l *ledger) { seen = l.seen })
 	found := slices.Concat(configurationRisk(own), primaryProfileRisks(s.Layout, own))
 	if err := s.FitSlots(ctx, v.Nodes); err != nil {
 		found = append(found, replica.Risk{Code: "slot_failed", What: "cannot create its standbys' replication slots", Why: err.Error(),
@@ -41,32 +55,29 @@ func (y *surveyor) run(ctx context.Context, s postgres.Server) {
 		if !slices.Contains(v.Alive, node) {
 			continue
 		}
-		d, err := y.descriptionOf(ctx, node)
+		d, err := a.descriptionOf(ctx, node)
 		if err != nil { // that node reports it, or is about to be called silent
 			continue
 		}
 		if len(senders) == 1 && senders[0].Streams() {
-			found = append(found, y.doubt(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
+			found = append(found, a.doubt(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
 		}
 		if d.Profile != nil {
 			found = slices.Concat(found, differenceRisk(node, own, *d.Profile), slotRisks(node, foreignSlots(s.Layout, v, seen, own), own, *d.Profile))
 		}
 	}
-	// An administrator changes one node after the other, and a standby that connects anew has two connections for a moment.
-	lasting := slices.DeleteFunc(slices.Clone(found), func(r replica.Risk) bool {
-		return !slices.ContainsFunc(y.suspected, func(old replica.Risk) bool { return old.What == r.What })
-	})
-	y.suspected = found
-	y.primaryRisks.set(ofSurvey, lasting...)
+	if ctx.Err() == nil {
+		a.primaryRisks.set(ofSurvey, a.suspected.confirm(found)...)
+	}
 }
 
 // doubt breaks the bond of a node whose own report contradicts the primary. If this node has lost its network, that
 // explains it, and the copy must stay current in order to take over.
-func (y *surveyor) doubt(node string, sender postgres.Sender, why string) []replica.Risk {
-	if why == "" || y.view().Isolated {
+func (a app) doubt(node string, sender postgres.Sender, why string) []replica.Risk {
+	if why == "" || a.view().Isolated {
 		return nil
 	}
-	y.watch.with(func(l *ledger) {
+	a.watch.with(func(l *ledger) {
 		if b := l.bonds[node]; b != nil && b.proven && b.sender.PID == sender.PID && exists(sender.PID) {
 			b.broken = cmp.Or(b.broken, why)
 		}
