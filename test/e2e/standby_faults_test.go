@@ -93,7 +93,7 @@ func TestStandbyFaults(t *testing.T) {
 	for done, seed := 0, *faultSeed; done < *mistakeCount; done, seed = done+mistakesPerLab, seed+1 {
 		t.Run(fmt.Sprint("mistakes,seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			r := beginFaults(t, seed, setup{profile: "default", fence: true}, nil)
+			r := beginFaults(t, seed, setup{fence: true, noWatch: true}, nil)
 			for range min(mistakesPerLab, *mistakeCount-done) {
 				r.blunder()
 			}

@@ -19,11 +19,14 @@ func (w standbyLab) awaitCode(code string, shown bool) {
 	})
 }
 
-// The start options override one of the settings that the cluster owns, so only the positions protect the rows.
+// On node2 the start options override one of the settings that the cluster owns, so only the positions protect the rows.
 func TestPositionsKeepRowsWithoutOwnedSettings(t *testing.T) {
 	t.Parallel()
 	long(t)
-	w := beginStandbys(t, "pgsql", setup{fence: true}, `start_opt: "-c recovery_target_name=early"`)
+	w := beginStandbys(t, "pgsql", setup{fence: true}, `start_opt: "-c recovery_target_name=$(cat `+standbyData+`.target 2>/dev/null)"`)
+	w.tamper("node2", "echo early >../main.target; pg_ctl -D . stop")
+	w.hasRows("node2", "pg_settings where name = 'recovery_target_name' and setting = 'early'", "1")
+	w.current(2)
 	w.sql("create table t as select 1 n")
 	w.sql("select pg_create_restore_point('early')")
 	w.sql("insert into t values (2)")
