@@ -174,7 +174,14 @@ func (c *cut) order(in string, give func(voter.Proc)) (given bool) {
 }
 
 // hasRefuge reports whether another node was ready for one of this node's groups when the log last arrived.
+// What the log said about a leader that has booted since does not count against it.
 func (c *cut) hasRefuge(f *diskFacts) bool {
+	leader := c.mailLeader()
+	if b, seen := c.disk.beatOf(leader); seen {
+		if n := c.View().Node(leader); n == nil || n.Incarnation != b.beat.Incarnation {
+			return true
+		}
+	}
 	for _, h := range f.held {
 		if gate.Refuge(c.View(), h.Group, c.Name(), true) != "" {
 			return true

@@ -41,7 +41,7 @@ func Patience(v *state.State, node string) time.Duration {
 }
 
 // Refuge returns a node other than from that is ready for the group as far as the log knows, or "". It serves a node
-// that must decide without the planner. If that node is cut off, the silence of the others says nothing against them.
+// that must decide without the planner. If that node is cut off, the log's news of the others' networks is too old.
 func Refuge(v *state.State, group, from string, cutOff bool) string {
 	if v.Definition == nil || v.Definition.Group(group) == nil {
 		return ""
@@ -53,7 +53,7 @@ func Refuge(v *state.State, group, from string, cutOff bool) string {
 			continue
 		}
 		if (n.Services == state.ServicesOn || n.Services == state.ServicesManual) && n.Quarantined == "" && unready(group, name) == "" &&
-			!slices.ContainsFunc(v.Definition.NetworksOf(g), n.NetworkDown) {
+			(cutOff || !slices.ContainsFunc(v.Definition.NetworksOf(g), n.NetworkDown)) {
 			return name
 		}
 	}
