@@ -14,4 +14,10 @@
 // accepted the commit). An earlier instant may replace that commit: the last at which any voter of a majority that is
 // already in the new term can have confirmed an older one (Grantor.T0). Two clocks whose rates differ by at most Rho
 // measure these two intervals, which gives Expiry.
+//
+// Why a late grant changes nothing of this. The leader relies only on the sum: the watchdog has fired by
+// t_req + A + p + W. For a grant that is older than A the deadman moves k whole seconds (Lateness) from one term to
+// another: it pets before t_req + A + k + p, under the same absolute timer, with the timeout W - k. A device that counts
+// its timeout twice fires even earlier. L_soft and L_hard count from t_req, however long the grant travelled. So the
+// Armed fact and the proof stay as they are, and a leader need not know whether a deadman takes late grants.
 package lease

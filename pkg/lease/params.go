@@ -15,7 +15,7 @@ type Params struct {
 	Watchdog time.Duration // W: the watchdog's timeout; the value in force is read back from the device
 	Hard     time.Duration // L_hard: from t_req, without a newer grant, until the deadman resets the node
 	Soft     time.Duration // L_soft: from t_req, without a newer grant, until the agent releases its groups in order
-	MaxAge   time.Duration // A: a grant older than this, by the deadman's clock, is thrown away
+	MaxAge   time.Duration // A: a grant older than this, by the deadman's clock, pets with a shorter timeout
 	Residue  time.Duration // R: from the watchdog's firing to the last side effect of the node
 	Margin   time.Duration // p: the absolute timer's margin after t_req + A
 	Renew    time.Duration // interval between lease requests

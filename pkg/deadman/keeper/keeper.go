@@ -4,8 +4,8 @@
 // It is a state machine without I/O, clocks, goroutines or randomness. The surrounding process reads the clocks,
 // generates nonces, talks to the device and does what Next says. Driven that way, the keeper guarantees that no pet
 // under a lease starts after t_req + A + p of a grant that this same keeper requested over its newest agent connection.
-// It does not guarantee that the process survives to pet. It allocates nothing after New, and is not safe for
-// concurrent use.
+// A pet for a late grant may start as much later as its timeout is shorter. The keeper does not guarantee that the
+// process survives to pet. It allocates nothing after New, and is not safe for concurrent use.
 package keeper
 
 import (
@@ -61,7 +61,7 @@ type Options struct {
 }
 
 const (
-	openNonces = 64                    // requests whose answer may still come
+	openNonces = 1024                  // requests whose answer may still come
 	outSize    = 64                    // frames that wait for the process to send them
 	minAsk     = 20 * time.Millisecond // minimum time between requests, however often the agent asks
 	maxFree    = time.Second           // longest interval between pets outside a lease; a quarter of the timeout if that is less
@@ -78,6 +78,7 @@ type pending struct {
 	due  bool
 	seq  uint32
 	kill lease.Instant
+	late time.Duration // see lease.Lateness
 }
 
 // A Keeper is the state machine.
@@ -93,8 +94,14 @@ type Keeper struct {
 	isStaged   bool
 	stagedSeq  uint32
 	stagedConn uint64
-	watchdog   time.Duration // in force
-	asked      time.Duration // what the device was last asked for
+	watchdog   time.Duration // W: the full timeout
+	asked      time.Duration // what the device was asked for, to get W
+	device     time.Duration // the timeout that it has now; 0 if unknown
+
+	trial     trial
+	trialKill lease.Instant // kill time of the newest grant that came in time under these settings, or 0
+	petting   Action        // the pet under way
+	trying    bool          // it is a step of the trial
 
 	armed   bool
 	armedAt lease.Instant
@@ -130,7 +137,7 @@ type Keeper struct {
 func New(o Options, r Reading) *Keeper { return newKeeper(o, r, rules{}) }
 
 func newKeeper(o Options, r Reading, have rules) *Keeper {
-	k := &Keeper{o: o, rules: have, started: r.Boot, watchdog: o.Watchdog, asked: o.Watchdog, suspended: upper(r)}
+	k := &Keeper{o: o, rules: have, started: r.Boot, watchdog: o.Watchdog, asked: o.Watchdog, device: o.Watchdog, suspended: upper(r)}
 	if o.Left != nil {
 		k.inherit(o.Left, r)
 	} else if o.TakenOver && have.has(RuleTaken) {
@@ -207,26 +214,25 @@ func (k *Keeper) Next(r Reading) Action {
 	case k.doomed != wire.NoReason:
 		return Action{Op: Reset, Why: k.doomed}
 	case k.pet.due && k.enforces():
-		return Action{Op: Pet, Kill: k.pet.kill, Timeout: k.stagedTimeout()}
+		return k.beginPet(k.pet.kill, k.petTimeout(k.pet.late), false)
 	case k.isStaged && !k.enforces():
 		return Action{Op: SetTimeout, Timeout: k.staged.Watchdog}
-	case k.pet.due: // no grant is required, so treat it as a free pet
-		return Action{Op: Pet}
-	case k.freePetDue(now):
-		return Action{Op: Pet}
+	case k.pet.due, k.freePetDue(now): // no grant is required
+		return k.beginPet(0, k.petTimeout(0), false)
+	case k.trialTimeout(now) != 0:
+		return k.beginPet(k.trialKill, k.trialTimeout(now), true)
 	case k.askDue(now):
 		return Action{Op: Ask}
 	}
 	return Action{Op: Wait, At: k.wake()}
 }
 
-// stagedTimeout returns the timeout to set with the next pet under a grant: setting one pets the device, so it needs
-// the same right.
-func (k *Keeper) stagedTimeout() time.Duration {
-	if k.isStaged {
-		return k.staged.Watchdog
+func (k *Keeper) beginPet(kill lease.Instant, timeout time.Duration, trying bool) Action {
+	if !k.enforces() {
+		kill = 0
 	}
-	return 0
+	k.petting, k.trying = Action{Op: Pet, Kill: kill, Timeout: timeout}, trying
+	return k.petting
 }
 
 func (k *Keeper) freeInterval() time.Duration {
@@ -293,7 +299,7 @@ func (k *Keeper) Asked(now lease.Instant, nonce lease.Nonce) {
 // MayPet is called between arming the kill timer and petting. A timer armed for a time in the past fires with a slight
 // delay, and this check closes that gap.
 func (k *Keeper) MayPet(r Reading) bool {
-	if !k.pet.due || !k.enforces() || !k.rules.has(RuleLate) || r.Boot < k.pet.kill {
+	if k.petting.Kill == 0 || !k.rules.has(RuleLate) || r.Boot < k.petting.Kill {
 		return true
 	}
 	k.doom(wire.PetLate, r.Boot)
@@ -304,6 +310,14 @@ func (k *Keeper) MayPet(r Reading) bool {
 // device reported, or 0 if none was set.
 func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	now := r.Boot
+	if k.petting.Timeout != 0 {
+		k.device = inForce
+	}
+	if k.trying {
+		k.trial.record(k.petting.Timeout, inForce)
+		k.MayPet(r) // dooms the node if the step has outlasted its kill time
+		return
+	}
 	if !ok {
 		k.event(wire.PetFailed, now)
 	} else {
@@ -319,7 +333,7 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	p := k.pet
 	k.pet = pending{}
 	if k.enforces() {
-		if k.rules.has(RuleLate) && now >= p.kill {
+		if k.rules.has(RuleLate) && now >= p.kill || !k.firesInTime(p.late) {
 			k.doom(wire.PetLate, now)
 			k.ack(p.seq, wire.Resetting)
 			return
@@ -329,8 +343,11 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 			k.fig.MinMargin = k.fig.Margin
 		}
 	}
-	if k.isStaged && k.enforces() {
-		k.timeoutSet(inForce)
+	if k.enforces() && p.late == 0 {
+		k.trialKill = p.kill
+		if k.isStaged {
+			k.timeoutSet(inForce)
+		}
 	}
 	if !ok {
 		k.ack(p.seq, wire.DeviceFailed)
@@ -348,13 +365,13 @@ func (k *Keeper) TimeoutSet(r Reading, inForce time.Duration) {
 
 func (k *Keeper) timeoutSet(inForce time.Duration) {
 	s, seq := k.staged, k.stagedSeq
-	k.isStaged = false
+	k.isStaged, k.device = false, inForce
 	code := wire.OK
 	switch {
 	case inForce == 0:
 		code = wire.DeviceFailed
 	default:
-		k.watchdog, k.asked = inForce, s.Watchdog
+		k.watchdog, k.asked, k.trial = inForce, s.Watchdog, trial{}
 		if s.Hard > inForce {
 			code = wire.ShortWatchdog
 		}
@@ -370,7 +387,7 @@ func (k *Keeper) timeoutSet(inForce time.Duration) {
 
 // settle applies the settings.
 func (k *Keeper) settle(s wire.Settings) {
-	k.set, k.configured = s, true
+	k.set, k.configured, k.trialKill = s, true, 0
 	k.askNow = true
 }
 
@@ -400,6 +417,7 @@ func (k *Keeper) voidNonces() { k.nonces = [openNonces]open{} }
 
 func (k *Keeper) disarm() {
 	k.armed, k.armedAt, k.base, k.holding, k.spoke = false, 0, 0, false, false
+	k.trialKill = 0
 	k.free = false // pet soon, whenever the last one was
 	k.o.TakenOver = false
 }

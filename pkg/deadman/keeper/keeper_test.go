@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -583,7 +584,7 @@ func TestA2TakenOverCountsAsArmed(t *testing.T) {
 	expect(t, r.info.Armed && r.info.TakenOver, "info %+v", r.info)
 	r.pass(minAsk)
 	r.must(r.grant(r.newest()))
-	expect(t, len(r.pets) == 1, "%d pets after its first grant", len(r.pets))
+	expect(t, len(r.pets) > 0 && !slices.Contains(r.kills, 0), "kill times of the pets after its first grant: %v", r.kills)
 	r.pass(fast.Hard + 1)
 	expect(t, len(r.resets) > 0, "who took over disarmed by itself")
 

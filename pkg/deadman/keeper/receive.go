@@ -153,16 +153,17 @@ func (k *Keeper) holds(m *wire.Message) {
 	k.ack(m.Seq, wire.OK)
 }
 
-// grant accepts a leader's answer if it matches an open request of this connection and is no older than A by our own
+// grant accepts a leader's answer if it matches an open request of this connection and is not too old by our own
 // clock.
 func (k *Keeper) grant(now lease.Instant, m *wire.Message) {
 	req, ok := k.take(m.Nonce)
+	late, usable := k.lateness(req, now)
 	switch {
 	case !ok:
 		k.fig.Refused++
 		k.ack(m.Seq, wire.UnknownNonce)
 		return
-	case k.rules.has(RuleAge) && now.Sub(req) >= k.set.MaxAge, req < k.fig.Granted:
+	case !usable, req < k.fig.Granted:
 		k.fig.Late++
 		k.ack(m.Seq, wire.TooOld)
 		return
@@ -186,13 +187,13 @@ func (k *Keeper) grant(now lease.Instant, m *wire.Message) {
 	if k.pet.due { // the pet for an older grant is still due; the newer grant's pet covers both
 		k.ack(k.pet.seq, wire.OK)
 	}
-	k.pet = pending{due: true, seq: m.Seq, kill: req.Add(k.set.MaxAge + k.set.Margin)}
+	k.pet = pending{due: true, seq: m.Seq, kill: req.Add(k.set.MaxAge + late + k.set.Margin), late: late}
 }
 
 // take finds the open request and closes it.
 func (k *Keeper) take(n lease.Nonce) (req lease.Instant, ok bool) {
-	for i := range k.nonces {
-		if o := &k.nonces[i]; o.at != 0 && o.nonce == n {
+	for i := range openNonces { // the newest first
+		if o := &k.nonces[(k.place+openNonces-1-i)%openNonces]; o.at != 0 && o.nonce == n {
 			req = o.at
 			*o = open{}
 			return req, true

@@ -6,7 +6,7 @@ type Rule uint16
 
 // The rules.
 const (
-	RuleAge     Rule = 1 << iota // a grant older than A is thrown away (A3)
+	RuleAge     Rule = 1 << iota // a grant older than A counts as late (A3)
 	RuleLate                     // no pet, and no going on, after the kill time (A3)
 	RuleVoid                     // a new agent connection voids the open requests
 	RuleArm                      // arming voids the open requests (A5)
@@ -15,6 +15,8 @@ const (
 	RuleLeader                   // the leader's clock against ours (B3)
 	RuleTaken                    // a descriptor that was taken over counts as armed (A2)
 	RuleHolding                  // a successor must assume that the node runs something (A2)
+	RuleShorter                  // a late grant pets with a shorter timeout
+	RuleTrial                    // a late grant needs a device that is known to take that timeout
 )
 
 // rules holds the rules that were removed.

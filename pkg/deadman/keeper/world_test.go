@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -191,6 +192,7 @@ func (w *world) settle() {
 				return
 			}
 		case SetTimeout:
+			w.timeout = a.Timeout
 			w.device = w.now.Add(w.timeout)
 			w.k.TimeoutSet(w.reading(), w.timeout)
 		case Reset:
@@ -214,6 +216,7 @@ func (w *world) pet(a Action) bool {
 		if !w.pause() {
 			return false
 		}
+		w.timeout = cmp.Or(a.Timeout, w.timeout)
 		w.device, w.late = w.now.Add(w.timeout), false
 		if !w.pause() {
 			return false
@@ -222,7 +225,7 @@ func (w *world) pet(a Action) bool {
 		if !w.pause() {
 			return false
 		}
-		w.k.Petted(w.reading(), true, 0)
+		w.k.Petted(w.reading(), true, a.Timeout)
 	}
 	w.kill = 0
 	return true
@@ -438,7 +441,7 @@ func TestCheckerDetectsMissingDefence(t *testing.T) {
 		{"A2: both die, and the agent has no guard", 0, false, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for seed := range uint64(400) {
+			for seed := range uint64(2000) {
 				w := newWorld(seed, func(w *world) {
 					w.without, w.noTimer, w.noLeft, w.noBoth, w.noGuard = c.without, c.noTimer, c.noLeft, c.noBoth, true
 				})

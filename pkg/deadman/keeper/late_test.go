@@ -1,0 +1,98 @@
+package keeper
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
+)
+
+var patient = wire.Settings{Watchdog: 8000 * ms, Hard: 7900 * ms, MaxAge: 500 * ms, Margin: 100 * ms, Renew: 500 * ms}
+
+// armedPatiently returns a node that runs something, and whose deadman has just made a request.
+func armedPatiently(t *testing.T, without Rule, granule time.Duration) *rig {
+	r := newRig(t, without).arm()
+	r.granule = granule
+	r.hello(patient)
+	for range 3 {
+		r.pass(patient.Renew)
+		r.send(wire.Message{Kind: wire.Renew})
+		r.pass(minAsk)
+		r.must(r.grant(r.newest()))
+	}
+	for asked := len(r.requests); len(r.requests) == asked; {
+		r.pass(ms)
+	}
+	return r
+}
+
+// Even a pet at the last moment that the kill timer allows makes the watchdog fire by t_req + A + p + W.
+func TestLateGrantKeepsTheSum(t *testing.T) {
+	for _, c := range []struct {
+		name            string
+		without         Rule
+		granule         time.Duration
+		takes, overruns bool
+	}{
+		{"a device that counts seconds", 0, time.Second, true, false},
+		{"a device that rounds up", 0, 4 * time.Second, false, false},
+		{"planted: the timeout stays", RuleShorter, time.Second, true, true},
+		{"planted: the device is not tried", RuleTrial, 4 * time.Second, true, true},
+	} {
+		takes, overruns := false, false
+		for age := patient.MaxAge; age < 7*time.Second; age += 70 * ms {
+			r := armedPatiently(t, c.without, c.granule)
+			req := r.newest()
+			r.pass(age)
+			takes = r.grant(req) == wire.OK || takes
+			fires := r.kills[len(r.kills)-1].Add(r.timeout)
+			overruns = overruns || fires > req.At.Add(patient.MaxAge+patient.Margin+patient.Watchdog)
+		}
+		expect(t, takes == c.takes && overruns == c.overruns, "%s: takes late grants: %t, overruns: %t", c.name, takes, overruns)
+	}
+}
+
+// afterLateGrant returns a rig that has just taken a grant two seconds late.
+func afterLateGrant(t *testing.T) (*rig, wire.Message) {
+	r := armedPatiently(t, 0, time.Second)
+	req := r.newest()
+	r.pass(2 * time.Second)
+	r.must(r.grant(req))
+	expect(t, r.timeout == 6*time.Second && r.k.State().Watchdog == patient.Watchdog, "device %v, reported %v", r.timeout, r.k.State().Watchdog)
+	return r, req
+}
+
+func TestLateLeaseCountsFromItsRequest(t *testing.T) {
+	r, req := afterLateGrant(t)
+	r.pass(req.At.Add(patient.Hard).Sub(r.now) - ms)
+	expect(t, len(r.resets) == 0, "the grant did not renew the lease")
+	r.pass(ms)
+	expect(t, len(r.resets) > 0, "no reset at L_hard")
+}
+
+func TestFullTimeoutReturns(t *testing.T) {
+	r, _ := afterLateGrant(t)
+	r.must(r.grant(r.newest()))
+	expect(t, r.timeout == patient.Watchdog, "%v after a grant in time", r.timeout)
+	r, _ = afterLateGrant(t)
+	r.must(r.send(wire.Message{Kind: wire.Disarm}))
+	expect(t, r.timeout == patient.Watchdog, "%v after disarming", r.timeout)
+}
+
+func TestLateGrantSetsNoLongerSettings(t *testing.T) {
+	r, _ := afterLateGrant(t)
+	longer, req := patient, r.newest()
+	longer.Watchdog = time.Minute
+	r.hello(longer)
+	r.pass(2 * time.Second)
+	r.must(r.grant(req))
+	expect(t, r.timeout == 6*time.Second, "the device has %v", r.timeout)
+}
+
+func TestDeviceThatFailsToShortenResets(t *testing.T) {
+	r := armedPatiently(t, 0, time.Second)
+	req := r.newest()
+	r.pass(2 * time.Second)
+	r.granule = patient.Watchdog
+	expect(t, r.grant(req) == wire.Resetting && len(r.resets) > 0, "the node goes on with a watchdog that fires too late")
+}
