@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/priority"
 )
 
 // DefaultPort is the gossip port, for UDP and TCP, on each cluster network.
@@ -99,15 +101,16 @@ func (c *Config) complete() error {
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
+	marked := net.ListenConfig{Control: priority.Raise}
 	if c.ListenPacket == nil {
-		c.ListenPacket = func(a string) (net.PacketConn, error) { return net.ListenPacket("udp", a) }
+		c.ListenPacket = func(a string) (net.PacketConn, error) { return marked.ListenPacket(context.Background(), "udp", a) }
 	}
 	if c.Listen == nil {
-		c.Listen = func(a string) (net.Listener, error) { return net.Listen("tcp", a) }
+		c.Listen = func(a string) (net.Listener, error) { return marked.Listen(context.Background(), "tcp", a) }
 	}
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, a string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", a)
+			return (&net.Dialer{Control: priority.Raise}).DialContext(ctx, "tcp", a)
 		}
 	}
 	return nil

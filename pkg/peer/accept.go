@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// handshakeTimeout limits how long an unauthenticated peer can hold a connection open.
+	// handshakeTimeout limits how long an unauthenticated peer can hold a connection open; see admitLimit.
 	handshakeTimeout = 3 * time.Second
 	// Limits on concurrent handshakes, per host and in total. Higher limits let an honest handshake keep its place
 	// longer during a connection flood: at 2,000 connections a second, 16 places lost every second honest handshake,
@@ -108,7 +108,7 @@ func (p *Peer) accept(l net.Listener) {
 func (p *Peer) admit(t *tracked) {
 	own, turn, ring := p.cfg.Identity.Number(), p.cfg.Identity.TrustTurn(), p.cfg.Identity.Keyring()
 	c := tls.Server(t, p.server)
-	c.SetDeadline(time.Now().Add(handshakeTimeout))
+	c.SetDeadline(time.Now().Add(admitLimit(p)))
 	err := p.shake(c)
 	p.gate.leave(t)
 	if err != nil {
@@ -184,6 +184,8 @@ func (p *Peer) admitClient(c *tls.Conn, t *tracked, state tls.ConnectionState) {
 		return
 	}
 	c.SetDeadline(time.Time{})
+	clearPriority(t.Conn)
+	tune(t.Conn, briefTimeout)
 	p.conns.met(t, shown{proto: ProtoHTTP2, client: &client})
 	if p.goodClient(client) != nil { // the client was deleted during the handshake; from here on CheckClients finds the connection
 		t.Close()

@@ -11,6 +11,7 @@ const ProtoBulk = "holdfast-bulk/1"
 
 // allowPauses prepares a connection whose reader may wait for a disk. Linux counts the time during which the reader's
 // window is closed as unacknowledged time (tcp(7), TCP_USER_TIMEOUT), and would drop the connection after userTimeout.
+// Such a connection also loses the priority of heartbeats.
 func allowPauses(c net.Conn) {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()
@@ -18,5 +19,6 @@ func allowPauses(c net.Conn) {
 	if t, ok := c.(*tracked); ok {
 		c = t.Conn
 	}
+	clearPriority(c)
 	tune(c, imageStall)
 }

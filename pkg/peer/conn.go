@@ -35,6 +35,7 @@ func (t *tracked) Read(b []byte) (int, error) {
 func (t *tracked) Close() error {
 	t.once.Do(func() {
 		t.set.remove(t)
+		tune(t.Conn, briefTimeout)
 		t.err = t.Conn.Close()
 	})
 	return t.err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 const (
@@ -17,9 +18,6 @@ const (
 	connectTimeout = 300 * time.Millisecond
 	// stagger is the head start of an address over the next.
 	stagger = 150 * time.Millisecond
-	// clientHandshakeTimeout applies to the TLS handshake after connecting, which can take a long time on a busy
-	// machine.
-	clientHandshakeTimeout = 1500 * time.Millisecond
 )
 
 // Dial connects to a node with one of the protocols. It tries each of the node's addresses once, starting with the one
@@ -159,13 +157,22 @@ func (p *Peer) dialAddress(ctx context.Context, node, proto, address string) (ne
 
 // connect connects with exactly the given protocol name.
 func (p *Peer) connect(ctx context.Context, node, proto, address string) (net.Conn, error) {
-	dctx, cancel := context.WithTimeout(ctx, connectTimeout)
-	raw, err := p.cfg.Dial(dctx, address)
-	cancel()
+	raw, err := connectTCP(ctx, p, node, address)
 	if err != nil {
 		return nil, fmt.Errorf("address %s: %w", address, err)
 	}
 	return p.secure(ctx, raw, node, proto, address)
+}
+
+// connectTCP makes one attempt, which lasts as long as the node is known to need.
+func connectTCP(ctx context.Context, p *Peer, node, address string) (net.Conn, error) {
+	attempt, cancel := context.WithTimeout(ctx, p.allow(connectTimeout, 1, node))
+	defer cancel()
+	raw, err := p.cfg.Dial(attempt, address)
+	if silence(err) && ctx.Err() == nil {
+		timeConnect(p, node, address)
+	}
+	return raw, err
 }
 
 // secure performs the handshake with a node over a raw connection.
@@ -179,6 +186,8 @@ func (p *Peer) secure(ctx context.Context, raw net.Conn, node, proto, address st
 	p.refuseVoid(cfg)
 	cfg.NextProtos = []string{proto}
 	own, turn, ring := p.cfg.Identity.Number(), p.cfg.Identity.TrustTurn(), p.cfg.Identity.Keyring()
+	ctx, cancel := context.WithTimeout(ctx, p.allow(p.cfg.Limits().Handshake, lease.HandshakeTrips, node))
+	defer cancel()
 	c, err := handshake(ctx, t, cfg, proto)
 	if err != nil {
 		t.Close()
@@ -193,8 +202,6 @@ func (p *Peer) secure(ctx context.Context, raw net.Conn, node, proto, address st
 }
 
 func handshake(ctx context.Context, raw net.Conn, cfg *tls.Config, proto string) (*tls.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, clientHandshakeTimeout)
-	defer cancel()
 	c := tls.Client(raw, cfg)
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("TLS handshake: %w", err)

@@ -23,10 +23,15 @@
 //
 // # Noticing a dead path
 //
-// TCP forgives silence for minutes. Here a connection is given up when the kernel saw no acknowledgement for a second
-// (TCP_USER_TIMEOUT, Linux), or when calls wait and nothing at all came back for StallTimeout, although the other side's
-// reader answers pings whatever its handlers do. Long before that, after MoveAfter, another address of the node is tried, and the
+// TCP forgives silence for minutes. Here a connection is given up when calls wait and nothing at all came back for
+// StallTimeout, although the other side's reader answers pings whatever its handlers do.
+// Long before that, after MoveAfter, another address of the node is tried, and the
 // link moves there when it answers and the old connection is silent still; the last of all ways leads through another member. A link that was
 // used lately is dialled again at once and then at least every half second, each time by a new connection attempt, because the kernel's own
 // repetitions of a lost SYN come ever later. A request on an idle connection waits for the answer to a ping (idle.go).
+//
+// # Bearing a slow path
+//
+// The start of a delay looks like a cut. So the connection for quick calls stays in use until a new attempt has overtaken
+// it, or lease.Limits.Answer is over. Its pings measure the round trip, which lengthens the other limits (roundtrip.go).
 package peer

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -158,10 +159,32 @@ func (l *link) dial(pause time.Duration) {
 		}
 		start := time.Now()
 		c, err := l.connect()
+		l.settleDoubt(start, err)
 		if !l.dialled(c, err) {
 			return
 		}
 		pause = time.Until(start.Add(backoff))
+	}
+}
+
+// doubt starts dialling beside a connection that is silent, but stays in use.
+func (l *link) doubt(c *clientConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.up == c && !l.dialing && l.p.ctx.Err() == nil {
+		l.redial(0)
+	}
+}
+
+// settleDoubt ends the connection in use if a round of dialling has overtaken it. On a path that is only slow, the older
+// traffic is answered first.
+func (l *link) settleDoubt(began time.Time, outcome error) {
+	l.mu.Lock()
+	old := l.up
+	l.mu.Unlock()
+	if old != nil && !silence(outcome) && old.silentSince(began) {
+		old.fail(fmt.Errorf("%w, although a new connection gets one", errStalled))
+		l.p.leave(l.node, old.address)
 	}
 }
 
@@ -182,7 +205,7 @@ func (l *link) connect() (*clientConn, error) {
 // greet waits for the server's first frame on a new connection, and closes the connection if none arrives.
 func (l *link) greet(nc net.Conn) (*clientConn, error) {
 	c := newClientConn(l, nc)
-	nc.SetReadDeadline(time.Now().Add(clientHandshakeTimeout))
+	nc.SetReadDeadline(time.Now().Add(l.p.allow(l.p.cfg.Limits().Handshake, lease.HandshakeTrips, l.node)))
 	f, _, err := readFrame(c.r, nil, MaxFrame)
 	if err == nil && f.kind != kindPong {
 		err = fmt.Errorf("%w: kind %d as a greeting", errFrame, f.kind)
@@ -229,10 +252,11 @@ func refusal(err error) error {
 func (l *link) dialled(c *clientConn, err error) (again bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ended {
+	if l.ended || l.up != nil && (c != nil || !l.up.silentFor(l.p.cfg.StallTimeout)) {
 		if c != nil {
 			closeNow(c.w.conn)
 		}
+		l.dialing = false
 		return false
 	}
 	if err != nil {
@@ -287,11 +311,12 @@ type clientConn struct {
 	w       writer
 	r       *bufio.Reader
 
-	mu      sync.Mutex
-	pending map[uint32]*call
-	lastID  uint32
-	err     error // the connection has ended
-	heardAt time.Time
+	mu       sync.Mutex
+	pending  map[uint32]*call
+	lastID   uint32
+	err      error // the connection has ended
+	heardAt  time.Time
+	pingedAt time.Time // of the ping that is not answered yet, or zero
 	// Silence detection: since is the send time of the unanswered traffic, or zero if everything is answered.
 	since   time.Time
 	pinged  bool
@@ -398,17 +423,23 @@ func (c *clientConn) watch() {
 }
 
 // tick checks whether the other side is silent. It sends a ping on the first tick, tries another address if the ping is
-// unanswered on the next, and abandons the connection after the stall timeout. Time during which this process was not
-// running does not count.
+// unanswered on the next, and dials again after the stall timeout. A quick link keeps the connection meanwhile, because
+// no new one could be made in time if the path has only become slow. Time during which this process was not running
+// does not count.
 func (c *clientConn) tick() {
-	stall := c.l.p.cfg.StallTimeout
+	p := c.l.p
+	stall := p.allow(p.cfg.StallTimeout, 2, c.l.node)
+	limit := stall
+	if c.l.quick {
+		limit = max(stall, p.cfg.Limits().Answer)
+	}
 	c.mu.Lock()
 	if c.err != nil || c.since.IsZero() {
 		c.mu.Unlock()
 		return
 	}
 	now := time.Now()
-	if late := now.Sub(c.expects); late > stall/ticks {
+	if late := now.Sub(c.expects); late > p.cfg.StallTimeout/ticks {
 		c.since = c.since.Add(late)
 	}
 	silent := now.Sub(c.since)
@@ -419,17 +450,17 @@ func (c *clientConn) tick() {
 		c.moving = true
 		c.l.p.wg.Go(c.move)
 	}
-	if silent < stall {
+	if silent < limit {
 		c.watch()
 	}
 	c.mu.Unlock()
 	switch {
-	case silent >= stall:
+	case silent >= limit:
 		c.fail(fmt.Errorf("%w for %v", errStalled, silent.Round(time.Millisecond)))
+	case silent >= stall:
+		c.l.doubt(c)
 	case ping:
-		if err := send(&c.w, kindPing, 0, 0, "", ""); err != nil {
-			c.fail(err)
-		}
+		c.ping()
 	}
 }
 
@@ -446,12 +477,13 @@ func (c *clientConn) move() {
 	patience := p.cfg.MoveAfter
 	if addresses, _ := p.cfg.Members(node); len(addresses) < 2 {
 		// A relayed route is longer, and does not help against occasional packet loss.
-		patience = max(2*patience, relayAfter)
+		patience = p.allow(max(2*patience, relayAfter), 1, node)
 	}
 	if !c.silentFor(patience) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(p.ctx, connectTimeout+clientHandshakeTimeout)
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(p.ctx, p.allow(connectTimeout+p.cfg.Limits().Handshake, lease.DialTrips, node))
 	defer cancel()
 	nc, address, err := p.dialOthers(ctx, node, ProtoPeer, c.address)
 	if err != nil {
@@ -465,7 +497,7 @@ func (c *clientConn) move() {
 		return
 	}
 	fresh.address = address
-	if !c.silentFor(patience) || !c.l.replace(c, fresh) {
+	if !c.silentSince(began) || !c.l.replace(c, fresh) {
 		closeNow(nc)
 		return
 	}
@@ -497,6 +529,9 @@ func (c *clientConn) silentFor(d time.Duration) bool {
 	defer c.mu.Unlock()
 	return c.err == nil && !c.since.IsZero() && time.Since(c.since) >= d
 }
+
+// silentSince is like silentFor, for the time since t.
+func (c *clientConn) silentSince(t time.Time) bool { return c.silentFor(time.Since(t)) }
 
 // replace swaps an old connection for a new one, if the old one is still in use.
 func (l *link) replace(old, fresh *clientConn) bool {
@@ -530,6 +565,9 @@ func (c *clientConn) heard(f frame) *call {
 
 // read takes answers until the connection ends.
 func (c *clientConn) read() {
+	if c.l.quick && c.l.p.RoundTrip(c.l.node) > 0 { // this way may be quicker
+		c.ping()
+	}
 	var buf []byte
 	for {
 		f, b, err := readFrame(c.r, buf, MaxFrame)
@@ -544,6 +582,9 @@ func (c *clientConn) read() {
 			buf = nil
 		}
 		c.l.p.heard(c.l.node)
+		if f.kind == kindPong && f.id == 0 {
+			c.gotPong()
+		}
 		if k := c.heard(f); k != nil {
 			k.kind = f.kind
 			k.body = append(make([]byte, 0, len(f.body)), f.body...)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 // DefaultPort is used for addresses that give none.
@@ -83,9 +84,12 @@ type Config struct {
 	// Image, if set, serves a rescue system that asks for its node's image. It checks the request and writes the image.
 	// The text of an error is sent to an unauthenticated peer.
 	Image func(ctx context.Context, remote string, body []byte, w io.Writer) error
-	// StallTimeout is how long calls may wait without receiving anything before the connection is abandoned. 0 means 1
-	// s.
+	// StallTimeout is how long calls may wait without receiving anything before a new connection is made. 0 means 1 s.
+	// The measured round trip is added.
 	StallTimeout time.Duration
+	// Limits returns the waits that follow the tolerance; by default those of the default profile without one. The
+	// rules for Members apply.
+	Limits func() lease.Limits
 	// MoveAfter is how long a connection may be silent before another address of the node is tried in parallel. If that
 	// address answers while the connection is still silent, the link switches to it. 0 means a quarter of StallTimeout,
 	// and the minimum is 50 ms.
@@ -125,6 +129,7 @@ type Peer struct {
 	refused    refusals
 	joinLines  rarely
 	relays     relays
+	trips      roundTrips
 	checking   atomic.Bool // CheckCertificates is running
 	otherCA    sync.Once   // logs a node with another CA's certificate once
 	handlers   atomic.Pointer[map[string]method]
@@ -147,6 +152,10 @@ func New(cfg Config) (*Peer, error) {
 	if cfg.StallTimeout == 0 {
 		cfg.StallTimeout = time.Second
 	}
+	if cfg.Limits == nil {
+		plain, _ := lease.Profile("")
+		cfg.Limits = plain.Limits
+	}
 	if cfg.MoveAfter == 0 {
 		cfg.MoveAfter = cfg.StallTimeout / ticks
 	}
@@ -167,6 +176,7 @@ func New(cfg Config) (*Peer, error) {
 		p.cfg.Floor = func(string) uint64 { return 0 }
 	}
 	p.workers = workers{jobs: make(chan job), quit: p.ctx.Done()}
+	p.trips = roundTrips{slow: map[string]sample{}, probing: map[string]bool{}}
 	p.calls.New = newCall
 	p.handlers.Store(&map[string]method{})
 	p.quick.Store(&map[string]bool{})

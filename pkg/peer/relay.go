@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -169,7 +170,7 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 	p.mu.Lock()
 	good := p.good[node]
 	p.mu.Unlock()
-	headStart := connectTimeout + time.Duration(len(addresses)-1)*stagger // a lost packet is not a partition
+	headStart := p.allow(connectTimeout, lease.DialTrips, node) + time.Duration(len(addresses)-1)*stagger // a lost packet is not a partition
 	relay, known := strings.CutPrefix(good, viaRelay)
 	known = known && good != not
 	if known || len(addresses) == 0 {
@@ -319,7 +320,7 @@ func (p *Peer) dialThrough(ctx context.Context, relay, node, proto string) (net.
 	}
 	stop := context.AfterFunc(ctx, func() { closeNow(outer) })
 	defer stop()
-	_ = outer.SetDeadline(time.Now().Add(relayTimeout))
+	_ = outer.SetDeadline(time.Now().Add(p.allow(relayTimeout, 2, relay)))
 	var answer [1]byte
 	if _, err = outer.Write([]byte(node + "\n")); err == nil {
 		_, err = io.ReadFull(outer, answer[:])
@@ -416,7 +417,7 @@ func (p *Peer) passOn(c *tls.Conn, from string) {
 		return
 	}
 	defer p.relays.leave(from)
-	_ = c.SetDeadline(time.Now().Add(relayTimeout))
+	_ = c.SetDeadline(time.Now().Add(p.allow(relayTimeout, 2, from)))
 	node, err := readName(c)
 	if err != nil {
 		return
@@ -454,12 +455,10 @@ func (p *Peer) callFor(node, from string) net.Conn {
 	if !known || !ok || len(addresses) == 0 || node == p.node || node == from {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(p.ctx, relayTimeout*3/4)
+	ctx, cancel := context.WithTimeout(p.ctx, p.allow(relayTimeout*3/4, 1, node))
 	defer cancel()
 	raw, _, err := race(ctx, p.direct(node, addresses), func(ctx context.Context, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
-		defer cancel()
-		return p.cfg.Dial(ctx, address)
+		return connectTCP(ctx, p, node, address)
 	})
 	if err != nil {
 		return nil

@@ -10,12 +10,8 @@ import (
 
 // tune sets TCP_USER_TIMEOUT. If that fails, only the stall timeout of calls detects a dead connection.
 func tune(c net.Conn, timeout time.Duration) {
-	t, ok := c.(*net.TCPConn)
-	if !ok {
-		return
-	}
-	raw, err := t.SyscallConn()
-	if err != nil {
+	raw := socketOf(c)
+	if raw == nil {
 		return
 	}
 	_ = raw.Control(func(fd uintptr) {

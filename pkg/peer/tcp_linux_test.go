@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Both ends of a real connection time out after userTimeout, send without delay and use keep-alives.
+// Both ends of a real connection time out after userTimeout, send without delay and with priority, and use keep-alives.
 func TestSocketOptions(t *testing.T) {
 	l, err := listenTCP("127.0.0.1:0")
 	if err != nil {
@@ -35,7 +35,9 @@ func TestSocketOptions(t *testing.T) {
 			want, least int
 		}{
 			{"TCP_MAXSEG", unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment - 12, 0}, // minus the timestamps in each packet
-			{"TCP_USER_TIMEOUT", unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 1000, 0},
+			{"TCP_USER_TIMEOUT", unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 30000, 0},
+			{"IP_TOS", unix.IPPROTO_IP, unix.IP_TOS, 0xc0, 0},
+			{"SO_PRIORITY", unix.SOL_SOCKET, unix.SO_PRIORITY, 6, 0},
 			{"TCP_NODELAY", unix.IPPROTO_TCP, unix.TCP_NODELAY, 0, 1},
 			{"SO_KEEPALIVE", unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0, 1},
 			{"TCP_KEEPIDLE", unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, 2, 0},

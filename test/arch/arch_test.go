@@ -98,7 +98,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/consensus/stall", ""},
 	{"pkg/consensus/voting", ""},
 	{"pkg/consensus/boltcheck", ""},
-	{"pkg/gossip", "pkg/cluster pkg/lease"},
+	{"pkg/internal/priority", ""},
+	{"pkg/gossip", "pkg/cluster pkg/lease pkg/internal/priority"},
 	{"pkg/repository/...", "pkg/cluster pkg/lease pkg/durable pkg/repository/... pkg/host"},
 	{"pkg/deadman/...", "pkg/lease pkg/durable pkg/deadman/... pkg/host"},
 	{"pkg/executor/...", "pkg/cluster pkg/cluster/mirror pkg/state/copies pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
@@ -108,7 +109,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
 	{"pkg/identity", "pkg/durable"},
-	{"pkg/peer", "pkg/identity"}, // the TLS listener checks the identities that package identity issues
+	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 
 	{layer, "Daemon: `agent` has the loop and connects the parts below it, which all use `agent/member`"},
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
@@ -140,7 +141,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
-	{"pkg/agent/paths", parts},
+	{"pkg/agent/paths", parts + " pkg/agent/heartbeat"},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
 	{"pkg/agent/timings", parts},

@@ -20,10 +20,11 @@ var larger = map[string]int{
 	"pkg/cluster":         4900,
 	"pkg/executor/linux":  6100,
 	"pkg/scheduler":       5000,
+	"pkg/peer.Peer":       62,
 	"pkg/scheduler.model": 145,
 	"pkg/state":           5900,
 	"pkg/state.tx":        145,
-	"test/sim":            6100,
+	"test/sim":            6200,
 	"test/sim.agent":      85,
 }
 

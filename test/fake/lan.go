@@ -17,10 +17,10 @@ import (
 
 // The LAN's streams use the timings of a kernel that is configured as package peer configures it.
 const (
-	userTimeout   = time.Second     // TCP_USER_TIMEOUT: an end is dead once sent bytes stay unacknowledged this long
-	keepAliveTime = 4 * time.Second // an end notices its peer's silent death within this time
-	streamWindow  = 4 << 20         // bytes that may wait to be read before a writer blocks
-	packetQueue   = 1024            // packets that may wait to be read before more are dropped
+	userTimeout   = 30 * time.Second // TCP_USER_TIMEOUT: an end is dead once sent bytes stay unacknowledged this long
+	keepAliveTime = 4 * time.Second  // an end notices its peer's silent death within this time
+	streamWindow  = 4 << 20          // bytes that may wait to be read before a writer blocks
+	packetQueue   = 1024             // packets that may wait to be read before more are dropped
 	listenBacklog = 128
 )
 
