@@ -90,7 +90,9 @@ func (m *member) runLoop(ctx context.Context) {
 			// acted on it could, for example, remove a voter whose arrival it has not applied yet, because Apply does
 			// not see changes of the voters.
 			view = m.View()
-			m.leadPass(led, view, now)
+			if !m.raft.Unanswered() {
+				m.leadPass(led, view, now)
+			}
 		} else {
 			m.heartbeats.Follow(now)
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/addresses"
 	"github.com/holdfast-ha/holdfast/pkg/agent/adoption"
@@ -224,8 +225,9 @@ func (m *member) openBase(name string, log *slog.Logger) {
 	var mu sync.Mutex
 	det := detector.New(detector.ParamsFor(m.timings.Params()), m.opt.Clock.Now())
 	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
-		Detector: func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
-		OnLoop:   m.mail.post, Detour: func(ctx context.Context, c *state.Command) (state.Result, bool, error) {
+		Detector:  func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
+		RoundTrip: func(node string) time.Duration { return m.links.RoundTrip(node) },
+		OnLoop:    m.mail.post, Detour: func(ctx context.Context, c *state.Command) (state.Result, bool, error) {
 			return m.volume.Detour(ctx, c)
 		}})
 }
@@ -233,7 +235,7 @@ func (m *member) openBase(name string, log *slog.Logger) {
 func (m *member) openLinks() error {
 	cfg := peer.Config{Identity: m.id, ListenAddrs: m.addresses.Listen(), Members: m.addresses.Of, Floor: m.keys.CertFloor, Client: m.keys.GoodClient, Logger: m.Log(),
 		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.features.ServeImage,
-		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch,
+		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch, Limits: m.timings.Limits,
 		Source:    func(address string) netip.Addr { return nics.OwnSource(m.View().Definition, m.Name(), address) },
 		MoveAfter: m.Params().Silence / 5} // so that a lost network is not mistaken for a lost node
 	if n := m.opt.Network; n != nil {
@@ -260,6 +262,7 @@ func (m *member) openLog(again bool) error {
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness,
+		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}
 	if m.opt.TuneLog != nil {
 		m.opt.TuneLog(&cfg)

@@ -37,7 +37,7 @@ func (m *member) publish(view *state.State, now lease.Instant) {
 	loc, troubles := m.localNow(now, contact)
 	m.Concerns.Raise(status.OwnTroubles, troubles)
 	m.Shared.Disarmed.Store(!loc.Armed)
-	m.shown.Publish(view, loc, m.Shared.StatusVersion(), now.Sub(contact) > m.Params().Stale())
+	m.shown.Publish(view, loc, m.Shared.StatusVersion(), now.Sub(contact) > m.StaleAfter())
 }
 
 // lastNews returns when this node last knew its view to be current, or 0 if it never did. That requires both a grant,

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -33,13 +35,21 @@ func (n *Node) beat(ctx context.Context) {
 
 func beatInterval(p lease.Params) time.Duration { return p.RaftHeartbeat * 9 / 25 }
 
-// setTimeouts sets raft's heartbeat and election timeouts to a multiple of the configured ones. Only watchLeadership
+// setTimeouts sets raft's heartbeat and election timeouts to a multiple of the configured ones, and adds the round
+// trips of slow paths. Only watchLeadership
 // calls it, so that raft's latest notification wins: a follower left with a leader's timeouts would be slow to notice
 // that its leader is gone.
 func (n *Node) setTimeouts(factor time.Duration) {
 	r := n.raft.Load()
 	c := r.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = factor*n.cfg.Params.RaftHeartbeat, factor*n.cfg.Params.RaftElection
+	if _, leader := r.LeaderWithID(); r.State() != raft.Leader { // a leader's timeout paces its heartbeats
+		c.HeartbeatTimeout = n.cfg.allow(c.HeartbeatTimeout, 1, string(leader))
+	}
+	c.ElectionTimeout = max(c.HeartbeatTimeout, lease.Allow(c.ElectionTimeout, 1, slowestVoter(n)))
+	if c == r.ReloadableConfig() {
+		return
+	}
 	if err := r.ReloadConfig(c); err != nil {
 		n.log.Error("cannot set raft's timeouts", "error", err)
 	}

@@ -118,7 +118,8 @@ func (c *cluster) config(id string) Config {
 		Ask: func(ctx context.Context, to string, req ConfirmRequest) (ConfirmReply, error) {
 			return c.ask(ctx, id, to, req)
 		},
-		Logger: testLogger(),
+		RoundTrip: func(string) time.Duration { return 0 },
+		Logger:    testLogger(),
 	}
 	if c.tune != nil {
 		c.tune(&cfg)

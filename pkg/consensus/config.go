@@ -37,7 +37,7 @@ type Config struct {
 	// store is missing, Open creates nothing and fails with ErrNoIdentity.
 	Existing bool
 
-	// Dial opens an authenticated stream to the server. It is called with a deadline of one second.
+	// Dial opens an authenticated stream to the server. Its context has a deadline.
 	Dial func(ctx context.Context, serverID string) (net.Conn, error)
 	// Listener accepts streams from authenticated members. The Node closes it.
 	Listener net.Listener
@@ -51,6 +51,11 @@ type Config struct {
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.
 	IsWitness func(serverID string) bool
+
+	// RoundTrip returns the measured round trip to a slow server, and 0 for others; by default none is slow. Limits
+	// returns the waits that follow the tolerance; by default those of Params. Neither may block.
+	RoundTrip func(serverID string) time.Duration
+	Limits    func() lease.Limits
 
 	Params lease.Params
 	FSM    FSM
@@ -94,7 +99,7 @@ const (
 )
 
 const (
-	transportTimeout = time.Second // per RPC; a pooled connection to a black hole costs this once
+	transportTimeout = time.Second // per RPC, plus round trips; a pooled connection to a black hole costs this once
 	transportPool    = 3           // connections kept per peer: heartbeat, pipeline, commit notifications
 	cachedEntries    = 64          // newest entries kept in memory, for followers that keep up
 	keptSnapshots    = 2
@@ -140,6 +145,12 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Costly == nil {
 		c.Costly = func(string) bool { return false }
+	}
+	if c.RoundTrip == nil {
+		c.RoundTrip = func(string) time.Duration { return 0 }
+	}
+	if c.Limits == nil {
+		c.Limits = c.Params.Limits
 	}
 	if c.IsWitness == nil {
 		c.IsWitness = func(string) bool { return false }

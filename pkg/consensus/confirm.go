@@ -56,7 +56,8 @@ const (
 	// roundOverlap is the delay after which the next round starts concurrently, so that a slow voter in one round does
 	// not hold up later requests.
 	roundOverlap = 50 * time.Millisecond
-	maxRounds    = 8
+	// maxRounds is enough for the requests of one slow round trip.
+	maxRounds = 256
 	// costlyPause is how long a round holds off asking the voters whose answers are expensive, as long as the other
 	// voters suffice.
 	costlyPause = 20 * time.Millisecond
@@ -64,7 +65,7 @@ const (
 
 // Confirm runs a round of term confirmation, or joins the next round to start. A round never serves a request that
 // arrived after its first message was sent (attack A11). Confirm returns ErrNotLeader if the lead is lost,
-// ErrNoMajority if the voters did not confirm it within Params.MaxAge (a later answer is useless), or the context's
+// ErrNoMajority if the voters did not confirm it within Limits.Answer (a later answer is useless), or the context's
 // error.
 func (l *Lead) Confirm(ctx context.Context) (Confirmed, error) {
 	end := make(chan roundEnd, 1)
@@ -167,7 +168,7 @@ func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 	req := ConfirmRequest{ClusterID: n.cfg.ClusterID, Term: l.Term, Leader: n.cfg.ID, Round: number}
 	// The context outlives a round that finishes early. A slow voter's answer may still be in flight, and cancelling
 	// the request would break its link.
-	ctx, cancel := context.WithTimeout(l.Ctx, n.cfg.Params.MaxAge)
+	ctx, cancel := context.WithTimeout(l.Ctx, n.cfg.Limits().Answer)
 	type heard struct {
 		answer Answer
 		err    error
@@ -271,6 +272,9 @@ func (l *Lead) ask(ctx context.Context, voter string, req ConfirmRequest) (Answe
 		return Answer{}, fmt.Errorf("%s: it is in term %d", voter, reply.Term)
 	case reply.Age < 0:
 		return Answer{}, errors.New(voter + ": it reported a negative age")
+	}
+	if o := n.trans.office.Load(); o != nil {
+		o.noteConfirmation(voter)
 	}
 	return Answer{Voter: voter, Receipt: receipt, Age: reply.Age}, nil
 }

@@ -554,7 +554,7 @@ func TestConfirmFailsWhenLeadEnds(t *testing.T) {
 		if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNoMajority) {
 			t.Errorf("error %v", err)
 		}
-		if took := time.Since(start); took > c.params.MaxAge+time.Millisecond {
+		if took := time.Since(start); took > c.params.Limits().Answer {
 			t.Errorf("it took %v", took)
 		}
 		time.Sleep(5 * time.Second)

@@ -42,15 +42,22 @@ func (l *Lead) LastCommit() lease.Instant { return lease.Instant(l.lastCommit.Lo
 func (n *Node) watchLeadership() {
 	cancel := func(error) {}
 	defer func() { cancel(ErrClosed) }()
+	factor := time.Duration(1)
+	adjust := time.NewTicker(time.Second)
+	defer adjust.Stop()
 	for {
+		n.setTimeouts(factor)
 		select {
+		case <-adjust.C:
 		case up := <-n.notify:
 			cancel(ErrLost)
 			n.trans.forget()
 			if !up {
-				n.setTimeouts(1)
+				factor = 1
+				n.trans.office.Store(nil)
 				continue
 			}
+			n.trans.office.Store(newOffice(n))
 			var ctx context.Context
 			ctx, cancel = context.WithCancelCause(n.ctx)
 			stop := cancel
@@ -62,7 +69,7 @@ func (n *Node) watchLeadership() {
 				n.spawn(func() { defer stop(nil); n.passLeadOn(ctx) })
 				continue
 			}
-			n.setTimeouts(4) // see beat
+			factor = 4 // see beat
 			n.spawn(func() { n.lead(ctx, stop) })
 			n.spawn(func() { n.beat(ctx) })
 		case <-n.ctx.Done():

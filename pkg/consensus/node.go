@@ -203,6 +203,9 @@ func (n *Node) Identity() *Identity { return n.disk.identity }
 func (n *Node) Confirm(req ConfirmRequest) ConfirmReply {
 	_, stalled := n.Stalled()
 	reply := n.terms.confirm(req, stalled)
+	if req.Term != 0 && reply.Term != 0 {
+		takeAsHeartbeat(n, req)
+	}
 	if req.Probe != nil && reply.Term != 0 {
 		reply.Probe = n.stalls.Serve(req.Leader, *req.Probe)
 	}
@@ -212,15 +215,18 @@ func (n *Node) Confirm(req ConfirmRequest) ConfirmReply {
 	return reply
 }
 
-// Leader returns the leader known to this server ("" if none) and the current term.
+// Leader returns the leader known to this server ("" if none, or while it is Unanswered) and the current term.
 func (n *Node) Leader() (id string, term uint64) {
 	if c := n.missed(); c != nil {
-		if time.Since(c.at) > 2*n.cfg.Params.RaftHeartbeat { // as long as raft would still trust it
+		if time.Since(c.at) > 2*n.cfg.allow(n.cfg.Params.RaftHeartbeat, 1, c.leader) { // as long as raft would still trust it
 			return "", c.term
 		}
 		return c.leader, c.term
 	}
 	_, leader := n.raft.Load().LeaderWithID()
+	if n.Unanswered() {
+		leader = ""
+	}
 	return string(leader), n.raft.Load().CurrentTerm()
 }
 

@@ -76,7 +76,7 @@ func (x *notices) tell(ctx context.Context, peer string) {
 	for range noticeAttempts {
 		// An unreachable peer would block the sender for a dial timeout each time.
 		seen := n.trans.follower(peer).Contact
-		if seen == 0 || n.now().Sub(seen) > n.cfg.Params.RaftHeartbeat {
+		if seen == 0 || n.now().Sub(seen) > n.cfg.allow(n.cfg.Params.RaftHeartbeat, 1, peer) {
 			return
 		}
 		req := x.message()

@@ -34,7 +34,7 @@ func (n *Node) Propose(ctx context.Context, data []byte) (Result, error) {
 
 // apply appends one entry and waits for its Apply.
 func (n *Node) apply(ctx context.Context, entry raft.Log) (applied, error) {
-	if n.cfg.Witness || n.raft.Load().State() != raft.Leader {
+	if n.cfg.Witness || n.raft.Load().State() != raft.Leader || n.Unanswered() {
 		return applied{}, ErrNotLeader
 	}
 	f, err := n.await(ctx, func() raft.Future { return n.raft.Load().ApplyLog(entry, enqueueTimeout) })

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -19,8 +20,10 @@ import (
 // failed leader, uncommitted entries may be lost, and their proposers learn that the outcome is unknown. A requested
 // election is like any other: only a server with all committed entries can win it.
 
-// commitLimit returns the time without a commit that a slow disk no longer explains.
-func (n *Node) commitLimit() time.Duration { return n.cfg.Progress + slowAfter(n.cfg.Params)*3/4 }
+// commitLimit returns the time without a commit that a slow disk or path no longer explains.
+func (n *Node) commitLimit() time.Duration {
+	return lease.Allow(n.cfg.Progress+slowAfter(n.cfg.Params)*3/4, 2, slowestVoter(n))
+}
 
 // uncommitted returns how long this server has led without a commit if that exceeds the limit, and 0 otherwise.
 func (n *Node) uncommitted() time.Duration {

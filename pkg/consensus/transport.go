@@ -7,7 +7,9 @@ import (
 	"io"
 	"maps"
 	"net"
+	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -19,8 +21,11 @@ import (
 // raft compares votes by address, so two servers at one address could both be granted a vote in one term.
 type streams struct {
 	net.Listener
-	id   string
-	dial func(ctx context.Context, serverID string) (net.Conn, error)
+	id    string
+	dial  func(ctx context.Context, serverID string) (net.Conn, error)
+	allow func(limit time.Duration, trips int, serverID string) time.Duration
+	// overdue reports whether the server answers on no connection, but is still expected to.
+	overdue func(serverID string) bool
 
 	mu     sync.Mutex
 	open   map[*stream]struct{}
@@ -40,28 +45,28 @@ func (s *streams) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.track(c)
+	return s.track(c, "")
 }
 
 func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.allow(timeout, lease.DialTrips, string(address)))
 	defer cancel()
 	c, err := s.dial(ctx, string(address))
 	if err != nil {
 		return nil, fmt.Errorf("connect to server %s: %w", address, err)
 	}
-	return s.track(c)
+	return s.track(c, string(address))
 }
 
 // track remembers the stream, because raft's transport does not close its streams when it is closed.
-func (s *streams) track(c net.Conn) (net.Conn, error) {
+func (s *streams) track(c net.Conn, to string) (net.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		_ = c.Close()
 		return nil, net.ErrClosed
 	}
-	st := &stream{Conn: c, of: s}
+	st := &stream{Conn: c, of: s, to: to}
 	s.open[st] = struct{}{}
 	return st, nil
 }
@@ -82,7 +87,45 @@ func (s *streams) Close() error {
 
 type stream struct {
 	net.Conn
-	of *streams
+	of     *streams
+	to     string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
+	readBy time.Time // the deadline that raft has set; only the reading goroutine uses it
+}
+
+// later moves one of raft's deadlines, which all come from one fixed timeout. A large message takes several round trips.
+func (s *stream) later(t time.Time) time.Time {
+	if t.IsZero() {
+		return t
+	}
+	return t.Add(s.of.allow(0, 4, s.to))
+}
+
+func (s *stream) SetDeadline(t time.Time) error {
+	return errors.Join(s.SetReadDeadline(t), s.SetWriteDeadline(t))
+}
+
+func (s *stream) SetReadDeadline(t time.Time) error {
+	s.readBy = t
+	return s.Conn.SetReadDeadline(t)
+}
+
+func (s *stream) SetWriteDeadline(t time.Time) error { return s.Conn.SetWriteDeadline(s.later(t)) }
+
+// Read decides only at the deadline whether to wait longer, because a delay may have begun since raft set it.
+func (s *stream) Read(b []byte) (int, error) {
+	for {
+		n, err := s.Conn.Read(b)
+		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+			return n, err
+		}
+		now := time.Now()
+		if s.of.overdue(s.to) {
+			s.readBy = now.Add(transportTimeout)
+		}
+		if !now.Before(s.later(s.readBy)) || s.Conn.SetReadDeadline(now.Add(transportTimeout/4)) != nil {
+			return 0, err
+		}
+	}
 }
 
 // A silentListener accepts no connections. It blocks until it is closed.
@@ -140,6 +183,7 @@ type transport struct {
 	// are nil except on a witness.
 	mayStand func() bool
 	asked    func(raft.RPC)
+	office   atomic.Pointer[office] // nil unless this server leads
 
 	mu    sync.Mutex
 	peers map[string]Follower
@@ -156,13 +200,18 @@ var (
 )
 
 func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate *gate) *transport {
+	var t *transport
+	overdue := func(id string) bool {
+		o := t.office.Load()
+		return o != nil && o.overdue(id) && o.expects(id)
+	}
 	over := func(l net.Listener) *raft.NetworkTransport {
 		return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  &streams{Listener: l, id: cfg.ID, dial: cfg.Dial, open: map[*stream]struct{}{}},
+			Stream:  &streams{Listener: l, id: cfg.ID, dial: cfg.Dial, allow: cfg.allow, overdue: overdue, open: map[*stream]struct{}{}},
 			MaxPool: transportPool, Timeout: transportTimeout, Logger: newRaftLogger(cfg.Logger),
 		})
 	}
-	t := &transport{
+	t = &transport{
 		NetworkTransport: over(cfg.Listener), large: over(&silentListener{closed: make(chan struct{})}),
 		rpcs: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, voter: voter, gate: gate,
 		peers: map[string]Follower{}, away: map[string]chan struct{}{}, pipes: map[*pipeline]struct{}{},
@@ -247,6 +296,11 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 // AppendEntries sends a heartbeat or entries, and records what the answer reveals about the follower.
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
+	if o := t.office.Load(); o != nil && heartbeat(req) {
+		var err error
+		*resp, err = o.sendHeartbeat(id, to, *req)
+		return err
+	}
 	for {
 		err := t.send(id, to, req, resp)
 		if err == nil || heartbeat(req) {

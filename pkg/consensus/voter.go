@@ -139,7 +139,7 @@ func (n *Node) successor() (best string, able int) {
 	followers := n.trans.followers()
 	for _, id := range voters(n.Configuration()) {
 		f, ok := followers[id]
-		fresh := ok && f.Contact != lease.Instant(0) && n.now().Sub(f.Contact) < n.cfg.Params.RaftHeartbeat
+		fresh := ok && f.Contact != lease.Instant(0) && n.now().Sub(f.Contact) < n.cfg.allow(n.cfg.Params.RaftHeartbeat, 1, id)
 		if !fresh || !n.cfg.mayLead(id) {
 			continue
 		}

@@ -45,7 +45,7 @@ func (b *bystander) mayStand() bool {
 	if since.IsZero() {
 		since = b.began
 	}
-	return time.Since(since) >= standAfter*b.node.cfg.Params.RaftElection
+	return time.Since(since) >= standAfter*r.ReloadableConfig().ElectionTimeout
 }
 
 // asked notes a candidate that raft will refuse for its shorter log.
@@ -108,7 +108,7 @@ func (n *Node) passLeadOn(ctx context.Context) {
 	n.log.Info("this witness leads; handing the leadership to a node")
 	for {
 		if to, able := n.successor(); to != "" {
-			attempt, cancel := context.WithTimeout(ctx, n.cfg.Params.RaftElection)
+			attempt, cancel := context.WithTimeout(ctx, n.cfg.allow(n.cfg.Params.RaftElection, 2, to))
 			err := n.TransferLeadership(attempt, to)
 			cancel()
 			if err != nil && ctx.Err() == nil {

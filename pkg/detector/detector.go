@@ -101,9 +101,10 @@ type Detector struct {
 }
 
 type node struct {
-	since   lease.Instant // silence before this does not count
-	heard   map[Path]lease.Instant
-	anyAuth bool // ever heard on a path that counts
+	since     lease.Instant // silence before this does not count
+	heard     map[Path]lease.Instant
+	roundTrip time.Duration // measured, if the node is slow
+	anyAuth   bool          // ever heard on a path that counts
 
 	refused  lease.Instant // last refused probe
 	failed   int           // consecutive probe timeouts; for display only
@@ -174,6 +175,20 @@ func (d *Detector) Follow() {
 	d.leading = false
 	for _, n := range d.nodes {
 		n.lostAt = 0
+	}
+}
+
+// SetRoundTrip records how slow the way to a node is. Its messages may come in bursts that far apart.
+func (d *Detector) SetRoundTrip(name string, roundTrip time.Duration) {
+	if n := d.nodes[name]; n != nil {
+		n.roundTrip = roundTrip
+	}
+}
+
+// Excuse makes all silences count from now. A leader calls it while no majority answers, because the fault may be its own.
+func (d *Detector) Excuse(now lease.Instant) {
+	for _, n := range d.nodes {
+		n.since = now
 	}
 }
 
@@ -304,7 +319,7 @@ func (d *Detector) lostIf(n *node) lease.Instant {
 	if alive := max(n.contact(), n.refused); alive != 0 {
 		last = max(last, min(alive.Add(d.p.Silence), from.Add(d.p.Patience)))
 	}
-	return last
+	return last.Add(n.roundTrip)
 }
 
 // ComesBack reports whether a node recently seen on the disk is now heard over a network, but has not yet had time to

@@ -17,7 +17,8 @@ import (
 const Method = "lease"
 
 // ProgressLimit is how long one pass of the loop may take before the loop no longer counts as alive, for carrying
-// requests and, on the leader, for granting them.
+// requests and, on the leader, for granting them. It need not follow the tolerance, because a request waits for the
+// next pass.
 const ProgressLimit = 2 * time.Second
 
 // Answer is the leader's answer on the wire. Exactly one of the fields is set.
@@ -123,7 +124,7 @@ func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, ma
 	if !req.Urgent {
 		confirm = func(ctx context.Context) error {
 			return gr.gatherer(lead).confirm(ctx, askers(gr.View()), func() error {
-				ctx, cancel := context.WithTimeout(lead.Context, gr.Params().MaxAge)
+				ctx, cancel := context.WithTimeout(lead.Context, gr.Params().Limits().Answer)
 				defer cancel()
 				return lead.Confirm(ctx)
 			})

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Requests carries the lease requests of this node's deadman to the leader.
@@ -17,11 +18,11 @@ import (
 // requests are carried only while the loop makes progress, so that a stuck loop ends in a reset instead of a zombie.
 type Requests struct {
 	*member.Member
-	needs      RequestNeeds
-	leaderHint atomic.Pointer[string] // the leader according to another node; nil if unknown
-	doubted    atomic.Pointer[string] // the leader that the log names, while other nodes are asked instead
-	askNo      atomic.Uint64
-	urgent     atomic.Bool // the next request is out of turn
+	needs   RequestNeeds
+	hint    atomic.Pointer[hint] // nil if there is none
+	takenAt atomic.Int64         // the lease.Instant at which the deadman last took a grant
+	askNo   atomic.Uint64
+	urgent  atomic.Bool // the next request is out of turn
 }
 
 // RequestNeeds lists the dependencies of Requests on the rest of the daemon.
@@ -63,6 +64,9 @@ type Deadman interface {
 // retryLease is the pause before a request that found no leader is tried again.
 const retryLease = 20 * time.Millisecond
 
+// loopPoll is how often a request looks whether the loop has made its pass.
+const loopPoll = 5 * time.Millisecond
+
 // NewRequests returns a Requests. It sends nothing yet.
 func NewRequests(own *member.Member, needs RequestNeeds) *Requests {
 	return &Requests{Member: own, needs: needs}
@@ -83,18 +87,15 @@ func (rq *Requests) Carry(ctx context.Context, dm Deadman) {
 			if !ok {
 				return
 			}
-			if !rq.needs.Loop.Alive() {
-				rq.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
-				rq.needs.Outcomes.Refused()
-				continue
-			}
 			rq.Go(func(context.Context) {
 				var taken atomic.Bool // a grant by mail arrives on another goroutine
-				rq.carry(ctx, r, func(g *lease.Grant) {
-					if rq.takeGrant(dm, r, g) {
-						taken.Store(true)
-					}
-				})
+				if rq.awaitLoop(ctx) {
+					rq.carry(ctx, r, func(g *lease.Grant) {
+						if rq.takeGrant(dm, r, g) {
+							taken.Store(true)
+						}
+					})
+				}
 				if !taken.Load() && ctx.Err() == nil {
 					rq.needs.Outcomes.Refused()
 				}
@@ -103,38 +104,58 @@ func (rq *Requests) Carry(ctx context.Context, dm Deadman) {
 	}
 }
 
-// carry retries until there is a grant or a definite refusal, or the request is too old to be useful.
+// awaitLoop waits a while for the loop's next pass if it is overdue, as it is after a pause of the whole machine.
+func (rq *Requests) awaitLoop(ctx context.Context) bool {
+	for range max(1, rq.Params().Renew/loopPoll) {
+		if rq.needs.Loop.Alive() {
+			return true
+		}
+		if sleep.For(ctx, loopPoll) != nil {
+			return false
+		}
+	}
+	rq.Log().Error("the daemon's loop does not run, so it does not send the lease request", "limit", ProgressLimit)
+	return false
+}
+
+// carry ends with a grant or a definite refusal, or when no useful answer can come any more.
 func (rq *Requests) carry(ctx context.Context, r deadman.Request, take func(*lease.Grant)) {
-	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge)
+	p := rq.Params()
+	ctx, cancel := context.WithTimeout(ctx, p.Limits().Answer)
 	defer cancel()
 	req := lease.Request{Nonce: r.Nonce, Node: rq.Name(), BootID: rq.BootKey(), Urgent: rq.urgent.Swap(false)}
-	mailed := false
-	for {
-		view := rq.View()
-		req.Incarnation, req.Applied = rq.Incarnation(view), view.Index
-		if !mailed {
-			mailed = rq.needs.Volume.AskByMail(req, take)
-		}
-		a, err := rq.askLease(ctx, req)
-		switch {
-		case err != nil || a.Leader != "":
-			// If there is no leader or it is unreachable, keep trying for as long as a grant could still be accepted.
-		case a.Grant != nil:
-			take(a.Grant)
-			return
-		case a.Dead != "":
-			rq.needs.Outcomes.Dead(req.Incarnation, a.Dead)
-			return
-		case a.Boot:
-			rq.needs.Outcomes.Unknown()
-			return
-		default:
-			rq.Log().Debug("no grant now", "why", a.Wait)
-		}
+	s := search{Requests: rq, asked: map[string]time.Time{}, replies: make(chan reply)}
+	due := time.NewTimer(0)
+	defer due.Stop()
+	// After MaxAge a newer request does the searching, and this one only waits for its answers.
+	until, searching, mailed := time.Now().Add(p.MaxAge), true, false
+	for searching || len(s.asked) > 0 {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(retryLease):
+		case <-due.C:
+			if searching = time.Now().Before(until); searching {
+				view := rq.View()
+				req.Incarnation, req.Applied = rq.Incarnation(view), view.Index
+				mailed = mailed || rq.needs.Volume.AskByMail(req, take)
+				s.sendNext(ctx, req)
+				due.Reset(retryLease)
+			}
+		case a := <-s.replies:
+			s.record(a)
+			switch {
+			case a.Grant != nil:
+				take(a.Grant)
+				return
+			case a.Dead != "":
+				rq.needs.Outcomes.Dead(a.incarnation, a.Dead)
+				return
+			case a.Boot:
+				rq.needs.Outcomes.Unknown()
+				return
+			case a.Wait != "":
+				rq.Log().Debug("no grant now", "why", a.Wait)
+			}
 		}
 	}
 }
@@ -148,70 +169,17 @@ func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) boo
 	now := rq.Now()
 	if err := dm.Grant(g.Nonce, g.LeaderBoot, g.LeaderTime, g.Next); err != nil {
 		level := slog.LevelWarn
-		if g.Isolated { // the networks were faster, or the mail is stale; both are normal
+		if g.Isolated || rq.leaseIsFresh(now) { // stale mail is normal, and so is a grant that another has overtaken
 			level = slog.LevelDebug
 		}
 		rq.Log().Log(context.Background(), level, "the deadman did not accept the grant", "error", err)
 		return false
 	}
+	rq.takenAt.Store(int64(now))
 	rq.needs.Outcomes.Taken(g, r.At, now)
 	return true
 }
 
-// askLease sends the request to the leader, which may be this node.
-//
-// The log may name an old leader, because raft learns nothing while its store stalls. So if that node fails, the other
-// members are asked too.
-func (rq *Requests) askLease(ctx context.Context, req lease.Request) (Answer, error) {
-	named := rq.Leader()
-	node := named
-	if d := rq.doubted.Swap(nil); named == "" || d != nil && *d == named {
-		node = rq.whomToAsk()
-	}
-	if node == "" {
-		return Answer{Leader: "?"}, nil
-	}
-	a, err := rq.ask(ctx, node, req)
-	var hint *string
-	switch {
-	case err != nil, a.Leader == "?", a.Wait != "":
-	case a.Leader != "":
-		hint = &a.Leader
-	case node != named:
-		hint = &node
-	default:
-		rq.leaderHint.Store(nil)
-		return a, nil
-	}
-	rq.leaderHint.Store(hint)
-	if node == named || hint != nil { // after another member has also failed, try the named leader next
-		rq.doubted.Store(&named)
-	}
-	return a, err
-}
-
-// ask asks one node.
-func (rq *Requests) ask(ctx context.Context, node string, req lease.Request) (Answer, error) {
-	if node == rq.Name() {
-		return rq.needs.Granter.Grant(ctx, rq.Name(), req), nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, rq.Params().MaxAge/2) // a dead node must not use up the request's time
-	defer cancel()
-	return member.Ask[Answer](ctx, rq.Member, node, Method, req)
-}
-
-// whomToAsk picks a node to ask when the leader is unknown or in doubt: the one that another node named last, the one
-// that granted last, or each other member in turn. A lease must not wait until the log has reached this node again.
-func (rq *Requests) whomToAsk() string {
-	if p := rq.leaderHint.Load(); p != nil {
-		return *p
-	}
-	names := rq.needs.Addresses.Members()
-	for range names {
-		n := names[int(rq.askNo.Add(1))%len(names)]
-		if n != rq.Name() {
-			return n
-		}
-	}
-	return ""
+func (rq *Requests) leaseIsFresh(now lease.Instant) bool {
+	return now.Sub(lease.Instant(rq.takenAt.Load())) < rq.Params().Soft/2
 }

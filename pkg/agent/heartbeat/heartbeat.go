@@ -100,6 +100,12 @@ func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
 	ago, heard := h.LastContact()
 	followers := h.needs.Log.Followers()
 	h.Detector(func(d *detector.Detector) {
+		if d.Leading() && leader == "" { // the answers of a majority are overdue
+			d.Excuse(now)
+		}
+		for node := range h.View().Nodes {
+			d.SetRoundTrip(node, h.RoundTrip(node))
+		}
 		if heard && leader != "" && leader != h.Name() {
 			d.Observe(leader, detector.PathRaft, now.Add(-ago))
 		}
@@ -142,7 +148,7 @@ func (h *Heartbeats) look(node string) {
 		return
 	}
 	h.probing[node] = true
-	limit := h.Params().Silence / 4
+	limit := lease.Allow(h.Params().Silence/4, 1, h.RoundTrip(node))
 	h.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -32,7 +33,7 @@ func (m *Member) Once(key string, c *state.Command) {
 }
 
 func (m *Member) tell(all context.Context, key string, c *state.Command) {
-	ctx, cancel := context.WithTimeout(all, 2*time.Second)
+	ctx, cancel := context.WithTimeout(all, reportLimit(m, 2*time.Second))
 	defer cancel()
 	res, err := m.Report(ctx, c)
 	switch {
@@ -45,6 +46,11 @@ func (m *Member) tell(all context.Context, key string, c *state.Command) {
 	default:
 		m.Await(ctx, res.Index)
 	}
+}
+
+// reportLimit allows for a slow way to the leader: a ping, the call and the commit.
+func reportLimit(m *Member, limit time.Duration) time.Duration {
+	return lease.Allow(limit, 3, m.RoundTrip(m.Leader()))
 }
 
 // maxNotes bounds the notes that wait for a leader.
@@ -77,7 +83,7 @@ func (m *Member) sendNotes(ctx context.Context) {
 		m.factsMu.Unlock()
 		c := &state.Command{ID: NewID(), Note: &n}
 		for ctx.Err() == nil {
-			try, cancel := context.WithTimeout(ctx, 3*time.Second)
+			try, cancel := context.WithTimeout(ctx, reportLimit(m, 3*time.Second))
 			_, err := m.Report(try, c)
 			cancel()
 			if err == nil {

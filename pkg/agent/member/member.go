@@ -42,6 +42,8 @@ type Config struct {
 	Machine *Machine
 	// Params returns the timings in effect.
 	Params func() lease.Params
+	// RoundTrip, if set, returns the measured round trip to a slow node, and 0 for others.
+	RoundTrip func(node string) time.Duration
 	// BootKey identifies this node's current boot and life.
 	BootKey func() string
 	// Detector calls a function with the detector locked.
@@ -138,6 +140,28 @@ func (m *Member) Wall() time.Time { return time.Now().UTC() }
 
 // Params returns the timings in effect.
 func (m *Member) Params() lease.Params { return m.cfg.Params() }
+
+// RoundTrip returns the measured round trip to a slow node, and 0 for others.
+func (m *Member) RoundTrip(node string) time.Duration {
+	if m.cfg.RoundTrip == nil {
+		return 0
+	}
+	return m.cfg.RoundTrip(node)
+}
+
+// SlowestRoundTrip returns the longest RoundTrip to any node.
+func (m *Member) SlowestRoundTrip() (slowest time.Duration) {
+	for node := range m.View().Nodes {
+		slowest = max(slowest, m.RoundTrip(node))
+	}
+	return slowest
+}
+
+// StaleAfter returns how long this node may go without a grant before its status counts as stale. Over a slow path
+// grants come in bursts.
+func (m *Member) StaleAfter() time.Duration {
+	return lease.Allow(m.Params().Stale(), 1, m.SlowestRoundTrip().Truncate(time.Second))
+}
 
 // Context returns a context that is cancelled when the member closes, or when a panic stops an isolated member.
 func (m *Member) Context() context.Context { return m.ctx }

@@ -60,7 +60,7 @@ func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, er
 // it.
 func (m *Member) Submit(c *state.Command) {
 	m.work.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), reportLimit(m, 3*time.Second))
 		defer cancel()
 		res, err := m.Report(ctx, c)
 		if err != nil {

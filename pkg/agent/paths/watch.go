@@ -1,4 +1,5 @@
-// Package paths finds pairs of members that cannot reach each other directly. The cluster goes on working then, through
+// Package paths finds pairs of members that cannot reach each other directly, or only slowly.
+// The cluster goes on working then, through
 // another network or another member, so nothing else shows the fault until a second one follows. The package decides
 // nothing.
 package paths
@@ -13,7 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/heartbeat"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -23,10 +26,11 @@ const (
 	source = "paths"
 	// The codes of the concerns: no network connects the pair, or only some do.
 	codeCut, codePartly = "no_direct_path", "path_down"
+	codeSlow            = "path_slow"
 
 	// A working path is tried every five seconds, and less often in a large cluster, which has many.
 	shortestPause, pausePerPath = 5 * time.Second, 500 * time.Millisecond
-	// A failing path is tried every retry. It is reported after patience, by when a node that died is known to be silent.
+	// A failing or slow path is tried every retry. It is reported after patience, by when a node that died is known to be silent.
 	retry, patience = time.Second, 10 * time.Second
 	connectLimit    = 1500 * time.Millisecond
 )
@@ -39,6 +43,13 @@ type Watch struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
 	failing map[path]time.Time // since when; only Keep uses it
+	slow    map[path]slowness  // likewise
+}
+
+// slowness describes a path whose round trip makes leases late.
+type slowness struct {
+	since time.Time
+	took  time.Duration // changes only by large steps, because each change is written to the log
 }
 
 // A path leads to another member's address on one network.
@@ -52,12 +63,12 @@ func (w *Watch) Keep(ctx context.Context) {
 			continue
 		}
 		all := expected(w.View(), w.Name())
-		due := slices.DeleteFunc(slices.Clone(all), func(p path) bool { return w.failing[p].IsZero() && time.Now().Before(next) })
+		due := slices.DeleteFunc(slices.Clone(all), func(p path) bool { return w.failing[p].IsZero() && w.slow[p].since.IsZero() && time.Now().Before(next) })
 		if !time.Now().Before(next) {
 			next = time.Now().Add(max(shortestPause, time.Duration(len(all))*pausePerPath))
 		}
 		w.try(ctx, due)
-		w.Concerns.Raise(source, w.concerns(all))
+		w.Concerns.Raise(source, append(w.concerns(all), w.slowConcerns(all)...))
 	}
 }
 
@@ -82,21 +93,26 @@ func expected(view *state.State, own string) (all []path) {
 	return all
 }
 
-// try connects over each path, and keeps only those that fail.
+// try connects over each path, and keeps only those that fail or are slow.
 func (w *Watch) try(ctx context.Context, paths []path) {
 	began, failed := time.Now(), make([]bool, len(paths))
+	took := make([]time.Duration, len(paths))
 	var wg sync.WaitGroup
 	for i, p := range paths {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, connectLimit)
+			ctx, cancel := context.WithTimeout(ctx, lease.Allow(connectLimit, 1, w.SlowestRoundTrip()))
 			defer cancel()
 			c, err := w.Dial(ctx, net.JoinHostPort(p.address, strconv.Itoa(w.Port)))
 			if failed[i] = err != nil; err == nil {
+				took[i] = time.Since(began)
 				_ = c.Close()
+			} else {
+				w.measure(p.node)
 			}
 		})
 	}
 	wg.Wait()
+	w.keepSlow(paths, took, began)
 	failing := map[path]time.Time{}
 	for i, p := range paths {
 		if !failed[i] {
@@ -109,6 +125,51 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 	w.failing = failing
 }
 
+// measure makes the links measure the round trip to a node, so that the next try can tell slow from cut.
+func (w *Watch) measure(node string) {
+	w.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, retry)
+		defer cancel()
+		_, _ = member.Ask[[]byte](ctx, w.Member, node, heartbeat.Ping, nil) // the links go on when the call has ended
+	})
+}
+
+func (w *Watch) keepSlow(paths []path, took []time.Duration, began time.Time) {
+	slow := map[path]slowness{}
+	for i, p := range paths {
+		if 2*took[i] < w.Params().MaxAge { // a grant takes two round trips
+			continue
+		}
+		s := w.slow[p]
+		if s.since.IsZero() {
+			s.since = began
+		}
+		if (took[i] - s.took).Abs() > s.took/3 {
+			s.took = took[i]
+		}
+		slow[p] = s
+	}
+	w.slow = slow
+}
+
+// slowConcerns returns one concern for each member to which a path has been slow for long enough.
+func (w *Watch) slowConcerns(all []path) (list []concern.Concern) {
+	for _, node := range w.View().NodeNames() {
+		var ways []string
+		for _, p := range all {
+			if s, ok := w.slow[p]; ok && p.node == node && time.Since(s.since) >= patience {
+				ways = append(ways, fmt.Sprintf("about %.1f s to %s (network %s)", s.took.Seconds(), p.address, p.network))
+			}
+		}
+		if len(ways) > 0 {
+			list = append(list, concern.Concern{Code: codeSlow, Class: "node", Object: node, What: sentence(codeSlow, w.Name(), node),
+				Why:    fmt.Sprintf("a round trip from %s takes %s", w.Name(), strings.Join(ways, " and ")),
+				Advice: "Look for traffic that fills the link, such as a backup. To measure all paths", Command: "clmgr verify cluster"})
+		}
+	}
+	return list
+}
+
 // concerns returns one concern for each member to which a path has failed for long enough.
 func (w *Watch) concerns(all []path) (list []concern.Concern) {
 	for _, node := range w.View().NodeNames() {
@@ -117,7 +178,7 @@ func (w *Watch) concerns(all []path) (list []concern.Concern) {
 		for _, p := range all {
 			switch since := w.failing[p]; {
 			case p.node != node:
-			case since.IsZero() || time.Since(since) < patience:
+			case since.IsZero() || time.Since(since) < lease.Allow(patience, 2, w.SlowestRoundTrip()):
 				code = codePartly
 			default:
 				broken = append(broken, fmt.Sprintf("%s (network %s)", p.address, p.network))
@@ -134,6 +195,9 @@ func (w *Watch) concerns(all []path) (list []concern.Concern) {
 }
 
 func sentence(code, node, others string) string {
+	if code == codeSlow {
+		return fmt.Sprintf("%s has a slow connection to %s", node, others)
+	}
 	if code == codeCut {
 		return fmt.Sprintf("%s has no direct connection to %s", node, others)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -147,7 +148,7 @@ func (rec *Recovery) AskMemories() error {
 func (rec *Recovery) askUntilKnown(node string) (leads bool) {
 	begun, patience := time.Now(), rememberAtStart+rec.Params().RaftHeartbeat
 	for {
-		ctx, cancel := context.WithTimeout(context.Background(), rememberOne)
+		ctx, cancel := context.WithTimeout(context.Background(), lease.Allow(rememberOne, 2, rec.RoundTrip(node)))
 		leads, err := rec.askMemory(ctx, node)
 		cancel()
 		switch {
@@ -228,7 +229,7 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 
 // MayTalk is called before any log message is exchanged with a member.
 func (rec *Recovery) MayTalk(node string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), rememberOne)
+	ctx, cancel := context.WithTimeout(context.Background(), lease.Allow(rememberOne, 2, rec.RoundTrip(node)))
 	defer cancel()
 	select {
 	case <-rec.memory.cleared:

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -14,7 +15,7 @@ import (
 // No log traffic is exchanged with a member, however clear its own answer, until all members have been asked.
 func TestA10NoLogTrafficBeforeAllMembersAreAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &Recovery{}
+		m := &Recovery{Member: member.New(member.Config{})}
 		m.memory.id, m.memory.asked, m.memory.cleared = &consensus.Identity{}, map[string]bool{"n2": true}, make(chan struct{})
 		if m.HasAsked("n2") {
 			t.Error("a round is confirmed for n2 while others have not answered")

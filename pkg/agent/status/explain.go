@@ -29,7 +29,7 @@ func (bd *Board) explained(view *state.State, group string) scheduler.Explanatio
 
 // countVotes returns the status's quorum in the form that the planner's explanations need.
 func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
-	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.Params().Stale().Seconds()}
+	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.StaleAfter().Seconds()}
 	if at := bd.local.Load().Contact; bd.Term() != nil {
 		c.AgeSeconds = new(0.0)
 	} else if !at.IsZero() {

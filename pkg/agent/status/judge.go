@@ -127,7 +127,7 @@ func (bd *Board) unheard() []string {
 			continue
 		}
 		silent, ok := bd.silence(node, now)
-		if !ok || silent > bd.Params().Stale() {
+		if !ok || silent > bd.StaleAfter() {
 			out = append(out, node)
 		}
 	}

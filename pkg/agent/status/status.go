@@ -72,7 +72,7 @@ func (bd *Board) Status() api.Status {
 func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now time.Time) api.Cluster {
 	_, term := bd.needs.Log.Leader()
 	c := api.Cluster{UUID: bd.needs.ClusterUUID, Name: bd.needs.ClusterName, ID: shortID(bd.needs.ClusterUUID), Epoch: view.Epoch, Term: term,
-		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.Params().Stale().Seconds(),
+		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.StaleAfter().Seconds(),
 		Profile: bd.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
 		GossipKeys: view.GossipKeyNumbers(), CA: bd.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
 		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, Warnings: append([]string(nil), loc.Warnings...)}
@@ -89,7 +89,7 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		age := now.Sub(loc.Contact).Seconds()
 		c.AgeSeconds = &age
 	}
-	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < bd.Params().Stale()
+	c.CutOff = loc.CutOff && now.Sub(loc.LeaseAt) < bd.StaleAfter()
 	c.Quorum = bd.quorum(view, &c)
 	_, _, c.Remarks, _ = bd.needs.Watchdog.Seen()
 	c.Quorum.Risk, c.Quorum.Command = bd.voteRisk(view, c.Quorum)

@@ -54,7 +54,7 @@ func (s *survived) afterBlackout(self string, leads bool, contact lease.Instant,
 // leader. Call it only from the loop goroutine.
 func (bd *Board) NoteSurvived(contact lease.Instant) {
 	notes := append(bd.survived.afterStall(bd.Name(), bd.stalls()),
-		bd.survived.afterBlackout(bd.Name(), bd.Term() != nil, contact, bd.Params().Stale())...)
+		bd.survived.afterBlackout(bd.Name(), bd.Term() != nil, contact, bd.StaleAfter())...)
 	if len(notes) > 0 {
 		bd.Note(notes...)
 	}

@@ -86,7 +86,7 @@ func (bd *Board) newestNews() (at time.Time, ok bool) {
 		return now, true
 	}
 	at = bd.Local().Contact
-	return at, !at.IsZero() && now.Sub(at) <= bd.Params().Stale()
+	return at, !at.IsZero() && now.Sub(at) <= bd.StaleAfter()
 }
 
 func (bd *Board) sample(at time.Time, groups map[string]api.Span) (changed bool, since time.Time) {
@@ -102,7 +102,7 @@ func (bd *Board) sample(at time.Time, groups map[string]api.Span) (changed bool,
 	bd.recorder.mu.Lock()
 	defer bd.recorder.mu.Unlock()
 	r := &bd.recorder.record
-	changed = r.take(sample{at: at, groups: groups, maxGap: bd.Params().Stale() + sampleEvery, heard: heard})
+	changed = r.take(sample{at: at, groups: groups, maxGap: bd.StaleAfter() + sampleEvery, heard: heard})
 	r.trim()
 	return changed, r.since
 }
@@ -144,7 +144,7 @@ func (bd *Board) ownTimeline() api.Timeline {
 	bd.recorder.mu.Lock()
 	defer bd.recorder.mu.Unlock()
 	r := &bd.recorder.record
-	if now := bd.Wall(); !fresh || now.Sub(r.until) > bd.Params().Stale()+sampleEvery {
+	if now := bd.Wall(); !fresh || now.Sub(r.until) > bd.StaleAfter()+sampleEvery {
 		return r.timeline(now)
 	}
 	return r.timeline(r.until)

@@ -69,6 +69,9 @@ func (t *Timings) kept() lease.Params {
 // Params returns the timings in effect.
 func (t *Timings) Params() lease.Params { return *t.now.Load() }
 
+// Limits returns the waits that follow from the timings in effect.
+func (t *Timings) Limits() lease.Limits { return t.Params().Limits() }
+
 // Set puts timings into effect. The zero value selects the default profile.
 func (t *Timings) Set(p lease.Params) {
 	if p.Watchdog == 0 {
