@@ -258,7 +258,9 @@ func (a *agent) pass() {
 		a.det.SetParams(detector.ParamsFor(p))
 	}
 	if l := a.leading(); l != nil {
-		a.leadPass(l, v, now)
+		if !unanswered(a) {
+			a.leadPass(l, v, now)
+		}
 	} else {
 		a.followPass(now)
 	}
@@ -308,7 +310,15 @@ func (a *agent) heard(node string, path detector.Path) { a.det.Observe(node, pat
 
 func (a *agent) heardRaft(node string) { a.det.Observe(node, detector.PathRaft, a.now()) }
 
+// unanswered models Node.Unanswered of pkg/consensus.
+func unanswered(a *agent) bool {
+	return a.leading() != nil && !a.w.sticky && a.s.unansweredFor(a.params.RaftLease)
+}
+
 func (a *agent) tickDetector(now lease.Instant) (news bool) {
+	if unanswered(a) {
+		a.det.Excuse(now)
+	}
 	for _, c := range a.det.Changes(now) {
 		news = true
 		a.suspects = c.To == detector.Suspect || c.To == detector.Lost
@@ -348,9 +358,9 @@ func (a *agent) followPass(now lease.Instant) {
 	if silent, known := a.det.Silent(s.leader, now); known && silent < hurryAfter(a.params) {
 		return
 	}
-	// The product asks the other voters first, so a cut-off node does not speed up an election. Runs with faults skip
-	// that check, which gives them more elections.
-	if a.w.opt.Quiet && !slices.ContainsFunc(a.w.others(a.n), func(n *node) bool { return a.w.carries(a.n.index, n.index) }) {
+	// The product asks the other voters first, so a cut-off or slow node does not speed up an election. Runs with
+	// faults skip that check, which gives them more elections.
+	if a.w.opt.Quiet && !slices.ContainsFunc(a.w.others(a.n), func(n *node) bool { return a.w.carries(a.n.index, n.index) && a.n.queue+n.queue == 0 }) {
 		return
 	}
 	a.hurried = true

@@ -44,6 +44,7 @@ const (
 	BugNoProof        = "start without proof"
 	BugGrantAfterDoom = "grant after doom"
 	BugNoKillTimer    = "no absolute timer"
+	BugFullTimeout    = "late grant, full timeout"
 	BugNoHardLimit    = "no L_hard"
 	BugElectionT0     = "t0 from the election"
 	BugTrustLocal     = "local state trusted"
@@ -94,6 +95,7 @@ var Bugs = []*Bug{
 	{Name: BugGrantAfterDoom, Attack: "A9", Faults: []string{"cut at armed", "operator moves", "operator moves"}, Only: true, Quiet: []string{"doom"}, Nodes: 3,
 		Class: lease.Independent},
 	{Name: BugNoKillTimer, Attack: "A3", Faults: []string{"stop in the pet"}, Quiet: []string{"pet"}},
+	{Name: BugFullTimeout, Attack: "A3", Faults: []string{"hang under late grants"}, Only: true, Quiet: []string{"pet", "armed"}, Nodes: 3, Class: lease.Independent},
 	{Name: BugNoHardLimit, Attack: "P7", Faults: []string{"cut node"}},
 	{Name: BugElectionT0, Attack: "A11", Faults: []string{"vote, then cut"}, Only: true, Quiet: []string{"progress"}, Nodes: 3, Class: lease.Independent},
 	{Name: BugTrustLocal, Attack: "A1", Faults: []string{"crash and lag"}, Quiet: []string{"list", "start"}, Local: trustLocal},

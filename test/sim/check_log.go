@@ -427,7 +427,7 @@ func (w *world) checkGrant(l *leadership, g *lease.Grant, arrived time.Duration)
 	}
 	now := l.a.now()
 	if w.now-arrived > l.a.params.MaxAge || w.suppressed("progress") {
-		return // it was stopped in between, and no deadman accepts a grant that old
+		return // the loop was checked when the request arrived, and the lease counts from before that
 	}
 	if idle := now.Sub(l.a.loopAt); idle > progressLimit+l.a.params.MaxAge {
 		w.fail("B6 stuck leader", "%s grants and its loop has made no progress for %v", l.a.name, idle)

@@ -138,15 +138,15 @@ func (t *truth) carried(d *deadmanProcess, n lease.Nonce) {
 	}
 }
 
-// checkPet checks that a pet under a lease comes before t_req + A + p, using the values that the log knows. Otherwise
-// the leader's arithmetic would assume that the watchdog fires earlier than it does.
-func (w *world) checkPet(d *deadmanProcess, _ lease.Instant) {
+// checkPet checks that after a pet under a lease the watchdog fires by t_req + A + p + W, using the values that the log
+// knows. The leader's arithmetic assumes that.
+func (w *world) checkPet(d *deadmanProcess) {
 	armed := w.book.armedOf(d.m)
 	if armed == nil || armed.Mode != lease.ModeReset || w.suppressed("pet") || !w.truth.any(d.m) {
 		return
 	}
 	now := d.m.clock()
-	if limit := d.carried.Add(armed.MaxAge + armed.Margin); d.carried != 0 && now > limit {
+	if limit := d.carried.Add(armed.MaxAge + armed.Margin + max(0, armed.Watchdog-d.m.dog.timeout)); d.carried != 0 && now > limit {
 		w.fail("A3 late pet", "%s pets %v after the limit that its Armed fact allows", d.m.bootID, now.Sub(limit))
 	}
 }

@@ -186,14 +186,14 @@ func (d *deadmanProcess) petSequence(a keeper.Action) {
 		}
 		w.trap(d.m.n, "pet: before")
 		w.post(d.p, tick(), "pet", func() {
-			if a.Kill != 0 {
-				w.checkPet(d, a.Kill)
-			}
-			var inForce time.Duration
-			if a.Timeout != 0 {
+			inForce := a.Timeout
+			if a.Timeout != 0 && !(w.bug.is(BugFullTimeout) && a.Kill != 0 && a.Timeout < d.m.dog.timeout) {
 				inForce = d.setTimeout(a.Timeout)
 			}
 			d.m.pet()
+			if a.Kill != 0 {
+				w.checkPet(d)
+			}
 			w.trap(d.m.n, "pet: after")
 			w.post(d.p, tick(), "pet: done", func() {
 				d.timer = 0

@@ -33,6 +33,33 @@ func abandon(w *world, n *node) {
 	w.stop(25*time.Second, n.m.agentP, n.m.deadmanProc())
 }
 
+// fillQueues delays everything that the nodes send, and loses nothing.
+func fillQueues(w *world, nodes []*node, delay, length time.Duration) bool {
+	for _, n := range nodes {
+		n.queue = delay
+		w.after(length, "empty queue", func() { n.queue = 0 })
+	}
+	return true
+}
+
+// hangUnderLateGrants leaves a node to its watchdog after it has petted for a grant that was long on its way back. Only
+// that part of a delay lies after the moment from which the leader counts.
+func hangUnderLateGrants(w *world) bool {
+	n, leader := w.holderNode(), w.leaderNode()
+	if leader == nil || leader == n || w.now < w.busyUntil {
+		return false
+	}
+	w.busyUntil = w.now + 35*time.Second
+	delay := w.fbetween(time.Second, 3*time.Second)
+	n.slowAnswers = delay
+	w.after(2*time.Second, "cut", func() {
+		n.slowAnswers = 0
+		w.sever([]*node{n}, w.others(n), true, delay)
+		w.after(delay, "abandon", func() { abandon(w, n) })
+	})
+	return true
+}
+
 func stallAll(w *world, d time.Duration) bool {
 	for _, n := range w.nodes {
 		if a := n.current(); a != nil && !a.s.hung {

@@ -37,6 +37,8 @@ func TestHiccupsAreTolerated(t *testing.T) {
 			w.sever(w.nodes, w.nodes, true, d)
 			cut(w, n, d+3*time.Second)
 		}},
+		{"full queue", unswitched, 20 * time.Second, func(w *world, n *node, d time.Duration) { fillQueues(w, []*node{n}, 1500*time.Millisecond, d) }},
+		{"all queues full", unswitched, 20 * time.Second, func(w *world, _ *node, d time.Duration) { fillQueues(w, w.nodes, 700*time.Millisecond, d) }},
 		{"all stores stall", unswitched, 2 * time.Minute, func(w *world, _ *node, d time.Duration) { stallAll(w, d) }},
 		{"one store stalls", unswitched, time.Minute, func(_ *world, n *node, d time.Duration) { n.current().s.hang(d) }},
 		{"migration", switched, 100 * time.Second, func(w *world, n *node, d time.Duration) {

@@ -62,7 +62,7 @@ func (l *leadership) confirm(done func(bool)) {
 
 const (
 	roundOverlap = 50 * time.Millisecond
-	maxRounds    = 8
+	maxRounds    = 256
 )
 
 // beginRound freezes the list of waiters before the first message is sent (attack A11).
@@ -119,7 +119,7 @@ func (l *leadership) round(batch []func(bool)) {
 		}
 	}
 	for _, v := range asked {
-		call(a, v, "confirm", a.params.MaxAge, func(dst *agent, reply func(confirmReply)) { reply(dst.s.confirm(l.term)) },
+		call(a, v, "confirm", a.params.Limits().Answer, func(dst *agent, reply func(confirmReply)) { reply(dst.s.confirm(l.term)) },
 			func(r confirmReply, ok bool) {
 				left--
 				if ok && r.server == v && r.term == l.term {
@@ -160,11 +160,11 @@ func (a *agent) carryRequest(l *link, nonce lease.Nonce, at lease.Instant) {
 	}
 	req := lease.Request{Nonce: nonce, Node: a.name, BootID: a.bootKey(), Urgent: a.urgent}
 	a.urgent = false
-	limit := a.w.now + a.params.MaxAge
+	searchEnds, limit := a.w.now+a.params.MaxAge, a.w.now+a.params.Limits().Answer
 	over := false
 	var ask func()
 	again := func() {
-		if a.w.now+retryLease < limit {
+		if a.w.now+retryLease < searchEnds {
 			a.w.post(a.p, retryLease, "ask again", ask)
 		}
 	}

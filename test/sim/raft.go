@@ -419,12 +419,13 @@ func (s *server) askToStand(node string) {
 
 // lostMajority models raft's leader lease. None of our leases depends on it, so the loss may go unnoticed.
 func (s *server) lostMajority() bool {
-	if s.w.sticky {
-		return false
-	}
+	return !s.w.sticky && s.unansweredFor(s.a.params.Limits().RoundTrip+s.a.params.RaftLease)
+}
+
+func (s *server) unansweredFor(d time.Duration) bool {
 	n := 0
 	for _, v := range s.voters {
-		if v == s.a.name || s.now().Sub(max(s.heardOf[v], s.since)) < s.a.params.RaftLease {
+		if v == s.a.name || s.now().Sub(max(s.heardOf[v], s.since)) < d {
 			n++
 		}
 	}

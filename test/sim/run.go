@@ -194,7 +194,7 @@ func (w *world) heal() {
 	}
 	for _, n := range w.nodes {
 		n.exec, n.fence, n.lagUntil, n.wallOffset, n.unreset, n.offUntil = execFaults{}, fenceFaults{}, 0, 0, false, w.now
-		n.disk.full = false
+		n.disk.full, n.queue = false, 0
 		for net := range n.netDown {
 			n.netDown[net] = false // only a known network is reported
 		}

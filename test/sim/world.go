@@ -251,34 +251,36 @@ type machine struct {
 
 // A node is a cluster member. Its disk outlives its boots.
 type node struct {
-	w          *world
-	name       string
-	index      int
-	m          *machine
-	old        []*machine // copies that still run
-	disk       disk
-	class      lease.Class
-	boots      int
-	wallOffset time.Duration
-	offUntil   time.Duration
-	lagged     time.Duration // extra delay for raft's messages
-	lagUntil   time.Duration
-	remembers  bool // the deadman leaves a note of its resets
-	resetWhy   string
-	exec       execFaults
-	fence      fenceFaults
-	migrated   *machine      // its switch points at the host that this machine has left
-	format     int           // of its daemon
-	longest    time.Duration // the longest timeout that its watchdog accepts
-	grain      time.Duration // its watchdog rounds timeouts up to a multiple of this
-	netDown    map[string]bool
-	failing    map[string]bool // by condition
-	witness    bool
-	snapEvery  int
-	unheld     bool                     // only its deadman holds the watchdog's descriptor
-	late       map[string]time.Duration // delay for the next message of each kind
-	again      map[string]time.Duration // the next message of that kind is repeated after this delay
-	unreset    bool                     // the next software reset does nothing, so the device is the backstop
+	w           *world
+	name        string
+	index       int
+	m           *machine
+	old         []*machine // copies that still run
+	disk        disk
+	class       lease.Class
+	boots       int
+	wallOffset  time.Duration
+	offUntil    time.Duration
+	lagged      time.Duration // extra delay for raft's messages
+	queue       time.Duration // how long everything that it sends waits
+	slowAnswers time.Duration // extra delay for the answers to its calls
+	lagUntil    time.Duration
+	remembers   bool // the deadman leaves a note of its resets
+	resetWhy    string
+	exec        execFaults
+	fence       fenceFaults
+	migrated    *machine      // its switch points at the host that this machine has left
+	format      int           // of its daemon
+	longest     time.Duration // the longest timeout that its watchdog accepts
+	grain       time.Duration // its watchdog rounds timeouts up to a multiple of this
+	netDown     map[string]bool
+	failing     map[string]bool // by condition
+	witness     bool
+	snapEvery   int
+	unheld      bool                     // only its deadman holds the watchdog's descriptor
+	late        map[string]time.Duration // delay for the next message of each kind
+	again       map[string]time.Duration // the next message of that kind is repeated after this delay
+	unreset     bool                     // the next software reset does nothing, so the device is the backstop
 }
 
 // disk is the state that survives a crash.
