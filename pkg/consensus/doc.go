@@ -24,7 +24,7 @@
 // probes the others while the store stalls, and one makes a test write when asked. While this server leads, one
 // delivers the Lead, one sends heartbeats, one writes when nothing else is committed, one hands over when nothing can
 // be committed although the others answer, one per follower announces commits, and one per round and voter asks for a
-// confirmation. A proposal has one while it waits. A store call has a timer.
+// confirmation. A proposal and a heartbeat each have one while they wait. A store call has a timer.
 //
 // Everything exported is safe for concurrent use, unless documented otherwise.
 package consensus

@@ -147,7 +147,7 @@ func (c *Client) awaitInfo(ctx context.Context) error {
 }
 
 // Update changes the deadman's settings. While it is armed, a new watchdog timeout is set with the next pet, so Update
-// returns only after the next grant. Changes that delay a proof (a larger watchdog timeout or age) must be committed
+// returns only after a timely grant. Changes that delay a proof (a larger watchdog timeout or age) must be committed
 // before Update, and changes that bring it forward after it. Info then returns the timeout in force.
 func (c *Client) Update(ctx context.Context, s Settings) error { return c.settings(ctx, s, true) }
 

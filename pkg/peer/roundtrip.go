@@ -73,7 +73,7 @@ func (p *Peer) allow(limit time.Duration, trips int, node string) time.Duration 
 
 // admitLimit returns the time for the handshake of a caller that is not known yet, and so may be the slowest node.
 func admitLimit(p *Peer) time.Duration {
-	least := max(handshakeTimeout, p.cfg.Limits().Answer)
+	least := max(handshakeTimeout, 2*p.cfg.Limits().Answer)
 	limit := least
 	for _, node := range p.trips.slowNodes() {
 		limit = max(limit, p.allow(least, lease.HandshakeTrips, node))

@@ -496,7 +496,10 @@ func (m *machine) pause(d time.Duration) {
 	m.thaw()
 }
 
-func (m *machine) thaw() {
+func (m *machine) thaw() { m.resume(true) }
+
+// resume lets a frozen machine run again, with or without its networks.
+func (m *machine) resume(connected bool) {
 	m.mu.Lock()
 	f, d := m.frozen, m.dead
 	m.frozen = nil
@@ -505,7 +508,9 @@ func (m *machine) thaw() {
 		return
 	}
 	close(f)
-	m.r.lan.Heal(m.name)
+	if connected {
+		m.r.lan.Heal(m.name)
+	}
 	if d != nil {
 		d.Continue()
 	}

@@ -49,3 +49,28 @@ func TestRequestFindsNewLeaderDespiteStalledLog(t *testing.T) {
 		})
 	}
 }
+
+// lateLoop makes its next pass at that time.
+type lateLoop time.Time
+
+func (l lateLoop) Alive() bool { return !time.Now().Before(time.Time(l)) }
+
+// After a pause of the machine the deadman wakes before the loop, and the machine may pause again before its next request.
+func TestRequestWaitsForNextPassOfLoop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, _, _ := leading(t, Needs{})
+		var got outcomes
+		dm := &aDeadman{requests: make(chan deadman.Request, 1), done: make(chan struct{}), granted: make(chan lease.Nonce, 1)}
+		defer close(dm.done)
+		m := NewRequests(cluster.Member("n2"), RequestNeeds{Loop: lateLoop(time.Now().Add(30 * time.Millisecond)),
+			Addresses: fakeAddresses{"n1", "n2", "n3"}, Volume: fakeVolume{}, Outcomes: &got})
+		go m.Carry(t.Context(), dm)
+		dm.requests <- deadman.Request{At: m.Now()}
+		for want := range int64(2) {
+			time.Sleep(25 * time.Millisecond)
+			if taken := got.taken.Load(); taken != want {
+				t.Errorf("%d grants, want %d", taken, want)
+			}
+		}
+	})
+}

@@ -1,0 +1,37 @@
+package consensus
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+)
+
+// The answers that raft gets in the followers' place keep the term, but commit and confirm nothing.
+func TestUnansweredLeaderOnlyWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		c.params, _ = lease.Choice{Tolerance: 30 * time.Second}.Params()
+		lead := c.form("a", "b", "c")
+		c.lan.Isolate("a")
+		if _, err := lead.Propose(c.timeout(3*time.Second), []byte("x")); !errors.Is(err, ErrUnknown) {
+			t.Errorf("a proposal at the start of the cut: %v", err)
+		}
+		if _, err := lead.Confirm(c.timeout(3 * time.Second)); err == nil {
+			t.Error("the term was confirmed")
+		}
+		if _, err := lead.Propose(c.timeout(time.Second), []byte("y")); !errors.Is(err, ErrNotLeader) {
+			t.Errorf("a later proposal: %v", err)
+		}
+		if leader, _ := lead.node.Leader(); leader != "" || lead.Ctx.Err() != nil {
+			t.Errorf("it names the leader %q, and its term has ended by %v", leader, lead.Ctx.Err())
+		}
+		time.Sleep(c.params.Limits().RoundTrip)
+		if lead.Ctx.Err() == nil {
+			t.Error("it never steps down")
+		}
+	})
+}
