@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/netip"
 	"testing"
@@ -75,5 +76,31 @@ func TestDialSource(t *testing.T) {
 			t.Errorf("from %q: %s, wanted %s", from, got, want)
 		}
 		_ = c.Close()
+	}
+}
+
+// A backup's image may wait longer for its reader, and must not share the priority of heartbeats.
+func TestBulkStreamIsPatientAndOrdinary(t *testing.T) {
+	c := newCluster(t, nil, "n1", "n2")
+	defer c.peers["n1"].Close()
+	defer c.peers["n2"].Close()
+	listener := c.peers["n2"].Listener(ProtoBulk)
+	near, err := c.peers["n1"].Dial(t.Context(), "n2", ProtoBulk)
+	if err != nil {
+		t.Fatal(err)
+	}
+	far, err := listener.Accept()
+	if err != nil || PeerOf(far) != "n1" {
+		t.Fatal(far, err)
+	}
+	for _, end := range []net.Conn{near, far} {
+		timeout, class := 0, -1
+		_ = socketOf(end.(*tls.Conn).NetConn().(*tracked).Conn).Control(func(fd uintptr) {
+			timeout, _ = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT)
+			class, _ = unix.GetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_TOS)
+		})
+		if timeout != int(imageStall.Milliseconds()) || class != 0 {
+			t.Errorf("timeout %d ms, class %#x", timeout, class)
+		}
 	}
 }

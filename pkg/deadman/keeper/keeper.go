@@ -97,6 +97,7 @@ type Keeper struct {
 	watchdog   time.Duration // W: the full timeout
 	asked      time.Duration // what the device was asked for, to get W
 	device     time.Duration // the timeout that it has now; 0 if unknown
+	wasSet     bool          // W is the device's answer to this keeper
 
 	trial     trial
 	trialKill lease.Instant // kill time of the newest grant that came in time under these settings, or 0
@@ -313,6 +314,10 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	if k.petting.Timeout != 0 {
 		k.device = inForce
 	}
+	if inForce > k.watchdog && !k.isStaged && k.pet.late == 0 { // the device has not returned to W: the log must know
+		k.watchdog, k.trial.shortest = inForce, 0
+		k.info()
+	}
 	if k.trying {
 		k.trial.record(k.petting.Timeout, inForce)
 		k.MayPet(r) // dooms the node if the step has outlasted its kill time
@@ -371,7 +376,7 @@ func (k *Keeper) timeoutSet(inForce time.Duration) {
 	case inForce == 0:
 		code = wire.DeviceFailed
 	default:
-		k.watchdog, k.asked, k.trial = inForce, s.Watchdog, trial{}
+		k.watchdog, k.asked, k.trial, k.wasSet = inForce, s.Watchdog, trial{}, true
 		if s.Hard > inForce {
 			code = wire.ShortWatchdog
 		}

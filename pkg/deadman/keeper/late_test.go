@@ -96,3 +96,13 @@ func TestDeviceThatFailsToShortenResets(t *testing.T) {
 	r.granule = patient.Watchdog
 	expect(t, r.grant(req) == wire.Resetting && len(r.resets) > 0, "the node goes on with a watchdog that fires too late")
 }
+
+// The trial replaces the timeout that the device began with, which it may be unable to take again.
+func TestReportedTimeoutSurvivesTheTrial(t *testing.T) {
+	for _, takenOver := range []bool{false, true} {
+		r := newRig(t, 0, func(o *Options) { o.TakenOver = takenOver })
+		r.granule = 3 * time.Second
+		r.arm()
+		expect(t, r.info.Watchdog == r.timeout, "taken over: %t: reports %v, and has %v", takenOver, r.info.Watchdog, r.timeout)
+	}
+}

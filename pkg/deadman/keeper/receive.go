@@ -83,7 +83,9 @@ func (k *Keeper) hello(r Reading, m *wire.Message) {
 		k.ack(m.Seq, wire.BadSettings)
 	case k.leavesEventLate(r.Boot, &s):
 		k.ack(m.Seq, wire.LeaseRanOut)
-	case !k.sameTimeout(s.Watchdog):
+	// A device may begin with a timeout that it rounds when asked for it. That must show before the first Armed fact,
+	// because the keeper asks for it again after each shorter one.
+	case !k.sameTimeout(s.Watchdog), !k.wasSet && !k.armed:
 		if k.armed && !k.configured { // after a take-over, no grant can be accepted and no timeout set until some settings are in force
 			first := s
 			if k.watchdog > 0 { // a backend without a device has no timeout until it is given one
