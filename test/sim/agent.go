@@ -338,7 +338,7 @@ func (a *agent) followPass(now lease.Instant) {
 		a.lastLeader = s.leader
 	}
 	ago := now.Sub(s.contact)
-	if s.contact == 0 || s.leader == "" || a.n.witness || !s.votesHere() || ago < hurryAfter(a.params) {
+	if s.contact == 0 || s.leader == "" || s.role == leading || a.n.witness || !s.votesHere() || ago < hurryAfter(a.params) {
 		a.suspectLeader, a.hurried = 0, false
 		return
 	}
