@@ -43,7 +43,11 @@ func (n *Node) setTimeouts(factor time.Duration) {
 	r := n.raft.Load()
 	c := r.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = factor*n.cfg.Params.RaftHeartbeat, factor*n.cfg.Params.RaftElection
-	if _, leader := r.LeaderWithID(); r.State() != raft.Leader { // a leader's timeout paces its heartbeats
+	switch _, leader := r.LeaderWithID(); {
+	case r.State() == raft.Leader: // its timeout paces its heartbeats
+	case leader == "": // the first heartbeat comes a round trip after the vote
+		c.HeartbeatTimeout = lease.Allow(c.HeartbeatTimeout, 1, slowestVoter(n))
+	default:
 		c.HeartbeatTimeout = n.cfg.allow(c.HeartbeatTimeout, 1, string(leader))
 	}
 	c.ElectionTimeout = max(c.HeartbeatTimeout, lease.Allow(c.ElectionTimeout, 1, slowestVoter(n)))

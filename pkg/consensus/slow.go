@@ -76,8 +76,14 @@ func (o *office) expects(id string) bool {
 		}
 	}
 	streams, all := o.silence(id)
+	trips := 1
+	o.mu.Lock()
+	if o.confirmed[id] == 0 { // a term begins with new connections
+		trips = lease.DialTrips
+	}
+	o.mu.Unlock()
 	// Confirmations alone keep no leader for good, because it could never commit.
-	return all < cfg.allow(limit, 1, id) && streams < cfg.allow(limit, 2*lease.DialTrips, id)
+	return all < cfg.allow(limit, trips, id) && streams < cfg.allow(limit, 2*lease.DialTrips, id)
 }
 
 // sendHeartbeat returns the follower's answer to this heartbeat or an earlier one, or else one in its place.
