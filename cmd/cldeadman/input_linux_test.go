@@ -369,7 +369,7 @@ func TestC2LoopAllocatesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &daemon{a: &acquired{}, dev: dev, agent: agent[0], listen: -1, conn: 1, wait: &waiter{timer: timer, stop: stop}, record: rec}
+	d := &daemon{a: &acquired{}, dev: anyTimeout{dev}, agent: agent[0], listen: -1, conn: 1, wait: &waiter{timer: timer, stop: stop}, record: rec}
 	d.k = keeper.New(keeper.Options{Class: lease.Independent, Watchdog: time.Minute, Held: true}, now())
 	d.k.Connected(1)
 
@@ -389,6 +389,7 @@ func TestC2LoopAllocatesNothing(t *testing.T) {
 	}
 	hour := wire.Settings{Watchdog: time.Minute, Hard: 50 * time.Second, MaxAge: 40 * time.Second, Margin: time.Second, Renew: time.Second}
 	send(&wire.Message{Kind: wire.Hello, Settings: hour})
+	turn()
 	send(&wire.Message{Kind: wire.Arm})
 	send(&wire.Message{Kind: wire.Holds, Started: true})
 	d.settle()
@@ -419,6 +420,11 @@ func TestC2LoopAllocatesNothing(t *testing.T) {
 		t.Errorf("%d grants were taken, %s", got, d.k.Doomed().Text())
 	}
 }
+
+// anyTimeout answers for a watchdog whose socket nobody serves.
+type anyTimeout struct{ watchdog.Device }
+
+func (anyTimeout) SetTimeout(t time.Duration) (time.Duration, error) { return t, nil }
 
 func socketPair(t *testing.T) [2]int {
 	t.Helper()

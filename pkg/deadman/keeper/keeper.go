@@ -373,6 +373,8 @@ func (k *Keeper) timeoutSet(inForce time.Duration) {
 	k.isStaged, k.device = false, inForce
 	code := wire.OK
 	switch {
+	case inForce == 0 && !k.armed && k.sameTimeout(s.Watchdog) && s.Hard <= k.watchdog: // it need not take what it has
+		k.device, k.trial.step = k.watchdog, trialOver
 	case inForce == 0:
 		code = wire.DeviceFailed
 	default:

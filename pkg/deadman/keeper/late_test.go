@@ -106,3 +106,10 @@ func TestReportedTimeoutSurvivesTheTrial(t *testing.T) {
 		expect(t, r.info.Watchdog == r.timeout, "taken over: %t: reports %v, and has %v", takenOver, r.info.Watchdog, r.timeout)
 	}
 }
+
+func TestDeviceThatTakesNoTimeoutServesWithItsOwn(t *testing.T) {
+	r := newRig(t, 0)
+	r.broken = true
+	r.connect()
+	r.must(r.hello(fast))
+}
