@@ -118,7 +118,7 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 			silent = now.Sub(c.disk.began) - askAfter
 		}
 	}
-	apart := silent > c.Params().Silence
+	apart := silent > c.Params().Silence || other != "" && c.starves(now)
 	c.apart.Store(apart)
 	switch {
 	case !apart && (!beats || !saysApart):
@@ -133,6 +133,16 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	if c.since != 0 {
 		c.reach = c.needs.Probes.Reach(c.since)
 	}
+}
+
+// starves reports whether this node holds groups and gets no grants, which counts as a cut even if the other node is
+// heard: a firewall there may block only the vote. The rest of the tolerance is the time to move the vote here.
+func (c *cut) starves(now lease.Instant) bool {
+	if !c.cutOff() {
+		return false
+	}
+	f, tolerance := c.disk.facts.Load(), state.Tolerance(c.View(), c.Name())
+	return f != nil && len(f.held) > 0 && tolerance > 0 && now.Sub(lease.Instant(c.disk.lastNet.Load())) > tolerance*2/5
 }
 
 // networks returns this node's networks for its heartbeat.
