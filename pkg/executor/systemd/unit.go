@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A unit holds the properties that systemd reports for a unit.
@@ -84,7 +86,7 @@ func (x *Units) showAll(ctx context.Context, scope executor.Scope, limit time.Du
 	what := "query systemd for unit " + strings.Join(names, ", ")
 	c := x.command(scope, "show", limit, slices.Concat([]string{"--property=" + properties, "--"}, names))
 	c.OutputLimit = executor.DefaultOutputLimit * len(names)
-	o := x.o.Runner.Run(ctx, c)
+	o := x.runQuery(ctx, c)
 	if o.Err != nil {
 		return nil, fmt.Errorf("%s: %w", what, o.Err)
 	}
@@ -104,6 +106,24 @@ func (x *Units) showAll(ctx context.Context, scope executor.Scope, limit time.Du
 		}
 	}
 	return units, nil
+}
+
+// runQuery repeats a failed query for up to half of its time limit. systemd drops its callers while it executes itself
+// anew, as in many package upgrades, and that says nothing about a unit.
+func (x *Units) runQuery(ctx context.Context, c executor.Command) executor.Outcome {
+	end := time.Now().Add(min(c.Timeout, askTimeout) / 2)
+	for pause := 50 * time.Millisecond; ; pause *= 2 {
+		o := x.o.Runner.Run(ctx, c)
+		if o.Exit <= 0 || !time.Now().Before(end) {
+			return o
+		}
+		if _, err := os.Stat(x.o.Runtime); err != nil { // this machine does not run systemd
+			return o
+		}
+		if sleep.For(ctx, min(pause, time.Until(end))) != nil {
+			return o
+		}
+	}
 }
 
 func (u *unit) set(key, value string) {
