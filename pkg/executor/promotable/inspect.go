@@ -2,6 +2,7 @@ package promotable
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
@@ -13,7 +14,9 @@ const loginEvery = 15 * time.Second
 
 // inspect asks the running standby for its positions, and notes what would go wrong in a takeover.
 func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Server) (postgres.Reception, error) {
-	now, err := s.Reception(ctx)
+	prompt, cancel := context.WithTimeoutCause(ctx, 2*blindLimit, errors.New("it gives no answer"))
+	defer cancel()
+	now, err := s.Reception(prompt)
 	if err != nil {
 		if time.Since(f.answered) >= blindLimit && ctx.Err() == nil {
 			f.standbyRisks.set(ofReplay, blocking(loginRisk(err))...)

@@ -164,7 +164,7 @@ func (l *leader) inferBonds(ctx context.Context, s postgres.Server) bool {
 	}
 	l.watch.with(func(g *ledger) {
 		if g.awaited != "" && g.bonds[g.awaited] == nil {
-			g.bonds[g.awaited] = &bond{}
+			g.bonds[g.awaited] = &bond{broken: "the primary cannot be asked about it"}
 		}
 		for _, b := range lost {
 			b.broken = "the primary no longer replicates to it"
