@@ -86,6 +86,11 @@ func TestMistakesThatLoseWritesAreCaught(t *testing.T) {
 	w.sql(advice)
 	w.checkSays("All is well")
 
+	t.Log("the standby's connection outlives the rule that allowed it")
+	w.tamper("node1", "sed -i.good /replication/d pg_hba.conf; pg_ctl -D . reload")
+	w.awaitCode("replication_refused", true)
+	w.tamper("node1", "mv pg_hba.conf.good pg_hba.conf; pg_ctl -D . reload")
+
 	t.Log("both nodes get an older copy while the cluster is stopped")
 	w.sql("create table t as select 1 n")
 	w.clmgr("node1", "offline", "cluster")

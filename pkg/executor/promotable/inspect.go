@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
 
-// loginEvery is the pause between new logins on a standby. They show whether the cluster could ask it after a restart.
-const loginEvery = 15 * time.Second
+// loginEvery is the pause between the new logins of a standby's node.
+const loginEvery = 10 * time.Second
 
 // inspect asks the running standby for its positions, and notes what would go wrong in a takeover.
 func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Server) (postgres.Reception, error) {
@@ -41,13 +41,24 @@ func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Serve
 	}
 	if time.Since(f.loggedIn) >= loginEvery {
 		f.loggedIn = time.Now()
-		if err := s.Login(ctx); err != nil {
-			f.standbyRisks.set(ofLogin, loginRisk(err))
-		} else {
-			f.standbyRisks.set(ofLogin)
-		}
+		f.standbyRisks.set(ofLogin, tryLogins(ctx, s, v.Online && now.Receiver != 0)...)
 	}
 	return now, nil
+}
+
+// tryLogins opens the connections anew that would otherwise hide a changed password or rule until they break.
+func tryLogins(ctx context.Context, s postgres.Server, follows bool) (risks []replica.Risk) {
+	if err := s.Login(ctx); err != nil {
+		risks = append(risks, loginRisk(err))
+	}
+	if !follows {
+		return risks
+	}
+	if err := s.Reach(ctx); err != nil {
+		risks = append(risks, replica.Risk{Code: "replication_refused", What: "has a standby that could not connect to the primary again", Why: err.Error(),
+			Advice: "Correct the password in .pgpass on all nodes, or pg_hba.conf or max_wal_senders on the primary"})
+	}
+	return risks
 }
 
 // tailOf returns a following standby's evidence. One that nobody waits for may be ahead of the next primary, with commits

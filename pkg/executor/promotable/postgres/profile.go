@@ -51,7 +51,12 @@ var profileQuery = `select count(*) from pg_file_settings;
 				or sourcefile is not null and not exists (select from pg_settings where lower(name) = lower(f.name) and pending_restart))
 			order by seqno limit 1),
 		(select current_setting('hba_file') || ' line ' || line_number || ': ' || error from pg_hba_file_rules
-			where error is not null and type is null limit 1)),
+			where error is not null and type is null limit 1),
+		(select sourcefile || ' line ' || sourceline || ': the library ' || library || ' is not installed'
+			from (select * from pg_file_settings where name = 'shared_preload_libraries' order by seqno desc limit 1) f,
+				regexp_split_to_table(f.setting, '[\s,"]+') library, pg_config c
+			where c.name = 'PKGLIBDIR' and current_setting('dynamic_library_path') = '$libdir' and library ~ '^[\w-]+$'
+				and (pg_stat_file(c.setting || '/' || library || '.so', true)).size is null limit 1)),
 	'slots', (select json_agg(s order by slot_name) from (select slot_name, active_pid from pg_replication_slots where not temporary) s),
 	'overdue', (select min(left(name, -6)) from pg_ls_archive_statusdir() where name like '%.ready' and current_setting('archive_mode') <> 'off'
 		and (modification < now() - interval '30s' or left(name, -6) = (select last_failed_wal from pg_stat_archiver))),

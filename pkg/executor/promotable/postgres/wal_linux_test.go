@@ -78,7 +78,8 @@ func TestRealServer(t *testing.T) {
 
 	t.Run("only real mistakes in the configuration are named", func(t *testing.T) {
 		for line, says := range map[string]string{"work_men = 1": "work_men", "work_mem = lots": "work_mem", "a b c": "line 1", "max_connections = 77": "",
-			"recovery_target = immediate": "", "include 'missing.conf'": "missing.conf"} {
+			"recovery_target = immediate": "", "include 'missing.conf'": "missing.conf",
+			"shared_preload_libraries = 'plpgsql'": "", "shared_preload_libraries = 'plpgsql, pg_stat_statement'": "pg_stat_statement"} {
 			write(t, s.Dir().file(AlteredFile), line+"\n")
 			if p, err := s.Profile(ctx); err != nil || !strings.Contains(p.Fault, says) || says == "" && p.Fault != "" {
 				t.Errorf("%s: %q, %v", line, p.Fault, err)
