@@ -48,6 +48,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/agent/inspect/collectlogs.go":  "the archive of logs says which of these a node does not have",
 
 	"pkg/executor/promotable/postgres/role.go":   "promotable applications are refused on AIX",
+	"pkg/executor/promotable/postgres/listen.go": "the same",
 	"pkg/executor/promotable/postgres/survey.go": "the same",
 	"pkg/executor/promotable/standin/main.go":    "the same",
 	"pkg/executor/drbd/files.go":                 "mirrored disks are refused on AIX",

@@ -124,7 +124,7 @@ func (a app) handOver(ctx context.Context, v replica.View, s postgres.Server, be
 		if a.watch.with(func(l *ledger) { confirmed = postgres.Point{Timeline: l.seen.Timeline, At: l.confirmed} }); confirmed.At == 0 {
 			return nil
 		}
-		return a.announcePromise(v, confirmed)
+		return a.announcePromise(v, confirmed, "")
 	}
 	last, err := unlessHung(ctx, func() (postgres.Point, error) {
 		a.watch.observing.Lock()
@@ -135,7 +135,7 @@ func (a app) handOver(ctx context.Context, v replica.View, s postgres.Server, be
 	if last.At == 0 {
 		return err
 	}
-	return errors.Join(err, a.announcePromise(v, last), a.o.Cluster.Flush(ctx, a.r.Group))
+	return errors.Join(err, a.announcePromise(v, last, ""), a.o.Cluster.Flush(ctx, a.r.Group))
 }
 
 // halt leaves no process of the server, and no way for it to come up writable. The caller has the turn.

@@ -36,7 +36,7 @@ func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Serve
 		f.surveyed = time.Now()
 		if profile, err := s.Profile(ctx); err == nil {
 			f.profile.Store(&profile)
-			f.standbyRisks.set(ofSurvey, blocking(configurationRisk(profile)...)...)
+			f.standbyRisks.set(ofSurvey, blocking(append(configurationRisk(profile), addressRisk(s.Layout, false)...)...)...)
 		}
 	}
 	if time.Since(f.loggedIn) >= loginEvery {

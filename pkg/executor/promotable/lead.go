@@ -34,10 +34,10 @@ type leader struct {
 	app
 	current atomic.Pointer[postgres.Server] // read again at each survey
 
-	recorded   time.Time
-	postmaster int
-	ordered    order
-	stalls     map[int]stall // by sender
+	recorded time.Time
+	last     postgres.Replication // the last answer of a server that is known not to be set back
+	ordered  order
+	stalls   map[int]stall // by sender
 }
 
 // An order is the last choice of a standby that has not taken effect yet.
@@ -256,18 +256,18 @@ func (l *leader) enforce(ctx context.Context, s postgres.Server, node string, bl
 
 // record tells the log which database serves, and how far it has confirmed commits.
 func (l *leader) record(ctx context.Context, v replica.View, s postgres.Server, seen postgres.Replication) {
-	sight, err := l.sight(ctx)
-	if err != nil || sight.PID == l.postmaster && time.Since(l.recorded) < recordEvery || !v.Copies.IsCurrent(v.Self) {
+	restarted := seen.Started != l.last.Started
+	if restarted && l.noticeRestore(ctx, v, s, l.last, seen) != nil {
 		return
 	}
-	if sight.PID != l.postmaster && l.noticeRestore(ctx, v, s) != nil {
+	if l.last = seen; !restarted && time.Since(l.recorded) < recordEvery || !v.Copies.IsCurrent(v.Self) {
 		return
 	}
-	l.postmaster, l.recorded = sight.PID, time.Now()
+	l.recorded = time.Now()
 	_ = l.announceDatabase(v) // an adopted primary had no promotion; the next round tries again
 	confirmed := postgres.Point{Timeline: seen.Timeline}
 	if l.watch.with(func(g *ledger) { confirmed.At = g.confirmed }); confirmed.At != 0 {
-		_ = l.announcePromise(v, confirmed) // likewise
+		_ = l.announcePromise(v, confirmed, seen.Anchor) // likewise
 	}
 }
 

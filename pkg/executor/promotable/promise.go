@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
@@ -13,7 +14,7 @@ import (
 
 // Each node writes these attributes while it is the primary.
 const (
-	// promiseAttribute is a point that the next primary must have.
+	// promiseAttribute is a point that the next primary must have. An anchor may follow it.
 	promiseAttribute = "holdfast-confirmed"
 	lineageAttribute = "holdfast-lineage" // see postgres.Layout.Lineage
 )
@@ -21,13 +22,19 @@ const (
 // restoredLineage begins the name of a lineage that no operator has confirmed: the primary was set back by hand.
 const restoredLineage = "restored-"
 
-func (a app) announcePromise(v replica.View, p postgres.Point) error {
-	return a.o.Cluster.SetAttribute(a.r.Group, v.Self, promiseAttribute, &copies.Value{Text: p.String()})
+func (a app) announcePromise(v replica.View, p postgres.Point, anchor postgres.Anchor) error {
+	return a.o.Cluster.SetAttribute(a.r.Group, v.Self, promiseAttribute, &copies.Value{Text: p.String() + " " + string(anchor)})
 }
 
 func (a app) promiseOf(node string) postgres.Point {
+	p, _ := a.anchoredPromiseOf(node)
+	return p
+}
+
+func (a app) anchoredPromiseOf(node string) (postgres.Point, postgres.Anchor) {
 	text, _ := a.o.Cluster.Attribute(a.r.Group, node, promiseAttribute)
-	return postgres.ParsePoint(text)
+	point, anchor, _ := strings.Cut(text, " ")
+	return postgres.ParsePoint(point), postgres.Anchor(anchor)
 }
 
 // promise returns what this node's copy must have before it serves. An operator who names it as the source waives that.
@@ -66,18 +73,23 @@ func (a app) announceLineage(ctx context.Context, v replica.View, s postgres.Ser
 
 // noticeRestore gives a new lineage to a primary that somebody has started with less than it had confirmed. It will
 // write other WAL at the same positions, so the standbys could not tell otherwise that they have the only old data.
-func (a app) noticeRestore(ctx context.Context, v replica.View, s postgres.Server) error {
-	now, err := s.Replication(ctx)
+// before is the last answer of the server that ran earlier. Without one, the log's record stands in.
+func (a app) noticeRestore(ctx context.Context, v replica.View, s postgres.Server, before, now postgres.Replication) error {
+	reached, anchor := a.anchoredPromiseOf(v.Self)
+	if before.Anchor != "" && before.Flushed.Whole() != 0 {
+		reached, anchor = postgres.Point{Timeline: before.Timeline, At: before.Flushed}, before.Anchor
+	}
+	differs, err := s.Contradicts(ctx, anchor)
 	if err != nil {
 		return err
 	}
 	wal, err := a.dir.WAL()
-	if err != nil || wal.Reaches(now.Flushed, a.promiseOf(v.Self)) {
+	if err != nil || !differs && wal.Reaches(now.Flushed, reached) {
 		return err
 	}
 	if err := s.SetLineage(ctx, restoredLineage+rand.Text()); err != nil {
 		return err
 	}
-	a.watch.with(func(l *ledger) { l.confirmed = 0 })
-	return errors.Join(a.announceLineage(ctx, v, s), a.announcePromise(v, postgres.Point{Timeline: now.Timeline, At: now.Flushed.Whole()}))
+	a.watch.with(func(l *ledger) { l.confirmed, l.unguarded = 0, 0 })
+	return errors.Join(a.announceLineage(ctx, v, s), a.announcePromise(v, postgres.Point{Timeline: now.Timeline, At: now.Flushed.Whole()}, now.Anchor))
 }

@@ -53,7 +53,7 @@ func (a app) promote(ctx context.Context) error {
 		return err
 	}
 	s := a.server()
-	if err := errors.Join(s.SetTail(ctx, postgres.Tail{}), a.announceDatabase(v), a.announceLineage(ctx, v, s), a.announcePromise(v, end)); err != nil {
+	if err := errors.Join(s.SetTail(ctx, postgres.Tail{}), a.announceDatabase(v), a.announceLineage(ctx, v, s), a.announcePromise(v, end, "")); err != nil {
 		return err
 	}
 	a.recordCheckpoint(ctx, v) // that of a chosen copy may be lower than the last

@@ -117,6 +117,15 @@ func loginRisk(err error) replica.Risk {
 		Advice: "Keep a connection free for the database's user, and let it log in locally: by peer in pg_hba.conf, or with a password in its .pgpass"}
 }
 
+func addressRisk(l postgres.Layout, primary bool) []replica.Risk {
+	address := l.DeafAddress()
+	if address == "" {
+		return nil
+	}
+	return []replica.Risk{{Code: "not_listening", Critical: primary, What: "does not listen on " + address,
+		Why: "clients and standbys reach the primary at that address", Advice: "Set listen_addresses = '*' there, and restart that server"}}
+}
+
 func configurationRisk(p postgres.Profile) []replica.Risk {
 	if p.Fault == "" {
 		return nil

@@ -121,7 +121,7 @@ func TestCopyWithoutThePromisedPositionDoesNotServe(t *testing.T) {
 	if err := a.holdsPromise(v, 0x1f8); err == nil || !strings.Contains(err.Error(), "clmgr confirm data_loss db NODE=b") {
 		t.Errorf("one record short: %v", err)
 	}
-	if err := a.announcePromise(pair, postgres.Point{Timeline: 2, At: 0x100}); err != nil || a.holdsPromise(v, 0x900) == nil {
+	if err := a.announcePromise(pair, postgres.Point{Timeline: 2, At: 0x100}, ""); err != nil || a.holdsPromise(v, 0x900) == nil {
 		t.Errorf("a later position on another timeline passes: %v", err)
 	}
 	if v.Copies.Chosen = "b"; a.holdsPromise(v, 0) != nil {

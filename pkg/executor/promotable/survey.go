@@ -42,7 +42,7 @@ func (a app) survey(ctx context.Context, s postgres.Server) {
 	v := a.view()
 	var seen postgres.Replication
 	a.watch.with(func(l *ledger) { seen = l.seen })
-	found := slices.Concat(configurationRisk(own), primaryProfileRisks(s.Layout, own))
+	found := slices.Concat(configurationRisk(own), addressRisk(s.Layout, true), primaryProfileRisks(s.Layout, own))
 	if err := s.FitSlots(ctx, v.Nodes); err != nil {
 		found = append(found, replica.Risk{Code: "slot_failed", What: "cannot create its standbys' replication slots", Why: err.Error(),
 			Advice: "Raise max_replication_slots, or correct the parameter replication_slot_name"})

@@ -35,16 +35,17 @@ const ownValues = `^(listen_addresses|cluster_name|primary_.*|recovery_.*|restor
 	`.*_buffers|effective_cache_size|huge_page.*|max_stack_depth|.*_file|.*_directory|.*_directories)$`
 
 // Reading pg_file_settings marks the valid changes that wait for a restart, so the first statement does only that.
-// Rules for replication are left out, because they often name the other node.
+// Rules for replication are left out, because they often name the other node. md5 is not used, because FIPS mode
+// refuses it.
 var profileQuery = `select count(*) from pg_file_settings;
 	select json_build_object(
-	'settings', (select json_object_agg(name, left(md5(coalesce(reset_val, '')), 6)) from pg_settings
-		where context <> 'internal' and source in ('default', 'configuration file', 'session') and name !~ '` + ownValues + `'
+	'settings', (select json_object_agg(name, to_hex(hashtext(coalesce(reset_val, '')))) from pg_settings
+		where name = 'port' or context <> 'internal' and source in ('default', 'configuration file', 'session') and name !~ '` + ownValues + `'
 		and name not in (select name from pg_file_settings where sourcefile like '%local.conf' and name is not null)),
-	'access', (select md5(string_agg(row(type, database, user_name, address, netmask, auth_method, options)::text, ''))
+	'access', (select hashtext(string_agg(row(type, database, user_name, address, netmask, auth_method, options)::text, ''))::text
 		from pg_hba_file_rules where error is null and database <> '{replication}'),
-	'maps', md5(regexp_replace(encode(coalesce(pg_read_binary_file(current_setting('ident_file'), 0, 1000000, true), ''), 'escape'),
-		'#[^\n]*|\s', '', 'g')),
+	'maps', hashtext(regexp_replace(encode(coalesce(pg_read_binary_file(current_setting('ident_file'), 0, 1000000, true), ''), 'escape'),
+		'#[^\n]*|\s', '', 'g'))::text,
 	'fault', coalesce(
 		(select concat_ws(': ', sourcefile || ' line ' || sourceline, name, error) from pg_file_settings f where error is not null
 			and (not exists (select from pg_file_settings where applied)

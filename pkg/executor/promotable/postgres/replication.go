@@ -10,8 +10,10 @@ import (
 
 // Replication is a primary's view of its standbys and its commits.
 type Replication struct {
-	Clock    float64 `json:"clock"` // the server's, in seconds
+	Clock    float64 `json:"clock"`   // the server's, in seconds
+	Started  string  `json:"started"` // differs for each start of the server
 	Timeline uint32  `json:"timeline"`
+	Anchor   Anchor  `json:"anchor"`
 	Flushed  LSN     `json:"flushed"`
 	// Names is synchronous_standby_names as it is in effect.
 	Names   string   `json:"names"`
@@ -59,6 +61,7 @@ const replicationQuery = `with exempt as (select setrole, setdatabase from pg_db
 		where c ~* '^synchronous_commit=(off|local|false|no|0)$')
 	select json_build_object('clock', extract(epoch from now()), 'flushed', pg_current_wal_flush_lsn(),
 	'timeline', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
+	'started', extract(epoch from pg_postmaster_start_time())::text, 'anchor', ` + anchorQuery + `,
 	'names', current_setting('synchronous_standby_names'), 'commit', current_setting('synchronous_commit'),
 	'exempt', array(select coalesce(nullif(concat_ws(' IN ', 'ROLE ' || nullif(setrole, 0)::regrole,
 			(select 'DATABASE ' || quote_ident(datname) from pg_database where oid = setdatabase)), ''), 'ROLE ALL')
