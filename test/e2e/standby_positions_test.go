@@ -131,3 +131,27 @@ func TestMoveWaitsForNoArchiverConsumerOrQuery(t *testing.T) {
 	w.awaitCode("wal_unarchived", false)
 	w.asPostgres("node1", "test -s archive/"+owed)
 }
+
+// Both nodes begin a timeline of the same number at the same position.
+func TestStandbyThatWasPromotedByHandIsKeptAndCanBeChosen(t *testing.T) {
+	t.Parallel()
+	long(t)
+	w := beginStandbys(t, "pgsql", setup{fence: true})
+	w.clmgr("node1", "offline", "resource_group", group)
+	w.clmgr("node1", "suspend", "resource_group", group)
+	w.tamper("node2", "pg_ctl -D . promote; psql -c 'create table by_hand as select 1'; pg_ctl -D . stop")
+	w.clmgr("node1", "resume", "resource_group", group)
+	w.awaitCopy("node2", "is refused", func(c *api.Copy) bool { return c.Standby == api.StandbyFailed })
+	w.clmgr("node1", "online", "resource_group", group, "NODE=node1")
+	w.awaitCode("writes_stranded", true)
+
+	t.Log("it has fetched the history of a timeline that it cannot follow")
+	w.restart("node1")
+	w.asPostgres("node2", "echo '"+w.asPostgres("node1", "head -1 main/pg_wal/00000004.history")+"' >main/pg_wal/00000004.history")
+	w.clmgr("node1", "offline", "resource_group", group)
+	w.clmgr("node1", "confirm", "data_loss", group, "NODE=node2", "CONFIRM=node2")
+	w.awaitCopy("node2", "runs", func(c *api.Copy) bool { return c.Standby == api.StandbyRunning })
+	w.clmgr("node1", "online", "resource_group", group, "NODE=node2")
+	w.hasRows("node2", "by_hand", "1")
+	w.awaitCode("writes_stranded", false)
+}

@@ -39,7 +39,9 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 			return stakes{refused: "no loss is needed: " + other + " has the newest data and is up, so " + g.Name +
 				" starts there as soon as it can. To see what it waits for: clmgr explain " + g.Name}
 		}
-		if !goal.Away(n) {
+		if !goal.Away(n) && c.State == api.CopyKept {
+			cost += " Note that " + other + " answers, and that each of the two copies may have writes that the other lacks."
+		} else if !goal.Away(n) {
 			cost += " Note that " + other + " answers and has the newest data: nothing is lost if " + g.Name + " starts there."
 		}
 	}

@@ -222,6 +222,9 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 		err = f.repair(ctx, v, s, postgres.Diagnosis{Need: postgres.NewCopy, Why: "it has no complete copy"})
 	case behind(v):
 		err = f.examine(ctx, v, s)
+	case !v.Copies.IsCurrent(v.Self) && f.wroteApart(v):
+		f.report(copies.Starting, "its copy is compared once the group is online on another node")
+		return nil
 	}
 	if err != nil {
 		return err

@@ -76,3 +76,20 @@ func (a app) sameCopy(v replica.View) error {
 	}
 	return nil
 }
+
+// wroteApart reports whether the stopped copy last ran as a primary, and is not the one that the group goes on from.
+// Another node may have begun a timeline of the same number, which a standby would follow without a complaint. So such
+// a copy starts only after it has been compared with the primary.
+func (a app) wroteApart(v replica.View) bool {
+	c := v.Copies
+	return !c.IsNew() && a.dir.WasPrimary() && (!c.IsCurrent(v.Self) || c.Primary != v.Self && len(c.Current) > 1)
+}
+
+// promotedByHand returns an error for a current copy that has written apart.
+func (a app) promotedByHand(v replica.View) error {
+	if !v.Copies.IsCurrent(v.Self) || !a.wroteApart(v) {
+		return nil
+	}
+	return fmt.Errorf("it was promoted outside the cluster, and is compared once %s serves; to go on with this copy instead: "+
+		"clmgr confirm data_loss %s NODE=%s", v.Copies.Primary, a.r.Group, v.Self)
+}

@@ -47,14 +47,14 @@ func (a app) recoverPrimary(ctx context.Context, s postgres.Server) error {
 
 // startStandby starts the server anew. stretch doubles the time limit so many times. The caller has the turn.
 func (a app) startStandby(ctx context.Context, stretch int) error {
-	s := a.server()
+	s, v := a.server(), a.view()
 	switch {
 	case s.HalfCopied():
 		return fmt.Errorf("%s is half copied", s.Data)
 	case a.dir.Empty():
 		return fmt.Errorf("%s has no data", s.Data)
 	}
-	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(a.view()), a.halt(ctx)); err != nil {
+	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(v), a.halt(ctx), a.promotedByHand(v)); err != nil {
 		return err
 	}
 	if err := errors.Join(s.Prepare(ctx), s.Secure(ctx)); err != nil {
@@ -62,6 +62,11 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	}
 	if err := a.recoverPrimary(ctx, s); err != nil {
 		return err
+	}
+	if v.Copies != nil && v.Copies.Chosen == v.Self {
+		if err := s.ForgetLaterTimelines(ctx); err != nil {
+			return err
+		}
 	}
 	if err := s.Start(ctx, a.limitOf(ctx, "start")<<stretch); err != nil {
 		return err

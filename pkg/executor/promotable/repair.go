@@ -50,6 +50,9 @@ func (f *follower) examine(ctx context.Context, v replica.View, s postgres.Serve
 	}
 	recovery := f.recoverPrimary(ctx, s)
 	d, err := f.diagnose(ctx, v, s, 0)
+	if err != nil && f.wroteApart(v) {
+		return fmt.Errorf("its copy cannot be compared with the primary's: %w", err)
+	}
 	if err != nil || d.Need == postgres.Nothing { // without the primary's answer, it is diagnosed again while it runs
 		return recovery
 	}

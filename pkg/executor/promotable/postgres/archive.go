@@ -32,7 +32,7 @@ func (l Layout) Unarchived() (names []string) {
 
 // NoteUnarchived records what a stopped former primary owes. With archive_mode = always, the server sees to it itself.
 func (s Server) NoteUnarchived(ctx context.Context) error {
-	if !s.Dir().wasPrimary() || !slices.Contains([]string{"on", "true", "yes", "1"}, strings.ToLower(s.Settings["archive_mode"])) {
+	if !s.Dir().WasPrimary() || !slices.Contains([]string{"on", "true", "yes", "1"}, strings.ToLower(s.Settings["archive_mode"])) {
 		return nil
 	}
 	return s.edit(ctx, "owe")

@@ -100,3 +100,18 @@ func (s Server) Secure(ctx context.Context) error {
 	}
 	return nil
 }
+
+// ForgetLaterTimelines removes the histories of timelines of which the copy has no WAL. A standby fetches them even from
+// a primary that it cannot follow. Its next start would fail, or leave its own WAL where they begin.
+func (s Server) ForgetLaterTimelines(ctx context.Context) error {
+	wal, err := s.Dir().WAL()
+	if err != nil || s.Dir().fresh() {
+		return err
+	}
+	for timeline := wal.Timeline() + 1; exists(s.Dir().historyFile(timeline)); timeline++ {
+		if err := s.edit(ctx, "remove", s.Dir().historyFile(timeline)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -40,7 +40,8 @@ const ownValues = `^(listen_addresses|cluster_name|primary_.*|recovery_.*|restor
 var profileQuery = `select count(*) from pg_file_settings;
 	select json_build_object(
 	'settings', (select json_object_agg(name, to_hex(hashtext(coalesce(reset_val, '')))) from pg_settings
-		where name = 'port' or context <> 'internal' and source in ('default', 'configuration file', 'session') and name !~ '` + ownValues + `'
+		where name in ('port', 'default_transaction_read_only')
+		or context <> 'internal' and source in ('default', 'configuration file', 'session') and name !~ '` + ownValues + `'
 		and name not in (select name from pg_file_settings where sourcefile like '%local.conf' and name is not null)),
 	'access', (select hashtext(string_agg(row(type, database, user_name, address, netmask, auth_method, options)::text, ''))::text
 		from pg_hba_file_rules where error is null and database <> '{replication}'),

@@ -123,8 +123,8 @@ func (d Directory) crashedPrimary() bool {
 	return (state == inProduction || state == crashRecovery || state == shuttingDown) && !d.fresh()
 }
 
-// wasPrimary reports whether a server that is down last ran as a primary.
-func (d Directory) wasPrimary() bool {
+// WasPrimary reports whether a server that is down last ran as a primary.
+func (d Directory) WasPrimary() bool {
 	return d.crashedPrimary() || d.state() == shutDown && !d.fresh()
 }
 

@@ -114,7 +114,7 @@ func (w WAL) surplus(primary History, end LSN, tail Tail) (string, error) {
 	fork, checkpoint := w.forkFrom(primary), w.dir.LastCheckpoint()
 	switch {
 	case fork.At != endless:
-	case w.dir.wasPrimary(): // each promotion begins a timeline, so these are two with the same number
+	case w.dir.WasPrimary(): // each promotion begins a timeline, so these are two with the same number
 		fork = w.History[:len(w.History)-1].forkFrom(primary)
 	case checkpoint > end:
 		return fmt.Sprintf("it has reached %s, and the primary only %s", checkpoint, end), nil
