@@ -41,6 +41,7 @@ type follower struct {
 	retry         time.Duration
 	stretch       int // how many starts in a row have timed out
 
+	inspected                    postgres.Reception
 	archiving                    sync.Mutex
 	lag                          lag
 	answered, surveyed, loggedIn time.Time

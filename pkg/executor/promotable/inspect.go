@@ -29,7 +29,9 @@ func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Serve
 	} else {
 		f.standbyRisks.set(ofReplay)
 	}
-	if now.Receiver != 0 && v.Online && f.sameLineage(v, s) {
+	// A copy that has diverged gets a receiver too, and must keep the evidence of its time as the primary.
+	follows := now.Receiver != 0 && now.Receiver == f.inspected.Receiver && now.Replayed > f.inspected.Replayed
+	if f.inspected = now; follows && v.Online && f.sameLineage(v, s) {
 		f.standbyRisks.set(ofEvidence, evidenceRisk(s.SetTail(ctx, f.tailOf(v, now)))...)
 	}
 	if time.Since(f.surveyed) >= surveyEvery {
