@@ -97,7 +97,7 @@ func differenceRisk(node string, own, theirs postgres.Profile) []replica.Risk {
 	}
 	return []replica.Risk{{Code: "settings_differ", What: "differs from its standby on " + node + " in " + strings.Join(names, ", "),
 		Why:    "clients would notice that after a move or a takeover",
-		Advice: "Make the same change on both nodes, and reload. Put a setting that is meant to differ into an included file named local.conf"}}
+		Advice: "Make the same change on both nodes, and reload or restart. Put a setting that is meant to differ into an included file named local.conf"}}
 }
 
 // foreignSlots lists the primary's slots that do not serve the group's own standbys.

@@ -72,8 +72,10 @@ func (s Server) Profile(ctx context.Context) (Profile, error) {
 
 // Differences names the files and settings in which two servers differ.
 func (p Profile) Differences(other Profile) (names []string) {
+	raisable := Layout{}.configuredLimits() // a standby gets what it needs of these, and more does no harm
 	for name, value := range p.Settings {
-		if theirs, known := other.Settings[name]; known && theirs != value {
+		_, isLimit := raisable[name]
+		if theirs, known := other.Settings[name]; known && theirs != value && !isLimit {
 			names = append(names, name)
 		}
 	}
