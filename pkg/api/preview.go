@@ -51,8 +51,8 @@ type PreviewStep struct {
 	Group  string `json:"group"`
 	Node   string `json:"node"`
 	Reason string `json:"reason,omitempty"`
-	// Warnings name the processes that a stop would end, because they use the group's file systems.
-	Warnings []string `json:"warnings,omitempty"`
+	// Warning names the processes that a stop would end, because they use the group's file systems. It may have several lines.
+	Warning string `json:"warning,omitempty"`
 }
 
 // String says what happens: "stop app_rg on node1".

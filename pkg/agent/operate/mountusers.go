@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,9 +38,9 @@ func (o *Operations) addMountUsers(ctx context.Context, steps []api.PreviewStep)
 			continue
 		}
 		all.Go(func() {
-			var err error
-			if s.Warnings, err = member.Ask[[]string](ctx, o.Member, s.Node, rpcMountUsers, []byte(s.Group)); err != nil {
-				s.Warnings = []string{"it is unknown which processes use its file systems: " + err.Error()}
+			users, err := member.Ask[[]string](ctx, o.Member, s.Node, rpcMountUsers, []byte(s.Group))
+			if s.Warning = strings.Join(users, "\n"); err != nil {
+				s.Warning = "it is unknown which processes use its file systems: " + err.Error()
 			}
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
@@ -76,8 +77,8 @@ func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error
 func PrintPreview(s *Session, p api.Preview) {
 	for _, step := range p.Steps {
 		fmt.Fprintln(s.Out, "  "+console.Printable(step.String()))
-		for _, w := range step.Warnings {
-			fmt.Fprintln(s.Out, "    "+console.Printable(w))
+		for w := range strings.Lines(step.Warning) {
+			fmt.Fprintln(s.Out, "    "+console.Printable(strings.TrimSpace(w)))
 		}
 	}
 	for _, g := range p.Groups {

@@ -55,6 +55,7 @@ var happeningsOfFormat9 = []Happening{
 	{"node_armed", SeverityInfo, ""},
 	{"node_disarmed", SeverityInfo, ""},
 	{"node_found", SeverityInfo, ""},
+	{"node_down_forced", SeverityInfo, ""},
 	{"node_down_complete", SeverityInfo, ""},
 	{"node_cleared", SeverityInfo, ""},
 	{"node_lost", SeverityWarning, "Check whether NODE runs and can be reached. Its groups start on another node as soon as it is certain that NODE is down."},
