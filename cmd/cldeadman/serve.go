@@ -444,7 +444,8 @@ func (d *daemon) lookForHolder() {
 // only after the second holder has released its copy.
 func (d *daemon) stop() (stopped bool, err error) {
 	if !d.k.MayStop(now().Boot) {
-		go fmt.Fprintln(os.Stderr, "cldeadman: not stopped because groups are running on this node, or may be. To replace the program: systemctl kill --signal=KILL holdfast-deadman "+
+		go fmt.Fprintln(os.Stderr, "cldeadman: not stopped because groups are running on this node, or may be. To replace the program: "+
+			"systemctl start holdfast-deadman && systemctl kill --signal=KILL holdfast-deadman "+ // a stopped unit gets no next one
 			"(the next one takes over). To stop it: clmgr offline node NAME MANAGE=move first") // not in the loop: it may block
 		return false, nil
 	}

@@ -25,7 +25,7 @@ func TestRestartOfArmedDeadmanKeepsNode(t *testing.T) {
 			t.Fatalf("after %q the unit's process is %s, not %s", command, now, deadman)
 		}
 	}
-	m.must("systemctl", "kill", "--signal=KILL", "holdfast-deadman")
+	m.must("sh", "-c", "systemctl stop holdfast-deadman; systemctl start holdfast-deadman && systemctl kill --signal=KILL holdfast-deadman")
 	m.await("a new deadman has taken over", func() string {
 		if now := pid(); now == deadman || strings.TrimSpace(now) == "0" {
 			return "the unit's process is " + now
