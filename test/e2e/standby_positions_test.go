@@ -82,13 +82,15 @@ func TestOnlyCopyOfAConfirmedWriteIsKept(t *testing.T) {
 	t.Log("the primary is set back by hand, on its timeline, and is past its old position when it is next seen")
 	w.asPostgres("node2", w.bin+"/pg_basebackup -h /run/postgresql -c fast -N -D older")
 	w.sql("insert into t values (3), (4)")
-	w.services("offline", "node1")
 	w.clmgr("node2", "suspend", "resource_group", group)
 	w.asPostgres("node2", w.bin+"/pg_ctl -D main stop; rm -r main; mv older main")
+	w.await("the standby's last WAL file is saved", func() string { return w.tamper("node1", "ls ../main.holdfast/lastwal/position").Stderr })
 	w.tamper("node2", `echo "select pg_logical_emit_message(true, '', repeat('x', 200000))" | postgres --single -D . -c synchronous_commit=local
 		pg_ctl -D . -l ../main.holdfast/server.log start`)
+	w.await("the standby has fetched other WAL", func() string {
+		return w.tamper("node1", `cd ../main.holdfast/lastwal; f=$(echo 0*); ! cmp -s $f ../../main/pg_wal/$f || echo it is the same`).Stdout
+	})
 	w.clmgr("node2", "resume", "resource_group", group)
-	w.run("node1", "clmgr", "online", "node", "node1") // it may report the kept copy
 	discard("node1", "3")
 }
 

@@ -210,7 +210,7 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 	if err := f.dir.Mounted(); err != nil {
 		return err
 	}
-	if f.reported.State != copies.Failed {
+	if f.reported.State != copies.Failed || f.retry == 0 && v.Copies != nil && v.Copies.Chosen == v.Self {
 		f.report(copies.Starting, "")
 	}
 	s := f.server()

@@ -81,6 +81,7 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 			l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
 		}
 	})
+	repeat(tick, func() { l.alertStandbys(ctx) })
 	var synced postgres.Tail
 	repeat(time.Second, func() { synced = l.syncTail(ctx, synced) })
 	for {
@@ -100,6 +101,19 @@ func (l *leader) readServer(ctx context.Context) error {
 		l.current.Store(&s)
 	}
 	return err
+}
+
+// alertStandbys calls the current standbys' nodes while somebody else has stopped the primary. See guardLastWAL.
+func (l *leader) alertStandbys(ctx context.Context) {
+	v := l.view()
+	if !v.Online || l.watch.silence() < tick || l.serves(ctx) {
+		return
+	}
+	for _, node := range others(v) {
+		if v.Copies.IsCurrent(node) && slices.Contains(v.Alive, node) {
+			_, _ = l.descriptionOf(ctx, node) // it is repeated
+		}
+	}
 }
 
 // syncTail returns the evidence that is on the disk.

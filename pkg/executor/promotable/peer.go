@@ -41,6 +41,7 @@ func (x *Applications) Describe(ctx context.Context, r executor.Resource) (json.
 	if err != nil {
 		return nil, err
 	}
+	a.guardLastWAL(ctx, s, now)
 	d := description{Reception: now, System: a.dir.SystemID(), Lineage: s.Lineage(), Profile: a.profile.Load()}
 	if d.Profile == nil { // it has just started, or is suspended
 		if profile, err := s.Profile(ctx); err == nil {
@@ -48,6 +49,18 @@ func (x *Applications) Describe(ctx context.Context, r executor.Resource) (json.
 		}
 	}
 	return json.Marshal(d)
+}
+
+// guardLastWAL saves the standby's last WAL file while the primary is away outside the cluster's control. It is done on
+// the holder's call, because nothing else runs on the standby's node while the group is suspended.
+func (a app) guardLastWAL(ctx context.Context, s postgres.Server, now postgres.Reception) {
+	err := s.DropSavedWAL(ctx, now)
+	if v := a.view(); now.Receiver == 0 && v.Online && v.Copies.IsCurrent(v.Self) {
+		err = s.SaveLastWAL(ctx, now)
+	}
+	if err != nil && ctx.Err() == nil {
+		a.log.Warn("cannot save the standby's last WAL file", "application", a.r.Name, "cause", err.Error())
+	}
 }
 
 func (a app) descriptionOf(ctx context.Context, node string) (d description, err error) {

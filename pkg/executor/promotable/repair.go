@@ -22,7 +22,7 @@ func (f *follower) sameLineage(v replica.View, s postgres.Server) bool {
 
 // diagnose says what a copy that does not follow the primary needs.
 func (f *follower) diagnose(ctx context.Context, v replica.View, s postgres.Server, replayed postgres.LSN) (postgres.Diagnosis, error) {
-	if !f.sameLineage(v, s) {
+	if !f.sameLineage(v, s) || s.GotOtherWAL() {
 		return postgres.Diagnosis{Need: postgres.NewCopy, Why: "an operator has chosen or restored another copy as the source"}, nil
 	}
 	d, err := s.Diagnose(ctx, replayed)
@@ -97,11 +97,13 @@ func (f *follower) protect(ctx context.Context, v replica.View, s postgres.Serve
 		return nil
 	}
 	why := "the primary was set back to older data"
-	if f.sameLineage(v, s) {
+	if f.sameLineage(v, s) && !s.GotOtherWAL() {
 		var err error
 		if why, err = s.Surplus(ctx); err != nil {
 			return fmt.Errorf("its copy is left alone, because it cannot be compared with the primary's: %w", err)
 		}
+	} else if err := s.RestoreSavedWAL(ctx); err != nil {
+		return fmt.Errorf("%s, and this copy's last WAL file cannot be put back: %w", why, err)
 	}
 	if f.surplus = why; why == "" {
 		return nil

@@ -10,7 +10,7 @@ import (
 
 // A Describer is a Replicator whose standbys speak for themselves.
 type Describer interface {
-	// Describe returns what this node's standby has now, in the executor's own form. It changes nothing.
+	// Describe returns what this node's standby has now, in the executor's own form. It leaves the copy alone.
 	Describe(ctx context.Context, r executor.Resource) (json.RawMessage, error)
 	// StandbyRisks is like Warner.Risks, for the findings of Follow.
 	StandbyRisks(r executor.Resource) []Risk

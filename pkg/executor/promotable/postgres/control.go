@@ -80,6 +80,9 @@ func (l Layout) withLastError(err error) error {
 
 // Promote makes the running standby a primary, and waits until it takes writes.
 func (s Server) Promote(ctx context.Context) error {
+	if s.savedAt().At != 0 {
+		_ = s.edit(ctx, "drop_wal") // otherwise it can only have this copy kept
+	}
 	if len(s.Unarchived()) > 0 {
 		_ = s.edit(ctx, "disown") // otherwise they are only shown for too long
 	}

@@ -48,7 +48,7 @@ begin() {
 end() {
 	tar -C "$data" -xpf "$work/own.tar"
 	touch "$data/standby.signal"
-	rm -f "$work/tail" "$work/kept" # they were about the old copy
+	rm -rf "$work/tail" "$work/kept" "$work/lastwal" # they were about the old copy
 	find "$data" -maxdepth 1 -type f -exec sync {} +
 	[ ! -d "$data/conf.d" ] || find "$data/conf.d/" -exec sync {} +
 	sync "$data"

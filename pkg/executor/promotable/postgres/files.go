@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -25,7 +26,7 @@ func (s Server) edit(ctx context.Context, args ...string) error { return s.editW
 
 func (s Server) editWith(ctx context.Context, env []string, args ...string) error {
 	c := s.shell(filesScript, env, args)
-	c.Unrecorded = args[0] == "archive" // it runs beside other actions, and may hang
+	c.Unrecorded = slices.Contains([]string{"archive", "save_wal", "drop_wal"}, args[0]) // they must not block the actions beside them
 	_, err := s.run(ctx, c)
 	return err
 }

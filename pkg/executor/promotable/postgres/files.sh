@@ -62,6 +62,26 @@ remove() {
 	rm -f "$1"
 }
 
+# save_wal NAME POSITION saves a WAL file that ends there.
+save_wal() {
+	drop_wal
+	mkdir "$work/lastwal"
+	cp "$data/pg_wal/$1" "$work/lastwal"
+	sync "$work/lastwal/$1"
+	store "$work/lastwal/position" "$2"
+}
+
+drop_wal() {
+	rm -rf "$work/lastwal"
+}
+
+# restore_wal NAME puts it back, and keeps what was there.
+restore_wal() {
+	cp "$data/pg_wal/$1" "$work/lastwal/replaced"
+	cp "$work/lastwal/$1" "$data/pg_wal/$1"
+	sync "$data/pg_wal/$1"
+}
+
 # owe notes the WAL files that this node has written as the primary, and has not archived.
 owe() {
 	mkdir -p "$work/unarchived"

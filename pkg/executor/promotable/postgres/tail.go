@@ -116,17 +116,18 @@ func (w WAL) surplus(primary History, end LSN, tail Tail) (string, error) {
 	case fork.At != endless:
 	case w.dir.WasPrimary(): // each promotion begins a timeline, so these are two with the same number
 		fork = w.History[:len(w.History)-1].forkFrom(primary)
-	case checkpoint > end:
-		return fmt.Sprintf("it has reached %s, and the primary only %s", checkpoint, end), nil
 	default:
-		return "", nil
+		last, err := w.dir.LastCommit(0)
+		if err != nil || last.At <= end {
+			return "", err
+		}
+		return fmt.Sprintf("it has reached %s, and the primary only %s", last.At, end), nil
 	}
-	if fork.Timeline == w.Timeline() && fork.Timeline == tail.After.Timeline && tail.After.At <= fork.At {
-		return "", nil
-	}
+	expendable := fork.Timeline == w.Timeline() && fork.Timeline == tail.After.Timeline && tail.After.At <= fork.At
 	commits := 0
 	last, err := w.Scan(fork.At, func(r Record) bool {
-		if r.Commits {
+		// The evidence says nothing about a server that somebody has started since.
+		if expendable = expendable && !r.EndsRun; r.Commits && !expendable {
 			commits++
 		}
 		return true

@@ -47,6 +47,8 @@ type Record struct {
 	End LSN
 	// Commits means that it commits or prepares a transaction.
 	Commits bool
+	// EndsRun means that it is the checkpoint of a shutdown, or of the recovery from a crash.
+	EndsRun bool
 }
 
 // WAL finds the copy's newest timeline that has WAL.
@@ -77,6 +79,10 @@ func (d Directory) WAL() (WAL, error) {
 
 func (d Directory) historyFile(timeline uint32) string {
 	return d.file(fmt.Sprintf("pg_wal/%08X.history", timeline))
+}
+
+func (w WAL) fileName(timeline uint32, at LSN) string {
+	return fmt.Sprintf("%08X%08X%08X", timeline, uint64(at>>32), uint64(at&(1<<32-1)/w.segment))
 }
 
 func (w *WAL) readSizes(name string) {
@@ -152,14 +158,15 @@ func (r *walReader) next() (Record, error) {
 	if crc32.Update(sum, castagnoli, header[:20]) != binary.NativeEndian.Uint32(header[20:]) {
 		return Record{}, io.EOF
 	}
-	const ofLog, switchFile = 0, 0x40
+	const ofLog, lastCheckpoint, switchFile = 0, 0x00, 0x40
 	const ofTransaction, commit, prepare, commitPrepared = 1, 0x00, 0x10, 0x30
 	kind, manager, unit := header[16], header[17], LSN(recordAlign)
 	if manager == ofLog && kind&0xF0 == switchFile {
 		unit = r.segment
 	}
 	r.previous, r.at = begin, (r.at+unit-1)/unit*unit
-	return Record{r.at, manager == ofTransaction && slices.Contains([]byte{commit, prepare, commitPrepared}, kind&0x70)}, nil
+	return Record{End: r.at, EndsRun: manager == ofLog && kind&0xF0 == lastCheckpoint,
+		Commits: manager == ofTransaction && slices.Contains([]byte{commit, prepare, commitPrepared}, kind&0x70)}, nil
 }
 
 // precedes reports whether the record at previous ends where the next begins. If its file is gone, it must at least be
@@ -232,7 +239,7 @@ func (r *walReader) openSegment(at LSN) (err error) {
 		if i > 0 && r.History[i-1].At >= at+r.segment {
 			continue
 		}
-		name := fmt.Sprintf("pg_wal/%08X%08X%08X", p.Timeline, uint64(at>>32), uint64(at&(1<<32-1)/r.segment))
+		name := "pg_wal/" + r.fileName(p.Timeline, at)
 		r.fileAt = at
 		if r.file, err = safepath.OpenRegular(r.dir.file(name)); !errors.Is(err, fs.ErrNotExist) {
 			return err

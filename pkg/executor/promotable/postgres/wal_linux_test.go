@@ -146,6 +146,17 @@ func TestRealServer(t *testing.T) {
 		}
 	})
 
+	t.Run("the evidence does not cover a later start by hand", func(t *testing.T) {
+		write(t, s.Dir().file(AlteredFile), "wal_keep_size = 64MB\n")
+		_, err := s.run(ctx, executor.Command{Op: "test", Path: filepath.Join(s.Bin, "postgres"), Args: []string{"--single", "-D", s.Data},
+			Stdin: []byte("insert into t values (1)\n")})
+		must(t, err)
+		primary := History{wal.History[0], {2, second}, {3, endless}}
+		if why, err := wal.surplus(primary, endless, Tail{After: Point{2, second}}); err != nil || !strings.Contains(why, "(1 after") {
+			t.Errorf("%q, %v", why, err)
+		}
+	})
+
 	t.Run("an override in the last moment voids the evidence", func(t *testing.T) {
 		for names, want := range map[string]Point{`"node1"`: {2, last}, "": {}} {
 			must(t, s.SetTail(ctx, Tail{Point{2, last}, "node1"}))
