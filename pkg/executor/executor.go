@@ -154,7 +154,8 @@ type Preparer interface {
 
 // A Restarter is an Executor of resources that a monitor may clean up and restart on the same node. method, if not
 // empty, is an administrator's script to use instead of the resource's own. Cleanup succeeds once no part of the
-// resource is running, even if the method reports failure, because the resource had already failed.
+// resource is running, even if the method reports failure, because the resource had already failed. It may instead
+// leave a resource alone that somebody else has just started anew.
 type Restarter interface {
 	Cleanup(ctx context.Context, r Resource, method string) error
 	Restart(ctx context.Context, r Resource, method string) error

@@ -286,6 +286,9 @@ func (x *Units) giveBack(ctx context.Context, r executor.Resource, name string) 
 
 // Cleanup stops the unit before a restart on the same node. The administrator's method runs first.
 func (x *Units) Cleanup(ctx context.Context, r executor.Resource, method string) error {
+	if x.awaitForeignJob(ctx, r) && method == "" {
+		return nil
+	}
 	if method != "" {
 		if err := x.method(ctx, r, "cleanup", method); err != nil {
 			x.log.Warn("the cleanup of a failed application failed", "application", r.Name, "cause", err.Error())
