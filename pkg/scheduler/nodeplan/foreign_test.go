@@ -66,3 +66,21 @@ func TestGroupsOfEarlierBootAreFreedIndividually(t *testing.T) {
 	}
 	world(8).want("probe b") // a daemon of another node would not understand it
 }
+
+// The beginning of the log knows only an earlier boot of this node.
+func TestDaemonThatReplaysItsLogStopsNothingUntilItsLeaseEnds(t *testing.T) {
+	for _, c := range []struct{ armed, soft, stops bool }{{true, false, false}, {true, true, true}, {false, false, true}} {
+		w := newLocalWorld(t)
+		w.set(LocalGroup{Seen: SeenRunning})
+		w.view.BootID, w.view.Incarnation, w.view.CaughtUp, w.view.Armed, w.view.Soft = "boot2", 0, false, c.armed, c.soft
+		stops := false
+		for _, a := range Local(w.s, "n1", nil, w.view) {
+			if stops = stops || a.Kind == DoStop; a.Kind == DoDisarm {
+				t.Errorf("%+v: it disarms", c)
+			}
+		}
+		if stops != c.stops {
+			t.Errorf("%+v: stops is %v", c, stops)
+		}
+	}
+}

@@ -524,8 +524,10 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 	}
 	reached, _, _ := l.granted(name, 0)
 	// Within one boot the local state may be stale, so only a grant and the entries it is based on show that the group
-	// is not ours. In a new boot nothing that runs can be ours.
-	if !l.newBoot && !reached && !g.Leaving && !l.view.Soft {
+	// is not ours. In a new boot nothing that runs can be ours. But the boot also seems new to a restarted daemon that
+	// has replayed only the beginning of its log. Its deadman is armed, so the lease still bounds what runs.
+	replaying := l.view.Armed && !l.view.CaughtUp
+	if (!l.newBoot || replaying) && !reached && !g.Leaving && !l.view.Soft {
 		l.ask = true
 		return
 	}
