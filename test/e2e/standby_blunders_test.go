@@ -121,7 +121,7 @@ func (r *faultRun) blunder() {
 	if r.activate(node, m); m.restarts {
 		r.waitFor(10*time.Second, r.lacksStandby)
 	}
-	time.Sleep(1500 * time.Millisecond) // the time within which the cluster promises to notice, and to tell its log
+	r.waitFor(5*time.Second, r.unnoticed) // if the cluster never notices, the sequel shows what that costs
 	r.linger(time.Second)
 	warned := r.shows("commits_unsafe")
 	sequel.inflict(r)
@@ -155,6 +155,16 @@ func (r *faultRun) blunder() {
 	}
 	r.t.Logf("survived the mistake in %.0f s; writes paused for %.1f s", time.Since(began).Seconds(),
 		pgclient.LongestGap(r.record.Confirmed(""), began).Seconds())
+}
+
+// unnoticed says how the primary can confirm commits alone although the cluster neither warns nor has left the standby
+// behind, or returns "".
+func (r *faultRun) unnoticed() string {
+	if st := r.view(); st != nil && len(st.Group(group).Copies.Where(api.CopyCurrent)) < 2 || r.shows("commits_unsafe") {
+		return ""
+	}
+	return r.run(lab.ClientNode, "timeout", "5", r.bin+"/psql", "-h", service, "-U", "postgres", "-Atc", `select name, setting from pg_settings
+		where name = 'synchronous_commit' and setting in ('off', 'local') or name = 'synchronous_standby_names' and setting !~ 'node'`).Stdout
 }
 
 // activate reloads a node's server, or has it started again.
