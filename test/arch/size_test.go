@@ -7,27 +7,8 @@ import (
 	"testing"
 )
 
-// These limits keep packages and types small enough for a newcomer to learn. Tests and subpackages are not counted.
-const (
-	maxLines   = 4800
-	maxMethods = 60
-)
-
-// larger lists the packages and types (package.Type) that exceed the limits, with their size, lines rounded up. These
-// numbers may only decrease. Remove an entry when its package or type is within the limit.
-var larger = map[string]int{
-	"cmd/cllab":           5800,
-	"pkg/cluster":         4900,
-	"pkg/executor/linux":  6100,
-	"pkg/scheduler":       5000,
-	"pkg/peer.Peer":       62,
-	"pkg/scheduler.model": 145,
-	"pkg/state":           5900,
-	"pkg/state.tx":        145,
-	"test/sim":            6200,
-	"test/sim.agent":      85,
-}
-
+// TestSizes reports the largest packages and types (go test -v). They have no limit, because code is divided by its
+// jobs. Tests and subpackages are not counted.
 func TestSizes(t *testing.T) {
 	lines, methods := map[string]int{}, map[string]int{}
 	for _, s := range sources(t) {
@@ -43,23 +24,19 @@ func TestSizes(t *testing.T) {
 			methods[s.pkg+"."+receiver(f.Recv.List[0].Type)]++
 		}
 	}
-	check := func(sizes map[string]int, limit int, what string) {
-		for _, name := range slices.Sorted(maps.Keys(sizes)) {
-			size, before := sizes[name], larger[name]
-			switch {
-			case size > max(limit, before):
-				t.Errorf("%s has %d %s: at most %d are allowed. Divide it by its jobs", name, size, what, max(limit, before))
-			case before != 0 && size <= limit:
-				t.Errorf("%s has %d %s and is within the limit: take its line out of larger", name, size, what)
-			}
-		}
+	reportLargest(t, lines, "lines")
+	reportLargest(t, methods, "methods")
+}
+
+func reportLargest(t *testing.T, sizes map[string]int, unit string) {
+	const shown = 10
+	names := slices.Sorted(maps.Keys(sizes))
+	if len(names) < shown {
+		t.Fatalf("%s were counted only for %v", unit, names)
 	}
-	check(lines, maxLines, "lines")
-	check(methods, maxMethods, "methods")
-	for name := range larger {
-		if lines[name] == 0 && methods[name] == 0 {
-			t.Errorf("%s is not there any more: take its line out of larger", name)
-		}
+	slices.SortStableFunc(names, func(a, b string) int { return sizes[b] - sizes[a] })
+	for _, name := range names[:shown] {
+		t.Logf("%6d %s  %s", sizes[name], unit, name)
 	}
 }
 

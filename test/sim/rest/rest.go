@@ -53,9 +53,6 @@ func (c Cluster) Check() (promise, text string) {
 			c.stops(second.Name, first.Name) || c.pinned(second.Name) {
 			continue
 		}
-		if second.Fallover == cluster.FalloverBringOffline && c.failure(second, at, false) != "" {
-			continue // this policy keeps a group where a condition fails
-		}
 		for _, n := range second.Nodes {
 			if c.open(second, n) && !c.partnerOn(second.Name, n) {
 				return Apart, fmt.Sprintf("%s runs beside %s on %s, and %s could take it", second.Name, first.Name, at, n)
