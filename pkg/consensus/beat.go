@@ -36,9 +36,8 @@ func (n *Node) beat(ctx context.Context) {
 func beatInterval(p lease.Params) time.Duration { return p.RaftHeartbeat * 9 / 25 }
 
 // setTimeouts sets raft's heartbeat and election timeouts to a multiple of the configured ones, and adds the round
-// trips of slow paths. Only watchLeadership
-// calls it, so that raft's latest notification wins: a follower left with a leader's timeouts would be slow to notice
-// that its leader is gone.
+// trips of slow paths. Only watchLeadership calls it, so that raft's latest notification wins: a follower left with a
+// leader's timeouts would be slow to notice that its leader is gone.
 func (n *Node) setTimeouts(factor time.Duration) {
 	r := n.raft.Load()
 	c := r.ReloadableConfig()
@@ -51,10 +50,19 @@ func (n *Node) setTimeouts(factor time.Duration) {
 		c.HeartbeatTimeout = n.cfg.allow(c.HeartbeatTimeout, 1, string(leader))
 	}
 	c.ElectionTimeout = max(c.HeartbeatTimeout, lease.Allow(c.ElectionTimeout, 1, slowestVoter(n)))
-	if c == r.ReloadableConfig() {
+	if !worthReloading(r.ReloadableConfig(), c, r.State()) {
 		return
 	}
 	if err := r.ReloadConfig(c); err != nil {
 		n.log.Error("cannot set raft's timeouts", "error", err)
 	}
+}
+
+// worthReloading reports whether raft should get new timeouts. A candidate starts its timer again for each shorter
+// one, so the jitter of a slow path could put off the next election for ever.
+func worthReloading(old, next raft.ReloadableConfig, role raft.RaftState) bool {
+	if role == raft.Candidate && next.HeartbeatTimeout < old.HeartbeatTimeout {
+		return next.HeartbeatTimeout <= old.HeartbeatTimeout/2
+	}
+	return next != old
 }

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,5 +34,30 @@ func TestUnansweredLeaderOnlyWaits(t *testing.T) {
 		if lead.Ctx.Err() == nil {
 			t.Error("it never steps down")
 		}
+	})
+}
+
+// All three are candidates whose first election has failed, and each measurement of the round trip differs.
+func TestJitterDoesNotPutOffElections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		var slow atomic.Bool
+		c.tune = func(cfg *Config) {
+			cfg.RoundTrip = func(string) time.Duration {
+				if !slow.Load() {
+					return 0
+				}
+				return 1500*time.Millisecond - time.Duration(time.Now().Unix()%100)*time.Millisecond
+			}
+		}
+		c.form("a", "b", "c")
+		c.lan.Isolate("a")
+		c.lan.Isolate("b")
+		time.Sleep(10 * time.Second)
+		slow.Store(true)
+		time.Sleep(30 * time.Second)
+		c.lan.Heal()
+		c.anyLead(20*time.Second, "a", "b", "c")
 	})
 }
