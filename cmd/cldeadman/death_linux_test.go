@@ -129,6 +129,7 @@ func TestRecord(t *testing.T) {
 	}
 	want := former{label: "lab /a b"}
 	want.left.Armed, want.left.Holding, want.left.Since, want.left.Settings = true, true, 77, wire.Settings{Hard: time.Second, Watchdog: 2 * time.Second}
+	want.left.Watchdog, want.left.Shortest = 2*time.Second, time.Second
 	want.state = wire.State{Independent: true, Armed: true, Watchdog: 2 * time.Second}
 	r.write(want.left, want.state)
 	if f, err := readRecord(path, "boot"); err != nil || f == nil || *f != want {

@@ -2,11 +2,13 @@ package main
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
@@ -26,9 +28,11 @@ type record struct {
 }
 
 const (
-	recordHead   = 512 // the boot and the device's label, a line each
-	recordFrames = 4
-	recordSize   = recordHead + recordFrames*wire.Size
+	recordHead = 512 // the boot and the device's label, a line each
+	// recordShortest is the place of Left.Shortest. Released deadmen ignore the rest of the head, but no further frame.
+	recordShortest = recordHead - 8
+	recordFrames   = 4
+	recordSize     = recordHead + recordFrames*wire.Size
 )
 
 // A former holds a deadman's knowledge of its predecessor.
@@ -52,11 +56,12 @@ func readRecord(path, boot string) (*former, error) {
 	if len(b) != recordSize {
 		return nil, nil // written by another program or version: nothing is known
 	}
-	lines := strings.SplitN(string(bytes.TrimRight(b[:recordHead], "\x00")), "\n", 3)
+	lines := strings.SplitN(string(bytes.TrimRight(b[:recordShortest], "\x00")), "\n", 3)
 	if len(lines) != 3 || lines[0] != boot {
 		return nil, nil
 	}
 	f := &former{label: lines[1]}
+	f.left.Shortest = time.Duration(binary.BigEndian.Uint64(b[recordShortest:]))
 	for i := range recordFrames {
 		var m wire.Message
 		if wire.Decode((*[wire.Size]byte)(b[recordHead+i*wire.Size:]), &m) != nil {
@@ -64,7 +69,7 @@ func readRecord(path, boot string) (*former, error) {
 		}
 		switch m.Kind {
 		case wire.Info:
-			f.state, f.left.Armed = m.State, m.State.Armed
+			f.state, f.left.Armed, f.left.Watchdog = m.State, m.State.Armed, m.State.Watchdog
 		case wire.Hello:
 			f.left.Settings = m.Settings
 		case wire.Holds:
@@ -83,7 +88,7 @@ func newRecord(path, boot, label string) (*record, error) {
 		return nil, fmt.Errorf("write a record for the next deadman: %w", err)
 	}
 	r := &record{file: f}
-	copy(r.buf[:recordHead-1], boot+"\n"+label+"\n")
+	copy(r.buf[:recordShortest-1], boot+"\n"+label+"\n")
 	return r, nil
 }
 
@@ -100,6 +105,7 @@ func (r *record) note(k *keeper.Keeper) {
 }
 
 func (r *record) write(left keeper.Left, s wire.State) {
+	binary.BigEndian.PutUint64(r.buf[recordShortest:], uint64(left.Shortest))
 	r.frame(0, &wire.Message{Kind: wire.Info, State: s})
 	r.frame(1, &wire.Message{Kind: wire.Hello, Settings: left.Settings})
 	r.frame(2, &wire.Message{Kind: wire.Holds, Started: left.Holding})

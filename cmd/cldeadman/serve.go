@@ -261,12 +261,12 @@ func (d *daemon) pet(a keeper.Action) {
 			inForce = 0
 		}
 	}
-	err = d.dev.Pet()
+	petted := a.PetsWith(inForce) && d.dev.Pet() == nil
 	interrupt("after pet")
 	if a.Kill != 0 {
 		d.kill.disarm()
 	}
-	d.k.Petted(now(), err == nil, inForce)
+	d.k.Petted(now(), petted, inForce)
 	if d.later != nil && d.later.Opened() {
 		d.openedLate()
 	}

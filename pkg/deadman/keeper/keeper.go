@@ -38,13 +38,19 @@ const (
 //
 // The pet sequence defends against a pause between the check and the pet (attack A3). If Kill is not 0, arm a kernel
 // timer that kills the process at Kill; call MayPet with a new reading, and leave the device alone if it says no; set
-// Timeout if it is not 0; pet; disarm the timer; call Petted with a new reading.
+// Timeout if it is not 0; pet if PetsWith allows it; disarm the timer; call Petted with a new reading.
 type Action struct {
 	Op      Op
 	At      lease.Instant // Wait: latest time to call Next again
 	Kill    lease.Instant // Pet: 0 outside a lease
 	Timeout time.Duration // for Pet and SetTimeout: the timeout to request from the device; 0 leaves it unchanged
 	Why     wire.Reason   // Reset
+	late    bool          // Pet: the grant allows no timeout longer than Timeout
+}
+
+// PetsWith reports whether the pet may follow the device's answer to Timeout, which is 0 if it refused.
+func (a Action) PetsWith(inForce time.Duration) bool {
+	return !a.late || a.Timeout == 0 || inForce != 0 && inForce <= a.Timeout
 }
 
 // Options describe the device that the keeper controls.
@@ -221,6 +227,7 @@ func (k *Keeper) Next(r Reading) Action {
 	case k.pet.due, k.freePetDue(now): // no grant is required
 		return k.beginPet(0, k.petTimeout(0), false)
 	case k.trialTimeout(now) != 0:
+		k.trial.stepBegan = now
 		return k.beginPet(k.trialKill, k.trialTimeout(now), true)
 	case k.askDue(now):
 		return Action{Op: Ask}
@@ -232,7 +239,7 @@ func (k *Keeper) beginPet(kill lease.Instant, timeout time.Duration, trying bool
 	if !k.enforces() {
 		kill = 0
 	}
-	k.petting, k.trying = Action{Op: Pet, Kill: kill, Timeout: timeout}, trying
+	k.petting, k.trying = Action{Op: Pet, Kill: kill, Timeout: timeout, late: kill != 0 && k.pet.late != 0}, trying
 	return k.petting
 }
 
@@ -319,7 +326,7 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 		k.info()
 	}
 	if k.trying {
-		k.trial.record(k.petting.Timeout, inForce)
+		k.trial.record(now, k.petting.Timeout, inForce)
 		k.MayPet(r) // dooms the node if the step has outlasted its kill time
 		return
 	}
@@ -338,7 +345,8 @@ func (k *Keeper) Petted(r Reading, ok bool, inForce time.Duration) {
 	p := k.pet
 	k.pet = pending{}
 	if k.enforces() {
-		if k.rules.has(RuleLate) && now >= p.kill || !k.firesInTime(p.late) {
+		refused := !ok && inForce == 0 // the device still counts from an earlier pet
+		if k.rules.has(RuleLate) && now >= p.kill || !refused && !k.firesInTime(p.late) {
 			k.doom(wire.PetLate, now)
 			k.ack(p.seq, wire.Resetting)
 			return

@@ -32,6 +32,8 @@ type rig struct {
 	timeout  time.Duration // what the device has in force
 	granule  time.Duration // the device's timeout granularity
 	broken   bool          // the device refuses everything
+	stubborn bool          // it refuses timeouts, but takes pets
+	petTime  time.Duration // how long it takes for a pet sequence
 	seq      uint32
 }
 
@@ -77,7 +79,7 @@ func (r *rig) settle() lease.Instant {
 }
 
 func (r *rig) setTimeout(d time.Duration) time.Duration {
-	if r.broken {
+	if r.broken || r.stubborn {
 		return 0
 	}
 	r.timeout = (d + r.granule - 1) / r.granule * r.granule
@@ -92,8 +94,11 @@ func (r *rig) pet(a Action) {
 	if a.Timeout != 0 {
 		inForce = r.setTimeout(a.Timeout)
 	}
-	r.pets, r.kills = append(r.pets, r.now), append(r.kills, a.Kill)
-	r.k.Petted(r.reading(), !r.broken, inForce)
+	r.now = r.now.Add(r.petTime)
+	if a.PetsWith(inForce) || inForce != 0 { // setting a timeout pets
+		r.pets, r.kills = append(r.pets, r.now), append(r.kills, a.Kill)
+	}
+	r.k.Petted(r.reading(), !r.broken && a.PetsWith(inForce), inForce)
 }
 
 // take reads the frames for the agent.

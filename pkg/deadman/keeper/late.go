@@ -15,6 +15,9 @@ import (
 type trial struct {
 	step     trialStep
 	shortest time.Duration // the device takes every whole second from here to the full timeout; 0 if it takes none
+
+	stepBegan lease.Instant
+	slowest   time.Duration // of the steps so far
 }
 
 type trialStep uint8
@@ -29,7 +32,11 @@ const (
 // trialTimeout returns the timeout of the trial's next step, or 0 if there is none now.
 func (k *Keeper) trialTimeout(now lease.Instant) time.Duration {
 	// A pet that outlasts its kill time resets the node, so a slow device gets only one step from a grant.
-	hurried := k.enforces() && k.trialKill.Sub(now) < k.set.Margin+k.set.MaxAge*3/4
+	needed := k.set.MaxAge * 3 / 4
+	if k.trial.step == restoreFull { // until then the node bears less silence than it should
+		needed = min(needed, k.set.MaxAge/4+2*k.trial.slowest)
+	}
+	hurried := k.enforces() && k.trialKill.Sub(now) < k.set.Margin+needed
 	if !k.configured || k.isStaged || hurried || k.watchdog < 2*time.Second {
 		return 0
 	}
@@ -45,7 +52,8 @@ func (k *Keeper) trialTimeout(now lease.Instant) time.Duration {
 }
 
 // record takes the device's answer to one step. inForce is 0 if it refused.
-func (t *trial) record(asked, inForce time.Duration) {
+func (t *trial) record(now lease.Instant, asked, inForce time.Duration) {
+	t.slowest = max(t.slowest, now.Sub(t.stepBegan))
 	switch {
 	case t.step == tryOneLess && inForce == asked:
 		t.shortest = inForce

@@ -113,3 +113,40 @@ func TestDeviceThatTakesNoTimeoutServesWithItsOwn(t *testing.T) {
 	r.connect()
 	r.must(r.hello(fast))
 }
+
+// A pet with the full timeout would let the node outlive the proof of its death.
+func TestRefusedShorterTimeoutNeitherPetsNorResets(t *testing.T) {
+	r := armedPatiently(t, 0, time.Second)
+	req, pets := r.newest(), len(r.pets)
+	r.pass(2 * time.Second)
+	r.stubborn = true
+	code := r.grant(req)
+	expect(t, code == wire.DeviceFailed && len(r.pets) == pets && len(r.resets) == 0, "answer %v, %d pets, resets %v", code, len(r.pets)-pets, r.resets)
+	r.stubborn = false
+	r.must(r.grant(r.newest()))
+}
+
+func TestSuccessorTakesLateGrants(t *testing.T) {
+	r, _ := afterLateGrant(t)
+	left := r.k.Left()
+	r.k = New(Options{TakenOver: true, Watchdog: r.timeout, Left: &left}, r.reading())
+	r.connect()
+	r.must(r.hello(patient))
+	req := r.newest()
+	r.pass(3 * time.Second)
+	r.must(r.grant(req))
+	expect(t, r.timeout == 5*time.Second && r.info.Watchdog == patient.Watchdog, "device %v, reported %v", r.timeout, r.info.Watchdog)
+}
+
+func TestTrialOnSlowDeviceEndsWithFullTimeout(t *testing.T) {
+	r := newRig(t, 0).arm()
+	r.petTime = 50 * ms
+	r.hello(patient)
+	for range 4 {
+		r.pass(minAsk)
+		r.send(wire.Message{Kind: wire.Renew})
+		r.must(r.grant(r.newest()))
+		expect(t, r.timeout == patient.Watchdog, "the device is left with %v", r.timeout)
+	}
+	expect(t, r.k.Left().Shortest != 0, "there was no trial")
+}

@@ -1,6 +1,8 @@
 package keeper
 
 import (
+	"time"
+
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -13,6 +15,9 @@ type Left struct {
 	Holding  bool
 	Since    lease.Instant // L_hard counts from here
 	Settings wire.Settings // zero: none were given yet
+	// Watchdog is the full timeout, which the device does not show after a late grant. Shortest is the result of the
+	// trial, or 0.
+	Watchdog, Shortest time.Duration
 }
 
 // Enforces reports whether missing grants would have reset the node.
@@ -20,7 +25,7 @@ func (l *Left) Enforces() bool { return l.Armed && !l.Settings.ModeEvent }
 
 // Left returns the state that a successor would need now.
 func (k *Keeper) Left() Left {
-	l := Left{Armed: k.armed, Holding: k.holding, Since: k.base}
+	l := Left{Armed: k.armed, Holding: k.holding, Since: k.base, Watchdog: k.watchdog, Shortest: k.trial.shortest}
 	if k.configured {
 		l.Settings = k.set
 	}
@@ -38,4 +43,8 @@ func (k *Keeper) inherit(l *Left, r Reading) {
 	}
 	k.o.TakenOver = true
 	k.armed, k.armedAt, k.base, k.holding = true, r.Boot, min(l.Since, r.Boot), l.Holding
+	if l.Shortest != 0 && k.watchdog <= l.Watchdog { // a new trial would need a grant that comes in time
+		k.watchdog, k.asked, k.device = l.Watchdog, l.Watchdog, 0
+		k.trial = trial{step: trialOver, shortest: l.Shortest}
+	}
 }
