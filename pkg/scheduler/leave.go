@@ -428,15 +428,17 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 		m.note(g, "it stays on "+here+" although that node has lost network "+net+", because "+c.why)
 		return "", c, "", ""
 	}
-	if c, why, failing := m.checks.escape(members, lead, at); why != "" {
+	c, why, failing := m.checks.escape(members, lead, at)
+	if why != "" {
 		return state.CauseCondition, c, why, ""
-	} else if failing {
+	}
+	if failing && lead.def.Fallover != cluster.FalloverBringOffline { // for that policy escape has looked at no node
 		return "", c, "", ""
 	}
 	if c, why = m.pairs.separate(members, lead, at); why != "" {
 		return state.CauseApart, c, why, ""
 	}
-	if override != nil {
+	if override != nil || failing {
 		return "", c, "", ""
 	}
 	return m.fallback(members, lead, at)
