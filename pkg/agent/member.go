@@ -254,6 +254,7 @@ func (m *member) openLinks() error {
 func (m *member) openLog(again bool) error {
 	cfg := consensus.Config{
 		ID: m.id.RaftID, ClusterID: m.id.ClusterUUID, Dir: filepath.Join(m.opt.Node.StateDir, "raft"), MachineID: machineID(), Existing: again,
+		Bookmark: filepath.Join(m.opt.Node.RunDir, "applied.json"), BootID: m.opt.BootID,
 		Dial: func(ctx context.Context, server string) (net.Conn, error) {
 			if err := m.recovery.MayTalk(base.NodeOf(server)); err != nil {
 				return nil, err

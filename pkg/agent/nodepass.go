@@ -96,7 +96,8 @@ func (m *member) introduce(view *state.State, now lease.Instant) {
 }
 
 func (m *member) localView(view *state.State, now lease.Instant) nodeplan.LocalView {
-	v := nodeplan.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp, Now: now}
+	v := nodeplan.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp,
+		Resumed: m.raft.Resumed(), Now: now}
 	m.watchdog.Show(&v)
 	v.SuspendedStops = scheduler.SuspendedStops(view, m.Name(), m.Wall())
 	v.Groups = m.groups.Local(view)

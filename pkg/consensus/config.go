@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// An FSM is the state machine that the log drives. Apply and Snapshot are called from one goroutine, in log order;
-// Restore never runs concurrently with either. None of them may block on anything outside memory.
+// An FSM is the state machine that the log drives. Its methods are called one at a time, in log order.
+// None of them may block on anything outside memory.
 type FSM interface {
 	// Apply applies one committed command. Its return value, which may be a refusal, reaches the proposer as
 	// Result.Value.
@@ -36,6 +36,9 @@ type Config struct {
 	// server id would have forgotten votes and acknowledgements, and could help elect two leaders in one term. If the
 	// store is missing, Open creates nothing and fails with ErrNoIdentity.
 	Existing bool
+	// Bookmark is a file through which the next process with this BootID resumes the state (see resume.go). By default
+	// there is none.
+	Bookmark, BootID string
 
 	// Dial opens an authenticated stream to the server. Its context has a deadline.
 	Dial func(ctx context.Context, serverID string) (net.Conn, error)

@@ -42,6 +42,8 @@ type disk struct {
 	logs      raft.LogStore
 	stable    *stableStore
 	snapshots *snapshotStore
+
+	snapshotAtOpen uint64 // index of the newest whole snapshot when the directory was opened
 }
 
 func (d *disk) close() error {
@@ -116,7 +118,8 @@ func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint6
 	if err != nil {
 		return fmt.Errorf("open the snapshots in %s: %w", filepath.Join(cfg.Dir, snapshotsDir), err)
 	}
-	if err := checkEntries(d.bolt, indexes, newestSnapshot(files)); err != nil {
+	d.snapshotAtOpen = newestSnapshot(files)
+	if err := checkEntries(d.bolt, indexes, d.snapshotAtOpen); err != nil {
 		return damaged(path, err)
 	}
 	voter := t.onConfiguration(cfg.ID)

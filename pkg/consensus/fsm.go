@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -52,16 +53,57 @@ type applied struct {
 type machine struct {
 	fsm  FSM
 	fail func(reason string)
-	// onApply is called on raft's goroutine after each command is applied.
+	// onApply is called after each command is applied.
 	onApply func(index, term uint64)
 
 	index atomic.Uint64 // index of the last applied command; identical on all servers at the same log position
-	term  uint64        // of that command; only raft's goroutine reads and writes it
+	// advanced is signalled after each command, and closed when raft has stopped.
+	advanced chan struct{}
+
+	mu      sync.Mutex // held during each call of the FSM
+	term    uint64     // of the last applied command
+	ahead   bool       // resume has applied commands that raft has yet to deliver
+	refused bool       // the FSM could not read a snapshot, so raft may have taken an older one
 }
 
 var _ raft.FSM = (*machine)(nil)
 
+// resume applies the committed commands that follow the newest snapshot, before raft delivers them. It reports whether
+// it could.
+func (m *machine) resume(commands []*raft.Log) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.refused {
+		return false
+	}
+	for _, l := range commands {
+		if l.Index > m.index.Load() {
+			m.apply(l)
+			m.ahead = true
+		}
+	}
+	return true
+}
+
+func (m *machine) position() (index, term uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.index.Load(), m.term
+}
+
 func (m *machine) Apply(l *raft.Log) any {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ahead {
+		m.ahead = l.Index < m.index.Load()
+		if l.Index <= m.index.Load() {
+			return applied{index: l.Index, term: l.Term}
+		}
+	}
+	return m.apply(l)
+}
+
+func (m *machine) apply(l *raft.Log) applied {
 	if err := checkCommand(l); err != nil {
 		m.fail(fmt.Sprintf("cannot apply the log: %v; %s", err, ErrUntrusted))
 		return applied{index: l.Index, term: l.Term, value: err}
@@ -81,6 +123,10 @@ func (m *machine) Apply(l *raft.Log) any {
 	if m.onApply != nil {
 		m.onApply(l.Index, l.Term)
 	}
+	select {
+	case m.advanced <- struct{}{}:
+	default:
+	}
 	return out
 }
 
@@ -92,6 +138,11 @@ type snapshot struct {
 }
 
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ahead { // raft would label the state with an older index, and its reader would apply commands twice
+		return nil, raft.ErrNothingNewToSnapshot
+	}
 	data, err := m.fsm.Snapshot()
 	if err != nil {
 		return nil, fmt.Errorf("encode the state: %w", err)
@@ -121,6 +172,14 @@ func (s *snapshot) Release() {}
 
 func (m *machine) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	err := m.restore(r)
+	m.refused = m.refused || err != nil
+	return err
+}
+
+func (m *machine) restore(r io.Reader) error {
 	b, err := io.ReadAll(io.LimitReader(r, MaxSnapshot+1))
 	if err != nil {
 		return fmt.Errorf("read the snapshot: %w", err)
@@ -132,10 +191,15 @@ func (m *machine) Restore(r io.ReadCloser) error {
 	case len(b) < head || string(b[:len(snapshotMagic)]) != snapshotMagic:
 		return fmt.Errorf("read the snapshot: it is damaged, or another version wrote it")
 	}
+	index := binary.BigEndian.Uint64(b[len(snapshotMagic):])
+	if m.ahead && index < m.index.Load() {
+		return nil
+	}
 	if err := m.fsm.Restore(b[head:]); err != nil {
 		return fmt.Errorf("restore the state: %w", err)
 	}
 	m.term = binary.BigEndian.Uint64(b[len(snapshotMagic)+8:])
-	m.index.Store(binary.BigEndian.Uint64(b[len(snapshotMagic):]))
+	m.index.Store(index)
+	m.ahead = false
 	return nil
 }

@@ -31,6 +31,8 @@ type Node struct {
 	beside atomic.Pointer[contact]   // see answerForRaft
 	raft   atomic.Pointer[raft.Raft] // nil until Open finishes; the transport may read it before then
 
+	resumed bool
+
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	notify  chan bool
@@ -76,7 +78,9 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.fsm = &machine{fsm: cfg.FSM, fail: n.guard.stop, onApply: n.applied}
+	n.fsm = &machine{fsm: cfg.FSM, fail: n.guard.stop, onApply: n.applied, advanced: make(chan struct{}, 1)}
+	mark := loadBookmark(cfg)
+	committed, all := n.disk.commandsUpTo(mark) // before raft can change the log
 	n.trans = newTransport(cfg, n.steady, n.Voter, n.gate)
 	n.trans.leads, n.trans.broken = n.leadsIn, n.sendAgain
 	if volume == nil {
@@ -101,6 +105,10 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 		return nil, fmt.Errorf("start the log in %s: %w", cfg.place(), err)
 	}
 	n.raft.Store(r)
+	n.resumed = n.fsm.resume(committed) && all
+	if cfg.Bookmark != "" {
+		n.wg.Go(func() { n.keepBookmark(mark) })
+	}
 	n.wg.Go(n.watchLeadership)
 	if volume == nil {
 		n.wg.Go(n.bearStalls)
@@ -141,6 +149,7 @@ func (n *Node) Close() error {
 	close(n.guard.released)
 	n.trans.end()
 	err := down.Error() // waits, and closes the transport too
+	close(n.fsm.advanced)
 	n.wg.Wait()
 	n.guard.running.Store(false) // late callers get an empty answer
 	if cerr := n.disk.close(); err == nil {

@@ -404,7 +404,7 @@ func TestUnmanagedGroupsSurviveDaemonOutage(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, options{seed: 38, snapshots: true}, func(r *rig) {
+			inBubble(t, options{seed: 38, snapshots: true, forgetful: true}, func(r *rig) {
 				v := r.holder("g1")
 				time.Sleep(3 * time.Second) // for a snapshot, in which g1 is managed
 				r.do(api.Request{Op: api.OpStop, Nodes: []string{v}, Manage: api.ManageUnmanage})

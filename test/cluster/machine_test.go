@@ -91,6 +91,7 @@ type machine struct {
 	deads  []*deadmantest.Deadman
 
 	stalled          atomic.Pointer[chan struct{}] // closed when the disk with its store answers again
+	assumedDelay     atomic.Int64                  // added to the round trips that its log allows for
 	trouble          atomic.Pointer[diskTrouble]   // a fault on its path to the repository volume
 	blind            atomic.Bool                   // its agent cannot reach the repository volume
 	agentIO, voterIO ioCount                       // on the repository volume
@@ -211,6 +212,11 @@ func (p *process) options() agent.Options {
 		WatchLinks: func(context.Context) (<-chan linux.LinkEvent, error) { return make(chan linux.LinkEvent), nil },
 		TuneLog: func(c *consensus.Config) {
 			c.BeforeStoreCall = p.awaitStore
+			measured := c.RoundTrip
+			c.RoundTrip = func(server string) time.Duration { return measured(server) + time.Duration(m.assumedDelay.Load()) }
+			if m.r.options.forgetful {
+				c.Bookmark = ""
+			}
 			if m.r.options.snapshots {
 				c.SnapshotThreshold, c.SnapshotInterval = 4, 500*time.Millisecond
 			}

@@ -21,7 +21,7 @@ func TestRandomFaults(t *testing.T) {
 		n = *rounds
 	}
 	for _, s := range seeds {
-		o := options{seed: s, fence: s%3 == 0, snapshots: s%2 == 0}
+		o := options{seed: s, fence: s%3 == 0, snapshots: s%2 == 0, forgetful: s%4 < 2}
 		switch s % 5 {
 		case 1:
 			o.profile = "fast"
@@ -86,7 +86,7 @@ func TestRandomFaultsWithVolume(t *testing.T) {
 		n = *rounds
 	}
 	for _, s := range seeds {
-		o := options{seed: s, fence: s%4 == 0, volume: true, snapshots: s%4 > 1, nodes: 2 + int(s%2)}
+		o := options{seed: s, fence: s%4 == 0, volume: true, snapshots: s%4 > 1, forgetful: s%3 == 0, nodes: 2 + int(s%2)}
 		t.Run(fmt.Sprintf("seed %d", s), func(t *testing.T) {
 			inBubble(t, o, func(r *rig) {
 				began, faults, longest := time.Now(), 0, time.Duration(0)

@@ -98,9 +98,10 @@ type options struct {
 	more      string // extra lines for the definition
 	seed      uint64
 	volume    bool // use a repository volume even with more than two nodes
-	// snapshots makes nodes take a snapshot after a few entries instead of 2048, so that a restarted daemon begins with
-	// a somewhat old state instead of none.
+	// snapshots makes nodes take a snapshot after a few entries instead of 2048, so that a restarted daemon can begin
+	// with a somewhat old state instead of none.
 	snapshots bool
+	forgetful bool // a restarted daemon finds no bookmark, and so does begin with that old state
 	metrics   bool // the daemons keep metrics
 	database  bool // the machines can run the replicated group db
 

@@ -156,7 +156,9 @@ func (r *rig) watchRestarts(look func(node string, st *api.Status)) {
 }
 
 func TestRestartedDaemonSaysUnknownUntilItHasTheLog(t *testing.T) {
-	inBubble(t, oneGroup, func(r *rig) {
+	o := oneGroup
+	o.forgetful = true
+	inBubble(t, o, func(r *rig) {
 		version, unknown := r.status().Cluster.DefinitionVersion, 0
 		r.watchRestarts(func(node string, st *api.Status) {
 			if st.Cluster.DefinitionVersion >= version {

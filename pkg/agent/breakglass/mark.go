@@ -276,8 +276,8 @@ func (k *Keeper) Pass(view *state.State, now lease.Instant) {
 	})
 }
 
-// storedIsNewer reports whether the file has a later state of this log than the one at index. A daemon starts from its
-// last snapshot and replays the log from there, and without a leader it gets no further. Those old states must not
+// storedIsNewer reports whether the file has a later state of this log than the one at index. After a boot a daemon
+// replays the log from its last snapshot, and without a leader it gets no further. Those old states must not
 // replace the one that the previous daemon stored. A file that is ahead of the whole log is left over from another
 // cluster.
 func (k *Keeper) storedIsNewer(index uint64) bool {

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Machine connects the replicated log to package state: it only decodes, applies and publishes. The log calls it from
-// one goroutine; readers get the newest state through a pointer.
+// A Machine connects the replicated log to package state: it only decodes, applies and publishes. The log makes one
+// call at a time; readers get the newest state through a pointer.
 type Machine struct {
 	newest  atomic.Pointer[state.State]
 	changed func()           // called after each entry that may matter; must not block

@@ -35,6 +35,9 @@ type LocalView struct {
 	// Disarming would let the others prove by time, with the Armed fact of that start, that groups still running here
 	// are gone. So the node does not disarm, and is reset if no grant comes.
 	CaughtUp bool
+	// Resumed means that this process began with every command in the node's own copy of the log. No earlier process can
+	// have known more, so the node may disarm without a grant.
+	Resumed bool
 	// Groups holds the groups by name. A missing group has not been probed, and has the zero value.
 	Groups map[string]LocalGroup
 	// SuspendedStops is the result of scheduler.SuspendedStops.
@@ -42,6 +45,9 @@ type LocalView struct {
 	// Now is the agent's own clock, for LocalGroup.Foreign and LocalGroup.Releases.
 	Now lease.Instant
 }
+
+// knowsPast reports whether the state is at least as new as any that an earlier process on this node acted on.
+func (v *LocalView) knowsPast() bool { return v.CaughtUp || v.Resumed }
 
 // Seen is the combined result of the latest probe of all of a group's resources.
 type Seen string
@@ -337,9 +343,9 @@ func (l *localPlan) group(name string, g LocalGroup) {
 // state has not reached that acquisition, and 0 otherwise. The log gave the group to this node just after it was cut
 // off, and the entry cannot arrive while it is, so the node gives the group back based on the grant alone. No process
 // of this incarnation has started that generation: a process starts only what it has applied, and this state is as new
-// as theirs (CaughtUp).
+// as theirs.
 func (l *localPlan) missed(name string, g LocalGroup) uint64 {
-	if !l.current || !l.view.Isolated || !l.view.CaughtUp || l.grant == nil || l.grant.Incarnation != l.view.Incarnation ||
+	if !l.current || !l.view.Isolated || !l.view.knowsPast() || l.grant == nil || l.grant.Incarnation != l.view.Incarnation ||
 		g.Busy != Idle || g.Seen != SeenStopped || g.Started != 0 {
 		return 0
 	}
@@ -573,7 +579,7 @@ func (l *localPlan) deadman() {
 		return
 	case l.ask:
 		l.do(LocalAction{Kind: DoRequestGrant, Reason: "the leader's grant does not yet list a group that is assigned to this node"})
-	case !l.wantArm && l.view.Armed && l.view.CaughtUp && l.allStopped():
+	case !l.wantArm && l.view.Armed && l.view.knowsPast() && l.allStopped():
 		l.do(LocalAction{Kind: DoDisarm, Reason: "everything here is stopped, or unmanaged"})
 	case !l.view.Armed && l.current && l.n.Arming != "" && l.n.Armed != nil && !l.anyHeld():
 		l.do(LocalAction{Kind: DoTellDisarmed, Arming: l.n.Arming, Reason: "the deadman is disarmed"})

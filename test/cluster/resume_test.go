@@ -1,0 +1,48 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+// A firewall that has forgotten our ports lets old connections live, so the cut begins with the daemon's restart.
+func (r *rig) restartCutOff(node string) {
+	r.machines[node].kill9()
+	r.lan.Isolate(node)
+	r.machines[node].startAgent()
+	time.Sleep(30 * time.Second)
+	if m := r.machines[node]; !m.isOn() {
+		r.fatal("%s was reset: %s", node, m.why)
+	}
+	if r.holder("g1") == "" {
+		r.fatal("nobody serves g1")
+	}
+}
+
+func TestRestartedDaemonWithoutLeaderReleasesInOrder(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		time.Sleep(5 * time.Second)
+		r.restartCutOff(r.holder("g1"))
+		r.recover(time.Minute)
+	})
+}
+
+func TestTwoNodesRestartedDaemonWithoutNetworkIsNotReset(t *testing.T) {
+	inEachRole(t, options{}, func(r *rig, holder, _ string) {
+		r.restartCutOff(holder)
+		r.recover(time.Minute)
+	})
+}
+
+// Without its bookmark a daemon cannot know all that runs, so only the reset makes the takeover safe.
+func TestRestartedDaemonWithOldStateDoesNotDisarm(t *testing.T) {
+	inBubble(t, options{snapshots: true, forgetful: true}, func(r *rig) {
+		time.Sleep(5 * time.Second)
+		holder := r.holder("g1")
+		r.machines[holder].kill9()
+		r.lan.Isolate(holder)
+		r.machines[holder].startAgent()
+		r.ends(holder, r.params.Hard+time.Second)
+		r.recover(time.Minute)
+	})
+}
