@@ -26,6 +26,7 @@ func depose(t *testing.T, ask func(h *changeHistory, old *changeClient)) {
 		h.began = h.look()
 		l := r.awaitLeader(10 * time.Second)
 		old := &changeClient{h: h, id: 1, node: l, rng: rand.New(rand.NewPCG(1, 1))}
+		r.machines[l].assumedDelay.Store(int64(3 * time.Second)) // otherwise it may notice before the election is over
 		r.lan.Isolate(l)
 		var next string
 		r.await(10*time.Second, "another one leads", func() bool {
@@ -46,6 +47,7 @@ func depose(t *testing.T, ask func(h *changeHistory, old *changeClient)) {
 		}
 		time.Sleep(time.Millisecond) // fake time advances only during waits: make the next request later
 		ask(h, old)
+		r.machines[l].assumedDelay.Store(0)
 		r.recover(60 * time.Second)
 	})
 }
