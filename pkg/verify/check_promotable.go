@@ -31,6 +31,9 @@ type Database struct {
 	// BootStart says what starts the server outside the cluster, and BootFix is the command against that.
 	BootStart string `json:"boot_start,omitempty"`
 	BootFix   string `json:"boot_fix,omitempty"`
+	// Unlogged means that an unlogged table has rows. New means that the cluster has yet to start the server.
+	Unlogged bool `json:"unlogged,omitempty"`
+	New      bool `json:"new,omitempty"`
 }
 
 // DatabaseSettings are the settings that the checks read. None of them is secret.
@@ -61,6 +64,9 @@ var promotableChecks = []Check{
 		Fix: "try a move, a crash of the primary and a crash of the standby; then waive this"},
 	{ID: "V1227", Severity: api.SeverityInfo, Title: "the database's configuration agrees with what the cluster sets", run: checkOverruled, Needs: []string{"databases"},
 		Why: "the configured value has no effect", Fix: "remove it. If you need it, put it into the application's parameters or start options"},
+	{ID: "V1228", Severity: api.SeverityWarning, Title: "the database keeps no rows in unlogged tables", run: checkUnlogged, Needs: []string{"databases"},
+		Why: "every start by the cluster empties them, also on the same node, because the server starts as a standby",
+		Fix: "run ALTER TABLE NAME SET LOGGED for each table whose relpersistence in pg_class is u, or waive this if their rows may be lost"},
 }
 
 func (in *Input) eachPromotable(f func(g *cluster.ResourceGroup, a *cluster.ApplicationController, object string)) {
@@ -231,6 +237,18 @@ func checkOverruled(in *Input, h *hits) {
 	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
 		if len(db.Overruled) > 0 {
 			h.add(node, object, "the cluster starts the server with its own %s", strings.Join(db.Overruled, ", "))
+		}
+	})
+}
+
+// checkUnlogged stops the first start, after which a warning would come too late.
+func checkUnlogged(in *Input, h *hits) {
+	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
+		switch {
+		case db.Unlogged && db.New:
+			h.add(node, object, "the first start would empty its unlogged tables").as(api.SeverityError)
+		case db.Unlogged:
+			h.add(node, object, "it has rows in unlogged tables")
 		}
 	})
 }

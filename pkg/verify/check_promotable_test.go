@@ -67,6 +67,9 @@ var databaseFaults = []struct {
 		a.Agent = cluster.AgentPgsqlms
 	}},
 	{"V1223", "n2", "local", setting("synchronous_commit", "local")},
+	{"V1228", "n2", "unlogged", func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
+		db.Unlogged = true
+	}},
 	{"V1223", "n2", "fsync", setting("fsync", "off")},
 	{"V1224", "n2", "60s", setting("wal_sender_timeout", "")},
 	{"V1224", "n2", "0ms", setting("wal_sender_timeout", "0")},

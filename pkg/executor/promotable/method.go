@@ -63,7 +63,8 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	if err := a.recoverPrimary(ctx, s); err != nil {
 		return err
 	}
-	if v.Copies != nil && v.Copies.Chosen == v.Self {
+	// Each promotion makes the other copies stale, so a current one has a later timeline only from a stranger's archive.
+	if v.Copies != nil && (v.Copies.Chosen == v.Self || v.Copies.IsCurrent(v.Self) && s.Params["restore_command"] != "") {
 		if err := s.ForgetLaterTimelines(ctx); err != nil {
 			return err
 		}

@@ -123,8 +123,9 @@ func slotRisks(node string, foreign []postgres.Slot, own, theirs postgres.Profil
 	}
 	if len(missing) > 0 {
 		out = append(out, replica.Risk{Code: "slots_stay_behind", What: "has replication slots that " + node + " lacks",
-			Why:    "after a move, the consumers of " + strings.Join(missing, ", ") + " cannot go on",
-			Advice: "Create them there too, or have PostgreSQL 17 or later copy them (sync_replication_slots). Otherwise set the consumers up again after a move"})
+			Why: "after a move, the consumers of " + strings.Join(missing, ", ") + " cannot go on",
+			Advice: "Create physical slots there too. PostgreSQL 17 or later can copy logical ones (sync_replication_slots). " +
+				"Otherwise set the consumers up again after a move"})
 	}
 	if len(left) > 0 {
 		out = append(out, replica.Risk{Code: "slots_left_behind", What: "has unused replication slots on " + node,

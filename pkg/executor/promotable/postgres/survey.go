@@ -2,8 +2,10 @@ package postgres
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 )
 
 // units is where systemd links the enabled units. Tests replace it.
@@ -38,4 +40,25 @@ func (d Directory) Checksums() (on, known bool) {
 		}
 	}
 	return false, false
+}
+
+// HasUnloggedRows reports whether an unlogged table may have rows. Such a table has an empty file that ends in _init,
+// by which each recovery replaces it.
+func (d Directory) HasUnloggedRows() bool {
+	for _, pattern := range []string{"base/*/*_init", "pg_tblspc/*/*/*/*_init"} {
+		forks, _ := filepath.Glob(d.file(pattern))
+		for _, fork := range forks {
+			empty, err1 := os.Lstat(fork)
+			table, err2 := os.Lstat(strings.TrimSuffix(fork, "_init"))
+			if err1 == nil && err2 == nil && empty.Size() == 0 && table.Size() > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// AwaitsFirstStart reports whether the server is shut down, and no cluster has started it yet.
+func (l Layout) AwaitsFirstStart() bool {
+	return !exists(l.Work()) && l.Tmp == "" && !exists(l.Dir().file("postmaster.pid"))
 }

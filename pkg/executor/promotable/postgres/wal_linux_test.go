@@ -183,3 +183,28 @@ func TestRealServer(t *testing.T) {
 		}
 	})
 }
+
+func TestStartIgnoresStrangersTimelineInArchive(t *testing.T) {
+	s, ctx := realServer(t), t.Context()
+	must(t, s.edit(ctx, "store", s.Work()+"/archive/00000002.history", "1\t0/1000100\tthe test of a backup"))
+	s.Params["restore_command"] = "cp " + s.Work() + "/archive/%f %p"
+	must(t, s.Secure(ctx))
+	must(t, s.Start(ctx, time.Minute))
+	must(t, s.Promote(ctx))
+	if !exists(s.Dir().historyFile(3)) {
+		t.Error("the promotion has taken a number that the archive has already")
+	}
+}
+
+func TestUnloggedRowsAreFound(t *testing.T) {
+	s, ctx := realServer(t), t.Context()
+	must(t, s.Secure(ctx))
+	must(t, s.Start(ctx, time.Minute))
+	must(t, s.Promote(ctx))
+	if s.after(t, "create unlogged table public.u (n serial primary key)"); s.Dir().HasUnloggedRows() {
+		t.Error("an empty table counts")
+	}
+	if s.after(t, "insert into public.u default values"); !s.Dir().HasUnloggedRows() {
+		t.Error("the row is not found")
+	}
+}
