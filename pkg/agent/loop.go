@@ -21,6 +21,8 @@ type loopState struct {
 
 	idle     int  // ticks since the last event
 	caughtUp bool // since the daemon started, the view has reached the state behind a grant
+
+	shutOutSince lease.Instant // see lendLines
 }
 
 // progress tells other goroutines whether the loop still runs. It implements grants.Loop.
@@ -101,6 +103,7 @@ func (m *member) runLoop(ctx context.Context) {
 		} else {
 			m.nodePass(view, now)
 			m.lastKnown.Pass(view, now)
+			m.lendLines(view, now)
 		}
 		m.Concerns.Send(view, now)
 		m.publish(view, now)

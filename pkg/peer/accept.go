@@ -157,7 +157,7 @@ func (p *Peer) admit(t *tracked) {
 		allowPauses(c)
 		p.hand(c, ProtoBulk)
 	case protoRelay:
-		p.passOn(c, node)
+		p.serveRelay(c, node)
 	default:
 		t.Close()
 	}

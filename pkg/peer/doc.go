@@ -4,7 +4,7 @@
 //	holdfast-raft/1   streams for the replicated log, handed out as a net.Listener
 //	holdfast-peer/1   framed calls (Handle, Call), multiplexed over one lasting connection per direction and pair of nodes, and over a
 //	                  second one for those that others wait for (SetQuick)
-//	holdfast-relay/1  a connection to another member, passed on for one that cannot reach it itself (relay.go)
+//	holdfast-relay/1  a connection to another member, passed on for one that cannot reach it itself (relay.go, lines.go)
 //	holdfast-bulk/1   one stream with the image of a backup (bulk.go)
 //	h2, http/1.1      the API for clients that are no nodes, handed out as a net.Listener
 //	holdfast-join/1   one request of a node that has no certificate yet; rate limited, small, short

@@ -129,6 +129,7 @@ type Peer struct {
 	refused    refusals
 	joinLines  rarely
 	relays     relays
+	lines      lines
 	trips      roundTrips
 	checking   atomic.Bool // CheckCertificates is running
 	otherCA    sync.Once   // logs a node with another CA's certificate once

@@ -155,6 +155,9 @@ func (r *relays) candidates(own, node, not string) []string {
 // reach connects to a node at one of its addresses or, if none answers, through another member. not names a route to
 // skip.
 func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string, not string) (net.Conn, string, error) {
+	if not == "" && proto != ProtoBulk && p.lines.has(node) {
+		return p.reachLender(ctx, node, proto, addresses)
+	}
 	direct := func(ctx context.Context) (net.Conn, string, error) {
 		return race(ctx, addresses, func(ctx context.Context, address string) (net.Conn, error) {
 			return p.dialAddress(ctx, node, proto, address)
@@ -303,15 +306,20 @@ func (p *Peer) reachThrough(ctx context.Context, through []string, node, proto s
 	return c, viaRelay + relay, nil
 }
 
-func (p *Peer) dialThrough(ctx context.Context, relay, node, proto string) (net.Conn, error) {
-	failed := func(err error) (net.Conn, error) { return nil, fmt.Errorf("%s%s: %w", viaRelay, relay, err) }
+func (p *Peer) dialRelay(ctx context.Context, relay string) (net.Conn, error) {
 	addresses, ok := p.cfg.Members(relay)
 	if !ok || len(addresses) == 0 {
-		return failed(errors.New("it has no address"))
+		return nil, errors.New("it has no address")
 	}
 	outer, _, err := race(ctx, p.direct(relay, addresses), func(ctx context.Context, address string) (net.Conn, error) {
 		return p.connect(ctx, relay, p.named(protoRelay), address)
 	})
+	return outer, err
+}
+
+func (p *Peer) dialThrough(ctx context.Context, relay, node, proto string) (net.Conn, error) {
+	failed := func(err error) (net.Conn, error) { return nil, fmt.Errorf("%s%s: %w", viaRelay, relay, err) }
+	outer, err := p.dialRelay(ctx, relay)
 	if err != nil {
 		if noProtocol(err) {
 			p.relays.tooOld(relay)
@@ -410,19 +418,28 @@ func (p *Peer) returnToDirect(node string) {
 	p.remake(p.ctx, func(t *tracked) bool { return slices.Contains(old, t) })
 }
 
-// passOn relays for a member that cannot reach another one. It copies data until one side closes.
-func (p *Peer) passOn(c *tls.Conn, from string) {
-	defer closeNow(c)
+// serveRelay reads which member the connection is meant for. One that names itself lends a line (lines.go).
+func (p *Peer) serveRelay(c *tls.Conn, from string) {
 	if !p.relays.enter(from) {
+		closeNow(c)
 		return
 	}
 	defer p.relays.leave(from)
 	_ = c.SetDeadline(time.Now().Add(p.allow(relayTimeout, 2, from)))
-	node, err := readName(c)
-	if err != nil {
-		return
+	switch node, err := readName(c); {
+	case err != nil:
+		closeNow(c)
+	case node == from:
+		p.lines.borrow(from, c)
+	default:
+		p.passOn(c, from, node)
 	}
-	there := p.callFor(node, from)
+}
+
+// passOn relays for a member that cannot reach another one. It copies data until one side closes.
+func (p *Peer) passOn(c *tls.Conn, from, node string) {
+	defer closeNow(c)
+	there := p.callFor(node)
 	if there == nil {
 		_, _ = c.Write([]byte{relayNo})
 		return
@@ -447,12 +464,12 @@ func (p *Peer) passOn(c *tls.Conn, from string) {
 }
 
 // callFor connects to a member's port on behalf of another. It returns nil if that is not allowed or fails.
-func (p *Peer) callFor(node, from string) net.Conn {
+func (p *Peer) callFor(node string) net.Conn {
 	p.relays.mu.Lock()
 	known := slices.Contains(p.relays.names, node)
 	p.relays.mu.Unlock()
 	addresses, ok := p.cfg.Members(node)
-	if !known || !ok || len(addresses) == 0 || node == p.node || node == from {
+	if !known || !ok || len(addresses) == 0 || node == p.node {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, p.allow(relayTimeout*3/4, 1, node))

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing/fstest"
@@ -91,6 +92,7 @@ type machine struct {
 	deads  []*deadmantest.Deadman
 
 	stalled          atomic.Pointer[chan struct{}] // closed when the disk with its store answers again
+	unreachable      atomic.Bool                   // its next daemon can call out, but listens where no member looks
 	assumedDelay     atomic.Int64                  // added to the round trips that its log allows for
 	trouble          atomic.Pointer[diskTrouble]   // a fault on its path to the repository volume
 	blind            atomic.Bool                   // its agent cannot reach the repository volume
@@ -260,6 +262,9 @@ func (p *process) awaitStore() {
 func (p *process) listen(address string) (net.Listener, error) {
 	if p.ended.Load() {
 		return nil, errEnded
+	}
+	if p.m.unreachable.Load() && strings.HasSuffix(address, fmt.Sprint(":", peerPort)) {
+		address = ":2"
 	}
 	return p.m.host.Listen(address)
 }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
 )
 
 // A firewall that has forgotten our ports lets old connections live, so the cut begins with the daemon's restart.
@@ -44,5 +46,18 @@ func TestRestartedDaemonWithOldStateDoesNotDisarm(t *testing.T) {
 		r.machines[holder].startAgent()
 		r.ends(holder, r.params.Hard+time.Second)
 		r.recover(time.Minute)
+	})
+}
+
+func TestHolderThatCanOnlyCallOutObeysCommands(t *testing.T) {
+	inEachRole(t, options{}, func(r *rig, holder, standby string) {
+		check := r.unharmed()
+		r.machines[holder].unreachable.Store(true)
+		r.restartDaemon(holder)
+		check()
+		if err := r.ask(holder, api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: standby}); err != nil {
+			r.fatal("move: %v", err)
+		}
+		r.await(15*time.Second, "the standby serves", func() bool { return r.holder("g1") == standby })
 	})
 }
