@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -14,6 +15,7 @@ import (
 func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.Result {
 	a := x.app(r)
 	began := time.Now()
+	defer a.limitRestores(ctx)() // before the turn, which a standby's start may have
 	release, err := a.take(ctx)
 	if err != nil {
 		return a.unknown(err)
@@ -32,6 +34,26 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
 	return a.result(executor.Running, "was promoted in %s", time.Since(began).Round(time.Millisecond))
+}
+
+// limitRestores keeps a silent archive from holding up a promotion, until stop is called. A synchronous standby has all
+// that it needs. For other copies the archive may have more, which is worth a wait.
+func (a app) limitRestores(ctx context.Context) (stop func()) {
+	if a.r.App.Params["restore_command"] == "" {
+		return func() {}
+	}
+	limit := 30 * time.Second
+	if v := a.view(); a.synchronous() && v.Copies != nil && v.Copies.Chosen != v.Self {
+		limit = time.Second
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var done sync.WaitGroup
+	done.Go(func() {
+		if a.dir.LimitRestores(ctx, limit) > 0 {
+			a.log.Warn("the promotion did not wait for restore_command", "application", a.r.Name, "limit", limit)
+		}
+	})
+	return func() { cancel(); done.Wait() }
 }
 
 // promote changes nothing until the copy is known to be complete, so after a refusal the last primary can go on.

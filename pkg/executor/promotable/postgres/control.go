@@ -59,18 +59,13 @@ func (s Server) Start(ctx context.Context, limit time.Duration) error {
 	return nil
 }
 
-// noHistoryAtStart comes before restore_command. A starting server takes the archive's highest timeline for its own,
-// even one that the test of a backup has left there, and then fails or leaves its own WAL. A running one checks that
-// the timeline continues its copy, and a promotion needs the files to find a free number.
-const noHistoryAtStart = `case %f in *.history) grep -Eq "^(ready|standby) *$" postmaster.pid || exit 1;; esac; `
-
 func (s Server) configureCommands(ctx context.Context) error {
 	var env []string
 	given := false
 	for _, name := range []string{"restore_command", "recovery_end_command", "archive_cleanup_command"} {
 		command := s.Params[name]
 		if name == "restore_command" && command != "" {
-			command = noHistoryAtStart + command
+			command = interruptible + noHistoryAtStart + command
 		}
 		env, given = append(env, name+"="+command), given || command != ""
 	}

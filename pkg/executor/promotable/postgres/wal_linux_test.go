@@ -208,3 +208,18 @@ func TestUnloggedRowsAreFound(t *testing.T) {
 		t.Error("the row is not found")
 	}
 }
+
+func TestSilentArchiveHoldsUpNoPromotion(t *testing.T) {
+	s := realServer(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	s.Params["restore_command"] = "sleep 200 || sleep 200"
+	ended := make(chan int, 1)
+	go func() { ended <- s.Dir().LimitRestores(ctx, time.Second) }()
+	must(t, s.Secure(ctx))
+	must(t, s.Start(ctx, time.Minute))
+	must(t, s.Promote(ctx))
+	if cancel(); <-ended == 0 {
+		t.Error("the archive was never asked")
+	}
+}
