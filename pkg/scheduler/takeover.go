@@ -210,7 +210,9 @@ func remedy(o obstacle, group, node string) (advice, command string) {
 		return "Repair " + node + ", then end its quarantine", "clmgr clear node " + node
 	case barMarked:
 		return "Repair the cause on " + node + ", then let the cluster use it again", "clmgr clear resource_group " + group
-	case barDead, barSilent, barNetwork:
+	case barDead:
+		return "Start " + node + " or its daemon. To see what is known about it", "clmgr query node " + node
+	case barSilent, barNetwork:
 		return "Repair " + node + ". To see what is known about it", "clmgr query node " + node
 	case barTried:
 		return "Repair the cause on " + node + ". To check it again", "clmgr verify cluster"

@@ -476,11 +476,13 @@ func nodeDown(j *judge) {
 		p := api.Problem{Object: n.Name, Why: n.Reason, Since: n.Since, Command: "clmgr query node " + n.Name}
 		switch n.State {
 		case api.NodeDead:
-			p.What, p.Advice = n.Name+" is down", "Start the machine; it joins the cluster by itself. To see what is known about it"
+			// The state does not tell a stopped daemon from a machine that is off.
+			p.What, p.Advice = n.Name+" is down", "Start the machine. If it runs, start its daemon there with "+
+				"systemctl start holdfast (AIX: startsrc -s clstrmgrES). To see what is known about it"
 		case api.NodeSilent:
-			p.What, p.Advice = n.Name+" does not answer", "Check that the machine runs and that its networks work. To see what is known about it"
+			p.What, p.Advice = n.Name+" does not answer", "Check that the machine and its daemon run, and that its networks work. To see what is known about it"
 		case api.NodeIsolated:
-			p.What, p.Advice = "no network connection to "+n.Name, "Repair its networks; if this lasts, its groups move to other nodes. To see what is known about it"
+			p.What, p.Advice = "no network connection to "+n.Name, "Check that its daemon runs, and repair its networks; if this lasts, its groups move to other nodes. To see what is known about it"
 		default:
 			return
 		}
