@@ -30,7 +30,7 @@ func (m *member) sample() metrics.Sample {
 
 // publish passes the loop's own state to the status, the metrics and the logs.
 func (m *member) publish(view *state.State, now lease.Instant) {
-	m.shown.WriteHistory(view)
+	m.shown.WriteHistory(view, m.loop.caughtUp)
 	m.volume.Publish(view)
 	contact := lastNews(m, view, now)
 	m.shown.NoteSurvived(contact)

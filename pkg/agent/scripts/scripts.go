@@ -167,14 +167,15 @@ func (d *Scripts) before() <-chan struct{} {
 }
 
 // Take queues the commands for new events in the history. The loop calls it before it starts any work based on the same
-// view. known means that the log knows this boot, so the view is not stale.
+// view. known means that the log knows this boot.
 func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 	if d == nil {
 		return // an incomplete member, in a test
 	}
 	last := view.LastEvent()
 	if !d.begun {
-		if !known {
+		// A restarted daemon finds its boot in the log before it has replayed the events that were handled already.
+		if handled, _ := d.markOfThisBoot(); !known || last < handled && !d.Shared.CaughtUp {
 			return
 		}
 		d.begun, d.taken = true, d.readMark(view)
@@ -227,11 +228,18 @@ func (d *Scripts) loadMark() {
 	d.formerMark = strings.TrimSpace(string(b))
 }
 
+func (d *Scripts) markOfThisBoot() (event uint64, ok bool) {
+	boot, id, _ := strings.Cut(d.formerMark, " ")
+	if n, err := strconv.ParseUint(id, 10, 64); err == nil && boot == d.boot {
+		return n, true
+	}
+	return 0, false
+}
+
 // readMark returns the newest event whose commands an earlier daemon of this boot started. If there is none, it returns
 // the event that introduced this boot; earlier events are in the past.
 func (d *Scripts) readMark(view *state.State) uint64 {
-	boot, id, _ := strings.Cut(d.formerMark, " ")
-	if n, err := strconv.ParseUint(id, 10, 64); err == nil && boot == d.boot && n <= view.LastEvent() {
+	if n, ok := d.markOfThisBoot(); ok && n <= view.LastEvent() {
 		return n
 	}
 	mark := view.LastEvent()

@@ -318,6 +318,9 @@ func TestPastCommandsAreNotRerun(t *testing.T) {
 			r.loadMark()
 		}
 		again("b1")
+		if got := look(true, now, "node_down"); got != "" {
+			t.Errorf("while the log is replayed: %s", got)
+		}
 		if got := look(true, now, "node_down", "node_up", "node_down"); got != "node_down/pre:p" {
 			t.Errorf("after a restart of the daemon: %s", got)
 		}

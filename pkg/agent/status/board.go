@@ -165,9 +165,10 @@ func New(own *member.Member, needs Needs) (*Board, error) {
 }
 
 // WriteHistory counts the view's new events, and writes them to the log files in another goroutine. While the disk
-// stalls they wait in the state. Call it only from the loop goroutine.
-func (bd *Board) WriteHistory(view *state.State) {
-	if view.LastEvent() == bd.counted {
+// stalls they wait in the state. Until the daemon has caught up, a shorter history only means that the log is being
+// replayed. Call it only from the loop goroutine.
+func (bd *Board) WriteHistory(view *state.State, caughtUp bool) {
+	if view.LastEvent() == bd.counted || view.LastEvent() < bd.counted && !caughtUp {
 		return
 	}
 	if view.LastEvent() < bd.counted { // another cluster's history

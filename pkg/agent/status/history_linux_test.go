@@ -23,7 +23,7 @@ func TestLoopDoesNotWaitForHistoryFile(t *testing.T) {
 	for i, c := range []*state.Command{{Create: &state.Create{ClusterID: "c", Definition: membertest.Definition("n1", "n2")}},
 		{SetMember: &state.SetMember{Node: "n1", RaftID: "n1-1"}}, {SetMember: &state.SetMember{Node: "n2", RaftID: "n2-1"}}} {
 		view, _ = state.Apply(view, state.Entry{Index: uint64(i + 1), Term: 1, Command: c})
-		b.WriteHistory(view)
+		b.WriteHistory(view, true)
 	}
 	if counted != 3 {
 		t.Errorf("%d of 3 events are counted during the stall", counted)

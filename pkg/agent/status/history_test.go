@@ -74,8 +74,9 @@ func TestHistoryResumesAfterRestart(t *testing.T) {
 	var counted []string
 	b := &Board{Member: member.New(member.Config{}), history: h, counted: h.last,
 		needs: Needs{Metrics: countFunc(func(name string) { counted = append(counted, name) })}}
-	b.WriteHistory(view)
-	b.WriteHistory(view)
+	b.WriteHistory(state.New(), false) // the log is not replayed yet
+	b.WriteHistory(view, false)
+	b.WriteHistory(view, true)
 	if b.Close(nil); lines() != 2 {
 		t.Errorf("%d lines for two events", lines())
 	}
