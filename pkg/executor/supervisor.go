@@ -1,10 +1,16 @@
 package executor
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // A Supervisor is an executor whose service manager knows an application's main process.
 type Supervisor interface {
 	// MainProcess returns that process, or 0. failed means that the service manager has given up on the application. It
 	// is false during a requested stop or restart, and if the service manager does not answer.
 	MainProcess(ctx context.Context, r Resource) (pid int, failed bool)
+	// AwaitRequestedStart waits while the service manager stops or starts the application on request, and returns since
+	// when it runs. The time is zero if it does not run, or if the service manager may have started it after a crash.
+	AwaitRequestedStart(ctx context.Context, r Resource) time.Time
 }

@@ -97,6 +97,8 @@ type Config struct {
 	// MainProcess queries the application's service manager, as executor.Supervisor describes. It is nil if there is
 	// none.
 	MainProcess func(ctx context.Context) (pid int, failed bool)
+	// AwaitRequestedStart is also described by executor.Supervisor, and nil without a service manager.
+	AwaitRequestedStart func(ctx context.Context) time.Time
 	// Look probes the application's agent once, at the given depth. It is used by monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)
 	// Cleanup stops the remains of the application, using the method or, if that is empty, the stop script. Restart

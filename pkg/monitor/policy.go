@@ -45,12 +45,17 @@ func PolicyOf(m *cluster.ApplicationMonitor) RestartPolicy {
 // slowly and then dies would be restarted for ever.
 func (p *RestartPolicy) Well(since time.Time) { p.well = since }
 
-// Failed records a failure and returns the action to take.
-func (p *RestartPolicy) Failed(now time.Time) Verdict {
+// endRun ends a healthy period, and resets the count if that was long enough.
+func (p *RestartPolicy) endRun(now time.Time) {
 	if p.Interval > 0 && !p.well.IsZero() && now.Sub(p.well) >= p.Interval {
 		p.used = 0
 	}
 	p.well = time.Time{}
+}
+
+// Failed records a failure and returns the action to take.
+func (p *RestartPolicy) Failed(now time.Time) Verdict {
+	p.endRun(now)
 	if p.used >= p.Count {
 		return GiveUp
 	}

@@ -114,6 +114,7 @@ func (w *Watcher) loop(ctx context.Context) {
 		pending[i] = w.c.Suspect
 	}
 	for ctx.Err() == nil {
+		began := time.Now()
 		f, suspend, ok := w.round(ctx, running, pending)
 		running = false
 		switch {
@@ -123,7 +124,8 @@ func (w *Watcher) loop(ctx context.Context) {
 			}
 		case !ok:
 			return
-		case !w.handle(ctx, f):
+		case w.restartedOnRequest(ctx, f, began, pending):
+		case ctx.Err() != nil || !w.handle(ctx, f):
 			return
 		default:
 			pending[f.monitor] = true

@@ -8,20 +8,27 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// awaitForeignJob waits while systemd starts or stops the unit on somebody else's order, and reports whether that has
-// brought it up. A stop would cancel an administrator's restart, and some servers hang if they are stopped as they start.
-func (x *Units) awaitForeignJob(ctx context.Context, r executor.Resource) (up bool) {
+// AwaitRequestedStart implements executor.Supervisor.
+func (x *Units) AwaitRequestedStart(ctx context.Context, r executor.Resource) time.Time {
+	u, _ := x.awaitForeignJob(ctx, r)
+	// A socket or a timer also starts a unit that has crashed, and systemd does not tell that from a request.
+	if u.active != "active" || u.revived || len(u.triggeredBy) > 0 {
+		return time.Time{}
+	}
+	return timeOf(u.activeAt)
+}
+
+// awaitForeignJob waits while systemd starts or stops the unit on somebody else's order, and returns its last state.
+// A stop would cancel an administrator's restart, and some servers hang if they are stopped as they start.
+func (x *Units) awaitForeignJob(ctx context.Context, r executor.Resource) (u unit, waited bool) {
 	const poll = 250 * time.Millisecond
-	for waited := false; ; waited = true {
+	for began := time.Now(); ; waited = true {
 		u, err := x.show(ctx, r)
-		if err != nil {
-			return false
-		}
-		if !u.queued || u.active != "activating" && u.active != "deactivating" {
-			return waited && u.active == "active"
-		}
-		if sleep.For(ctx, poll) != nil {
-			return false
+		working := u.active == "deactivating" || u.active == "activating" && !u.revived
+		// A start may wait for other units that are restarted with it. systemd sets no limit for that.
+		inLine := u.active == "inactive" && !u.revived && time.Since(began) < DefaultTimeout
+		if err != nil || !u.queued || !working && !inLine || sleep.For(ctx, poll) != nil {
+			return u, waited
 		}
 	}
 }

@@ -286,7 +286,7 @@ func (x *Units) giveBack(ctx context.Context, r executor.Resource, name string) 
 
 // Cleanup stops the unit before a restart on the same node. The administrator's method runs first.
 func (x *Units) Cleanup(ctx context.Context, r executor.Resource, method string) error {
-	if x.awaitForeignJob(ctx, r) && method == "" {
+	if u, waited := x.awaitForeignJob(ctx, r); waited && u.active == "active" && method == "" {
 		return nil
 	}
 	if method != "" {

@@ -32,6 +32,8 @@ type unit struct {
 	start, stop  time.Duration // its own timeouts; 0 if unknown
 	queued       bool          // systemd has a job for it
 	prerequisite bool          // it starts before the daemon, and stops after it
+	activeAt     time.Duration // when it last became active, on the monotonic clock
+	revived      bool          // Restart= has caused its last start
 
 	oneshot      bool
 	user         string
@@ -47,7 +49,7 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles,Id,Type,User,Job,Before"
+	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts"
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -130,6 +132,11 @@ func (u *unit) set(key, value string) {
 	switch key {
 	case "Id":
 		u.id = strings.Join(parseNames(value), "")
+	case "ActiveEnterTimestampMonotonic":
+		micros, _ := strconv.ParseInt(value, 10, 64)
+		u.activeAt = time.Duration(micros) * time.Microsecond
+	case "NRestarts": // a requested start resets it
+		u.revived = value != "" && value != "0"
 	case "Job":
 		u.queued = value != "" && value != "0"
 	case "Before":
