@@ -79,7 +79,12 @@ func run(args []string, stderr io.Writer) int {
 	}
 	node, err := loadNode(fs, file, *instance)
 	if !*check {
-		return runDaemon(launch{file: *file, node: node, script: servicesScript(*script)}, err, stderr)
+		reread := func() error {
+			path := *file // loadNode writes to it, and verifications may overlap
+			_, err := loadNode(fs, &path, *instance)
+			return err
+		}
+		return runDaemon(launch{file: *file, node: node, reread: reread, script: servicesScript(*script)}, err, stderr)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
@@ -94,6 +99,7 @@ type launch struct {
 	file   string
 	node   *config.Node
 	script servicesScript
+	reread func() error // checks the administrator's node file, also while the copy is in use
 	// refusal is why the administrator's node file is not in use. file is then the last good copy.
 	refusal error
 	ready   bool
@@ -186,7 +192,7 @@ func (l *launch) serve(stderr io.Writer) error {
 	}
 	defer release()
 	a, err := agent.New(agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
-		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal,
+		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
 		Ready: func() {
 			l.ready = true
 			if l.refusal == nil && !node.Witness {

@@ -99,6 +99,8 @@ type Options struct {
 	Exit    func(reason string)
 	// NodeFileRefusal, if set, is why Node holds the previous daemon's settings and not those of the node file.
 	NodeFileRefusal error
+	// CheckNodeFile reads the administrator's node file as the next start would. It may be nil.
+	CheckNodeFile func() error
 	// NodeFile is the path of the node file, for the repository voter's process.
 	NodeFile     string
 	StartVoter   func(context.Context, VoterOptions) (VoterProc, error)

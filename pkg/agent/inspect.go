@@ -34,10 +34,15 @@ func (o *Options) dialTCP(ctx context.Context, address string) (net.Conn, error)
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 
-// lookWithTargets collects this node's facts for a verification, and adds whether clworker is there and the probe
-// targets answer.
+// lookWithTargets collects this node's facts for a verification, and adds whether the node file is usable, clworker is
+// there and the probe targets answer.
 func (m *member) lookWithTargets(ctx context.Context, o collect.Options) *verify.Facts {
 	f := m.opt.Inspect(ctx, o)
+	if check := m.opt.CheckNodeFile; check != nil {
+		if err := check(); err != nil {
+			f.NodeFile = err.Error()
+		}
+	}
 	if find := m.opt.FindWorker; find != nil && !m.opt.Node.Witness {
 		if _, err := find(); err != nil {
 			f.Worker = err.Error()

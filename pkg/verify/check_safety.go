@@ -21,6 +21,8 @@ var serviceChecks = []Check{
 		Why: "each node expects the others at the port that it uses itself", Fix: "set the same port and gossip_port in node.yaml of all nodes"},
 	{ID: "V1604", Severity: api.SeverityInfo, Title: "the cluster's port is open only in the cluster's networks", run: checkListen, Needs: []string{"interfaces"},
 		Why: "the port refuses connections without a certificate or a token, but other networks need not reach it at all", Fix: "set listen: in node.yaml to the node's own addresses in the cluster's networks, or protect the port with a firewall"},
+	{ID: "V1605", Severity: api.SeverityWarning, Title: "node.yaml is usable", run: checkNodeFile, witnesses: true,
+		Why: "the daemon would not start after the next boot", Fix: "correct the file, and test it on that node with clstrmgrd --check"},
 	{ID: "V1701", Severity: api.SeverityWarning, Title: "the reverse path filter does not drop answers", run: checkReversePath, Needs: []string{"settings", "interfaces"},
 		Why: "with strict filtering, answers on the second interface of a subnet are dropped", Fix: "set net.ipv4.conf.all.rp_filter=2 (sysctl)"},
 	{ID: "V1702", Severity: api.SeverityWarning, Title: "addresses answer on their own interface only", run: checkARP, Needs: []string{"settings", "interfaces"},
@@ -380,3 +382,11 @@ func checkMargin(in *Input, h *hits) {
 }
 
 var _ = slices.Contains[[]string]
+
+func checkNodeFile(in *Input, h *hits) {
+	for _, n := range in.nodeNames() {
+		if why := in.Nodes[n].NodeFile; why != "" {
+			h.add(n, "node "+n, "%s", oneLine(why, 400))
+		}
+	}
+}

@@ -51,6 +51,9 @@ type Facts struct {
 	// Worker says why clworker cannot be run. It is empty if it can, or if the daemon is older.
 	Worker string `json:"worker,omitempty"`
 
+	// NodeFile says why a daemon would refuse the node file as it is now. It is empty if the daemon is older.
+	NodeFile string `json:"node_file,omitempty"`
+
 	// Servers has the addresses of the NFS servers from which repository files are mounted, by repository.
 	Servers map[string]string `json:"servers,omitempty"`
 

@@ -320,6 +320,7 @@ var plants = map[string]plant{
 	"V2020": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Rivals = []string{"keepalived starts at boot, and also has address 10.1.0.100 of group web"}
 	}},
+	"V1605": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.NodeFile = "unknown key prot" }},
 	"V1604": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Interfaces = append(n.Interfaces, verify.Interface{Name: "eth5", Up: true, Addresses: []string{"192.0.2.7/24"}})
 	}},
