@@ -490,6 +490,12 @@ func TestTwoNodesIsolatedHandsOver(t *testing.T) {
 			if n := s.Node(loser); n == nil || n.State != api.NodeIsolated || n.Incarnation != incarnation {
 				t.Errorf("cut %d: %s shows %s as %+v", i, host, loser, n)
 			}
+			list, err := r.machines[host].agent().Events(0, 1000)
+			if err != nil || !slices.ContainsFunc(list.Events, func(e api.Event) bool {
+				return strings.Contains(e.Sentence, "still holds, and "+host+" is ready") && strings.Contains(e.Sentence, "cut off")
+			}) {
+				t.Errorf("cut %d: no event says why %s has released its group: %v", i, loser, err)
+			}
 			r.lan.Heal()
 			r.recover(time.Minute)
 			r.await(30*time.Second, "all vote", r.allVote)

@@ -46,6 +46,7 @@ const (
 const (
 	eventDiskLow      = "state_disk_low"
 	eventDiskFull     = "state_disk_full"
+	eventDiskHandover = "state_disk_handover"
 	eventDiskRestored = "state_disk_restored"
 )
 
@@ -208,7 +209,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 			harm := gate.Case{Holds: r.Level() == Full, Patience: min(gate.Patience(k.View(), ""), lease.DefaultTolerance), Refuge: true}
 			harm.Lasted = full.Observe(harm.Holds, now, harm.Patience)
 			if harm.Passes() && (tried == 0 || now.Sub(tried) >= tryAgain) {
-				k.makeWay(ctx)
+				k.makeWay(ctx, harm)
 				tried = k.Now()
 			}
 			if w.is == Enough {
@@ -262,7 +263,7 @@ func caller(node string) api.Caller {
 }
 
 // makeWay hands over leadership and this node's groups to nodes that have space.
-func (k *Keeper) makeWay(ctx context.Context) {
+func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
 	if k.Term() != nil {
 		k.Log().Info("the disk is full; handing over the leadership")
 		k.needs.Voters.HandOver()
@@ -285,6 +286,9 @@ func (k *Keeper) makeWay(ctx context.Context) {
 				has[node] = k.hasRoom(ctx, node)
 			}
 			if has[node] && k.moveFromFullDisk(ctx, name, node) {
+				// The events of the move itself only know of a placement.
+				k.note(ctx, state.Note{Event: eventDiskHandover, Node: k.Name(), Group: name,
+					Sentence: name + " moves because the state disk of " + k.Name() + " is full" + harm.Evidence(node)})
 				break
 			}
 		}

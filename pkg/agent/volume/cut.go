@@ -36,6 +36,8 @@ type cut struct {
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
 
+	passed atomic.Pointer[gate.Case] // why this node hands its groups over in this cut; nil if it does not
+
 	since   lease.Instant // when the two nodes lost each other; 0 if they have not
 	live    bool          // they have, but the other node's heartbeat continues
 	reach   map[string]repository.Reach
@@ -80,6 +82,7 @@ func (c *cut) follow() {
 	if c.since == 0 && !c.cutOff() { // the normal case, which must be cheap
 		c.ruled, c.bears = ruling{}, true
 		c.wins.Store(false)
+		c.passed.Store(nil)
 		return
 	}
 
@@ -215,4 +218,23 @@ func (c *cut) bear(keep, tolerance time.Duration, refuge bool, now lease.Instant
 	// The other node may have been repaired since the cut, and this one would not learn of it.
 	harm := gate.Case{Holds: true, Lasted: lasted, Patience: keep, Refuge: refuge || lasted >= longPatience}
 	c.bears = !harm.Passes() || c.spared > from && now.Sub(c.spared) < usual
+	if !c.bears {
+		c.passed.CompareAndSwap(nil, &harm)
+	}
+}
+
+// withEvidence adds the reason to the report of a release that the cut has caused. No other event can give it, because
+// the leader has not decided that release.
+func (c *cut) withEvidence(command *state.Command) *state.Command {
+	harm, view, out, report := c.passed.Load(), c.View(), *command, *command.Report
+	if harm == nil || report.Outcome != state.OutcomeReleased || view.Instance(report.Group, c.Name()).State != state.Online {
+		return command
+	}
+	evidence := "; this has lasted for " + harm.Lasted.Round(time.Second).String() + ", but no node is known to be ready"
+	if to := gate.Refuge(view, report.Group, c.Name(), true); to != "" {
+		evidence = harm.Evidence(to)
+	}
+	report.Sentence += " (" + c.Name() + " is cut off from the networks" + evidence + ")"
+	out.Report = &report
+	return &out
 }

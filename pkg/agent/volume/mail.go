@@ -118,7 +118,7 @@ func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result,
 	if c.Report == nil || !vo.sendsByMail() {
 		return r, false, nil
 	}
-	r, err = vo.reportByMail(ctx, c)
+	r, err = vo.reportByMail(ctx, vo.cut.withEvidence(c))
 	return r, true, err
 }
 

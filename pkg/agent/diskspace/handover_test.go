@@ -1,0 +1,42 @@
+package diskspace
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+type leader struct{ refusal string }
+
+func (leader) HandOver() {}
+
+func (l leader) Do(context.Context, api.Caller, api.Request) (api.Reply, error) {
+	return api.Reply{Refused: l.refusal}, nil
+}
+
+func TestHandoverSaysWhy(t *testing.T) {
+	for _, l := range []leader{{}, {refusal: "n2 is not ready"}} {
+		c, d := membertest.New(t, "n1", "n2"), membertest.Definition("n1", "n2")
+		d.ResourceGroups = []cluster.ResourceGroup{{Name: "rg", Nodes: []string{"n1", "n2"}}}
+		c.Found(d)
+		k := New(c.Member("n1"), Needs{Voters: l, Operator: l})
+		view := k.View()
+		view.Node("n2").Services = state.ServicesOn
+		view.Groups["rg"].Instances = map[string]*state.Instance{"n1": {State: state.Online, Held: true, Incarnation: 1}}
+		k.makeWay(t.Context(), gate.Case{Lasted: 5 * time.Second, Patience: 5 * time.Second})
+		told := slices.ContainsFunc(k.View().Events(0), func(e state.Event) bool {
+			return e.Group == "rg" && strings.HasSuffix(e.Sentence, "is full; this has lasted for 5s and still holds, and n2 is ready")
+		})
+		if told != (l.refusal == "") {
+			t.Errorf("refusal %q: %+v", l.refusal, k.View().Events(0))
+		}
+	}
+}
