@@ -23,6 +23,7 @@ type loopState struct {
 	caughtUp bool // since the daemon started, the view has reached the state behind a grant
 
 	shutOutSince lease.Instant // see lendLines
+	deadmanDue   lease.Instant // from then on, a missing deadman is reported
 }
 
 // progress tells other goroutines whether the loop still runs. It implements grants.Loop.

@@ -3,6 +3,7 @@ package agent
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // openBoard wires up package status.
@@ -56,6 +58,9 @@ func lastNews(m *member, view *state.State, now lease.Instant) lease.Instant {
 	return min(m.watchdog.Contact(), now.Add(-ago))
 }
 
+// deadmanRestart is how long the deadman may be away without an alarm, because its restart is routine.
+const deadmanRestart = 2 * time.Second
+
 // localNow returns the state that only this node knows. troubles is the part of it without which another node would
 // wrongly say "All is well".
 func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
@@ -71,9 +76,12 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	}
 	if connected {
 		loc.Class, loc.Backend = string(info.Class), m.opt.Node.Deadman.Backend
-	} else if !m.opt.Node.Witness {
+		m.loop.deadmanDue = now.Add(deadmanRestart)
+	} else if !m.opt.Node.Witness && now >= m.loop.deadmanDue {
 		loc.Warnings = append(loc.Warnings, "this node cannot run groups, because the daemon cannot reach the deadman. Check that it runs and that the machine has a watchdog: "+machine.DeadmanHint())
-		troubles = append(troubles, unfit(m.Name(), "deadman_gone", "its daemon cannot reach the deadman"))
+		gone := unfit(m.Name(), verdict.DeadmanGone, "its daemon cannot reach the deadman")
+		gone.Advice, gone.Command = "To start the deadman, run on "+m.Name(), machine.DeadmanStart()
+		troubles = append(troubles, gone)
 	}
 	if m.watchdog.CutOff() {
 		loc.Warnings = append(loc.Warnings,

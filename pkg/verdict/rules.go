@@ -147,6 +147,11 @@ func stale(j *judge) {
 		return
 	}
 	j.blind = true
+	if gone := j.deadmanGone(c.LocalNode); gone != nil {
+		j.add(api.Problem{Object: c.Name, What: c.LocalNode + " gets no lease from the cluster's leader", Why: gone.Why,
+			Advice: gone.Advice, Command: gone.Command})
+		return
+	}
 	what := fmt.Sprintf("%s has not heard the cluster's leader since its daemon started", c.LocalNode)
 	if c.AgeSeconds != nil {
 		what = fmt.Sprintf("%s has not heard the cluster's leader for %.0f s", c.LocalNode, *c.AgeSeconds)
@@ -486,8 +491,25 @@ func nodeDown(j *judge) {
 		default:
 			return
 		}
+		if gone := j.deadmanGone(n.Name); gone != nil {
+			p.What, p.Why, p.Advice, p.Command = n.Name+" does not renew its lease", gone.Why, gone.Advice, gone.Command
+		}
 		j.add(p)
 	})
+}
+
+// DeadmanGone is the code of the concern that a daemon cannot reach its deadman.
+const DeadmanGone = "deadman_gone"
+
+// deadmanGone returns that concern of a node, or nil. The deadman makes the lease requests, so a node without one looks
+// as if its networks had failed.
+func (j *judge) deadmanGone(node string) *api.Problem {
+	for i := range j.st.Concerns {
+		if p := &j.st.Concerns[i]; p.Code == DeadmanGone && p.Node == node {
+			return p
+		}
+	}
+	return nil
 }
 
 func nodeStopped(j *judge) {

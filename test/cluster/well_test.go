@@ -174,3 +174,26 @@ func TestRestartedDaemonSaysUnknownUntilItHasTheLog(t *testing.T) {
 		}
 	})
 }
+
+func TestStandbyWithoutDeadmanIsNotTakenForCutOff(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		go r.machines["n2"].replaceDeadman(300 * time.Millisecond)
+		for range 60 {
+			time.Sleep(50 * time.Millisecond)
+			if v := r.verdictOf("n1"); !v.AllIsWell() {
+				r.fatal("during a restart: %s", v.Headline)
+			}
+		}
+		r.machines["n2"].dead.Close() // an orderly stop, which also stops the watchdog
+		for range 6 {
+			time.Sleep(5 * time.Second)
+			for _, n := range r.names {
+				v := r.verdictOf(n)
+				if a := v.Alarms(); len(a) == 0 || !strings.Contains(a[0].What+a[0].Why, "cannot reach the deadman") {
+					t.Errorf("on %s: %s", n, v.Headline)
+				}
+			}
+		}
+	})
+}

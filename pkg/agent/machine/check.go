@@ -410,6 +410,14 @@ func (c *systemCheck) volume() {
 	}
 }
 
+// DeadmanStart returns the command that starts the deadman.
+func DeadmanStart() string {
+	if host.OnAIX() {
+		return "startsrc -s hfdeadman"
+	}
+	return "systemctl start holdfast-deadman"
+}
+
 // DeadmanHint returns instructions for inspecting the deadman on this system.
 func DeadmanHint() string {
 	if host.OnAIX() {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // OwnTroubles is the source of the concerns that repeat a node's Local for the other nodes. The node itself shows them
@@ -31,6 +32,16 @@ func problems(list []concern.Raised, self string) []api.Problem {
 		out = append(out, p)
 	}
 	return out
+}
+
+// staleCause returns the concern of node self that explains why its status is stale, if it has one.
+func staleCause(list []concern.Raised, self string) []api.Problem {
+	for i := range list {
+		if list[i].Node == self && list[i].Code == verdict.DeadmanGone {
+			return problems(list[i:i+1], "")
+		}
+	}
+	return nil
 }
 
 // notMonitored is the code with which a node reports an application whose monitor cannot notice a failure.

@@ -54,6 +54,8 @@ func (bd *Board) Status() api.Status {
 		s.Concerns = problems(append(broken.Merged(), concerns...), bd.Name())
 		unwatched(&s)
 		bd.takeovers(&s, view, concerns)
+	} else {
+		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
 	}
 	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
 	s.Cluster.State = clusterState(&s)
