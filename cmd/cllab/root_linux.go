@@ -43,6 +43,7 @@ func buildRoot(cfg initConfig) error {
 	b := &rootBuilder{root: assemblyPoint}
 	b.mount("tmpfs", "/", "tmpfs", unix.MS_NOSUID, "mode=755")
 	b.bindTopDirectories()
+	b.hideLoginScripts()
 	b.splitDirectory("/etc", "holdfast", "hosts", "hostname")
 	b.splitDirectory("/var", "lib", "log", "run", "lock", "hacmp")
 	b.splitDirectory("/var/lib", "holdfast")
@@ -157,6 +158,14 @@ func (b *rootBuilder) bindTopDirectories() {
 	b.bind("/etc", hostPoint+"/etc")
 	b.bind("/var", hostPoint+"/var")
 	b.directory("/tmp")
+}
+
+// hideLoginScripts keeps "su -" from running the login scripts of the machine's root. A node that crashes within one can
+// leave a lock on which all later logins wait.
+func (b *rootBuilder) hideLoginScripts() {
+	for _, name := range []string{".bash_profile", ".bash_login", ".profile"} {
+		_ = unix.Mount(os.DevNull, b.root+"/root/"+name, "", unix.MS_BIND, "") // it may be missing, or closed to this user
+	}
 }
 
 // splitDirectory creates a directory in the node whose entries are the machine's, except for the given names.

@@ -101,7 +101,9 @@ var specimens = []specimen{
 	{agent: "Delay", prepare: func(*testing.T, string) map[string]string {
 		return map[string]string{"startdelay": "0", "stopdelay": "0", "mondelay": "0"}
 	}},
-	{agent: "anything", prepare: func(_ *testing.T, dir string) map[string]string {
+	{agent: "anything", prepare: func(t *testing.T, dir string) map[string]string {
+		// It runs "su -", and the machine's login scripts can be slow, or hang on a lock.
+		sh(t, "for f in /root/.bash_profile /root/.profile; do [ ! -f $f ] || mount --bind /dev/null $f; done")
 		return map[string]string{"binfile": "/bin/sleep", "cmdline_options": "1234567", "pidfile": dir + "/pid"}
 	}, present: says("cat DIR/pid && ps -o args= -p $(cat DIR/pid)", "sleep 1234567")},
 	{agent: "IPaddr2", needs: []string{"ip"}, prepare: func(t *testing.T, _ string) map[string]string {
