@@ -10,6 +10,10 @@ type Supervisor interface {
 	// MainProcess returns that process, or 0. failed means that the service manager has given up on the application. It
 	// is false during a requested stop or restart, and if the service manager does not answer.
 	MainProcess(ctx context.Context, r Resource) (pid int, failed bool)
+}
+
+// A RestartWatcher is an executor whose service manager tells a requested restart from one after a crash.
+type RestartWatcher interface {
 	// AwaitRequestedStart waits while the service manager stops or starts the application on request, and returns since
 	// when it runs. The time is zero if it does not run, or if the service manager may have started it after a crash.
 	AwaitRequestedStart(ctx context.Context, r Resource) time.Time

@@ -97,7 +97,7 @@ type Config struct {
 	// MainProcess queries the application's service manager, as executor.Supervisor describes. It is nil if there is
 	// none.
 	MainProcess func(ctx context.Context) (pid int, failed bool)
-	// AwaitRequestedStart is also described by executor.Supervisor, and nil without a service manager.
+	// AwaitRequestedStart is described by executor.RestartWatcher, and nil without a service manager.
 	AwaitRequestedStart func(ctx context.Context) time.Time
 	// Look probes the application's agent once, at the given depth. It is used by monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)

@@ -46,7 +46,6 @@ const (
 const (
 	eventDiskLow      = "state_disk_low"
 	eventDiskFull     = "state_disk_full"
-	eventDiskHandover = "state_disk_handover"
 	eventDiskRestored = "state_disk_restored"
 )
 
@@ -287,7 +286,7 @@ func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
 			}
 			if has[node] && k.moveFromFullDisk(ctx, name, node) {
 				// The events of the move itself only know of a placement.
-				k.note(ctx, state.Note{Event: eventDiskHandover, Node: k.Name(), Group: name,
+				k.note(ctx, state.Note{Event: eventDiskFull, Node: k.Name(), Group: name,
 					Sentence: name + " moves because the state disk of " + k.Name() + " is full" + harm.Evidence(node)})
 				break
 			}

@@ -51,6 +51,8 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 		}}
 	if x, ok := wk.needs.Executors[r.Kind].(executor.Supervisor); ok {
 		c.MainProcess = func(ctx context.Context) (int, bool) { return x.MainProcess(ctx, r) }
+	}
+	if x, ok := wk.needs.Executors[r.Kind].(executor.RestartWatcher); ok {
 		c.AwaitRequestedStart = func(ctx context.Context) time.Time {
 			ctx, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, r, JobStop)+wk.limitOf(ctx, r, JobStart))
 			defer cancel()

@@ -105,7 +105,6 @@ var happeningsOfFormat9 = []Happening{
 	{"vg_restored", SeverityInfo, ""},
 	{"state_disk_low", SeverityWarning, "Free space on that disk of NODE before the node has to hand over its groups."},
 	{"state_disk_full", SeverityError, "Free space on that disk of NODE. The node then returns by itself; clRGinfo shows where its groups run."},
-	{"state_disk_handover", SeverityInfo, ""},
 	{"state_disk_restored", SeverityInfo, ""},
 	{"fallback_timer", SeverityInfo, ""},
 	{"member", SeverityInfo, ""}, {"node_rebuild", SeverityInfo, ""},

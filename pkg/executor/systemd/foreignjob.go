@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// AwaitRequestedStart implements executor.Supervisor.
+// AwaitRequestedStart implements executor.RestartWatcher.
 func (x *Units) AwaitRequestedStart(ctx context.Context, r executor.Resource) time.Time {
 	u, _ := x.awaitForeignJob(ctx, r)
 	// A socket or a timer also starts a unit that has crashed, and systemd does not tell that from a request.
