@@ -28,7 +28,20 @@ type ledger struct {
 	// and noneExemptAt is the server's time when no role or database had one.
 	exempt       map[int]bool
 	noneExemptAt float64
+
+	// With asynchronous replication, debts has what each current copy has yet to receive. behind is one that is late.
+	debts  map[string]debt
+	behind string
 }
+
+// A debt is a position of the primary, with the server's time when it was there.
+type debt struct {
+	at    postgres.LSN
+	since float64
+}
+
+// behindSeconds is how much of the latest work an asynchronous standby may lack in the ordinary course.
+const behindSeconds = 3
 
 // A bond ties a node's copy to one connection. It ends with that connection, because the next may be a stranger's.
 type bond struct {
@@ -56,6 +69,7 @@ func (l *ledger) take(v replica.View, seen postgres.Replication, fileNames strin
 		}
 	}
 	if !l.synchronous {
+		l.trackDebts(v)
 		return
 	}
 	l.trackExempt(runs)
@@ -84,6 +98,24 @@ func (l *ledger) adopt(v replica.View) {
 		}
 		if v.Copies.IsCurrent(node) && l.objection(node, 0) == "" {
 			l.bonds[node] = &bond{sender: l.seen.SendersOf(node)[0], mark: l.seen.Flushed, proven: true}
+		}
+	}
+}
+
+// trackDebts finds an asynchronous standby that has fallen behind. The commits of that time are not given up.
+func (l *ledger) trackDebts(v replica.View) {
+	old := l.debts
+	l.debts, l.behind = map[string]debt{}, ""
+	for _, node := range others(v) {
+		if !v.Copies.IsCurrent(node) {
+			continue
+		}
+		d, owes := old[node]
+		if !owes || slices.ContainsFunc(l.seen.SendersOf(node), func(s postgres.Sender) bool { return s.Flushed >= d.at }) {
+			d = debt{l.seen.Flushed, l.seen.Clock}
+		}
+		if l.debts[node] = d; l.seen.Clock-d.since >= behindSeconds {
+			l.behind, l.unguarded = node, l.seen.Flushed
 		}
 	}
 }
@@ -153,7 +185,7 @@ func (l *ledger) forget(node string) {
 	}
 }
 
-// tail returns the evidence that lets this copy be rewound after a crash. Asynchronous replication promises nothing then.
+// tail returns the evidence that lets this copy be rewound after a crash.
 func (l *ledger) tail() postgres.Tail {
 	if l.synchronous && !l.guarded {
 		return postgres.Tail{}

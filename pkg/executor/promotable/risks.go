@@ -76,6 +76,10 @@ func (x *Applications) Risks(r executor.Resource) []replica.Risk {
 func commitRisks(l *ledger) []replica.Risk {
 	risk := replica.Risk{Code: "commits_unsafe", What: "can lose some confirmed writes in a takeover"}
 	switch seen := l.seen; {
+	case l.behind != "":
+		risk.Code, risk.What = "standby_behind", "would lose confirmed writes in a takeover"
+		risk.Why = fmt.Sprintf("its standby on %s lacks more than the last %d s of them", l.behind, behindSeconds)
+		risk.Advice = "Check the network and that node's disk. The parameter maxlag, in bytes, forbids a takeover by such a standby"
 	case !l.synchronous:
 		return nil
 	case len(seen.Exempt) > 0:

@@ -75,6 +75,9 @@ func (l Layout) startOptions() (options string) {
 		options += "-c " + quote(name+"="+s[name]) + " "
 	}
 	conninfo := password.ReplaceAllString(l.Primary, "") + " application_name=" + strings.ToLower(l.Self)
+	if connectionValue(conninfo, "dbname") == "" { // only sync_replication_slots uses it
+		conninfo += " dbname=postgres"
+	}
 	if password.MatchString(l.Primary) {
 		conninfo += " passfile='" + filepath.Join(l.Work(), "passfile") + "'"
 	}
