@@ -62,7 +62,7 @@ func TestAgentsOwnDirectoryIsKeptAfterAMoveFromPacemaker(t *testing.T) {
 func TestPgsqlmsGetsItsConnectionButNoPassword(t *testing.T) {
 	data, _ := debian(t)
 	app := &cluster.ApplicationController{Agent: cluster.AgentPgsqlms, Params: map[string]string{"pgdata": data}}
-	if got := Find(app, here).startOptions(); !strings.Contains(got, "-c 'primary_conninfo=host=10.0.0.9 port=5433 user=postgres application_name=node2'") {
+	if got := Find(app, here).startOptions(); !strings.Contains(got, "-c 'primary_conninfo=host=10.0.0.9 port=5433 user=postgres application_name=node2 dbname=postgres'") {
 		t.Errorf("the options are %s", got)
 	}
 	write(t, data+"/postgresql.auto.conf", `primary_conninfo = 'host=db password=''a b'' application_name=node1'`)
