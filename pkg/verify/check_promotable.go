@@ -31,9 +31,8 @@ type Database struct {
 	// BootStart says what starts the server outside the cluster, and BootFix is the command against that.
 	BootStart string `json:"boot_start,omitempty"`
 	BootFix   string `json:"boot_fix,omitempty"`
-	// Unlogged means that an unlogged table has rows. New means that the cluster has yet to start the server.
+	// Unlogged means that an unlogged table has rows.
 	Unlogged bool `json:"unlogged,omitempty"`
-	New      bool `json:"new,omitempty"`
 }
 
 // DatabaseSettings are the settings that the checks read. None of them is secret.
@@ -241,13 +240,9 @@ func checkOverruled(in *Input, h *hits) {
 	})
 }
 
-// checkUnlogged stops the first start, after which a warning would come too late.
 func checkUnlogged(in *Input, h *hits) {
 	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
-		switch {
-		case db.Unlogged && db.New:
-			h.add(node, object, "the first start would empty its unlogged tables").as(api.SeverityError)
-		case db.Unlogged:
+		if db.Unlogged {
 			h.add(node, object, "it has rows in unlogged tables")
 		}
 	})

@@ -143,13 +143,14 @@ func (x *Applications) Fit(ctx context.Context, r executor.Resource) error {
 	return err
 }
 
-// Validate checks the agent, PostgreSQL's programs and the copy method.
+// Validate checks the agent, PostgreSQL's programs, the copy method, and what a first start would cost.
 func (x *Applications) Validate(ctx context.Context, r executor.Resource) error {
 	if err := x.Fit(ctx, r); err != nil {
 		return err
 	}
 	a := x.app(r)
-	errs := []error{a.server().Check()}
+	s := a.server()
+	errs := []error{s.Check(), s.CheckFirstStart()}
 	if a.ownMethod() {
 		errs = append(errs, executor.CheckScript(r.App.CopyMethod))
 	}

@@ -33,7 +33,7 @@ func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	layout := postgres.Find(a, postgres.Place{Self: node})
 	db := verify.Database{Version: layout.Version(), Settings: map[string]string{}, Sources: map[string]string{}}
 	db.BootStart, db.BootFix = layout.BootStart()
-	db.Unlogged, db.New = layout.Dir().HasUnloggedRows(), layout.AwaitsFirstStart()
+	db.Unlogged = layout.Dir().HasUnloggedRows()
 	if on, known := layout.Dir().Checksums(); known {
 		db.Checksums = &on
 	}

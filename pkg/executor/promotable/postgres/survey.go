@@ -58,7 +58,11 @@ func (d Directory) HasUnloggedRows() bool {
 	return false
 }
 
-// AwaitsFirstStart reports whether the server is shut down, and no cluster has started it yet.
-func (l Layout) AwaitsFirstStart() bool {
-	return !exists(l.Work()) && l.Tmp == "" && !exists(l.Dir().file("postmaster.pid"))
+// CheckFirstStart refuses a database that no cluster has started yet, and that would lose rows by its start as a standby.
+func (l Layout) CheckFirstStart() error {
+	if exists(l.Work()) || l.Tmp != "" || l.Dir().state() != shutDown || !l.Dir().HasUnloggedRows() {
+		return nil
+	}
+	return fmt.Errorf("%s has rows in unlogged tables, and every start by the cluster empties those. Start the server by hand, "+
+		"run ALTER TABLE NAME SET LOGGED or TRUNCATE NAME for each table whose relpersistence in pg_class is u, and stop it again", l.Data)
 }

@@ -207,6 +207,12 @@ func TestUnloggedRowsAreFound(t *testing.T) {
 	if s.after(t, "insert into public.u default values"); !s.Dir().HasUnloggedRows() {
 		t.Error("the row is not found")
 	}
+	s.Dir().ShutDown(ctx, Shutdown{Grace: time.Minute, Stuck: time.Minute})
+	must(t, s.CheckFirstStart())
+	must(t, os.RemoveAll(s.Work()))
+	if s.CheckFirstStart() == nil {
+		t.Error("a first start may empty the table")
+	}
 }
 
 func TestSilentArchiveHoldsUpNoPromotion(t *testing.T) {
