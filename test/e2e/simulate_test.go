@@ -36,7 +36,10 @@ func simulateFile(t *testing.T, args ...string) simulated {
 		t.Fatal(err)
 	}
 	r := simulated{code: cmd.ProcessState.ExitCode(), stdout: out.String(), stderr: errs.String(), took: time.Since(began)}
-	if u, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
+	// A child's peak begins at that of its parent, which other tests have raised. Only a higher one is its own.
+	var own syscall.Rusage
+	check(t, syscall.Getrusage(syscall.RUSAGE_SELF, &own))
+	if u, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok && u.Maxrss > own.Maxrss {
 		r.memory = u.Maxrss
 	}
 	return r
