@@ -19,6 +19,7 @@ type describeQuestion struct {
 	Group string `json:"group"`
 	// Applied is the index up to which the standby must know the log, to recognise the holder.
 	Applied uint64 `json:"applied"`
+	Behind  bool   `json:"behind,omitempty"`
 }
 
 type description struct {
@@ -26,8 +27,8 @@ type description struct {
 }
 
 // Description implements replica.Arbiter.
-func (s *Standbys) Description(ctx context.Context, group, node string) (json.RawMessage, error) {
-	answer, err := member.Ask[description](ctx, s.own, node, methodDescribe, describeQuestion{group, s.own.View().Index})
+func (s *Standbys) Description(ctx context.Context, group, node string, behind bool) (json.RawMessage, error) {
+	answer, err := member.Ask[description](ctx, s.own, node, methodDescribe, describeQuestion{group, s.own.View().Index, behind})
 	if errors.Is(err, peer.ErrUnknownMethod) {
 		err = replica.ErrOldDaemon
 	}
@@ -47,7 +48,7 @@ func (s *Standbys) serveDescribe(ctx context.Context, from string, q describeQue
 	}
 	if r := replica.Of(view.Definition, q.Group, s.own.Name()); r != nil {
 		if x, ok := s.needs.Executors[r.Kind].(replica.Describer); ok {
-			standby, err := x.Describe(ctx, *r)
+			standby, err := x.Describe(ctx, *r, q.Behind)
 			return description{standby}, err
 		}
 	}

@@ -29,6 +29,9 @@ func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Serve
 	} else {
 		f.standbyRisks.set(ofReplay)
 	}
+	if !v.Online { // no holder would take its finding back
+		f.standbyRisks.set(ofHolder)
+	}
 	// A copy that has diverged gets a receiver too, and must keep the evidence of its time as the primary.
 	follows := now.Receiver != 0 && now.Receiver == f.inspected.Receiver && now.Replayed > f.inspected.Replayed
 	if f.inspected = now; follows && v.Online && f.sameLineage(v, s) {
@@ -76,7 +79,7 @@ func (f *follower) tailOf(v replica.View, now postgres.Reception) postgres.Tail 
 func (f *follower) forgetServer() {
 	f.lag, f.answered, f.loggedIn = lag{}, time.Now(), time.Now()
 	f.profile.Store(nil)
-	for _, by := range []finder{ofSurvey, ofLogin, ofReplay} {
+	for _, by := range []finder{ofSurvey, ofLogin, ofReplay, ofHolder} {
 		f.standbyRisks.set(by)
 	}
 }

@@ -29,9 +29,9 @@ type ledger struct {
 	exempt       map[int]bool
 	noneExemptAt float64
 
-	// With asynchronous replication, debts has what each current copy has yet to receive. behind is one that is late.
+	// With asynchronous replication, debts has what each current copy has yet to receive. behind lists the late ones.
 	debts  map[string]debt
-	behind string
+	behind []string
 }
 
 // A debt is a position of the primary, with the server's time when it was there.
@@ -105,7 +105,7 @@ func (l *ledger) adopt(v replica.View) {
 // trackDebts finds an asynchronous standby that has fallen behind. The commits of that time are not given up.
 func (l *ledger) trackDebts(v replica.View) {
 	old := l.debts
-	l.debts, l.behind = map[string]debt{}, ""
+	l.debts, l.behind = map[string]debt{}, nil
 	for _, node := range others(v) {
 		if !v.Copies.IsCurrent(node) {
 			continue
@@ -115,7 +115,7 @@ func (l *ledger) trackDebts(v replica.View) {
 			d = debt{l.seen.Flushed, l.seen.Clock}
 		}
 		if l.debts[node] = d; l.seen.Clock-d.since >= behindSeconds {
-			l.behind, l.unguarded = node, l.seen.Flushed
+			l.behind, l.unguarded = append(l.behind, node), l.seen.Flushed
 		}
 	}
 }

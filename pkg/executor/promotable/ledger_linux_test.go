@@ -118,8 +118,8 @@ func TestAsynchronousStandbyThatFallsBehindIsNamed(t *testing.T) {
 	}{{0, 104, 104, 0, false}, {60, 200, 104, 0, false}, {62, 304, 104, 0, false}, {63, 400, 104, 400, true}, {64, 504, 496, 400, false}} {
 		seen := inStep(c.standby)
 		seen.Clock, seen.Flushed = c.second, c.primary
-		if l.take(pair, seen, "", always); l.tail().After.At != c.expendable || (commitRisks(l) != nil) != c.named {
-			t.Errorf("%+v: expendable after %d, %+v", c, l.tail().After.At, commitRisks(l))
+		if l.take(pair, seen, "", always); l.tail().After.At != c.expendable || (l.behind != nil) != c.named {
+			t.Errorf("%+v: expendable after %d, %+v", c, l.tail().After.At, l.behind)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,8 +28,9 @@ type description struct {
 }
 
 // Describe asks this node's standby for its positions.
-func (x *Applications) Describe(ctx context.Context, r executor.Resource) (json.RawMessage, error) {
+func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind bool) (json.RawMessage, error) {
 	a := x.app(r)
+	a.standbyRisks.set(ofHolder, behindRisk(behind)...)
 	sight, err := a.sight(ctx)
 	if err != nil {
 		return nil, err
@@ -66,7 +68,9 @@ func (a app) guardLastWAL(ctx context.Context, s postgres.Server, now postgres.R
 func (a app) descriptionOf(ctx context.Context, node string) (d description, err error) {
 	ctx, cancel := context.WithTimeout(ctx, describeLimit)
 	defer cancel()
-	text, err := a.o.Cluster.Description(ctx, a.r.Group, node)
+	var behind bool
+	a.watch.with(func(l *ledger) { behind = slices.Contains(l.behind, node) })
+	text, err := a.o.Cluster.Description(ctx, a.r.Group, node, behind)
 	if err == nil {
 		err = json.Unmarshal(text, &d)
 	}

@@ -27,6 +27,7 @@ const (
 	ofReplay
 	ofArchive
 	ofKept
+	ofHolder
 	finders
 )
 
@@ -76,10 +77,6 @@ func (x *Applications) Risks(r executor.Resource) []replica.Risk {
 func commitRisks(l *ledger) []replica.Risk {
 	risk := replica.Risk{Code: "commits_unsafe", What: "can lose some confirmed writes in a takeover"}
 	switch seen := l.seen; {
-	case l.behind != "":
-		risk.Code, risk.What = "standby_behind", "would lose confirmed writes in a takeover"
-		risk.Why = fmt.Sprintf("its standby on %s lacks more than the last %d s of them", l.behind, behindSeconds)
-		risk.Advice = "Check the network and that node's disk. The parameter maxlag, in bytes, forbids a takeover by such a standby"
 	case !l.synchronous:
 		return nil
 	case len(seen.Exempt) > 0:
@@ -97,6 +94,16 @@ func commitRisks(l *ledger) []replica.Risk {
 		return nil
 	}
 	return []replica.Risk{risk}
+}
+
+// behindRisk is raised on the standby's node, so that no move goes there.
+func behindRisk(behind bool) []replica.Risk {
+	if !behind {
+		return nil
+	}
+	return []replica.Risk{{Code: "standby_behind", Blocks: true, What: "has a standby that would lose confirmed writes in a takeover",
+		Why:    fmt.Sprintf("it lacks more than the last %d s of them", behindSeconds),
+		Advice: "Check its network and its disk. The parameter maxlag, in bytes, forbids a takeover by such a standby"}}
 }
 
 func orderRisk(names string, err error) replica.Risk {

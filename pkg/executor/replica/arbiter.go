@@ -11,7 +11,8 @@ import (
 // A Describer is a Replicator whose standbys speak for themselves.
 type Describer interface {
 	// Describe returns what this node's standby has now, in the executor's own form. It leaves the copy alone.
-	Describe(ctx context.Context, r executor.Resource) (json.RawMessage, error)
+	// behind is the holder's finding that the standby does not receive what the primary writes.
+	Describe(ctx context.Context, r executor.Resource, behind bool) (json.RawMessage, error)
 	// StandbyRisks is like Warner.Risks, for the findings of Follow.
 	StandbyRisks(r executor.Resource) []Risk
 }
@@ -23,7 +24,7 @@ var ErrOldDaemon = errors.New("a daemon of an earlier release cannot do that")
 type Arbiter interface {
 	Cluster
 	// Description calls Describe on another node. Only the group's holder may ask.
-	Description(ctx context.Context, group, node string) (json.RawMessage, error)
+	Description(ctx context.Context, group, node string, behind bool) (json.RawMessage, error)
 	// Flush returns nil once the log has the attributes that this node has written.
 	Flush(ctx context.Context, group string) error
 	// Keep returns nil once View shows that this node's copy is kept, until an operator discards it.
@@ -39,9 +40,9 @@ func (d *Door) arbiter() Arbiter {
 }
 
 // Description implements Arbiter.
-func (d *Door) Description(ctx context.Context, group, node string) (json.RawMessage, error) {
+func (d *Door) Description(ctx context.Context, group, node string, behind bool) (json.RawMessage, error) {
 	if a := d.arbiter(); a != nil {
-		return a.Description(ctx, group, node)
+		return a.Description(ctx, group, node, behind)
 	}
 	return nil, errNoCluster
 }
