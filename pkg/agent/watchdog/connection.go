@@ -74,6 +74,9 @@ func (wd *Watchdog) gotDeadman(dm Deadman, with deadman.Settings) {
 	if wd.armed {
 		// Armed by an earlier agent: only requests made through this connection count.
 		wd.armedAt, wd.arming = since, armingName(info)
+		if last := dm.Status().Granted; last > info.ArmedAt {
+			wd.inherited = last
+		}
 	}
 	for _, w := range info.Warnings {
 		wd.Log().Warn("deadman: " + w)
@@ -122,7 +125,7 @@ func (wd *Watchdog) finishArming(dm Deadman, arm bool, err error, at lease.Insta
 		wd.Log().Error("the deadman did not "+map[bool]string{true: "arm", false: "disarm"}[arm], "error", err)
 		return
 	}
-	wd.armed = arm
+	wd.armed, wd.inherited = arm, 0
 	if arm {
 		wd.armedAt, wd.arming = at, armingName(dm.Info())
 		wd.Log().Info("the deadman is armed", "class", dm.Info().Class, "watchdog", dm.Info().Watchdog)

@@ -57,13 +57,21 @@ func (wd *Watchdog) soft() time.Duration {
 }
 
 // LeaseEnds reports whether this node must release its groups within the given time, because it will by then have had
-// no grant for longer than L_soft. Before the first grant of an arming it counts from the arming. Call it only from the
-// loop goroutine.
+// no grant for longer than L_soft. Call it only from the loop goroutine.
 func (wd *Watchdog) LeaseEnds(now lease.Instant, in time.Duration) bool {
 	if !wd.armed {
 		return false
 	}
-	return now.Sub(max(wd.requested, wd.armedAt)) >= wd.soft()-in
+	return now.Sub(wd.leaseBegan()) >= wd.soft()-in
+}
+
+// leaseBegan returns the time from which L_soft counts: the newest grant's request, or else the arming. A restarted
+// daemon inherits its predecessor's lease, but gets a second to renew it.
+func (wd *Watchdog) leaseBegan() lease.Instant {
+	if wd.requested == 0 && wd.inherited != 0 {
+		return max(wd.inherited, min(wd.armedAt, wd.armedAt.Add(time.Second-wd.soft())))
+	}
+	return max(wd.requested, wd.armedAt)
 }
 
 // CalledDead records that the leader has declared this incarnation dead. If something runs here, the node resets at

@@ -140,7 +140,7 @@ func (wd *Watchdog) ReconcileNote(now lease.Instant) {
 	case wd.resetAt != 0 && now.Sub(wd.resetAt) < 2*time.Second:
 		return // Reset writes its own note
 	case wd.dm.Info().Mode == lease.ModeReset && wd.LeaseEnds(now, 0):
-		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(max(wd.requested, wd.armedAt)).Seconds())
+		why = fmt.Sprintf("its lease ran out: no grant for %.1f s", now.Sub(wd.leaseBegan()).Seconds())
 	}
 	incarnation := wd.Shared.Incarnation
 	wd.notes.follow(why, incarnation != 0)

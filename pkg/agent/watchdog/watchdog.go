@@ -59,6 +59,7 @@ type Watchdog struct {
 	// The lease, also accessed only from the loop goroutine:
 	grant     *lease.Grant  // the newest by (term, applied)
 	requested lease.Instant // t_req of the newest grant taken
+	inherited lease.Instant // that of an earlier daemon in this arming; 0 if unknown
 	listAt    lease.Instant // t_req of the grant whose list is in force
 	contact   lease.Instant // when the last grant came
 	networked lease.Instant // when the last grant came over a network

@@ -17,6 +17,9 @@ func (k *Keeper) Connected(conn uint64) {
 	}
 	k.askNow = true
 	k.info()
+	if k.armed && k.fig.Granted != 0 { // a new agent must know when the lease ends, to stop its groups in time
+		k.send(wire.Message{Kind: wire.Status, Figures: k.fig})
+	}
 }
 
 // Disconnected records that a connection has closed. An armed deadman keeps counting down.
