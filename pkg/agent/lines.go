@@ -4,41 +4,51 @@ import (
 	"time"
 
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// lendAfter is how long a node must fail to call in before it is lent lines. It needs a moment to find a restarted daemon.
-const lendAfter = time.Second
+// lendPause is the time between two offers of lines. A leader also gets that long to find a restarted daemon.
+const lendPause = time.Second
 
-// lendLines helps the nodes that answer this one, but whose own connections do not get in. See peer.Peer.Lend.
+// lendLines offers lines to the nodes that should be calling this one and are not, because the cause may be that nothing
+// gets in here. See peer.Peer.Lend.
 func (m *member) lendLines(view *state.State, now lease.Instant) {
-	shutOut, since := m.shutOut(view, now), &m.loop.shutOutSince
-	switch {
-	case len(shutOut) == 0:
-		*since = 0
-	case *since == 0:
-		*since = now
-	case now.Sub(*since) >= lease.Allow(lendAfter, lease.DialTrips, m.RoundTrip(shutOut[0])):
-		*since = now
-		for _, node := range shutOut {
+	missed, next := m.missedCallers(view, now), &m.loop.nextLoan
+	if len(missed) == 0 {
+		*next = 0
+		return
+	}
+	if now < *next {
+		return
+	}
+	if *next != 0 || m.leading() != nil { // a leader has waited already
+		for _, node := range missed {
 			m.links.Lend(node)
 		}
 	}
+	*next = now.Add(lease.Allow(lendPause, lease.DialTrips, m.SlowestRoundTrip()))
 }
 
-// shutOut returns a leader whose grants arrive without its log, or the followers that take the log and ask for no grant.
-func (m *member) shutOut(view *state.State, now lease.Instant) (nodes []string) {
-	recent := func(at lease.Instant) bool { return at != 0 && now.Sub(at) < 2*m.Params().Renew }
-	if m.leading() == nil {
-		if g, _, _ := m.watchdog.Lease(); g != nil && g.Leader != m.Name() && m.Leader() == "" && recent(m.watchdog.Contact()) {
-			return []string{g.Leader}
-		}
-		return nil
-	}
-	for id, f := range m.raft.Followers() {
-		if n := view.Node(base.NodeOf(id)); n != nil && (n.Lost != nil || n.Dead != nil) && recent(f.Contact) {
-			nodes = append(nodes, n.Name)
+// missedCallers returns the nodes that ask this leader for no lease, or all that could lead if this node hears no leader.
+// A new boot that nobody can reach stays outside, because clients could probably not reach its groups either.
+func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []string) {
+	switch {
+	case m.leading() != nil:
+		limit := 3 * m.Params().Renew
+		m.Detector(func(d *detector.Detector) {
+			for name := range view.Nodes {
+				if name != m.Name() && d.WithoutRequest(name, now) > limit {
+					nodes = append(nodes, name)
+				}
+			}
+		})
+	case m.Leader() == "" && (m.Shared.Incarnation != 0 || m.watchdog.Armed()):
+		for _, s := range m.raft.Configuration() {
+			if node := base.NodeOf(s.ID); s.Voter && !base.IsRepository(s.ID) && node != m.Name() {
+				nodes = append(nodes, node)
+			}
 		}
 	}
 	return nodes

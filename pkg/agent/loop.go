@@ -22,8 +22,8 @@ type loopState struct {
 	idle     int  // ticks since the last event
 	caughtUp bool // since the daemon started, the view has reached the state behind a grant
 
-	shutOutSince lease.Instant // see lendLines
-	deadmanDue   lease.Instant // from then on, a missing deadman is reported
+	nextLoan   lease.Instant // see lendLines
+	deadmanDue lease.Instant // from then on, a missing deadman is reported
 }
 
 // progress tells other goroutines whether the loop still runs. It implements grants.Loop.

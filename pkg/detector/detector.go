@@ -278,6 +278,14 @@ func (d *Detector) Verdict(name string, now lease.Instant) State {
 // lease returns the time from which the absence of lease requests counts.
 func (n *node) lease() lease.Instant { return max(n.since, n.heard[PathLease]) }
 
+// WithoutRequest returns for how long a node has asked this leader for no lease, or 0 if it is not watched.
+func (d *Detector) WithoutRequest(name string, now lease.Instant) time.Duration {
+	if n := d.nodes[name]; n != nil {
+		return now.Sub(n.lease())
+	}
+	return 0
+}
+
 // contact returns the time of the last direct sign of a running daemon.
 func (n *node) contact() lease.Instant { return max(n.heard[PathRaft], n.heard[PathPeer]) }
 

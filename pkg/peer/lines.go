@@ -30,14 +30,17 @@ type lines struct {
 
 // Lend lets the node connect to this one over connections that this one opens, until it gets through by itself. It does
 // not block.
-func (p *Peer) Lend(node string) {
+func (p *Peer) Lend(node string) { p.lendUpTo(node, 1, time.Now().Add(unusedLine)) }
+
+// lendUpTo opens lines until that many are waiting. The use of one shows that more are needed, and for good.
+func (p *Peer) lendUpTo(node string, most int, until time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for !p.closed && p.lines.count(node, +1) {
+	for !p.closed && p.lines.count(node, +1, most) {
 		p.wg.Go(func() {
-			defer p.lines.count(node, -1)
-			for until := time.Now().Add(unusedLine); p.lendOne(node, until); {
-				until = time.Time{}
+			used := p.lendOne(node, until)
+			if p.lines.count(node, -1, maxLines); used {
+				p.lendUpTo(node, maxLines, time.Time{})
 			}
 		})
 	}
@@ -92,10 +95,10 @@ func (p *Peer) reachLender(ctx context.Context, node, proto string, addresses []
 }
 
 // count changes the number of lines lent to the node, and reports false if that would be too many.
-func (l *lines) count(node string, by int) bool {
+func (l *lines) count(node string, by, most int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lent[node]+by > maxLines {
+	if l.lent[node]+by > most {
 		return false
 	}
 	if l.lent == nil {

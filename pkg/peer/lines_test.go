@@ -23,7 +23,7 @@ func TestLinesEndWhenNobodyNeedsThem(t *testing.T) {
 			}
 			lender.Lend("n2")
 			lender.Lend("n2")
-			expect(maxLines)
+			expect(1)
 			end(c)
 			expect(0)
 		})

@@ -11,6 +11,7 @@ import (
 func (r *rig) restartCutOff(node string) {
 	r.machines[node].kill9()
 	r.lan.Isolate(node)
+	time.Sleep(2 * time.Second) // the lease runs meanwhile
 	r.machines[node].startAgent()
 	time.Sleep(30 * time.Second)
 	if m := r.machines[node]; !m.isOn() {
@@ -59,5 +60,18 @@ func TestHolderThatCanOnlyCallOutObeysCommands(t *testing.T) {
 			r.fatal("move: %v", err)
 		}
 		r.await(15*time.Second, "the standby serves", func() bool { return r.holder("g1") == standby })
+	})
+}
+
+// The restart gives the lead and the disk's vote to a standby that cannot be called.
+func TestHolderRestartsBesideStandbyThatCanOnlyCallOut(t *testing.T) {
+	inEachRole(t, options{}, func(r *rig, holder, standby string) {
+		check := r.unharmed()
+		r.machines[standby].unreachable.Store(true)
+		r.restartDaemon(standby)
+		r.restartGracefully(holder)
+		time.Sleep(20 * time.Second)
+		r.restartDaemon(holder)
+		check()
 	})
 }
