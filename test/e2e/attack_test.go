@@ -35,9 +35,10 @@ func copyTree(t testing.TB, from, to string) {
 // copyServing copies a directory of the node that runs the group. It briefly stops the node's daemon, so that nothing
 // is written during the copy. On a busy machine the pause may be long enough to get the node fenced, in which case it
 // tries again.
-func (w *world) copyServing(node, from, to string) {
+// It returns how often the group has moved for attempts that failed.
+func (w *world) copyServing(node, from, to string) (moves int) {
 	w.t.Helper()
-	for range 5 {
+	for failed := range 5 {
 		boots := w.boots(node)
 		check(w.t, w.Pause(w.ctx(), node, "agent"))
 		copyTree(w.t, from, to)
@@ -46,7 +47,7 @@ func (w *world) copyServing(node, from, to string) {
 		if now := w.lookAt(node); err == nil && now.Boots == boots && now.State == lab.StateUp {
 			w.whole()
 			w.place(node)
-			return
+			return 2 * failed
 		}
 		w.t.Logf("the copy took too long, and %s was fenced or reset: once more", node)
 		check(w.t, w.PowerOn(w.ctx(), node)) // the fence device leaves it off
@@ -55,6 +56,7 @@ func (w *world) copyServing(node, from, to string) {
 		w.place(node)
 	}
 	w.t.Fatalf("%s is reset each time its directory is copied", node)
+	return 0
 }
 
 // quiet checks for some time that the node does not get the service address.
@@ -90,8 +92,7 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			w.place("node1")
 			state := w.NodePath("node1", "lib", c.save)
 			saved := filepath.Join(t.TempDir(), "saved")
-			w.copyServing("node1", state, saved)
-			changes := 1
+			changes := 1 + w.copyServing("node1", state, saved)
 			if c.boot {
 				changes += 2
 				check(t, w.Crash(w.ctx(), "node1"))
