@@ -32,7 +32,6 @@ func (m *member) lendLines(view *state.State, now lease.Instant) {
 }
 
 // missedCallers returns the nodes that ask this leader for no lease, or all that could lead if this node hears no leader.
-// A new boot that nobody can reach stays outside, because clients could probably not reach its groups either.
 func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []string) {
 	switch {
 	case m.leading() != nil:
@@ -44,7 +43,7 @@ func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []st
 				}
 			}
 		})
-	case m.Leader() == "" && (m.Shared.Incarnation != 0 || m.watchdog.Armed()):
+	case m.Leader() == "":
 		for _, s := range m.raft.Configuration() {
 			if node := base.NodeOf(s.ID); s.Voter && !base.IsRepository(s.ID) && node != m.Name() {
 				nodes = append(nodes, node)

@@ -75,3 +75,21 @@ func TestHolderRestartsBesideStandbyThatCanOnlyCallOut(t *testing.T) {
 		check()
 	})
 }
+
+func TestRestartDuringCutLeavesServiceWhereItIs(t *testing.T) {
+	restart := func(r *rig) {
+		holder := r.arrange(true, true)
+		r.lan.Isolate(r.others(holder)[0])
+		time.Sleep(20 * time.Second)
+		starts := r.ledger.starts("g1")
+		r.restartGracefully(holder)
+		time.Sleep(30 * time.Second)
+		r.restartDaemon(holder)
+		if r.holder("g1") != holder || r.ledger.starts("g1") != starts {
+			r.fatal("g1 did not stay on %s", holder)
+		}
+		r.recover(time.Minute)
+	}
+	inBubble(t, oneGroup, restart)
+	withRouter(t, oneGroup, restart)
+}

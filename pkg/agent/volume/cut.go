@@ -38,13 +38,14 @@ type cut struct {
 
 	passed atomic.Pointer[gate.Case] // why this node hands its groups over in this cut; nil if it does not
 
-	since   lease.Instant // when the two nodes lost each other; 0 if they have not
-	live    bool          // they have, but the other node's heartbeat continues
-	reach   map[string]repository.Reach
-	ruled   ruling
-	ruledAt lease.Instant // when ruled.vote last changed
-	gaveAt  lease.Instant
-	hurried bool
+	since    lease.Instant // when the two nodes lost each other; 0 if they have not
+	live     bool          // they have, but the other node's heartbeat continues
+	reach    map[string]repository.Reach
+	ruled    ruling
+	ruledAt  lease.Instant // when ruled.vote last changed
+	gaveAt   lease.Instant
+	hurried  bool
+	outvoted bool // see side
 
 	// spared is when the patience last ran out while handing over was pointless. The patience restarts from there.
 	spared lease.Instant
@@ -93,7 +94,8 @@ func (c *cut) follow() {
 		if seen && age < max(2*c.Params().Silence, Rest) {
 			other = sideOf(beat.beat)
 		}
-		r = rule(side{groups: len(f.held) > 0, networks: c.networks(f)}, other, tolerance, c.Params().Soft)
+		r = rule(side{groups: len(f.held) > 0, networks: c.networks(f), outvoted: c.outvoted}, other, tolerance, c.Params().Soft)
+		c.outvoted = r.vote != here && (c.outvoted || other.spoke && c.hosts(f.other))
 		if tolerance > 0 && !c.hurried && (!seen || age > c.Params().Silence) {
 			c.hurried = true
 			c.order(voter.Waiting, voter.Proc.Hurry)
@@ -125,7 +127,7 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	c.apart.Store(apart)
 	switch {
 	case !apart && (!beats || !saysApart):
-		c.since, c.reach, c.gaveAt, c.hurried = 0, nil, 0, false
+		c.since, c.reach, c.gaveAt, c.hurried, c.outvoted = 0, nil, 0, false, false
 	case c.since == 0:
 		c.since = now.Add(-max(silent, c.Params().Silence))
 	}
@@ -173,6 +175,16 @@ func (c *cut) giveVote(to string, now lease.Instant) {
 		c.gaveAt = now
 		c.Log().Warn("the nodes do not hear each other; moving the repository voter to the other node", "to", to, "why", c.ruled.why)
 	}
+}
+
+// hosts reports whether this node's voter process sees the vote on that node.
+func (c *cut) hosts(node string) bool {
+	for _, run := range c.repo.running() {
+		if rep := run.report.Load(); rep != nil && rep.Host == node {
+			return true
+		}
+	}
+	return false
 }
 
 // order sends an order to this node's voter processes that are in the given state, and reports whether there were any.

@@ -26,6 +26,9 @@ type side struct {
 	spoke    bool // it knows of the cut, so the rest is up to date
 	groups   bool
 	networks []repository.Network
+	// outvoted means that the other node has had the vote in this cut, and no ruling has taken it away since. Each node
+	// knows that only of itself.
+	outvoted bool
 }
 
 func sideOf(b repository.Beat) side {
@@ -68,7 +71,7 @@ func patience(tolerance time.Duration) time.Duration {
 	return tolerance + healTime
 }
 
-// rule decides for the node own. Both nodes come to the same result about the vote. soft is L_soft.
+// rule decides for the node own. The nodes never send the vote in opposite directions. soft is L_soft.
 func rule(own, other side, tolerance, soft time.Duration) ruling {
 	usual := patience(tolerance)
 	long := usual
@@ -89,6 +92,8 @@ func rule(own, other side, tolerance, soft time.Duration) ruling {
 		return ruling{vote: here, keep: long, why: "the other node has lost all its networks"}
 	case asking:
 		return ruling{keep: max(usual, askingTime)}
+	case counted == 0 && own.outvoted && !own.groups && other.groups: // a restart of its daemon has left the vote here
+		return ruling{vote: there, keep: usual, why: "the other node has had the vote in this cut, and only it has groups"}
 	case counted == 0:
 		return ruling{keep: usual}
 	case mine > theirs:
