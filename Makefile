@@ -81,7 +81,7 @@ demo: build ## a cluster of three nodes on this machine, a crash, and a client t
 
 vm: build ## two nodes on emulated machines, LVM, crashes, pauses, NFS: needs root, apt and two idle cores, downloads a Debian, takes long. VMLAB=directory, VM=script
 	@./test/vm/build.sh
-	@set -e; for s in $(or $(VM),takeover storage twonodes nfs nfsvote recipe-nfs mirror watchdog stall); do ./test/vm/$$s.sh; done
+	@set -e; for s in $(or $(VM),takeover storage twonodes nfs nfsvote recipe-nfs mirror watchdog stall routine); do ./test/vm/$$s.sh; done
 
 test: ## the quick tests, for every commit: no root, no extra packages, cached. LONG=yes is make test-all
 	@./test/run.sh $(if $(LONG),all,quick)

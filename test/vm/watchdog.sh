@@ -41,7 +41,7 @@ expect() {
   awk -v t="${last:-99}" -v a="$1" -v b="$2" 'BEGIN {exit !(t >= a && t <= b)}' || { echo "FAILED: it ended after $last s, and not between $1 and $2 s"; failed=1; }
 }
 
-for scene in ${*:-cut heard ipmi itco nowayout}; do
+for scene in ${*:-cut heard ipmi itco nowayout late late-softdog late-ipmi}; do
   echo "== $scene"
   case $scene in
   cut) out=$(machine cut i6300esb "" -device i6300esb); expect "$out" 4.3 4.9 ;;
@@ -49,6 +49,9 @@ for scene in ${*:-cut heard ipmi itco nowayout}; do
   ipmi) out=$(machine device "ipmi_si ipmi_watchdog" "action=reset" -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc); expect "$out" 3.5 6 ;;
   itco) out=$(machine device "i2c_i801 lpc_ich iTCO_wdt" "" -global ICH9-LPC.noreboot=false); expect "$out" "counted 10s" ;;
   nowayout) out=$(machine stop softdog "nowayout=1"); expect "$out" "lived on" ;;
+  late) out=$(machine late i6300esb "" -device i6300esb); expect "$out" 6 7.6 ;;
+  late-softdog) out=$(machine late softdog "nowayout=1"); expect "$out" 6 7.6 ;;
+  late-ipmi) out=$(machine late "ipmi_si ipmi_watchdog" "action=reset" -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc); expect "$out" 6 7.6 ;;
   *) echo "watchdog.sh: there is no scene $scene" >&2; exit 1 ;;
   esac
   echo "$out"

@@ -70,6 +70,8 @@ func run() error {
 		return heard()
 	case "device":
 		return device()
+	case "late":
+		return late()
 	case "stop":
 		return stop()
 	}
@@ -112,6 +114,7 @@ type agent struct {
 	c       *deadman.Client
 	granted atomic.Int64
 	heard   atomic.Bool
+	delay   atomic.Int64 // of each grant
 }
 
 func connect() (*agent, error) {
@@ -119,7 +122,11 @@ func connect() (*agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &agent{}
+	return connectWith(p)
+}
+
+func connectWith(p lease.Params) (a *agent, err error) {
+	a = &agent{}
 	for range 300 {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		a.c, err = deadman.Connect(ctx, socket, deadman.Settings{Params: p, Mode: lease.ModeReset})
@@ -144,9 +151,11 @@ func connect() (*agent, error) {
 			case <-a.c.Done():
 				return
 			case r := <-a.c.Requests():
-				if a.heard.Load() && a.c.Grant(r.Nonce, "leader", deadman.BootClock{}.Now(), 0) == nil {
-					a.granted.Store(int64(r.At))
-				}
+				time.AfterFunc(time.Duration(a.delay.Load()), func() {
+					if a.heard.Load() && a.c.Grant(r.Nonce, "leader", deadman.BootClock{}.Now(), 0) == nil {
+						a.granted.Store(int64(r.At))
+					}
+				})
 			}
 		}
 	}()
@@ -240,6 +249,30 @@ func device() error {
 	time.Sleep(2 * time.Second)
 	_ = d.Process.Signal(syscall.SIGSTOP)
 	live(deadman.BootClock{}.Now(), 20*time.Second)
+	return nil
+}
+
+// late delays all grants for longer than a lease lasts, and then stops the deadman. The device must fire as early after
+// the newest request as if its grant had come at once.
+func late() error {
+	d := start()
+	p, err := lease.Choice{Tolerance: 5 * time.Second}.Params()
+	if err != nil {
+		return err
+	}
+	a, err := connectWith(p)
+	if err == nil {
+		err = a.arm()
+	}
+	if err != nil {
+		return err
+	}
+	time.Sleep(3 * time.Second)
+	a.delay.Store(int64(3 * time.Second))
+	time.Sleep(2 * p.Hard)
+	fmt.Println("HF lived on late grants")
+	_ = d.Process.Signal(syscall.SIGSTOP)
+	live(lease.Instant(a.granted.Load()), 20*time.Second)
 	return nil
 }
 
