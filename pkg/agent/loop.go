@@ -54,7 +54,6 @@ func (m *member) runLoop(ctx context.Context) {
 	m.progress.passed(m.Now())
 	m.links.SetQuick(append(heartbeat.Calls(), grants.Method, voters.MethodConfirm)...)
 	m.links.SetRelays(m.addresses.Members())
-	m.beginNode(ctx)
 	m.serveClients()
 	tick := time.NewTimer(m.pace())
 	defer tick.Stop()

@@ -278,6 +278,7 @@ func (m *member) start(ctx context.Context) {
 	m.opt.Metrics.SetSource(m.sample)
 	context.AfterFunc(ctx, func() { m.Member.Stop(context.Cause(ctx)) })
 	m.progress.passed(m.Now()) // requests are carried before the loop's first pass
+	m.beginNode(ctx)
 	if m.opt.Node.Witness {
 		m.startPulse()
 		m.Go(m.volume.Hearsay.Follow)

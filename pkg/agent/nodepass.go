@@ -28,8 +28,11 @@ func (m *member) beginNode(ctx context.Context) {
 		m.loop.node.recovered = true
 		return
 	}
+	recovering, recovered := context.WithCancel(ctx)
+	m.opt.Runner.HoldUntil(recovering)
 	m.Go(func(context.Context) {
 		orphans, err := m.opt.Runner.Recover(ctx)
+		recovered()
 		if len(orphans) > 0 {
 			m.Log().Warn("ended what an earlier daemon was still doing", "count", len(orphans))
 		}

@@ -1,11 +1,13 @@
 package executor_test
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -81,4 +83,24 @@ func TestRecoverKillsMonitorsOfEarlierDaemon(t *testing.T) {
 		}
 		gone(t, pid)
 	})
+}
+
+func TestNoCommandStartsDuringRecovery(t *testing.T) {
+	r, err := executor.NewRunner(executor.RunnerOptions{Dir: t.TempDir(), Node: "n1", CgroupRoot: "none"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(r.Close)
+	recovering, recovered := context.WithCancel(t.Context())
+	r.HoldUntil(recovering)
+	brief, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	command := executor.Command{Scope: executor.Scope{Kind: "test", Name: "probe"}, Op: "probe", Path: "/bin/true", Unrecorded: true}
+	if r.Run(brief, command).Err == nil {
+		t.Error("it has run")
+	}
+	recovered()
+	if err := r.Run(t.Context(), command).Err; err != nil {
+		t.Error(err)
+	}
 }

@@ -63,6 +63,7 @@ type Runner struct {
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies
 	node      atomic.Pointer[string]
+	held      atomic.Pointer[context.Context] // see HoldUntil
 
 	mu      sync.Mutex
 	blocked map[Scope]error // orphans that Recover could not kill
@@ -153,6 +154,13 @@ type action struct {
 // Run runs the command and returns once it has exited, along with all its descendants unless Keep is set, or once they
 // prove unkillable (ErrStuck). The command is killed when the context is done.
 func (r *Runner) Run(ctx context.Context, c Command) Outcome {
+	if held := r.held.Load(); held != nil && (*held).Err() == nil {
+		select {
+		case <-(*held).Done():
+		case <-ctx.Done():
+			return Outcome{Exit: -1, Err: fmt.Errorf("%s was not started: %w", c.Path, context.Cause(ctx))}
+		}
+	}
 	began := time.Now()
 	out := r.run(ctx, c)
 	out.Duration = time.Since(began)

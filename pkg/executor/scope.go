@@ -238,6 +238,9 @@ func onlyDirs(paths []string) []string {
 	return out
 }
 
+// HoldUntil lets no command start until ctx ends. Recover would take such a command for an earlier daemon's.
+func (r *Runner) HoldUntil(ctx context.Context) { r.held.Store(&ctx) }
+
 // Recover kills the processes that an earlier daemon left running: every recorded action with all its descendants, and
 // every unrecorded command. Fully started applications keep running. It returns the records of the actions that it
 // killed. The error joins the failures, and from then on Blocked reports them for each scope.
