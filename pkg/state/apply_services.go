@@ -33,7 +33,7 @@ func (t *tx) nodeServices(c *NodeServices) {
 		}
 	default:
 		mode := c.Stop
-		if mode == StopMove && t.s.stopsAll(able) {
+		if mode == StopMove && !c.AwaitSilent && t.s.stopsAll(able) {
 			mode = StopOffline // there is nowhere to move to
 		}
 		for _, name := range able {

@@ -213,6 +213,8 @@ type NodeServices struct {
 	Stop  StopMode  `json:"stop,omitempty"`
 	// Cancel lets a start cancel a stop that is only waiting for failed releases. Older daemons do not support it.
 	Cancel bool `json:"cancel,omitempty"`
+	// AwaitSilent makes the groups of a StopMove wait for a node that is only silent. Without it they stay offline.
+	AwaitSilent bool `json:"await_silent,omitempty"`
 }
 
 // StartMode is how cluster services start.

@@ -11,7 +11,7 @@ import (
 // understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
-	case c.Copy != nil && c.Copy.Keep != nil:
+	case c.Copy != nil && c.Copy.Keep != nil, c.NodeServices != nil && c.NodeServices.AwaitSilent:
 		return 11
 	case c.Concerns != nil, c.ClearGroup != nil && c.ClearGroup.Changes, c.NodeServices != nil && c.NodeServices.Cancel,
 		c.Migrate != nil, c.Armed != nil && c.Armed.Number != 0, c.LockOpen != nil && c.LockOpen.Soft != 0, c.ConditionState != nil,
@@ -149,6 +149,9 @@ func (s *State) SetAnew(c *Command) {
 	case c.NodeServices != nil && c.NodeServices.Start != "" &&
 		slices.ContainsFunc(s.NodeNames(), func(node string) bool { return s.Nodes[node].stopIsStuck(s.Groups) }):
 		anew = &c.NodeServices.Cancel
+	case c.NodeServices != nil && c.NodeServices.Stop == StopMove && len(c.NodeServices.Nodes) > 0 &&
+		slices.ContainsFunc(s.NodeNames(), func(node string) bool { return s.Nodes[node].Lost != nil && s.Nodes[node].takesPart() }):
+		anew = &c.NodeServices.AwaitSilent
 	case c.ClearGroup != nil:
 		c.ClearGroup.Changes = len(s.BehindFormat(10)) == 0
 		anew = &c.ClearGroup.Restart

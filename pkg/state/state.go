@@ -28,7 +28,7 @@ import (
 //	   applications that do not run as they should, and their restart where they are; the keys of members
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
-//	11 a node has its own copy kept
+//	11 a node has its own copy kept; groups that move away wait for a silent node
 const Format = 11
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged

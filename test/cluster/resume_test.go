@@ -93,3 +93,22 @@ func TestRestartDuringCutLeavesServiceWhereItIs(t *testing.T) {
 	inBubble(t, oneGroup, restart)
 	withRouter(t, oneGroup, restart)
 }
+
+func TestGroupOfStoppedNodeWaitsForSilentStandby(t *testing.T) {
+	for name, next := range map[string]func(r *rig, holder string){
+		"the cut ends":    func(r *rig, _ string) { r.lan.Heal() },
+		"the daemon ends": func(r *rig, holder string) { r.machines[holder].kill9() },
+	} {
+		withRouter(t, oneGroup, func(r *rig) {
+			holder := r.arrange(true, true)
+			standby := r.others(holder)[0]
+			r.lan.Isolate(standby)
+			time.Sleep(20 * time.Second)
+			must(r.t, r.ask(holder, api.Request{Op: api.OpStop, Nodes: []string{holder}, Manage: api.ManageMove}))
+			r.await(10*time.Second, "g1 stops", func() bool { return r.holder("g1") == "" })
+			time.Sleep(3 * time.Second)
+			next(r, holder)
+			r.await(15*time.Second, name+", and the standby serves", func() bool { return r.holder("g1") == standby })
+		})
+	}
+}
