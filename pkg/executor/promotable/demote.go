@@ -170,6 +170,8 @@ func (a app) stopStandby(ctx context.Context) error {
 		return err
 	case s.Role == postgres.Primary:
 		return fmt.Errorf("application %s is running as the primary", a.r.Name)
+	case s.Role == postgres.Down && a.checkFirstStart() != nil: // halt would mark it as a standby
+		return nil
 	case s.Role == postgres.Standby:
 		a.shutDown(ctx, postgres.Shutdown{Stuck: calmGrace}, "stop_escalate_in_slave", a.limitOf(ctx, "stop")*3/4)
 	}

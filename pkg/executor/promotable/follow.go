@@ -112,6 +112,10 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 		err = f.tend(ctx, v, s)
 	case time.Now().Before(f.retryAt):
 	default:
+		if err = f.checkFirstStart(); err != nil {
+			f.retryAt = time.Now().Add(firstRetry)
+			break
+		}
 		if err = f.bringUp(ctx, v); err != nil {
 			f.retry = min(max(firstRetry, 2*f.retry), longestRetry(v))
 			f.retryAt = time.Now().Add(f.retry)

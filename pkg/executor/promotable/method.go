@@ -54,6 +54,9 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	case a.dir.Empty():
 		return fmt.Errorf("%s has no data", s.Data)
 	}
+	if err := a.checkFirstStart(); err != nil {
+		return err
+	}
 	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(v), a.halt(ctx), a.promotedByHand(v)); err != nil {
 		return err
 	}

@@ -149,8 +149,7 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 		return err
 	}
 	a := x.app(r)
-	s := a.server()
-	errs := []error{s.Check(), s.CheckFirstStart()}
+	errs := []error{a.server().Check(), a.checkFirstStart()}
 	if a.ownMethod() {
 		errs = append(errs, executor.CheckScript(r.App.CopyMethod))
 	}
@@ -158,6 +157,14 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 		return fmt.Errorf("application %s (%s): %w", r.Name, r.App.Agent, err)
 	}
 	return nil
+}
+
+// checkFirstStart keeps the cluster from touching a new group's database if that would cost rows.
+func (a app) checkFirstStart() error {
+	if !a.view().Copies.IsNew() {
+		return nil
+	}
+	return a.dir.CheckUnlogged()
 }
 
 // Limit returns the time that an operation may take, across all its actions.

@@ -58,11 +58,11 @@ func (d Directory) HasUnloggedRows() bool {
 	return false
 }
 
-// CheckFirstStart refuses a database that no cluster has started yet, and that would lose rows by its start as a standby.
-func (l Layout) CheckFirstStart() error {
-	if exists(l.Work()) || l.Tmp != "" || l.Dir().state() != shutDown || !l.Dir().HasUnloggedRows() {
+// CheckUnlogged returns an error if a start as a standby would lose rows that an ordinary start keeps.
+func (d Directory) CheckUnlogged() error {
+	if d.state() != shutDown || exists(d.file("standby.signal")) || !d.HasUnloggedRows() {
 		return nil
 	}
 	return fmt.Errorf("%s has rows in unlogged tables, and every start by the cluster empties those. Start the server by hand, "+
-		"run ALTER TABLE NAME SET LOGGED or TRUNCATE NAME for each table whose relpersistence in pg_class is u, and stop it again", l.Data)
+		"run ALTER TABLE NAME SET LOGGED or TRUNCATE NAME for each table whose relpersistence in pg_class is u, and stop it again", d)
 }

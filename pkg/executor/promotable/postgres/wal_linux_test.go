@@ -208,9 +208,7 @@ func TestUnloggedRowsAreFound(t *testing.T) {
 		t.Error("the row is not found")
 	}
 	s.Dir().ShutDown(ctx, Shutdown{Grace: time.Minute, Stuck: time.Minute})
-	must(t, s.CheckFirstStart())
-	must(t, os.RemoveAll(s.Work()))
-	if s.CheckFirstStart() == nil {
+	if s.Dir().CheckUnlogged() == nil {
 		t.Error("a first start may empty the table")
 	}
 }
