@@ -2,7 +2,6 @@ package peer
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -16,7 +15,8 @@ func TestLinesEndWhenNobodyNeedsThem(t *testing.T) {
 			expect := func(want int) {
 				t.Helper()
 				time.Sleep(time.Second)
-				synctest.Wait()
+				lender.lines.mu.Lock()
+				defer lender.lines.mu.Unlock()
 				if got := lender.lines.lent["n2"]; got != want {
 					t.Errorf("%s: %d lines, want %d", name, got, want)
 				}
