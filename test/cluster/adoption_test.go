@@ -107,7 +107,8 @@ func TestRunningGroupIsAddedToUnmanagedCluster(t *testing.T) {
 	inBubble(t, options{groups: []string{"g1 n1 n2 n3"}}, func(r *rig) {
 		r.startElsewise("n2", "g2", "ip", "fs", "app")
 		r.do(api.Request{Op: api.OpStop, Manage: api.ManageUnmanage})
-		r.options.groups, r.groups["g2"] = append(r.options.groups, "g2 n1 n2 n3"), []string{"g2_ip", "g2_fs", "g2_app"}
+		r.options.groups = append(r.options.groups, "g2 n1 n2 n3")
+		r.watch.addGroup("g2", "g2_ip", "g2_fs", "g2_app")
 		must(t, r.define("n1", r.definition()))
 		time.Sleep(10 * time.Second)
 		r.do(api.Request{Op: api.OpStart})

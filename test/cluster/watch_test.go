@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 )
@@ -40,7 +41,10 @@ func (w *watch) run(ctx context.Context) {
 
 func (w *watch) look() {
 	now := time.Now()
-	for g, resources := range w.r.groups {
+	w.mu.Lock()
+	groups := w.r.groups
+	w.mu.Unlock()
+	for g, resources := range groups {
 		who := w.r.ledger.server(resources)
 		serves := who != "" && w.r.connected(who)
 		w.mu.Lock()
@@ -54,6 +58,14 @@ func (w *watch) look() {
 		}
 		w.mu.Unlock()
 	}
+}
+
+// addGroup adds a group to the rig while the watch runs.
+func (w *watch) addGroup(name string, resources ...string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.r.groups = maps.Clone(w.r.groups)
+	w.r.groups[name] = resources
 }
 
 // forget discards the recorded outages.
