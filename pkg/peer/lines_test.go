@@ -2,6 +2,7 @@ package peer
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -15,6 +16,7 @@ func TestLinesEndWhenNobodyNeedsThem(t *testing.T) {
 			expect := func(want int) {
 				t.Helper()
 				time.Sleep(time.Second)
+				synctest.Wait()
 				lender.lines.mu.Lock()
 				defer lender.lines.mu.Unlock()
 				if got := lender.lines.lent["n2"]; got != want {
