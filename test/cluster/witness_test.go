@@ -199,7 +199,13 @@ func TestTakeoverWithWitnessIsAsQuickAsWithThreeNodes(t *testing.T) {
 		for s := range uint64(2) {
 			three := takeover(t, options{nodes: 3, fence: fence, seed: s + 1}, false)
 			for _, lagging := range []bool{false, true} {
-				got := takeover(t, options{nodes: 2, witnesses: 1, fence: fence, seed: s + 1}, lagging)
+				// Raft's timers do not follow the seed, and any election may need a second round. So the median counts.
+				var runs [3]time.Duration
+				for i := range runs {
+					runs[i] = takeover(t, options{nodes: 2, witnesses: 1, fence: fence, seed: s + 1}, lagging)
+				}
+				slices.Sort(runs[:])
+				got := runs[1]
 				t.Logf("fence %v, lagging %v: %v, with three nodes %v", fence, lagging, got, three)
 				if got > three+500*time.Millisecond {
 					t.Errorf("fence %v, lagging %v, seed %d: the takeover took %v, with three nodes %v", fence, lagging, s+1, got, three)
