@@ -197,7 +197,9 @@ func (w *world) watchLoser(m *machine) {
 		return
 	}
 	base := max(d.carried, d.k.State().ArmedAt)
-	if m.clock().Sub(base) < d.link.settled.Params.Hard+100*time.Millisecond {
+	// An agent whose loop hangs has not seen that the deadman took a longer limit. checkTimeout compares it with the log.
+	hard := max(d.link.settled.Params.Hard, d.k.Left().Settings.Hard)
+	if m.clock().Sub(base) < hard+100*time.Millisecond {
 		return
 	}
 	if w.truth.any(m) {
