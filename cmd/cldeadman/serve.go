@@ -86,7 +86,7 @@ func serve(o options, warnings []wire.Warning) error {
 	warnings = append(warnings, rehearse()...)
 	options := keeper.Options{
 		Class: facts.Class, TakenOver: a.takenOver, Watchdog: inForce, Held: a.held || d.later != nil && a.canHold(), NoWayOut: facts.NoWayOut, Fired: facts.Fired,
-		Pid: os.Getpid(), Warnings: warnings,
+		Unopened: d.later != nil, Pid: os.Getpid(), Warnings: warnings,
 	}
 	if a.former != nil {
 		options.Left = &a.former.left

@@ -57,6 +57,7 @@ func (a Action) PetsWith(inForce time.Duration) bool {
 type Options struct {
 	Class     lease.Class
 	TakenOver bool          // the descriptor came from a predecessor: counts as armed
+	Unopened  bool          // the first pet opens the device, which pets it with the timeout that it has
 	Watchdog  time.Duration // the device's timeout in force
 	Held      bool          // somebody else holds the device's descriptor too
 	NoWayOut  bool          // the device cannot be stopped

@@ -138,6 +138,20 @@ func TestSuccessorTakesLateGrants(t *testing.T) {
 	expect(t, r.timeout == 5*time.Second && r.info.Watchdog == patient.Watchdog, "device %v, reported %v", r.timeout, r.info.Watchdog)
 }
 
+func TestLateGrantOpensNoDevice(t *testing.T) {
+	r, _ := afterLateGrant(t)
+	left := r.k.Left()
+	r.k = New(Options{TakenOver: true, Unopened: true, Watchdog: patient.Watchdog, Left: &left}, r.reading())
+	r.connect()
+	r.must(r.hello(patient))
+	req, pets := r.newest(), len(r.pets)
+	r.pass(3 * time.Second)
+	code := r.grant(req)
+	expect(t, code == wire.TooOld && len(r.pets) == pets, "answer %v, %d pets", code, len(r.pets)-pets)
+	r.must(r.grant(r.newest()))
+	expect(t, r.timeout == patient.Watchdog, "the device is left with %v", r.timeout)
+}
+
 func TestTrialOnSlowDeviceEndsWithFullTimeout(t *testing.T) {
 	r := newRig(t, 0).arm()
 	r.petTime = 50 * ms

@@ -43,8 +43,11 @@ func (k *Keeper) inherit(l *Left, r Reading) {
 	}
 	k.o.TakenOver = true
 	k.armed, k.armedAt, k.base, k.holding = true, r.Boot, min(l.Since, r.Boot), l.Holding
-	if l.Shortest != 0 && k.watchdog <= l.Watchdog { // a new trial would need a grant that comes in time
-		k.watchdog, k.asked, k.device = l.Watchdog, l.Watchdog, 0
+	if l.Shortest == 0 || k.watchdog > l.Watchdog {
+		return
+	}
+	k.watchdog, k.asked, k.device = l.Watchdog, l.Watchdog, 0
+	if !k.o.Unopened { // a new trial needs a grant that comes in time, and so does opening the device
 		k.trial = trial{step: trialOver, shortest: l.Shortest}
 	}
 }
