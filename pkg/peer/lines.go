@@ -91,7 +91,19 @@ func (p *Peer) reachLender(ctx context.Context, node, proto string, addresses []
 		p.lines.giveBack(node) // the others are older
 		return nil, "", errors.Join(err, lineErr)
 	}
+	p.lookForDirect(node)
 	return c, viaLine, nil
+}
+
+// ShutIn reports whether the other members reach this one only over lines that it has lent.
+func (p *Peer) ShutIn() bool {
+	called := func(overLine bool) bool {
+		return len(p.conns.where(func(t *tracked) bool {
+			_, line := t.Conn.(cable)
+			return line == overLine && !t.out && t.node != "" && t.node != p.node
+		})) > 0
+	}
+	return called(true) && !called(false)
 }
 
 // count changes the number of lines lent to the node, and reports false if that would be too many.

@@ -1,6 +1,10 @@
 package peer
 
 import (
+	"context"
+	"net"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,4 +34,45 @@ func TestLinesEndWhenNobodyNeedsThem(t *testing.T) {
 			expect(0)
 		})
 	}
+}
+
+func TestMemberIsShutInUntilItsFirewallOpens(t *testing.T) {
+	withRelays(t, func(t *testing.T, c *cluster) {
+		var open atomic.Bool
+		c.peers["n2"].Close()
+		borrower := c.start("n2", func(cfg *Config) {
+			cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+				if !open.Load() {
+					return nil, syscall.ECONNREFUSED
+				}
+				return c.lan.Host("n2").Dial(ctx, address)
+			}
+		})
+		lender := c.peers["n1"]
+		lender.Lend("n2")
+		if time.Sleep(time.Second); lender.ShutIn() {
+			t.Error("an unused line counts")
+		}
+		if c.mustCall("n2", "n1", "echo", "a"); !lender.ShutIn() {
+			t.Error("a call over a line does not count")
+		}
+		open.Store(true)
+		if time.Sleep(3 * lookDirect); lender.ShutIn() || borrower.lines.has("n1") {
+			t.Errorf("after the repair: shut in %v, lines left %v", lender.ShutIn(), borrower.lines.has("n1"))
+		}
+	})
+}
+
+func TestDeadLineDoesNotDelayKnownRelay(t *testing.T) {
+	withRelays(t, func(t *testing.T, c *cluster) {
+		c.peers["n1"].Lend("n2")
+		time.Sleep(time.Second)
+		c.lan.Cut("n1", "n2")
+		borrower := c.peers["n2"]
+		lookForRelay(borrower, "n1", []string{"n3"})
+		time.Sleep(time.Second)
+		if _, way, err := borrower.dial(t.Context(), "n1", ProtoRaft); way != viaRelay+"n3" {
+			t.Errorf("the log reaches n1 %q: %v", way, err)
+		}
+	})
 }

@@ -155,7 +155,12 @@ func (r *relays) candidates(own, node, not string) []string {
 // reach connects to a node at one of its addresses or, if none answers, through another member. not names a route to
 // skip.
 func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string, not string) (net.Conn, string, error) {
-	if not == "" && proto != ProtoBulk && p.lines.has(node) {
+	p.mu.Lock()
+	good := p.good[node]
+	p.mu.Unlock()
+	relay, known := strings.CutPrefix(good, viaRelay)
+	through := p.relays.candidates(p.node, node, not)
+	if relayed := known && len(through) > 0; !relayed && not == "" && proto != ProtoBulk && p.lines.has(node) {
 		return p.reachLender(ctx, node, proto, addresses)
 	}
 	direct := func(ctx context.Context) (net.Conn, string, error) {
@@ -163,18 +168,13 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 			return p.dialAddress(ctx, node, proto, address)
 		})
 	}
-	through := p.relays.candidates(p.node, node, not)
 	if len(through) == 0 || proto == ProtoBulk {
 		if len(addresses) == 0 {
 			return nil, "", errors.New("it has no other address")
 		}
 		return direct(ctx)
 	}
-	p.mu.Lock()
-	good := p.good[node]
-	p.mu.Unlock()
 	headStart := p.allow(connectTimeout, lease.DialTrips, node) + time.Duration(len(addresses)-1)*stagger // a lost packet is not a partition
-	relay, known := strings.CutPrefix(good, viaRelay)
 	known = known && good != not
 	if known || len(addresses) == 0 {
 		headStart = 0
@@ -365,7 +365,7 @@ func (r *relays) tooOld(node string) {
 	r.old[node] = time.Now()
 }
 
-// lookForDirect starts probing whether a relayed node can be reached directly again.
+// lookForDirect starts probing whether a node that needs a relay or a lent line can be reached directly again.
 func (p *Peer) lookForDirect(node string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -378,7 +378,7 @@ func (p *Peer) lookForDirect(node string) {
 		p.relays.returning = map[string]bool{}
 	}
 	p.relays.returning[node] = true
-	p.log.Info("a node is reached through another one", "node", node)
+	p.log.Info("a node cannot be called directly", "node", node)
 	p.wg.Go(func() { p.returnToDirect(node) })
 }
 
@@ -388,7 +388,9 @@ func (p *Peer) returnToDirect(node string) {
 		delete(p.relays.returning, node)
 		p.relays.mu.Unlock()
 	}()
-	around := func(t *tracked) bool { return t.out && t.node == node && strings.HasPrefix(t.way, viaRelay) }
+	around := func(t *tracked) bool {
+		return t.out && t.node == node && (t.way == viaLine || strings.HasPrefix(t.way, viaRelay))
+	}
 	pause := firstLook
 	for good := 0; good < 2; {
 		if sleep.For(p.ctx, pause) != nil || len(p.conns.where(around)) == 0 {
