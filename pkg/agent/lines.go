@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // lendPause is the time between two offers of lines. A leader also gets that long to find a restarted daemon.
@@ -31,9 +32,10 @@ func (m *member) lendLines(view *state.State, now lease.Instant) {
 	*next = now.Add(lease.Allow(lendPause, lease.DialTrips, m.SlowestRoundTrip()))
 }
 
-// missedCallers returns the nodes that ask this leader for no lease, or all that could lead if this node hears no leader.
+// missedCallers returns the nodes that ask this leader for no lease. On another node it returns all that could lead if
+// it hears no leader, and the leader if that needs lines.
 func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []string) {
-	switch {
+	switch leader := m.Leader(); {
 	case m.leading() != nil:
 		limit := 3 * m.Params().Renew
 		m.Detector(func(d *detector.Detector) {
@@ -43,12 +45,25 @@ func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []st
 				}
 			}
 		})
-	case m.Leader() == "":
+	case leader == "":
 		for _, s := range m.raft.Configuration() {
 			if node := base.NodeOf(s.ID); s.Voter && !base.IsRepository(s.ID) && node != m.Name() {
 				nodes = append(nodes, node)
 			}
 		}
+	case leader != m.Name() && m.links.ShutIn(): // the heartbeats may have taken the last line, and the log needs its own
+		nodes = append(nodes, leader)
 	}
 	return nodes
+}
+
+// reportShutIn keeps healthy groups from moving to this node while nothing gets in, because clients may be shut out too.
+func (m *member) reportShutIn() {
+	var list []concern.Concern
+	if m.links.ShutIn() {
+		list = append(list, concern.Concern{Code: "node_shut_in", Class: "node", Object: m.Name(), Blocks: true,
+			What:   "no other node can open a connection to " + m.Name(),
+			Advice: "Check its firewall, and listen in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"})
+	}
+	m.Concerns.Raise("lines", list)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 // A firewall that has forgotten our ports lets old connections live, so the cut begins with the daemon's restart.
@@ -60,6 +61,24 @@ func TestHolderThatCanOnlyCallOutObeysCommands(t *testing.T) {
 			r.fatal("move: %v", err)
 		}
 		r.await(15*time.Second, "the standby serves", func() bool { return r.holder("g1") == standby })
+	})
+}
+
+func TestNoFallbackToNodeThatCanOnlyCallOut(t *testing.T) {
+	inEachRole(t, options{}, func(r *rig, holder, standby string) {
+		check := r.unharmed()
+		r.machines[standby].unreachable.Store(true)
+		r.restartDaemon(standby)
+		r.showsEverywhere("node_shut_in")
+		r.mustRedefine(func(d *cluster.Definition) {
+			d.Group("g1").Nodes, d.Group("g1").Fallback = []string{standby, holder}, cluster.FallbackToHigherPriority
+		})
+		r.do(api.Request{Op: api.OpUnsetPriority, Groups: []string{"g1"}})
+		time.Sleep(20 * time.Second)
+		check()
+		r.machines[standby].unreachable.Store(false)
+		r.restartDaemon(standby)
+		r.await(15*time.Second, "g1 falls back", func() bool { return r.holder("g1") == standby })
 	})
 }
 
