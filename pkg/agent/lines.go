@@ -6,6 +6,7 @@ import (
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -51,19 +52,22 @@ func (m *member) missedCallers(view *state.State, now lease.Instant) (nodes []st
 				nodes = append(nodes, node)
 			}
 		}
-	case leader != m.Name() && m.links.ShutIn(): // the heartbeats may have taken the last line, and the log needs its own
+	case leader != m.Name() && m.links.Entrance() == peer.OnlyLines: // the heartbeats may have taken the last line
 		nodes = append(nodes, leader)
 	}
 	return nodes
 }
 
 // reportShutIn keeps healthy groups from moving to this node while nothing gets in, because clients may be shut out too.
-func (m *member) reportShutIn() {
-	var list []concern.Concern
-	if m.links.ShutIn() {
-		list = append(list, concern.Concern{Code: "node_shut_in", Class: "node", Object: m.Name(), Blocks: true,
+// While nobody calls, as during a daemon's restart, the last finding stands.
+func (m *member) reportShutIn(view *state.State) {
+	const source = "lines"
+	switch entrance := m.links.Entrance(); {
+	case entrance == peer.OnlyLines:
+		m.Concerns.Raise(source, []concern.Concern{{Code: "node_shut_in", Class: "node", Object: m.Name(), Blocks: true,
 			What:   "no other node can open a connection to " + m.Name(),
-			Advice: "Check its firewall, and listen in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"})
+			Advice: "Check its firewall, and listen in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"}})
+	case entrance == peer.OpenPort, len(view.Nodes) == 1:
+		m.Concerns.Raise(source, nil)
 	}
-	m.Concerns.Raise("lines", list)
 }

@@ -104,7 +104,7 @@ func (m *member) runLoop(ctx context.Context) {
 			m.nodePass(view, now)
 			m.lastKnown.Pass(view, now)
 			m.lendLines(view, now)
-			m.reportShutIn()
+			m.reportShutIn(view)
 		}
 		m.Concerns.Send(view, now)
 		m.publish(view, now)

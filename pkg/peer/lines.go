@@ -95,15 +95,31 @@ func (p *Peer) reachLender(ctx context.Context, node, proto string, addresses []
 	return c, viaLine, nil
 }
 
-// ShutIn reports whether the other members reach this one only over lines that it has lent.
-func (p *Peer) ShutIn() bool {
-	called := func(overLine bool) bool {
-		return len(p.conns.where(func(t *tracked) bool {
-			_, line := t.Conn.(cable)
-			return line == overLine && !t.out && t.node != "" && t.node != p.node
-		})) > 0
+// An Entrance says how the other members get in here.
+type Entrance uint8
+
+// The entrances.
+const (
+	NoCaller  Entrance = iota // no member is connected, so it is unknown
+	OnlyLines                 // all callers need lines that this member has lent
+	OpenPort                  // a caller has connected by itself
+)
+
+// Entrance returns what the connections that are open now say about the way in.
+func (p *Peer) Entrance() Entrance {
+	p.conns.mu.Lock()
+	defer p.conns.mu.Unlock()
+	found := NoCaller
+	for t := range p.conns.conns {
+		if t.out || t.proto == "" || t.node == "" || t.node == p.node {
+			continue
+		}
+		if _, line := t.Conn.(cable); !line {
+			return OpenPort
+		}
+		found = OnlyLines
 	}
-	return called(true) && !called(false)
+	return found
 }
 
 // count changes the number of lines lent to the node, and reports false if that would be too many.

@@ -50,15 +50,15 @@ func TestMemberIsShutInUntilItsFirewallOpens(t *testing.T) {
 		})
 		lender := c.peers["n1"]
 		lender.Lend("n2")
-		if time.Sleep(time.Second); lender.ShutIn() {
+		if time.Sleep(time.Second); lender.Entrance() != NoCaller {
 			t.Error("an unused line counts")
 		}
-		if c.mustCall("n2", "n1", "echo", "a"); !lender.ShutIn() {
+		if c.mustCall("n2", "n1", "echo", "a"); lender.Entrance() != OnlyLines {
 			t.Error("a call over a line does not count")
 		}
 		open.Store(true)
-		if time.Sleep(3 * lookDirect); lender.ShutIn() || borrower.lines.has("n1") {
-			t.Errorf("after the repair: shut in %v, lines left %v", lender.ShutIn(), borrower.lines.has("n1"))
+		if time.Sleep(3 * lookDirect); lender.Entrance() != OpenPort || borrower.lines.has("n1") {
+			t.Errorf("after the repair: entrance %v, lines left %v", lender.Entrance(), borrower.lines.has("n1"))
 		}
 	})
 }

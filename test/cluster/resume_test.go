@@ -70,12 +70,25 @@ func TestNoFallbackToNodeThatCanOnlyCallOut(t *testing.T) {
 		r.machines[standby].unreachable.Store(true)
 		r.restartDaemon(standby)
 		r.showsEverywhere("node_shut_in")
+		since := func() (at time.Time) {
+			for _, p := range r.status().Problems {
+				if p.Code == "node_shut_in" {
+					at = *p.Since
+				}
+			}
+			return at
+		}
+		first := since()
 		r.mustRedefine(func(d *cluster.Definition) {
 			d.Group("g1").Nodes, d.Group("g1").Fallback = []string{standby, holder}, cluster.FallbackToHigherPriority
 		})
 		r.do(api.Request{Op: api.OpUnsetPriority, Groups: []string{"g1"}})
-		time.Sleep(20 * time.Second)
+		r.restartDaemon(holder)
+		r.restartDaemon(standby)
 		check()
+		if now := since(); !now.Equal(first) {
+			r.fatal("the problem of %v ended at a restart, and began again at %v", first, now)
+		}
 		r.machines[standby].unreachable.Store(false)
 		r.restartDaemon(standby)
 		r.await(15*time.Second, "g1 falls back", func() bool { return r.holder("g1") == standby })
