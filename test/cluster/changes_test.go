@@ -250,8 +250,7 @@ func (r *rig) recoverSuspended(limit time.Duration) {
 	r.lan.Heal()
 	r.await(limit, "all machines are there again", func() bool {
 		r.reconcile()
-		r.startStopped()
-		r.clearQuarantined()
+		r.reviveNodes()
 		return r.leader() != "" && r.allUp()
 	})
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"runtime"
+	"runtime/debug"
 	"testing"
 )
 
@@ -9,5 +10,6 @@ import (
 // without a second thread, and Go has an open report of a hang in the timers of a bubble (golang/go#76052).
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(400) // the heap is small, and collecting it took a seventh of the time
 	m.Run()
 }

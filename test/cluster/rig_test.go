@@ -420,15 +420,17 @@ func (r *rig) connected(name string) bool {
 }
 
 // leader returns the machine that considers itself the leader and has a majority, or "" if there is none.
-func (r *rig) leader() string {
-	best, term := "", uint64(0)
+func (r *rig) leader() string { return r.leaderStatus().Cluster.Leader }
+
+// leaderStatus is empty if nobody leads.
+func (r *rig) leaderStatus() (best api.Status) {
 	for _, n := range r.names {
 		a := r.machines[n].agent()
 		if a == nil || !r.connected(n) {
 			continue
 		}
-		if s := a.Status(); s.Cluster.Leader == n && s.Cluster.Term > term {
-			best, term = n, s.Cluster.Term
+		if s := a.Status(); s.Cluster.Leader == n && s.Cluster.Term > best.Cluster.Term {
+			best = s
 		}
 	}
 	return best
@@ -472,6 +474,9 @@ func (r *rig) anyAgent() *agent.Agent {
 }
 
 func (r *rig) status() api.Status {
+	if s := r.leaderStatus(); s.Cluster.Leader != "" {
+		return s
+	}
 	if a := r.anyAgent(); a != nil {
 		return a.Status()
 	}
@@ -610,31 +615,19 @@ func (r *rig) recover(limit time.Duration) {
 	r.fenceBroken.Store(false)
 	r.await(limit, "the cluster serves everything again after the end of all faults", func() bool {
 		r.reconcile()
-		r.startStopped()
-		r.clearQuarantined()
+		r.reviveNodes()
 		return r.allUp() && r.settled()
 	})
 }
 
-// startStopped starts the services on running nodes where they are stopped.
-func (r *rig) startStopped() {
-	if r.leader() == "" {
-		return
-	}
-	for _, n := range r.status().Nodes {
-		if n.State == api.NodeOffline && n.Incarnation > 0 {
+// reviveNodes acts as the operator. It starts the services on running nodes where they are stopped, and clears the nodes
+// that are quarantined, by design, after too many resets.
+func (r *rig) reviveNodes() {
+	for _, n := range r.leaderStatus().Nodes {
+		switch {
+		case n.State == api.NodeOffline && n.Incarnation > 0:
 			_, _ = r.try(api.Request{Op: api.OpStart, Nodes: []string{n.Name}})
-		}
-	}
-}
-
-// clearQuarantined acts as the operator, and clears the nodes that are quarantined, by design, after too many resets.
-func (r *rig) clearQuarantined() {
-	if r.leader() == "" {
-		return
-	}
-	for _, n := range r.status().Nodes {
-		if n.State == api.NodeQuarantined {
+		case n.State == api.NodeQuarantined:
 			_, _ = r.try(api.Request{Op: api.OpClear, Node: n.Name})
 		}
 	}
