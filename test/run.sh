@@ -109,14 +109,15 @@ repeat() {
 # code there. Races are found by the order of events, not by two threads that meet.
 race() {
   export CGO_ENABLED=1
-  local all bubbles skip=
+  local all bubbles skip= limit=40m
+  [ -z "$1" ] || limit=120m # all of test/cluster, on one thread
   [ -n "$1" ] || skip="$slow|Hdisk" # the emulated disks of AIX take minutes under the race detector
   all=$($GO list ./pkg/... ./test/cluster ./test/sim)
   # A race costs a node only in what the daemons link.
   [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |
     grep -Ev "$sequential|/pkg/(agent/update|executor/(aix|linux|ocf))$")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
-  tests race-bubbles -race -short -timeout 40m ${skip:+-skip "$skip"} -cpu 1 $bubbles
+  tests race-bubbles -race -short -timeout "$limit" ${skip:+-skip "$skip"} -cpu 1 $bubbles
   tests race -race -short -timeout 20m ${skip:+-skip "$skip"} $(grep -vxF "$bubbles" <<<"$all")
   [ -n "$1" ] || tests race-cluster -race -short -cpu 1 ./test/cluster -run "$(chosen test/cluster/quick.txt)"
 }
