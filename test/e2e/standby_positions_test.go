@@ -157,3 +157,22 @@ func TestStandbyThatWasPromotedByHandIsKeptAndCanBeChosen(t *testing.T) {
 	w.hasRows("node2", "by_hand", "1")
 	w.awaitCode("writes_stranded", false)
 }
+
+func TestSilentArchiveKeepsNoDatabaseDown(t *testing.T) {
+	t.Parallel()
+	long(t)
+	w := beginStandbys(t, "pgsql", setup{})
+	w.sql("create table rows as select 42 as n")
+	const silence = standbyData + ".silence"
+	w.clmgr("node1", "-f", "modify", "application_controller", "db",
+		"PARAMS=pgdata:"+standbyData+` restore_command:"test -e `+silence+` && sleep 600"`)
+	w.whole()
+	w.current(2)
+	w.clmgr("node1", "offline", "cluster")
+	w.must("node1", "touch", silence)
+	w.clmgr("node1", "online", "node", "node1")
+	w.onlineOn(group, "node1")
+	if got := strings.TrimSpace(w.sql("select n from rows")); got != "42" {
+		t.Errorf("the table has %q", got)
+	}
+}

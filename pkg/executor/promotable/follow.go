@@ -234,6 +234,9 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 	if err != nil {
 		return err
 	}
+	if v.Copies.IsCurrent(v.Self) { // the service may be waiting for this start
+		defer f.limitRestores(ctx)()
+	}
 	if err := f.startStandby(ctx, f.stretch); err != nil {
 		if timedOut(err) { // it may have much WAL to replay
 			f.stretch = min(f.stretch+1, maxStretch)

@@ -36,7 +36,7 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 	return a.result(executor.Running, "was promoted in %s", time.Since(began).Round(time.Millisecond))
 }
 
-// limitRestores keeps a silent archive from holding up a promotion, until stop is called. A synchronous standby has all
+// limitRestores keeps a silent archive from holding up the service, until stop is called. A synchronous standby has all
 // that it needs. For other copies the archive may have more, which is worth a wait.
 func (a app) limitRestores(ctx context.Context) (stop func()) {
 	if a.r.App.Params["restore_command"] == "" {
@@ -50,7 +50,7 @@ func (a app) limitRestores(ctx context.Context) (stop func()) {
 	var done sync.WaitGroup
 	done.Go(func() {
 		if a.dir.LimitRestores(ctx, limit) > 0 {
-			a.log.Warn("the promotion did not wait for restore_command", "application", a.r.Name, "limit", limit)
+			a.log.Warn("the server did not wait for restore_command", "application", a.r.Name, "limit", limit)
 		}
 	})
 	return func() { cancel(); done.Wait() }
