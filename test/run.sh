@@ -157,10 +157,10 @@ all-cross) make -s cross ;;
 all-packages) tests all -count=1 -timeout 40m $(packages) ;;
 all-bigendian) GO=$GO test/bigendian.sh -count=1 ;;
 all-firmware)
-  if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null; then
+  if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null && [ -e /usr/lib/ipxe/ipxe.efi ] && [ -e /usr/share/ovmf/OVMF.fd ]; then
     tests all-firmware ./pkg/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
   else
-    left_out "real firmware boots over the network: it needs root and QEMU (Debian: qemu-system-x86 ovmf ipxe ipxe-qemu)"
+    left_out "real firmware boots over the network: it needs root, QEMU and its firmware (Debian: qemu-system-x86 ovmf ipxe ipxe-qemu)"
   fi
   ;;
 all-simulation) make -s sim STEPS=3000000 ;;
