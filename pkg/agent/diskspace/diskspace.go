@@ -358,7 +358,9 @@ func (k *Keeper) Warnings(view *state.State) []string {
 		for _, e := range view.Events(o.last + 1) {
 			switch e.Name {
 			case eventDiskLow, eventDiskFull:
-				next.by[e.Node] = e.Sentence
+				if e.Group == "" { // the others are about one move
+					next.by[e.Node] = e.Sentence
+				}
 			case eventDiskRestored:
 				delete(next.by, e.Node)
 			}

@@ -40,3 +40,15 @@ func TestHandoverSaysWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestMoveDoesNotReplaceWarningAboutDisk(t *testing.T) {
+	c, d := membertest.New(t, "n1", "n2"), membertest.Definition("n1", "n2")
+	d.ResourceGroups = []cluster.ResourceGroup{{Name: "rg", Nodes: []string{"n1", "n2"}}}
+	c.Found(d)
+	full, other := New(c.Member("n1"), Needs{}), New(c.Member("n2"), Needs{})
+	full.note(t.Context(), state.Note{Event: eventDiskFull, Node: "n1", Sentence: "the disk is full"})
+	full.note(t.Context(), state.Note{Event: eventDiskFull, Node: "n1", Group: "rg", Sentence: "rg moves"})
+	if got := other.Warnings(full.View()); !slices.Equal(got, []string{"the disk is full"}) {
+		t.Errorf("n2 warns: %q", got)
+	}
+}
