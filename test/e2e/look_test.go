@@ -155,11 +155,23 @@ func (w *world) nodesAre(state string, nodes ...string) *api.Status {
 				not = append(not, n+" is not known")
 			} else if s.State != state {
 				not = append(not, fmt.Sprintf("%s is %s (%s)", n, s.State, s.Reason))
+			} else if state == api.NodeNormal && w.awaitsLog(s) {
+				not = append(not, n+" has not got the log yet")
 			}
 		}
 		return strings.Join(not, "; ")
 	})
 	return st
+}
+
+// awaitsLog reports whether a node that has booted again does not know so itself. The leader learns of a boot a moment
+// before the node gets the log, and the node refuses commands until then.
+func (w *world) awaitsLog(n *api.Node) bool {
+	if n.Incarnation <= 1 {
+		return false
+	}
+	own, err := w.status(n.Name)
+	return err == nil && (own.Node(n.Name) == nil || own.Node(n.Name).Incarnation < n.Incarnation)
 }
 
 // whole waits until all nodes participate and there are three voters, so that the next fault can be survived. A node
@@ -176,6 +188,9 @@ func (w *world) whole() {
 			n := &st.Nodes[i]
 			switch n.State {
 			case api.NodeNormal:
+				if w.awaitsLog(n) {
+					not = append(not, n.Name+" has not got the log yet")
+				}
 			case api.NodeQuarantined:
 				w.run(st.Cluster.LocalNode, "clmgr", "clear", "node", n.Name)
 				fallthrough
