@@ -66,7 +66,7 @@ func (m *member) reportShutIn(view *state.State) {
 	case entrance == peer.OnlyLines:
 		m.Concerns.Raise(source, []concern.Concern{{Code: "node_shut_in", Class: "node", Object: m.Name(), Blocks: true,
 			What:   "no other node can open a connection to " + m.Name(),
-			Advice: "Check its firewall, and listen in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"}})
+			Advice: "Check its firewall, and the listen setting in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"}})
 	case entrance == peer.OpenPort, len(view.Nodes) == 1:
 		m.Concerns.Raise(source, nil)
 	}
