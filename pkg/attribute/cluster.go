@@ -131,7 +131,11 @@ func clusterClass() Class {
 	for _, key := range lease.Keys() {
 		fields = append(fields, timing(key))
 	}
-	fields = append(fields, tolerance(), lostServer())
+	fields = append(fields, tolerance(), lostServer(),
+		boolean(Attribute{Name: "PORT_PROBES", Default: "true",
+			Doc: "whether members send a SYN to the ports on which a group listens, to see that no firewall closes them"},
+			func(d *cluster.Definition) bool { return !d.Settings.NoPortProbes },
+			func(d *cluster.Definition, v bool) { d.Settings.NoPortProbes = !v }))
 	c := Class{Name: "cluster", Aliases: []string{"cl"}, Singleton: true, Doc: "the cluster itself"}
 	c.names = func(d *cluster.Definition) []string {
 		if d.Name == "" {

@@ -94,6 +94,7 @@ func controllerClass() Class {
 			func(a *cluster.ApplicationController) bool { return a.Promotable }, func(a *cluster.ApplicationController, v bool) { a.Promotable = v }),
 		text(Attribute{Name: "COPY_METHOD", Doc: "the program that checks and repairs a promotable application's copy, or none; default: the shipped one"},
 			func(a *cluster.ApplicationController) *string { return &a.CopyMethod }),
+		configPaths(),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)
@@ -109,6 +110,27 @@ func controllerClass() Class {
 		}
 	}
 	return c
+}
+
+// configPaths binds CONFIG, and drops the slash that a shell's completion leaves at the end of a directory.
+func configPaths() field[cluster.ApplicationController] {
+	f := paths(Attribute{Name: "CONFIG",
+		Doc: "more configuration files that every standby must have as the holder has them: " +
+			"absolute paths of files or directories"},
+		nil, func(a *cluster.ApplicationController) *[]string { return &a.Config })
+	write := f.write
+	f.write = func(d *cluster.Definition, a *cluster.ApplicationController, v string) error {
+		if err := write(d, a, v); err != nil {
+			return err
+		}
+		for i, p := range a.Config {
+			if trimmed := strings.TrimRight(p, "/"); trimmed != "" {
+				a.Config[i] = trimmed
+			}
+		}
+		return nil
+	}
+	return f
 }
 
 func monitorClass() Class {

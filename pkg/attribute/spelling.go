@@ -22,6 +22,7 @@ var otherSpelling = map[string]string{
 	"cluster.take_disks":                "LOST_SERVER",
 	"cluster.no_daily_verification":     "DAILY_VERIFICATION",
 	"cluster.no_repository_replacement": "REPOSITORY_AUTO_REPLACE",
+	"cluster.no_port_probes":            "PORT_PROBES",
 }
 
 // Spelled finds the attribute for a key of the cluster file, ignoring case: start_script, START_SCRIPT. It returns nil

@@ -30,7 +30,7 @@ func (d *Definition) Clone() *Definition {
 	c.RawDisks, c.MirroredDisks = slices.Clone(d.RawDisks), slices.Clone(d.MirroredDisks)
 	c.NFSExports = cloneEach(d.NFSExports, func(n *NFSExport) { n.Clients = slices.Clone(n.Clients) })
 	c.ApplicationControllers = cloneEach(d.ApplicationControllers, func(a *ApplicationController) {
-		a.Params = cloneMap(a.Params)
+		a.Params, a.Config = cloneMap(a.Params), slices.Clone(a.Config)
 		a.StartArgs, a.StopArgs, a.Monitors = slices.Clone(a.StartArgs), slices.Clone(a.StopArgs), slices.Clone(a.Monitors)
 	})
 	c.ApplicationMonitors = cloneEach(d.ApplicationMonitors, func(m *ApplicationMonitor) {

@@ -186,6 +186,9 @@ type ApplicationController struct {
 	// CopyMethod is the program that checks and repairs a promotable application's copy. The default is the shipped one;
 	// see also NoCopyMethod.
 	CopyMethod string `json:"copy_method,omitempty"`
+	// Config lists more configuration files and directories that every standby must have as the holder has them. It is
+	// no part of ApplicationKey, so a change restarts nothing.
+	Config []string `json:"config,omitempty"`
 }
 
 // An ApplicationMonitor watches an application.
@@ -367,6 +370,9 @@ type Settings struct {
 	ReleaseOrder     []string `json:"release_order,omitempty"`
 	// Tolerance is how long a node's silence is tolerated. 0 means the profile's value; see ToleranceOrDefault.
 	Tolerance time.Duration `json:"tolerance,omitempty"`
+	// NoPortProbes stops members from sending a SYN to the ports on which a group listens. They do so to see that no
+	// firewall closes them.
+	NoPortProbes bool `json:"no_port_probes,omitempty"`
 }
 
 // A Repository is a repository volume: a file on a file system that all nodes share, or a raw device that all of them

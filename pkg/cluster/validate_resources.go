@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // systemDirectories must not be mounted over, because that would hide files that the machine or Holdfast needs. Their
@@ -198,6 +199,32 @@ func (v resourceRules) controllers() {
 			}
 		}
 		v.distinct(p+".monitors", a.Monitors)
+		v.configPaths(p+".config", a.Config)
+	}
+}
+
+// maxConfigPaths bounds what the nodes read and compare for one application.
+const maxConfigPaths = 64
+
+func (v resourceRules) configPaths(p string, paths []string) {
+	const want = "the absolute path of a file or directory, for example /etc/app"
+	if len(paths) > maxConfigPaths {
+		v.add(p, fmt.Sprintf("at most %d; name their directories", maxConfigPaths), "the list has %d paths", len(paths))
+		return
+	}
+	v.distinct(p, paths)
+	for i, path := range paths {
+		switch at := fmt.Sprintf("%s[%d]", p, i); {
+		case path == "": // distinct has reported it
+		case !strings.HasPrefix(path, "/"):
+			v.add(at, want, "the path %q is not absolute", path)
+		case path == "/":
+			v.add(at, want, "the root directory is not the configuration of one application")
+		case strings.ContainsFunc(path, unicode.IsControl):
+			v.add(at, want, "the path %q has control characters", path)
+		default:
+			v.absolute(at, path)
+		}
 	}
 }
 

@@ -21,6 +21,7 @@ func TestOldestSufficientFormatIsUsed(t *testing.T) {
 	}{
 		"nothing new":  {func(*cluster.Definition) {}, 1},
 		"taking disks": {func(d *cluster.Definition) { d.Settings.TakeDisks = true }, 11},
+		"no probes":    {func(d *cluster.Definition) { d.Settings.NoPortProbes = true }, 11},
 		"a method":     {func(d *cluster.Definition) { d.Methods = []cluster.Method{{Name: "m", File: "/m"}} }, 2},
 		"a waiver":     {func(d *cluster.Definition) { d.Waivers = []cluster.Waiver{{Name: "w", Check: "V1801", Reason: "r"}} }, 2},
 		"staging":      {func(d *cluster.Definition) { d.Settings.Changes = cluster.ChangesStaged }, 2},
@@ -29,6 +30,9 @@ func TestOldestSufficientFormatIsUsed(t *testing.T) {
 			d.ApplicationControllers = []cluster.ApplicationController{{Name: "a", StartScript: "/a", StopScript: "/b"}}
 			d.ResourceGroups = []cluster.ResourceGroup{{Name: "g", Nodes: []string{"a"}, Applications: []string{"a"}, RecoveryMethod: cluster.RecoverInParallel}}
 		}, 1},
+		"configuration files": {func(d *cluster.Definition) {
+			d.ApplicationControllers = []cluster.ApplicationController{{Name: "a", Config: []string{"/etc/a"}}}
+		}, 11},
 		"an agent": {func(d *cluster.Definition) {
 			d.ApplicationControllers = []cluster.ApplicationController{{Name: "a", Agent: "ocf:heartbeat:Dummy"}}
 		}, 2},

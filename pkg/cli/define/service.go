@@ -46,6 +46,8 @@ var serviceAttrs = []grammar.Argument{
 	{"CHECK", "name,...|command", "short form: processes that must run on a node, or a program that must exit with 0 there, for the group " +
 		"to run there. It is for something that runs on all nodes by itself, such as haproxy"},
 	{"PROMOTABLE", "true|false", "short form: AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
+	{"CONFIG", "path,...", "short form: more configuration files or directories that every standby must have as the " +
+		"holder has them"},
 }
 
 // serviceNeeds lists for each word the words that it cannot do without.
@@ -151,6 +153,9 @@ func (v *service) checkWords(what string) error {
 	}
 	if w["MONITOR"] != "" && w["AGENT"]+w["START"]+w["STOP"] == "" {
 		missing = append(missing, "MONITOR needs an application: AGENT, or START and STOP. For a program that runs on all nodes by itself, use CHECK")
+	}
+	if w["CONFIG"] != "" && w["AGENT"]+w["START"]+w["STOP"] == "" {
+		missing = append(missing, "CONFIG needs an application: AGENT, or START and STOP")
 	}
 	if !slices.ContainsFunc(serviceParts, func(n string) bool { return w[n] != "" }) && len(missing) == 0 {
 		missing = append(missing, "the short form needs one of "+strings.Join(serviceParts, ", "))

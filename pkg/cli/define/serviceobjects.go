@@ -174,7 +174,7 @@ func (v *service) addApplication(d *cluster.Definition) error {
 		return nil
 	}
 	if err := v.create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "PROMOTABLE", w["PROMOTABLE"],
-		"STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"]); err != nil {
+		"STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"], "CONFIG", w["CONFIG"]); err != nil {
 		return err
 	}
 	g := d.Group(v.group)

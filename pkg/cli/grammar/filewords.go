@@ -15,6 +15,7 @@ var fileValues = map[string]func(string) string{
 	"service_ip.no_connection_reset":    opposite,
 	"cluster.no_daily_verification":     opposite,
 	"cluster.no_repository_replacement": opposite,
+	"cluster.no_port_probes":            opposite,
 	"resource_group.all_file_systems": func(v string) string {
 		if opposite(v) == "no" {
 			return "ALL"

@@ -29,7 +29,7 @@ type liveAttribute struct {
 // of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
 // definition, if the class has a list.
 var Appended = map[string][]string{
-	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER"},
+	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES"},
 	"resource_group": {"COPIES"},
 }
 

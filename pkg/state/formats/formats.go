@@ -16,6 +16,9 @@ func OfDefinition(d *cluster.Definition) int {
 	if d.Settings.TakeDisks {
 		return 11 // an older daemon would clear the reservations that keep a lost node from the disks
 	}
+	if d.Settings.NoPortProbes || slices.ContainsFunc(d.ApplicationControllers, namesConfig) {
+		return 11 // an older daemon does not know the keys
+	}
 	if len(d.Conditions) > 0 || slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return len(x.Apart) > 0 }) {
 		return 10 // an older leader would place groups without regard to them
 	}
@@ -152,6 +155,8 @@ func OfDefinition(d *cluster.Definition) int {
 	}
 	return 1
 }
+
+func namesConfig(a cluster.ApplicationController) bool { return len(a.Config) > 0 }
 
 // hasGreatGrandchild reports whether a chain of parents and children has more than three groups. The middle link of
 // such a chain has a parent that is also a child, and a child that is also a parent.
