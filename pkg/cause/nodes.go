@@ -32,6 +32,13 @@ var (
 		Why:     "LOST_SERVER=take_disks counts only after a trial on a spare disk has passed",
 		Advice:  "If the last trial has failed, repair the cause first. The trial erases the spare disk; see", Command: "clmgr help qualify cluster"})
 
+	DisksUnsupported = declare(Kind{Code: "disks_unsupported", Severity: Warning, Class: "node",
+		Meaning: "LOST_SERVER=take_disks works only on AIX. On Linux, a fence device with STORAGE=yes takes disks away.",
+		What:    "LOST_SERVER=take_disks has no effect on {object}",
+		Why:     "it works only on AIX",
+		Advice:  "To take disks away on Linux, add a fence device with STORAGE=yes. To remove the setting",
+		Command: "clmgr modify cluster LOST_SERVER=wait"})
+
 	DisksNotTakeable = declare(Kind{Code: "disks_not_takeable", Severity: Warning, Class: "resource_group",
 		Meaning: "LOST_SERVER=take_disks needs every disk of a group to be reserved by its holder, and to answer the node that would take it.",
 		What:    "if its server is lost, group {object} waits for you",

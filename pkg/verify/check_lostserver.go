@@ -26,6 +26,15 @@ func checkServerLoss(in *Input, h *hits) {
 	})
 }
 
+// checkTakesDisks finds nodes on which LOST_SERVER=take_disks does nothing.
+func checkTakesDisks(in *Input, h *hits) {
+	in.each(nil, func(n *cluster.Node, f *Facts) {
+		if in.Definition.Settings.TakeDisks && f.System.OS == "linux" && !n.Witness {
+			h.add(n.Name, "node "+n.Name, "LOST_SERVER=take_disks has no effect, because the node runs Linux")
+		}
+	})
+}
+
 // waitingGroups says which groups of a lost node wait for the operator, or returns "" if none does. Whether the disks
 // of the others can be taken is watched all the time, and shown by clmgr check.
 func waitingGroups(d *cluster.Definition, node string) string {

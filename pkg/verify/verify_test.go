@@ -388,6 +388,7 @@ var plants = map[string]plant{
 		d.FenceDevices[0].Agent = "/opt/holdfast/sbin/fence_hmc"
 		n.Deadman.Class = "process"
 	}},
+	"V2022": {"n2", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) { d.Settings.TakeDisks = true }},
 	"V2013": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Deadman.TakenOver = true }},
 	"V2014": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Deadman.WorstMargin = time.Millisecond

@@ -57,8 +57,18 @@ func (fe *Fencing) watchDisks(ctx context.Context) {
 		if untried {
 			shown = append(shown, concern.Of(cause.DisksUntried.About(fe.Name())))
 		}
+		if fe.ignoresSetting(view) {
+			shown = append(shown, concern.Of(cause.DisksUnsupported.About(fe.Name())))
+		}
 		fe.Concerns.Raise("disks", shown)
 	}
+}
+
+// ignoresSetting reports whether the definition counts on taking disks, which this system cannot do. A witness takes
+// none, so it may run Linux beside nodes with AIX.
+func (fe *Fencing) ignoresSetting(view *state.State) bool {
+	d := view.Definition
+	return d != nil && d.Settings.TakeDisks && fe.needs.Disks == nil && !d.IsWitness(fe.Name())
 }
 
 // holdings lists the groups whose disks this node may have to take. untried means that it lacks the trial for that.
