@@ -66,6 +66,9 @@ var (
 	VotesBridged = QuorumRisk.variant(Kind{
 		What:   "if {voter} fails, the cluster stops, because the other votes reach each other only through it",
 		Advice: "Repair the paths that the verification names", Command: "clmgr verify cluster"})
+	VolumeBridged = QuorumRisk.variant(Kind{
+		What:   "if {voter} fails, the cluster stops, because {other} cannot use the repository volume {volume}",
+		Advice: "Let {other} read and write {device}. Then run there", Command: "clmgr query repository {volume}"})
 	NoThirdVote = QuorumRisk.variant(Kind{What: "two nodes have no repository volume: {choices}",
 		Advice: "For a new cluster, give clmgr add cluster WITNESS=HOST or REPOSITORIES=PATH; in a cluster file, use witness: true or " +
 			"repositories", Command: "clmgr add repository"})
@@ -91,6 +94,16 @@ var (
 		Command: "clmgr query repository {volume}"})
 	VolumeSilentWithSpare = VolumeSilent.variant(Kind{
 		Advice: "Its backup {spare} takes its place when no node could use it for {patience}; sooner", Command: "clmgr replace repository"})
+
+	VolumeUnreached = declare(Kind{Code: "volume_unreached", Severity: Warning, Class: "node", Quiet: true,
+		Meaning: "A node has not read and written the repository volume lately, so it could not use the volume's vote alone.",
+		What:    "{object} cannot use the repository volume {volume}",
+		Advice:  "Let {object} read and write {device}. Then run there", Command: "clmgr query repository {volume}"})
+
+	VoteAwaited = declare(Kind{Code: "vote_awaited", Severity: Info, Class: "node", Quiet: true,
+		Meaning: "A node has not shown yet that it reaches another vote itself. That is normal for some seconds after a start.",
+		What:    "waiting for {object} to reach {vote}",
+		Advice:  "Wait a few seconds, then check again", Command: "clmgr check"})
 
 	SpareUnusable = declare(Kind{Code: "backup_unusable", Severity: Warning, Class: "repository",
 		Meaning: "A spare repository volume could not replace the one in use.",

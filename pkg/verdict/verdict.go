@@ -149,7 +149,7 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 		}
 		return nil
 	}
-	if p := first(cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code); p != nil {
+	if p := first(cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code, cause.VoteAwaited.Code); p != nil {
 		return InProgress, p.What + "; " + numbers(st)
 	}
 	if st.Cluster.State == api.ClusterUnstable {

@@ -15,6 +15,9 @@ import (
 // node. Dropping them at once would show "All is well" after every restart, until the first check has run.
 const inheritFor = 30 * time.Second
 
+// informsFormat is the first state format whose daemons can show a concern as information. Older ones would warn.
+const informsFormat = 11
+
 // Concerns keeps the log up to date with the failures that the parts of this daemon know of.
 type Concerns struct {
 	m *Member
@@ -105,6 +108,9 @@ func (c *Concerns) wanted(view *state.State, now lease.Instant) map[source][]con
 	defer c.mu.Unlock()
 	for s, l := range c.lists {
 		out[s] = l.concerns
+		if slices.ContainsFunc(l.concerns, concern.Concern.Informs) && len(view.BehindFormat(informsFormat)) > 0 {
+			out[s] = slices.DeleteFunc(slices.Clone(l.concerns), concern.Concern.Informs)
+		}
 	}
 	return out
 }

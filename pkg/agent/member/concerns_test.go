@@ -113,3 +113,15 @@ func TestConcernsFromEarlierBootAreRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestOlderDaemonGetsNoConcernThatOnlyInforms(t *testing.T) {
+	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
+		c.Member("n1").Concerns.Raise("volume", append([]concern.Concern{{Code: "vote_awaited"}}, overdue...))
+		pass()
+		wantShown(t, c, "n2", "n1/backup_overdue", "n1/vote_awaited")
+		c.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "older", Replaces: 1, AllStopped: true, Format: 10}})
+		pass()
+		wantShown(t, c, "n2", "n1/backup_overdue")
+		wantShown(t, c, "n1", "n1/backup_overdue", "n1/vote_awaited")
+	})
+}

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	source = "paths"
+	source, awaitedSource = "paths", "paths-awaited"
 
 	// A working path is tried every five seconds, and less often in a large cluster, which has many.
 	shortestPause, pausePerPath = 5 * time.Second, 500 * time.Millisecond
@@ -42,6 +42,7 @@ type Watch struct {
 
 	failing map[path]time.Time // since when; only Keep uses it
 	slow    map[path]slowness  // likewise
+	reached map[string]bool    // the members that this daemon has connected to; likewise
 }
 
 // slowness describes a path whose round trip makes leases late.
@@ -56,6 +57,7 @@ type path struct{ node, network, address string }
 // Keep tries the paths until the context ends.
 func (w *Watch) Keep(ctx context.Context) {
 	var next time.Time
+	w.reached = map[string]bool{}
 	for sleep.For(ctx, retry) == nil {
 		if w.Leader() == "" { // the log may be wrong about who is alive
 			continue
@@ -67,6 +69,7 @@ func (w *Watch) Keep(ctx context.Context) {
 		}
 		w.try(ctx, due)
 		w.Concerns.Raise(source, append(w.concerns(all), w.slowConcerns(all)...))
+		w.Concerns.Raise(awaitedSource, w.awaited(all))
 	}
 }
 
@@ -114,6 +117,7 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 	failing := map[path]time.Time{}
 	for i, p := range paths {
 		if !failed[i] {
+			w.reached[p.node] = true
 			continue
 		}
 		if failing[p] = w.failing[p]; failing[p].IsZero() {
@@ -121,6 +125,21 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 		}
 	}
 	w.failing = failing
+}
+
+func (w *Watch) patience() time.Duration { return lease.Allow(patience, 2, w.SlowestRoundTrip()) }
+
+// awaited lists the members that this daemon has never connected to. It is too early for a warning, but nothing shows
+// that this node would get their votes.
+func (w *Watch) awaited(all []path) (list []concern.Concern) {
+	for _, p := range all {
+		c := concern.Of(cause.VoteAwaited.About(w.Name()).With("vote", p.node))
+		since := w.failing[p]
+		if !w.reached[p.node] && !since.IsZero() && time.Since(since) < w.patience() && !slices.Contains(list, c) {
+			list = append(list, c)
+		}
+	}
+	return list
 }
 
 // measure makes the links measure the round trip to a node, so that the next try can tell slow from cut.
@@ -174,7 +193,7 @@ func (w *Watch) concerns(all []path) (list []concern.Concern) {
 		for _, p := range all {
 			switch since := w.failing[p]; {
 			case p.node != node:
-			case since.IsZero() || time.Since(since) < lease.Allow(patience, 2, w.SlowestRoundTrip()):
+			case since.IsZero() || time.Since(since) < w.patience():
 				kind = cause.PathDown
 			default:
 				broken = append(broken, fmt.Sprintf("%s (network %s)", p.address, p.network))

@@ -28,7 +28,9 @@ func problems(list []concern.Raised, self string) []api.Problem {
 		if c.Critical {
 			p.Severity = api.SeverityError
 		}
-		if !strings.Contains(p.What, c.Node) { // it is read on other nodes too
+		if c.Informs() {
+			p.Severity = api.SeverityInfo
+		} else if !strings.Contains(p.What, c.Node) { // it is read on other nodes too
 			p.What += " (reported by " + c.Node + ")"
 		}
 		out = append(out, p)

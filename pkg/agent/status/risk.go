@@ -36,6 +36,9 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (c cause.Cause) {
 	}
 	repo, server, alone := d.Repository(), member.RepositoryServer(d), bd.onlyVoter()
 	switch spares := d.SpareRepositories(); {
+	case q.Bridge != "" && bd.volumeAnswers(view):
+		_, lack := volumeBridge(view, bd.Concerns.All(view), &q)
+		c, alone = c.OfKind(cause.VolumeBridged).With("other", lack.Object).Because(lack.Why), q.Bridge
 	case q.Bridge != "":
 		return c.OfKind(cause.VotesBridged).With("voter", q.Bridge)
 	case len(d.Nodes) != 2 || len(d.ServingNodes()) != 2:
@@ -76,10 +79,16 @@ func riskText(c cause.Cause) string {
 }
 
 // bridge returns the member whose failure would leave enough votes, but no path between them. A repository volume that
-// votes needs no network.
+// votes needs no network, but a node that can use it.
 func (bd *Board) bridge(view *state.State, q *api.Quorum) string {
 	voters := member.VotersOf(bd.Servers())
-	if q.Spare() <= 0 || slices.ContainsFunc(voters, member.IsRepository) {
+	switch {
+	case q.Spare() <= 0:
+		return ""
+	case bd.volumeAnswers(view):
+		node, _ := volumeBridge(view, bd.Concerns.All(view), q)
+		return node
+	case slices.ContainsFunc(voters, member.IsRepository):
 		return ""
 	}
 	nodes := make([]string, len(voters))

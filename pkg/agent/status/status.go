@@ -51,7 +51,7 @@ func (bd *Board) Status() api.Status {
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
-		broken, concerns := paths.Separate(view, bd.Concerns.All(view))
+		broken, concerns := paths.Separate(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
 		s.Concerns = problems(append(broken.Merged(), concerns...), bd.Name())
 		unwatched(&s)
 		bd.takeovers(&s, view, concerns)

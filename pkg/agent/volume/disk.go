@@ -273,6 +273,7 @@ type diskState struct {
 	lastNet atomic.Int64
 	named   atomic.Int64           // what NamedLease returns
 	trouble atomic.Pointer[string] // why the volume is unusable; nil if it is usable or there is none
+	contact contact
 
 	mu         sync.Mutex
 	beats      map[string]diskBeat
@@ -352,6 +353,7 @@ func (vo *Volume) keepDisk(ctx context.Context) {
 			pause = diskRetry
 		} else {
 			vo.Log().Info("the repository volume is open for heartbeats and messages", "device", want.Device, "volume", want.UUID)
+			vo.disk.contact.opened(want.UUID)
 			d := newDisk(vol, vo.Name(), vo.needs.Clock, vo.disk.out, vo.diskHooks(ctx))
 			if err := vo.useDisk(ctx, d, want.UUID, func(err error) {
 				if err != nil {
@@ -456,12 +458,19 @@ func (vo *Volume) closeDisk(vol *repository.Volume) {
 func (vo *Volume) diskHooks(ctx context.Context) diskHooks {
 	return diskHooks{beat: vo.ownBeat, pace: vo.diskPace, seen: vo.sawBeat,
 		wrote: func(b repository.Beat, err error) {
+			if err == nil {
+				vo.disk.contact.didWrite(vo.Now())
+			}
 			if vo.disk.name(b.Lease, err) {
 				vo.OnLoop(func() {})
 			}
 		},
 		letter: func(from string, l repository.Letter) { vo.gotLetter(ctx, from, l) },
-		glass:  vo.SawGlass, read: vo.WasRead}
+		glass:  vo.SawGlass,
+		read: func() {
+			vo.disk.contact.didRead(vo.Now())
+			vo.WasRead()
+		}}
 }
 
 // ownBeat returns this node's heartbeat. There is none while the loop makes no progress, because a hanging daemon must

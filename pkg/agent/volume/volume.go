@@ -151,6 +151,7 @@ func New(own *member.Member, needs Needs) *Volume {
 func (vo *Volume) Start(ctx context.Context) {
 	vo.Go(func(context.Context) { vo.keepVoter(ctx) })
 	vo.Go(func(context.Context) { vo.keepDisk(ctx) })
+	vo.Go(func(context.Context) { vo.watchReach(ctx) })
 }
 
 // Close gives the voter to another node. No heartbeat is written after it.

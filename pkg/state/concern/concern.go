@@ -52,6 +52,12 @@ func (c Concern) Is(other Concern) bool {
 	return c.Code == other.Code && c.Class == other.Class && c.Object == other.Object && c.Group == other.Group
 }
 
+// Informs reports whether it only tells of something under way, and so is no alarm.
+func (c Concern) Informs() bool {
+	k := cause.Find(c.Code)
+	return k != nil && k.Severity == cause.Info
+}
+
 // Sentence describes the failure and its cause.
 func (c Concern) Sentence() string {
 	if c.Why == "" {
