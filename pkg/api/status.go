@@ -234,6 +234,8 @@ type FenceDevice struct {
 	Storage  bool      `json:"storage,omitempty"` // it blocks access to disks instead of switching power
 	// FalseOff means that the device is down because it has reported a running node as off.
 	FalseOff bool `json:"false_off,omitempty"`
+	// OffFailed means that the device is down because it could not switch a node off, although it answers.
+	OffFailed bool `json:"off_failed,omitempty"`
 }
 
 // The values of FenceDevice.State.
@@ -472,6 +474,9 @@ type Instance struct {
 	// Secondary is the state of the group's standby on this node: ONLINE, ACQUIRING or ERROR. State is OFFLINE then,
 	// because a standby holds nothing.
 	Secondary string `json:"secondary,omitempty"`
+	// Observed is set if a suspended or UNMANAGED group does not run here although State says so (OFFLINE), or may have
+	// stopped (UNKNOWN). Reason says why.
+	Observed string `json:"observed,omitempty"`
 }
 
 // An InstanceChange is a resource that was added to or removed from a running group.
