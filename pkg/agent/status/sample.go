@@ -1,6 +1,8 @@
 package status
 
 import (
+	"cmp"
+
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -50,7 +52,7 @@ func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
 	for i := range shown.Groups {
 		g := &shown.Groups[i]
 		for _, in := range g.Instances {
-			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: in.State})
+			out.Groups = append(out.Groups, metrics.Group{Name: g.Name, Node: in.Node, State: cmp.Or(in.Observed, in.State)})
 			if c := g.Copies.On(in.Node); c != nil {
 				out.Copies = append(out.Copies, metrics.Copy{Group: g.Name, Node: in.Node, State: c.State, Standby: c.Standby})
 			}
