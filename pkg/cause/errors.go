@@ -3,6 +3,7 @@ package cause
 // Errors that one of our processes sends to another, which acts on their kind.
 var (
 	FalseOff       = declare(Kind{Code: "false_off", What: "it reports node {object} as off, but that node answers: correct PLUGS"})
+	OffFailed      = declare(Kind{Code: "off_failed", What: "it answers, but could not switch node {object} off"})
 	VolumeLocked   = declare(Kind{Code: "volume_locked", What: "another process of this machine uses the repository volume in this role"})
 	NoPreview      = declare(Kind{Code: "no_preview", What: "there is no preview of the operation {object}"})
 	NoStore        = declare(Kind{Code: "no_store", What: "this is not a store, or its file system is not mounted"})

@@ -47,6 +47,11 @@ var (
 		What:    "the rolling update has failed",
 		Advice:  "Repair the cause and run clmgr start update, or give it up with clmgr stop update", Command: "clmgr query update"})
 
+	UpdateRunning = declare(Kind{Code: "update_running", Severity: Info, Class: "update", Quiet: true,
+		Meaning: "A rolling update is under way. It stops one node after another, and moves their groups.",
+		What:    "a rolling update is under way{where}",
+		Advice:  "Wait until it has finished. To see how far it is", Command: "clmgr query update"})
+
 	UpdateStuck = declare(Kind{Code: "update_stuck", Severity: Warning, Class: "update",
 		Meaning: "A rolling update has made no progress for a long time.",
 		Remedy:  "Run clmgr query update to see what it waits for.",

@@ -71,6 +71,17 @@ var (
 		Advice:  "Let the cluster manage it again after the maintenance", Command: "clmgr manage resource_group {object}"})
 	HolderUnmanaged = GroupUnmanaged.variant(Kind{Advice: GroupUnmanaged.Advice, Command: "clmgr online node {holder}"})
 
+	GroupNotRunning = declare(Kind{Code: "group_not_running", Severity: Warning, Class: "resource_group",
+		Meaning: "A suspended or unmanaged group has stopped, or may have. It is an error if its node is certainly down.",
+		Remedy:  "After the maintenance, give the group back to the cluster with the command that clmgr check shows.",
+		What:    "{object} does not run on {holder}, and the cluster does not start it while it is {how}",
+		Advice:  "Give it back to the cluster after the maintenance", Command: "{command}"})
+	GroupPerhapsNotRunning = GroupNotRunning.variant(Kind{
+		What: "it is not known whether {object} still runs on {holder}, where it was left {how}"})
+	GroupDownWithNode = GroupNotRunning.variant(Kind{Severity: Error,
+		Advice:  "To start it on another node, run clmgr online resource_group {object}. Or start {holder} again, and then run",
+		Command: "{command}"})
+
 	ChangeFailed = declare(Kind{Code: "change_failed", Severity: Error, Class: "resource_group",
 		Meaning: "A change could not be applied to a running group. A part of the group may be stopped and unwatched.",
 		What:    "a change of {object} failed on {node}",

@@ -142,11 +142,20 @@ var (
 		Why:     "a round trip from {node} takes {times}",
 		Advice:  "Look for traffic that fills the link, such as a backup. To measure all paths", Command: "clmgr verify cluster"})
 
+	GossipBlocked = declare(Kind{Code: "gossip_blocked", Severity: Warning, Class: "node",
+		Meaning: "Two members are connected by TCP, but the UDP packets of one do not reach the other.",
+		What:    "{node} gets no UDP heartbeats from {object} on network {networks}",
+		Why:     "TCP works between them, so a firewall probably drops UDP port {port}",
+		Advice:  "Open TCP and UDP port {port} between {node} and {object}, in both directions. Then check again", Command: "clmgr check"})
+
 	FenceDown = declare(Kind{Code: "fence_down", Severity: Warning, Class: "fence_device",
-		Meaning: "A fence device has failed its regular check, or has reported a running node as off.",
+		Meaning: "A fence device has failed its regular check or its last order to switch off, or has reported a running node as off.",
 		What:    "the fence device {object} does not answer",
 		Advice:  "Repair it soon, because the cluster could not switch off a failed node", Command: "clmgr query fence_device {object}"})
-	FenceFalseOff = FenceDown.variant(Kind{What: "the fence device {object} has reported a running node as off"})
+	FenceFalseOff  = FenceDown.variant(Kind{What: "the fence device {object} has reported a running node as off"})
+	FenceOffFailed = FenceDown.variant(Kind{What: "the fence device {object} answers, but could not switch a node off",
+		Advice: "Repair it, and check that its user may switch the power. This warning ends when it has switched a node off, or " +
+			"when you change it with clmgr modify fence_device", Command: "clmgr query fence_device {object}"})
 
 	FenceShared = declare(Kind{Code: "fence_shared", Severity: Warning, Class: "fence_device",
 		Meaning: "A fence device would switch the same outlet or machine for two nodes.",

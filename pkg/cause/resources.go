@@ -21,6 +21,15 @@ var (
 	DownUnnoticed = NoProcessWatched.variant(Kind{Severity: Error,
 		What: "application {object} counts as running on {node}, but its service is down"})
 
+	ApplicationGone = declare(Kind{Code: "application_gone", Severity: Warning, Class: "application_controller", Quiet: true,
+		Meaning: "The unit, subsystem or monitored process of a suspended or unmanaged group does not run. See group_not_running.",
+		What:    "the application {object} does not run on {node}",
+		Advice:  "Give {group} back to the cluster after the maintenance. To see its state", Command: "clmgr explain {group}"})
+	ApplicationUnseen = declare(Kind{Code: "application_unseen", Severity: Warning, Class: "application_controller", Quiet: true,
+		Meaning: "The processes that the cluster started for a suspended or unmanaged group have ended. See group_not_running.",
+		What:    "the processes that the cluster started for the application {object} on {node} have ended",
+		Advice:  ApplicationGone.Advice, Command: ApplicationGone.Command})
+
 	ResourceLost = declare(Kind{Code: "resource_lost", Severity: Warning, Class: "resource_group", Quiet: true,
 		Meaning: "An address, a file system or another resource of a running group is gone or degraded.",
 		What:    "{resource} is {state} on {node}",

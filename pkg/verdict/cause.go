@@ -87,6 +87,9 @@ func followsFromNode(st *api.Status, node string, p *api.Problem) bool {
 	switch n, r := st.Node(node), st.Cluster.Repository; p.Code {
 	case cause.GroupUnknown.Code:
 		return p.Node == node
+	case cause.GroupNotRunning.Code:
+		g := st.Group(p.Object)
+		return g != nil && g.On(node) != nil && g.On(node).Observed != ""
 	case cause.ClusterStopped.Code:
 		return p.Severity == api.SeverityError && n != nil && !n.Witness
 	case cause.NoLeader.Code:

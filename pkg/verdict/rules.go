@@ -24,7 +24,8 @@ const (
 // rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []func(*judge){
 	notConfigured, cutOff, starting, witnessAlone, noQuorum, stale, noLeader, clusterStopped,
-	groupError, groupUnknown, changeFailed, groupRecovering, groupMoving, groupOffline, groupLacksData, groupBarred, groupNowhere,
+	groupError, groupUnknown, changeFailed, groupLeft, groupRecovering, groupMoving,
+	groupOffline, groupLacksData, groupBarred, groupNowhere,
 	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
 	nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
 	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby, unsynced,
@@ -423,6 +424,8 @@ func fenceDown(j *judge) {
 			kind := cause.FenceDown
 			if f.FalseOff {
 				kind = cause.FenceFalseOff
+			} else if f.OffFailed {
+				kind = cause.FenceOffFailed
 			}
 			p := j.add(kind.About(f.Name).Because(f.Sentence))
 			if !f.Since.IsZero() {

@@ -125,6 +125,10 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 	case n > 1:
 		more = fmt.Sprintf(" (and %d more problems)", n)
 	}
+	// An update causes warnings, such as a missing standby, which nobody should set out to repair.
+	if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Code == cause.UpdateRunning.Code }); k >= 0 {
+		more += "; " + v.Problems[k].What
+	}
 	switch v.Severity {
 	case api.SeverityUnknown:
 		return NotKnown, first + more
@@ -149,7 +153,8 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 		}
 		return nil
 	}
-	if p := first(cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code, cause.VoteAwaited.Code); p != nil {
+	if p := first(cause.UpdateRunning.Code, cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code,
+		cause.VoteAwaited.Code); p != nil {
 		return InProgress, p.What + "; " + numbers(st)
 	}
 	if st.Cluster.State == api.ClusterUnstable {
@@ -201,13 +206,18 @@ func Count(st *api.Status) Numbers {
 
 // serves reports whether the group runs somewhere.
 func serves(g *api.Group) bool {
-	return slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State == api.GroupOnline || i.State == api.GroupUnmanaged })
+	return slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+		return (i.State == api.GroupOnline || i.State == api.GroupUnmanaged) && i.Observed == ""
+	})
 }
 
 func serving(st *api.Status) bool {
 	n := Count(st)
-	// Nothing monitors a suspended group, so nobody knows whether its service runs.
-	unknown := slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Suspended && g.Wanted != api.GroupOffline })
+	// Nothing monitors a suspended or unmanaged group, so nobody knows whether its service runs.
+	unknown := slices.ContainsFunc(st.Groups, func(g api.Group) bool {
+		return g.Suspended && g.Wanted != api.GroupOffline ||
+			slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State == api.GroupUnmanaged })
+	})
 	return n.Online > 0 && n.Online == n.Groups && !unknown
 }
 

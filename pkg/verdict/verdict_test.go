@@ -41,6 +41,9 @@ type scenario struct {
 	command  string // of the first problem
 }
 
+var updating = api.Problem{Code: "update_running", Severity: api.SeverityInfo, Class: "update", What: "an update runs",
+	Advice: "Wait", Command: "clmgr query update"}
+
 var scenarios = []scenario{
 	{"healthy", func(*api.Status) {}, api.SeverityOK, "", "All is well: 2 of 2 groups online, 3 of 3 nodes up, one more failure is survived", ""},
 	{"no cluster", func(st *api.Status) { *st = api.Status{Cluster: api.Cluster{State: api.ClusterNotConfigured}} }, api.SeverityUnknown, "not_configured",
@@ -144,6 +147,23 @@ var scenarios = []scenario{
 		st.Nodes[0].State = api.NodeUnmanaged
 	}, api.SeverityWarning,
 		"group_unmanaged", "runs unmanaged on node1", "clmgr online node node1"},
+	{"unmanaged on a node that is off", func(st *api.Status) {
+		st.Groups[0].Instances[0].State, st.Groups[0].Instances[0].Observed = api.GroupUnmanaged, api.GroupOffline
+		st.Nodes[0].State = api.NodeDead
+	}, api.SeverityError, "group_not_running", "Problem: app_rg does not run on node1", "clmgr online node node1"},
+	{"unmanaged without a daemon", func(st *api.Status) {
+		st.Groups[0].Instances[0].State, st.Groups[0].Instances[0].Observed = api.GroupUnmanaged, api.Unknown
+		st.Nodes[0].State = api.NodeDead
+	}, api.SeverityWarning, "group_not_running", "Warning: it is not known whether app_rg still runs", "clmgr online node node1"},
+	{"suspended and stopped", func(st *api.Status) {
+		st.Groups[0].Suspended, st.Groups[0].Instances[0].Observed = true, api.GroupOffline
+	}, api.SeverityWarning, "group_not_running", "Warning: app_rg does not run on node1", "clmgr resume resource_group app_rg"},
+	{"off has failed", func(st *api.Status) { st.Fences[0].State, st.Fences[0].OffFailed = api.FenceDown, true },
+		api.SeverityWarning, "fence_down", "ipmi answers, but could not switch", "clmgr query fence_device ipmi"},
+	{"update", func(st *api.Status) { st.Concerns = []api.Problem{updating} }, api.SeverityOK, "update_running",
+		"In progress: an update runs", "clmgr query update"},
+	{"warning during an update", func(st *api.Status) { st.Concerns, st.Nodes[2].State = []api.Problem{updating}, api.NodeDead },
+		api.SeverityWarning, "node_down", "node3 is down; an update runs", "clmgr query node node3"},
 	{"quarantine", func(st *api.Status) { st.Nodes[2].State = api.NodeQuarantined }, api.SeverityWarning, "node_quarantined", "node3 is in quarantine", "clmgr clear node node3"},
 	{"node down", func(st *api.Status) { st.Nodes[2].State, st.Cluster.Quorum.Alive = api.NodeDead, 2 }, api.SeverityWarning, "node_down",
 		"Services run, with a warning: node3 is down (and 1 more problem)", "clmgr query node node3"},
