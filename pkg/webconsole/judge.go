@@ -167,6 +167,13 @@ func (o *one) groupRow(g *api.Group) row {
 	if g.Suspended {
 		r.State += ", suspended"
 	}
+	for i := range g.Instances {
+		if in := &g.Instances[i]; in.Observed == api.GroupOffline {
+			r.State += ", but not running on " + in.Node
+		} else if in.Observed != "" {
+			r.State += ", but perhaps not running on " + in.Node
+		}
+	}
 	if slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }) {
 		r.State += ", application failed"
 	}

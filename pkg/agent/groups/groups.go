@@ -153,7 +153,10 @@ func (gs *Groups) holds() {
 }
 
 // Start starts watching for resources that are missing or must not be here.
-func (gs *Groups) Start() { gs.Go(gs.Losses.watch) }
+func (gs *Groups) Start() {
+	gs.Go(gs.Losses.watch)
+	gs.Go(gs.needs.Worker.WatchUnwatched)
+}
 
 // Applications fills in the status of the monitored applications.
 func (gs *Groups) Applications(out map[string]AppStatus) {

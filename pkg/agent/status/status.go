@@ -54,6 +54,7 @@ func (bd *Board) Status() api.Status {
 		broken, concerns := paths.Separate(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
 		s.Concerns = problems(append(broken.Merged(), concerns...), bd.Name())
 		unwatched(&s)
+		handedOver(&s, view)
 		bd.takeovers(&s, view, concerns)
 	} else {
 		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
@@ -236,7 +237,7 @@ func nodeState(view *state.State, n *state.Node) (string, string, string) {
 	case n.Services == state.ServicesStopping:
 		return api.NodeLeaving, raw, ""
 	case n.Services == state.ServicesUnmanaged:
-		return api.NodeUnmanaged, api.RawStable, "services were stopped with unmanage: its groups run on, unwatched"
+		return api.NodeUnmanaged, api.RawStable, "services were stopped with unmanage: its groups were left running, unwatched"
 	}
 	return api.NodeOffline, api.RawInit, "cluster services are stopped"
 }
