@@ -38,6 +38,9 @@ func (f *FenceDevice) Warning() string {
 	if f.State != FenceDown {
 		return ""
 	}
+	if f.OffFailed {
+		return fmt.Sprintf("fence device %s does not work: %s", f.Name, f.Sentence)
+	}
 	return fmt.Sprintf("fence device %s has not answered since %s: %s", f.Name, f.Since.UTC().Format("2006-01-02 15:04"), f.Sentence)
 }
 

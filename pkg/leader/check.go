@@ -35,6 +35,7 @@ type checkPlan struct {
 	at     lease.Instant
 	device cluster.FenceDevice
 	doubt  bool // the latest probe failed, which is not reported yet
+	proven bool // it has switched a node off since its order failed
 }
 
 // A Check is one probe of whether a device could fence its nodes.
@@ -86,6 +87,14 @@ func (c *Checks) Doubt(device cluster.FenceDevice) {
 	}
 }
 
+// Switched makes a device due at once if its order had failed, and has now succeeded. The next probe that it passes
+// ends the failure.
+func (c *Checks) Switched(view *state.State, device cluster.FenceDevice) {
+	if c.plans != nil && view.FenceChecks[device.Name].Cause == cause.OffFailed.Code {
+		c.plans[device.Name] = checkPlan{device: device, proven: true}
+	}
+}
+
 // assignProbe decides which node probes the device for which nodes. It returns nil if no node can.
 func assignProbe(view *state.State, f *cluster.FenceDevice, self string) *Check {
 	var aboutSelf *Check
@@ -132,7 +141,10 @@ func (c *Checks) Record(view *state.State, probe *Check, code, failed string, vo
 	was, plan := c.plans[name], checkPlan{at: now.Add(every), device: probe.Device}
 	c.busy, c.quiet = false, now.Add(min(checkSpread, every))
 	defer func() { c.plans[name] = plan }()
+	plan.proven = was.proven && (void || failed != "")
 	switch {
+	case old.Cause == cause.OffFailed.Code && !was.proven && !lies: // an answer does not show that it can switch
+		return nil
 	case void:
 		plan.at, plan.doubt = now.Add(min(checkAgain, every)), was.doubt
 		return nil

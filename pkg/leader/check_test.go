@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -218,5 +219,32 @@ func TestAnotherNodeChecksLeaderPort(t *testing.T) {
 	got := assignProbe(w.s, &cluster.FenceDevice{Name: "f", Nodes: []string{"n1", "n2"}}, "n1")
 	if got.Then == nil || got.Then.By == "n1" || !slices.Equal(got.Then.Nodes, []string{"n1"}) {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestFailedOffLastsUntilTheDeviceHasSwitched(t *testing.T) {
+	w, c := newWorld(t, 1), &Checks{}
+	refused := state.Command{FenceCheck: &state.FenceCheck{Device: "f1", Failed: "denied", Cause: cause.OffFailed.Code}}
+	w.must(refused)
+	for _, failed := range []string{"", "no route", "no route", ""} {
+		if w.checked(c, time.Hour, failed); w.s.FenceChecks["f1"].Cause != cause.OffFailed.Code {
+			t.Fatalf("after the answer %q: %+v", failed, w.s.FenceChecks)
+		}
+	}
+	c.Switched(w.s, *w.s.Definition.FenceDevice("f1"))
+	if _, after := w.checked(c, time.Hour, ""); after > checkSpread || w.s.FenceChecks["f1"].Failed != "" {
+		t.Errorf("%v after it has switched: %+v", after, w.s.FenceChecks)
+	}
+}
+
+// The "off" of a device that points at the wrong machine must never count as a proof again because of a failed order.
+func TestFailedOffKeepsTheDistrustOfAFalseOff(t *testing.T) {
+	w, c := newWorld(t, 1), &Checks{}
+	refused := state.Command{FenceCheck: &state.FenceCheck{Device: "f1", Failed: "denied", Cause: cause.OffFailed.Code}}
+	w.must(refused)
+	w.checked(c, time.Hour, "it reports n2 "+NodeAnswers)
+	w.must(refused)
+	if got := w.s.FenceChecks["f1"]; !cause.FalseOff.Matches(got.Cause, got.Failed) {
+		t.Errorf("%+v", got)
 	}
 }

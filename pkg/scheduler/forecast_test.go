@@ -61,6 +61,20 @@ func TestForecastWithoutALease(t *testing.T) {
 	}
 }
 
+func TestRetryOfFailedFencingPromisesNoStart(t *testing.T) {
+	w := acquiringOnN1(t)
+	w.report("a", "n1", state.OutcomeOnline)
+	w.lost("n1")
+	n := w.s.Node("n1")
+	n.Armed = nil // so that time proves nothing
+	for i, failed := range []string{"", "no such plug", ""} {
+		w.do(state.Command{Fence: &state.Fence{Node: "n1", Incarnation: n.Incarnation, Device: "pdu", Failed: failed}})
+		if got := NewOutlook(w.s, start).StartsSoon("a"); got != (i == 0) {
+			t.Errorf("step %d: it starts soon: %v", i, got)
+		}
+	}
+}
+
 func TestForecastReportsFailingFencing(t *testing.T) {
 	w := acquiringOnN1(t)
 	w.report("a", "n1", state.OutcomeOnline)

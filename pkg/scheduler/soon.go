@@ -6,7 +6,7 @@ import (
 )
 
 // StartsSoon reports whether a group on a silent node will start elsewhere unaided, because the node's lease is running
-// out or a fence device is at work. Forecast says the same in words.
+// out or a fence device is at work and has not failed yet. Forecast says the same in words.
 func (o *Outlook) StartsSoon(name string) bool {
 	v, now := o.v, o.now
 	if o.Forecast(name) == "" {
@@ -22,5 +22,5 @@ func (o *Outlook) StartsSoon(name string) bool {
 		return false
 	}
 	_, certain := proof.When(v, n, inst, now)
-	return certain || n.Fencing != nil && n.Fencing.Running && n.Fencing.Incarnation == n.Incarnation
+	return certain || proof.FenceAtWork(v, n)
 }

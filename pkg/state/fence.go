@@ -44,6 +44,9 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	if known && old.Failed == failed && old.Cause == c.Cause {
 		return
 	}
+	if c.Cause == cause.OffFailed.Code && cause.FalseOff.Matches(old.Cause, old.Failed) { // the distrust must stay
+		return
+	}
 	since := t.at()
 	if known && old.Failed != "" && failed != "" {
 		since = old.Since // same outage, different reason
@@ -52,6 +55,8 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	t.s.FenceChecks[c.Device] = FenceState{Failed: failed, Cause: c.Cause, Since: since}
 	t.fences = true
 	switch {
+	case c.Cause == cause.OffFailed.Code && old.Failed == "":
+		t.event(EventFenceDeviceDown, "", "", "fence device %s does not work: %s", c.Device, failed)
 	case failed != "" && old.Failed == "":
 		t.event(EventFenceDeviceDown, "", "", "fence device %s does not answer: %s", c.Device, failed)
 	case failed == "" && old.Failed != "":

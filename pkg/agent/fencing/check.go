@@ -241,6 +241,8 @@ func Status(view *state.State) []api.FenceDevice {
 		d := &view.Definition.FenceDevices[i]
 		f := api.FenceDevice{Name: d.Name, State: api.FenceUnknown, Storage: d.Storage}
 		switch c, asked := view.FenceChecks[d.Name]; {
+		case c.Cause == cause.OffFailed.Code:
+			f.State, f.Since, f.Sentence, f.OffFailed = api.FenceDown, c.Since, c.Failed, true
 		case d.CheckEvery() == 0:
 			f.Sentence = "it is never checked (CHECK_INTERVAL=0)"
 		case !asked:

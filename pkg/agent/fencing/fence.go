@@ -161,6 +161,9 @@ func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (s
 		if _, off := errors.AsType[calledOff](err); err != nil && !off && ctx.Err() == nil {
 			fe.needs.Metrics.ExecutorFailed("fence")
 		}
+		if err == nil || errors.Is(err, fence.ErrUnknown) && ctx.Err() == nil { // other errors come before the order
+			fe.noteOff(led, *d, s.Node, proof, err)
+		}
 		if err == nil && d.PowerOn && !fence.FoundOff(proof) {
 			led.noteSwitchedOff(s, d.Name, fe.Now())
 		}

@@ -4,6 +4,7 @@ package fencing
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -66,6 +67,7 @@ type Lead struct {
 	attempts map[string]*attempt            // in progress, by node; disk fencings by attemptKey
 	newBoots map[string]*newBoot            // by node, the newest hello of a boot then unknown to the log
 	switched map[lease.Subject]*switchedOff // incarnations to switch on again
+	asking   sync.Map                       // the names of the devices that are being queried after a failed order
 
 	// Accessed only from the loop goroutine:
 	checks      leader.Checks

@@ -63,13 +63,28 @@ func Takeable(v *state.State, node string) []string {
 
 // fenceFailure returns the latest failure to fence a silent node, or "" if there was none since it fell silent.
 func fenceFailure(v *state.State, n *state.Node) string {
-	const recent = 64 // bounded, because this runs for each group and failed fencing repeats
-	for _, e := range slices.Backward(v.Events(max(v.LastEvent(), recent) - recent)) {
-		if e.Name == state.EventNodeFenceFailed && e.Node == n.Name && e.Index > n.Lost.Index {
-			return e.Sentence
-		}
+	if all := fenceFailures(v, n); len(all) > 0 {
+		return all[len(all)-1]
 	}
 	return ""
+}
+
+// FenceAtWork reports whether a silent node is being fenced by a level that has not failed at this yet. The levels take
+// turns, so any later attempt only repeats one that has failed.
+func FenceAtWork(v *state.State, n *state.Node) bool {
+	running := n.Fencing != nil && n.Fencing.Running && n.Fencing.Incarnation == n.Incarnation
+	return running && len(fenceFailures(v, n)) < max(1, len(v.Definition.FenceLevelsOf(n.Name)))
+}
+
+// fenceFailures lists the recent failures to fence a node since it fell silent, the oldest first.
+func fenceFailures(v *state.State, n *state.Node) (all []string) {
+	const recent = 64 // bounded, because this runs for each group and failed fencing repeats
+	for _, e := range v.Events(max(v.LastEvent(), recent) - recent) {
+		if e.Name == state.EventNodeFenceFailed && e.Node == n.Name && e.Index > n.Lost.Index {
+			all = append(all, e.Sentence)
+		}
+	}
+	return all
 }
 
 // Unaided reports whether the death of the node that holds the instance would be proven without an operator.
