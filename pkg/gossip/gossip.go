@@ -194,6 +194,8 @@ type Status struct {
 	Up      bool
 	Since   time.Time     // of the last change; zero if there was none
 	RTT     time.Duration // of the last probe that was answered; zero if there was none
+	// Packets grows as long as the member's UDP packets arrive. Up does not show that, because probes fall back to TCP.
+	Packets uint64
 }
 
 // Status lists all members on all networks of this node, in alphabetical order.

@@ -199,6 +199,41 @@ func TestFormsOnAllNetworks(t *testing.T) {
 	})
 }
 
+// A deafConn sends packets, but receives none.
+type deafConn struct{ net.PacketConn }
+
+func (c deafConn) ReadFrom(p []byte) (int, net.Addr, error) {
+	for {
+		if _, _, err := c.PacketConn.ReadFrom(p); err != nil {
+			return 0, nil, err
+		}
+	}
+}
+
+func TestPacketsShowBlockedUDPButNotDelay(t *testing.T) {
+	onLAN(t, "default", nil1, three, func(t *testing.T, c *cluster) {
+		c.nodes["n3"].Close()
+		c.start("n3", "default", func(cfg *Config) {
+			listen := cfg.ListenPacket
+			cfg.ListenPacket = func(address string) (net.PacketConn, error) {
+				conn, err := listen(address)
+				return deafConn{conn}, err
+			}
+		})
+		time.Sleep(10 * time.Second)
+		c.lan.SetDelay(150 * time.Millisecond) // every answer to a probe is late
+		time.Sleep(10 * time.Second)
+		before := c.status()
+		time.Sleep(20 * time.Second)
+		after := c.status()
+		for i, s := range after["n3"] {
+			if s.Packets != 0 || after["n1"][i].Packets == before["n1"][i].Packets {
+				t.Errorf("n3 has %+v, and n1 %+v after %+v", s, after["n1"][i], before["n1"][i])
+			}
+		}
+	})
+}
+
 // When one of two networks fails, only that network is reported down.
 func TestNetworkFailureIsReportedPerNetwork(t *testing.T) {
 	onLAN(t, "default", []string{"net1", "net2"}, three, func(t *testing.T, c *cluster) {

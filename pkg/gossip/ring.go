@@ -49,9 +49,11 @@ type ring struct {
 }
 
 type seen struct {
-	up    bool
-	since time.Time
-	rtt   time.Duration
+	up      bool
+	since   time.Time
+	rtt     time.Duration
+	packets uint64
+	address netip.AddrPort
 }
 
 func (r *ring) start(ctx context.Context) {
@@ -137,7 +139,8 @@ func (r *ring) create(ctx context.Context) (*memberlist.Memberlist, error) {
 		packet.Close()
 		return nil, err
 	}
-	tr := &transport{ctx: ctx, label: cfg.ClusterUUID, packet: packet, stream: stream, address: r.address, dial: cfg.Dial, count: &r.count}
+	tr := &transport{ctx: ctx, label: cfg.ClusterUUID, packet: packet, stream: stream, address: r.address, dial: cfg.Dial, count: &r.count,
+		got: r.gotPacket}
 	tr.start()
 	c := memberlist.DefaultLANConfig()
 	cfg.Timing.apply(c)
@@ -232,7 +235,30 @@ func (r *ring) set(name string, up bool) {
 }
 
 // NotifyJoin is called by memberlist when a node is alive.
-func (r *ring) NotifyJoin(n *memberlist.Node) { r.set(n.Name, true) }
+func (r *ring) NotifyJoin(n *memberlist.Node) {
+	r.set(n.Name, true)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s := r.nodes[n.Name]; s != nil {
+		s.address, _ = addrPort(n.Address()) // NotifyAlive has compared it with the member's
+	}
+}
+
+// gotPacket counts a packet for the member that has sent it. Answers to probes are not enough for that, because
+// memberlist does not report late ones.
+func (r *ring) gotPacket(from net.Addr) {
+	sender, err := addrPort(from.String())
+	if err != nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.nodes {
+		if s.address == sender {
+			s.packets++
+		}
+	}
+}
 
 // NotifyLeave is called by memberlist when a node is dead or has left.
 func (r *ring) NotifyLeave(n *memberlist.Node) { r.set(n.Name, false) }
@@ -278,6 +304,7 @@ func (r *ring) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []byt
 	s := r.nodes[n.Name]
 	if s != nil {
 		s.rtt = rtt
+		s.packets++ // address translation may hide the sender from gotPacket
 	}
 	r.mu.Unlock()
 	if s != nil && r.g.cfg.OnHeard != nil {
@@ -304,7 +331,7 @@ func (r *ring) status() []Status {
 		}
 		st := Status{Network: r.network, Node: name}
 		if s := r.nodes[name]; s != nil {
-			st.Up, st.Since, st.RTT = s.up, s.since, s.rtt
+			st.Up, st.Since, st.RTT, st.Packets = s.up, s.since, s.rtt, s.packets
 		}
 		out = append(out, st)
 	}

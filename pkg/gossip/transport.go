@@ -31,6 +31,7 @@ type transport struct {
 	address netip.AddrPort // our advertised address
 	dial    func(ctx context.Context, address string) (net.Conn, error)
 	count   *counters
+	got     func(from net.Addr) // called for each packet with our label
 
 	packets chan *memberlist.Packet
 	streams chan net.Conn
@@ -66,6 +67,7 @@ func (t *transport) readPackets() {
 			t.count.foreign.Add(1)
 			continue
 		}
+		t.got(from)
 		select {
 		case t.packets <- &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: from, Timestamp: at}:
 		case <-t.done:

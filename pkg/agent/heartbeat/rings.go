@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -18,6 +19,7 @@ type Rings struct {
 	needs   RingNeeds
 	running atomic.Pointer[gossip.Gossip] // set by the loop
 	profile string                        // the timing profile in use; loop goroutine only
+	watch   sync.Once                     // starts watchBlocks
 }
 
 // RingNeeds lists the dependencies of Rings on the rest of the daemon.
@@ -117,6 +119,7 @@ func (r *Rings) Reconcile(d *cluster.Definition) {
 	}
 	r.profile = r.Params().Profile
 	r.running.Store(g)
+	r.watch.Do(func() { r.Go(r.watchBlocks) })
 	r.Go(func(context.Context) {
 		for e := range g.Events() {
 			r.OnLoop(func() { r.gotEvent(e) })
