@@ -10,7 +10,7 @@ import (
 
 const concernSource = "update"
 
-// raise raises a concern for an update that needs an operator. Every node does so from its own copy, so that a new
+// raise raises a concern for an update that runs, or needs an operator. Every node does so from its own copy, so that a new
 // leader has the list at once.
 func (u *Updates) raise() {
 	u.mu.Lock()
@@ -28,5 +28,12 @@ func concernsOf(r *rules.Run, now time.Time) []concern.Concern {
 	if why, advice := r.Stuck(now); why != "" {
 		return concern.Only(cause.UpdateStuck.New().Because(why).With("advice", advice))
 	}
-	return nil
+	if r.Ended() {
+		return nil
+	}
+	where := ""
+	if p := r.Current(); p != nil {
+		where = " on " + p.Node
+	}
+	return concern.Only(cause.UpdateRunning.New().With("where", where))
 }

@@ -86,7 +86,8 @@ func TestHangingProgramIsConcern(t *testing.T) {
 	began := time.Unix(1e9, 0)
 	r := rules.New("run", "/patch", "root", time.Minute, []string{"n1", "n2"}, began)
 	r.Parts[1].Step = rules.Running
-	if list := concernsOf(r, began.Add(30*time.Minute)); len(list) != 0 {
+	if list := concernsOf(r, began.Add(30*time.Minute)); len(list) != 1 || !list[0].Informs() ||
+		!strings.HasSuffix(list[0].What, "on n2") {
 		t.Errorf("after half an hour: %+v", list)
 	}
 	if list := concernsOf(r, began.Add(2*time.Hour)); len(list) != 1 || !strings.Contains(list[0].Why, "on node n2") {
