@@ -1,5 +1,8 @@
 package cause
 
+// CheckFileSystemRoom is the verification's check whose waivers also end FileSystemFull.
+const CheckFileSystemRoom = "V2806"
+
 // Problems of applications and other resources, on the node that has them or on a standby.
 var (
 	ApplicationFailed = declare(Kind{Code: "application_failed", Severity: Error, Class: "application_controller",
@@ -41,6 +44,19 @@ var (
 		Meaning: "The checks of a running group's resource have given no answer for at least 30 seconds. Nothing is stopped.",
 		What:    "{kind} {object} of {group} cannot be checked on {node}",
 		Advice:  "Repair the cause on {node}, because the cluster would not notice a failure. To see the cause", Command: "clmgr check -v"})
+
+	FileSystemFull = declare(Kind{Code: "file_system_full", Severity: Warning,
+		Meaning: "A file system of a group has almost no free space or inodes. A takeover does not help, because the disk moves too.",
+		Remedy: "Delete files, or run clmgr extend file_system NAME SIZE=+10G. If the group cannot start, let it run without its " +
+			"applications: run clmgr modify resource_group GROUP APPLICATIONS= and clmgr clear resource_group GROUP, make room on the " +
+			"group's node, and set APPLICATIONS again. If the file system is full by design, add a waiver for " + CheckFileSystemRoom + ".",
+		What:    "a file system of {group} is nearly full on {node}: {shortage}",
+		Advice:  "Delete files there, or enlarge it with clmgr extend file_system. If it is full by design, accept that",
+		Command: `clmgr add waiver full_{object} CHECK=` + CheckFileSystemRoom + ` OBJECT="{class} {object}" REASON="full by design"`})
+	FullAndFailed = FileSystemFull.variant(Kind{What: "a file system of {group} was nearly full when the group failed on {node}: {shortage}",
+		Advice: "Let the group mount it without its applications, and make room on the group's node. Then run clmgr modify " +
+			"resource_group {group} APPLICATIONS={applications}. To begin",
+		Command: "clmgr modify resource_group {group} APPLICATIONS=; clmgr clear resource_group {group}"})
 
 	RemountFailed = declare(Kind{Code: "remount_failed", Severity: Warning,
 		Meaning: "A file system of FILESYSTEM=ALL was unmounted, and mounting it again has failed. The group runs on while nothing needs it.",

@@ -68,6 +68,11 @@ type Mounter interface {
 	MountPoints(r Resource) []string
 }
 
+// A MountRecaller is like a Mounter, for an executor that needs commands to find out. It returns what its last probe saw.
+type MountRecaller interface {
+	RecallMounts(r Resource) []string
+}
+
 // ErrUnmounted is in a Watcher's result if some file systems of a volume group are not mounted, and nothing has used
 // the directories beneath them. The status is Degraded while an administrator may be removing them. Then it is Stopped,
 // and a Start under WithPutBack mends it while the applications run on.

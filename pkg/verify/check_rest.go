@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
@@ -55,6 +56,9 @@ var capacityChecks = []Check{
 		Why: "a node that forgets its votes at a boot is refused by the others, or can damage the cluster", Fix: "set state_dir in node.yaml to a directory on a local disk"},
 	{ID: "V2805", Severity: api.SeverityWarning, Title: "the other nodes can take the groups of any node that fails", run: checkCapacity,
 		Why: "groups for which no node has enough capacity stay offline (LACK OF NODE)", Fix: "raise CAPACITY, add a node, or lower WEIGHT"},
+	{ID: cause.CheckFileSystemRoom, Severity: api.SeverityWarning, Title: "the groups' file systems have room", run: checkGroupRoom,
+		Why: "the application fails when it cannot write, and then cannot start on any node",
+		Fix: "delete files, or run clmgr extend file_system NAME SIZE=+10G; waive this if the file system is full by design"},
 	{ID: "V2901", Severity: api.SeverityInfo, Title: "applications stop within the lease", run: checkStopTime,
 		Why: "a node that is cut off from the cluster has the time between L_SOFT and L_HARD to stop its groups, and is then reset; a longer stop is cut short", Fix: "use PROFILE=careful, or change L_SOFT and L_HARD. You can also leave it, because the reset is safe"},
 	{ID: "V2902", Severity: api.SeverityWarning, Title: "starts and stops end before config_too_long is raised", run: checkTooLong,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -233,7 +234,7 @@ func staleWaivers(in *Input, list []hit) []hit {
 	h := &hits{check: c}
 	for k := range in.Definition.Waivers {
 		w := &in.Definition.Waivers[k]
-		used := false
+		used := w.Check == cause.CheckFileSystemRoom // the nodes apply it themselves, and then report nothing
 		for i := range list {
 			used = used || covers(w, &list[i].Finding)
 		}

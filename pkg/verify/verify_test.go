@@ -389,6 +389,9 @@ var plants = map[string]plant{
 		n.Deadman.Class = "process"
 	}},
 	"V2022": {"n2", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) { d.Settings.TakeDisks = true }},
+	"V2806": {"n2", func(in *verify.Input, _ *cluster.Definition, _ *verify.Facts) {
+		in.Status.Concerns = []api.Problem{{Code: "file_system_full", Class: "file_system", Object: "data", Node: "n2", What: "it is full"}}
+	}},
 	"V2013": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Deadman.TakenOver = true }},
 	"V2014": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Deadman.WorstMargin = time.Millisecond

@@ -156,6 +156,7 @@ func (gs *Groups) holds() {
 func (gs *Groups) Start() {
 	gs.Go(gs.Losses.watch)
 	gs.Go(gs.needs.Worker.WatchUnwatched)
+	gs.Go(gs.needs.Worker.WatchRoom)
 }
 
 // Applications fills in the status of the monitored applications.

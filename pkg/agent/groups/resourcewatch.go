@@ -411,7 +411,7 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 		}
 		for _, r := range all {
 			switch {
-			case !mine && (r.IP != nil || r.Mirror != nil || r.FileSystem != nil && !shareable(r.FileSystem)):
+			case !mine && (r.IP != nil || r.Mirror != nil || r.FileSystem != nil && !resources.FromServer(r.FileSystem)):
 				elsewhere = append(elsewhere, r)
 			case mine && r.App == nil && r.VolumeGroup == nil && !changing(&inst, r):
 				here = append(here, r)
@@ -423,11 +423,6 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 
 func heldElsewhere(view *state.State, g *cluster.ResourceGroup, self string) bool {
 	return slices.ContainsFunc(g.Nodes, func(n string) bool { return n != self && view.Instance(g.Name, n).Held })
-}
-
-// shareable reports whether the file system comes from a server, so that several nodes may mount it.
-func shareable(f *cluster.FileSystem) bool {
-	return !strings.HasPrefix(f.Device, "/") && !strings.Contains(f.Device, "=") || strings.HasPrefix(f.Device, "//")
 }
 
 func changing(i *state.Instance, r executor.Resource) bool {

@@ -28,6 +28,7 @@ type Worker struct {
 	*member.Member
 	needs   Needs
 	started sync.Map // the names of the groups that this daemon has begun to start
+	full    shortages
 }
 
 // Needs lists a Worker's dependencies on the rest of the daemon.
@@ -90,7 +91,7 @@ func (wk *Worker) tracksConnections(r executor.Resource) bool {
 
 // New returns a Worker, which also answers other nodes' queries about volume groups.
 func New(own *member.Member, needs Needs) *Worker {
-	m := &Worker{Member: own, needs: needs}
+	m := &Worker{Member: own, needs: needs, full: shortages{measure: usageOf}}
 	member.Serve(own, methodHolds, m.serveHolds)
 	return m
 }
@@ -193,7 +194,11 @@ func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
 		return wk.undoStart(ctx, t, began, why)
 	}
 	if err := t.around(ctx, "rg_move_acquire", "", false, func() error { return wk.AcquireStages(ctx, t) }); err != nil {
-		return wk.undoStart(ctx, t, began, err.Error())
+		why := err.Error()
+		if ctx.Err() == nil {
+			why = wk.nameFull(t, why)
+		}
+		return wk.undoStart(ctx, t, began, why)
 	}
 	return Done{Group: t.Group, Generation: t.Generation, Job: JobStart, Outcome: state.OutcomeOnline, Status: executor.Running,
 		Sentence: fmt.Sprintf("group %s is online on node %s", t.Group, wk.Name()), Took: wk.Now().Sub(began)}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -22,6 +23,8 @@ type AllFileSystems struct {
 	sys *System
 	fs  *FileSystems
 	set *mountset.Keeper
+
+	seen sync.Map // the mount points at the last probe, by volume group
 }
 
 var (
@@ -31,7 +34,7 @@ var (
 
 // AllFileSystems returns the executor of all file systems of a volume group.
 func (s *System) AllFileSystems() *AllFileSystems {
-	return &AllFileSystems{s, s.FileSystems(), mountset.NewKeeper(s.o.Runner, s.log)}
+	return &AllFileSystems{sys: s, fs: s.FileSystems(), set: mountset.NewKeeper(s.o.Runner, s.log)}
 }
 
 // Kind returns executor.KindAllFileSystems.
@@ -189,13 +192,25 @@ func (x *AllFileSystems) probe(ctx context.Context, r executor.Resource) (volume
 		return volumes{}, unknown(err)
 	}
 	v, err := x.look(ctx, r)
-	switch {
-	case err != nil:
+	if err != nil {
 		return v, unknown(err)
-	case v.on && len(v.stanzas)+len(v.mounted) == 0 && x.set.Started(r):
+	}
+	var points []string
+	for _, m := range v.mounted {
+		points = append(points, m.point)
+	}
+	x.seen.Store(r.All.VolumeGroup, points)
+	if v.on && len(v.stanzas)+len(v.mounted) == 0 && x.set.Started(r) {
 		return v, mountset.Empty(r)
 	}
 	return v, v.result(r.All.VolumeGroup)
+}
+
+// RecallMounts implements executor.MountRecaller.
+func (x *AllFileSystems) RecallMounts(r executor.Resource) []string {
+	seen, _ := x.seen.Load(r.All.VolumeGroup)
+	points, _ := seen.([]string)
+	return points
 }
 
 func (v volumes) result(name string) executor.Result {

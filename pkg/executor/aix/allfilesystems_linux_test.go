@@ -166,6 +166,9 @@ func TestFileSystemsOfAllVolumeGroupsHaveOneOrder(t *testing.T) {
 	for range 2 {
 		started(t, x, group[0])
 		started(t, x, group[1])
+		if got := x.RecallMounts(group[0]); len(got) == 0 || !slices.Contains(points, got[0]) {
+			t.Errorf("after the start it recalls %v", got)
+		}
 		if got := m.mountPoints(); !slices.Equal(got, points) {
 			t.Errorf("mounted in the order %v", got)
 		}
