@@ -47,12 +47,15 @@ type entry struct {
 	conn   Conn
 	family byte
 	state  byte
+	queued uint32
+	inode  uint32
 	id     [idSize]byte // names it to the kernel
 }
 
 // Kernel returns the operations that Linux supports.
 func Kernel() System {
-	return System{List: listOpen, Opened: countOpened, Close: closeAll, SendACKs: SendACKs, Took: processorTime}
+	return System{List: listOpen, Opened: countOpened, Close: closeAll, SendACKs: SendACKs, Took: processorTime,
+		Listeners: listeners, Unaccepted: unaccepted, Ephemeral: ephemeral, Knock: knock, Resets: countResets}
 }
 
 func listOpen(addresses []netip.Addr) ([]Conn, error) {
@@ -102,25 +105,28 @@ func list(addresses []netip.Addr, each func(*entry)) error {
 	for _, a := range addresses {
 		wanted[a.As16()] = true
 	}
+	listed := 0
+	return dump(listRequest(waiting, filter(addresses)), make([]byte, 64<<10), func(e *entry) bool {
+		if wanted[e.conn.local] {
+			each(e)
+			listed++
+		}
+		return listed < MaxListed
+	})
+}
+
+// dump calls each for the sockets that a request selects, until it returns false.
+func dump(request, buf []byte, each func(*entry) bool) error {
 	fd, err := diagSocket()
 	if err != nil {
 		return err
 	}
 	defer unix.Close(fd)
-	buf := make([]byte, 64<<10)
-	if err := unix.Sendto(fd, listRequest(filter(addresses)), 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
+	if err := unix.Sendto(fd, request, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return fmt.Errorf("ask the kernel for TCP connections: %w", err)
 	}
 	var e entry
-	listed := 0
-	err = answers(fd, buf, func(b []byte) bool {
-		if e.read(b) && wanted[e.conn.local] {
-			each(&e)
-			listed++
-		}
-		return listed < MaxListed
-	})
-	if err != nil {
+	if err := answers(fd, buf, func(b []byte) bool { return !e.read(b) || each(&e) }); err != nil {
 		return fmt.Errorf("list TCP connections: %w", err)
 	}
 	return nil
@@ -151,9 +157,9 @@ func message(kind uint16, flags uint16, size int) []byte {
 // listRequest builds a request for the sockets that the filter program selects. It uses the older form (struct
 // inet_diag_req), which covers IPv4 and IPv6 in one answer. This matters because the main cost is the kernel's scan of
 // its whole table for each request.
-func listRequest(program []byte) []byte {
+func listRequest(states uint32, program []byte) []byte {
 	b := message(getTCP, unix.NLM_F_REQUEST|unix.NLM_F_DUMP, messageHeader+4+idSize+8+4+len(program))
-	binary.NativeEndian.PutUint32(b[messageHeader+4+idSize:], waiting)
+	binary.NativeEndian.PutUint32(b[messageHeader+4+idSize:], states)
 	at := b[messageHeader+4+idSize+8:]
 	binary.NativeEndian.PutUint16(at, uint16(len(at)))
 	binary.NativeEndian.PutUint16(at[2:], bytecodeAttr)
@@ -237,6 +243,7 @@ func (e *entry) read(b []byte) bool {
 		return false
 	}
 	e.family, e.state = b[0], b[1]
+	e.queued, e.inode = binary.NativeEndian.Uint32(b[queueOffset:]), binary.NativeEndian.Uint32(b[inodeOffset:])
 	id := b[idOffset : idOffset+idSize]
 	copy(e.id[:], id)
 	e.conn.localPort, e.conn.remotePort = binary.BigEndian.Uint16(id), binary.BigEndian.Uint16(id[2:])
@@ -258,7 +265,18 @@ func countOpened() (uint64, error) {
 	return opened(b)
 }
 
-func opened(snmp []byte) (uint64, error) {
+func opened(snmp []byte) (uint64, error) { return counted(snmp, "ActiveOpens", "PassiveOpens") }
+
+func countResets() (uint64, error) {
+	b, err := os.ReadFile("/proc/self/net/snmp")
+	if err != nil {
+		return 0, err
+	}
+	return counted(b, "OutRsts")
+}
+
+// counted returns the sum of some of TCP's counters.
+func counted(snmp []byte, counters ...string) (uint64, error) {
 	var names []string
 	for line := range bytes.Lines(snmp) {
 		fields, ok := strings.CutPrefix(string(line), "Tcp:")
@@ -272,7 +290,7 @@ func opened(snmp []byte) (uint64, error) {
 		var sum uint64
 		values, found := strings.Fields(fields), 0
 		for i, name := range names {
-			if (name == "ActiveOpens" || name == "PassiveOpens") && i < len(values) {
+			if slices.Contains(counters, name) && i < len(values) {
 				n, err := strconv.ParseUint(values[i], 10, 64)
 				if err != nil {
 					return 0, err
@@ -280,7 +298,7 @@ func opened(snmp []byte) (uint64, error) {
 				sum, found = sum+n, found+1
 			}
 		}
-		if found == 2 {
+		if found == len(counters) {
 			return sum, nil
 		}
 	}

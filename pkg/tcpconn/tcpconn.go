@@ -1,6 +1,6 @@
 // Package tcpconn lists and closes the TCP connections of this machine's addresses. It also makes clients notice that
-// their connection to a lost machine no longer exists. It makes no decisions: the caller chooses the addresses and
-// connections.
+// their connection to a lost machine no longer exists, and finds out whether ports listen and can be reached. It makes
+// no decisions: the caller chooses the addresses and connections.
 package tcpconn
 
 import (
@@ -47,6 +47,17 @@ type System struct {
 	SendACKs func(list []Conn, number uint32) error
 	// Took runs a function and returns the processor time that it used. If Took is nil, elapsed time is used instead.
 	Took func(func()) time.Duration
+
+	// Listeners lists the listening sockets.
+	Listeners func() ([]Listener, error)
+	// Unaccepted returns some of the connections that wait in the queues of a port.
+	Unaccepted func(port uint16) ([]Conn, error)
+	// Ephemeral returns the range from which the kernel gives out ports.
+	Ephemeral func() (first, last uint16, err error)
+	// Knock sends a SYN to each port, and waits for the answers. No application sees it. from may be the zero address.
+	Knock func(ctx context.Context, from, to netip.Addr, ports []uint16, wait time.Duration) (map[uint16]Answer, error)
+	// Resets counts the resets that TCP has sent. Those of a firewall are not among them.
+	Resets func() (uint64, error)
 }
 
 // MaxListed bounds what one List returns.
