@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
 )
 
 // The commands in this file depend on the node's operating system.
@@ -77,8 +77,9 @@ func installAgent(agent, missing string) string {
 // installCommand says how another node gets these files of this one: from their packages, or as a copy.
 func installCommand(ctx context.Context, node string, files []string) string {
 	var packages []string
+	owners, _ := installed.Owners(ctx, files) // without an answer, the files are copied
 	for i, file := range files {
-		name := packageOf(ctx, file)
+		name, _, _ := strings.Cut(owners[file], ":") // without the architecture
 		if name == "" && i == 0 {
 			command := fmt.Sprintf("mkdir -p %[1]s; scp -pr %[2]s:%[3]s %[1]s", executor.ShellWord(filepath.Dir(file)), node, executor.ShellWord(file))
 			if strings.Contains(file, "/systemd/") {
@@ -94,24 +95,4 @@ func installCommand(ctx context.Context, node string, files []string) string {
 		return ""
 	}
 	return install(packages...)
-}
-
-// packageOf names the package that has installed a file, or "".
-func packageOf(ctx context.Context, file string) string {
-	if !filepath.IsAbs(file) {
-		return ""
-	}
-	// dpkg knows a file only by the path in its package, which may be with or without /usr.
-	for _, path := range []string{file, strings.TrimPrefix(file, "/usr"), "/usr" + file} {
-		if out, err := exec.CommandContext(ctx, "/usr/bin/dpkg-query", "--search", path).Output(); err == nil {
-			if name, _, _ := strings.Cut(string(out), ":"); !strings.Contains(name, " ") {
-				return name
-			}
-		}
-	}
-	if out, err := exec.CommandContext(ctx, "/usr/bin/rpm", "--query", "--file", "--queryformat", "%{NAME}\n", file).Output(); err == nil {
-		name, _, _ := strings.Cut(string(out), "\n")
-		return name
-	}
-	return ""
 }
