@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/drbd"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
@@ -125,6 +126,6 @@ func linuxExecutors(run *executor.Runner, replicas replica.Arbiter, look script.
 		ocf.NewTypes(ocf.TypeOptions{Runner: run, Decode: config.DecodeResourceType, Logger: log}),
 		promotable.New(promotable.Options{Runner: run, Cluster: replicas, Logger: log}),
 		drbd.New(drbd.Options{Runner: run, Cluster: replicas, Logger: log}),
-		systemd.New(systemd.Options{Runner: run, Logger: log}),
+		systemd.New(systemd.Options{Runner: run, Logger: log, Opens: &opens.Watcher{}}),
 	)
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
 )
 
 // DefaultTimeout applies to an administrator's method, and to a unit whose timeout systemd does not report.
@@ -45,12 +46,15 @@ type Options struct {
 	Cgroups   string           // where the cgroup hierarchy is mounted; default /sys/fs/cgroup
 	Root      string           // where systemd's root directory is seen; default /
 	Logger    *slog.Logger
+	// Opens, if set, records which files each start opens.
+	Opens *opens.Watcher
 }
 
 // Units is the executor of systemd units.
 type Units struct {
-	o   Options
-	log *slog.Logger
+	o      Options
+	log    *slog.Logger
+	starts *executor.Holdings[opens.Record] // by the unit's name
 }
 
 var (
@@ -73,7 +77,8 @@ func New(o Options) *Units {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Units{o: o, log: o.Logger.With("component", "systemd unit")}
+	log := o.Logger.With("component", "systemd unit")
+	return &Units{o: o, log: log, starts: executor.NewHoldings[opens.Record](o.Runner, "start", log)}
 }
 
 // Kind returns executor.KindSystemd.
@@ -139,8 +144,8 @@ func populated(root, cgroup string) bool {
 	if cgroup == "" || cgroup == "/" {
 		return false
 	}
-	for _, dir := range []string{root, filepath.Join(root, "systemd"), filepath.Join(root, "unified")} {
-		text, err := os.ReadFile(filepath.Join(dir, filepath.Clean("/"+cgroup), "cgroup.procs"))
+	for _, dir := range cgroupDirs(root, cgroup) {
+		text, err := os.ReadFile(filepath.Join(dir, "cgroup.procs"))
 		if err == nil && len(strings.TrimSpace(string(text))) > 0 {
 			return true
 		}
@@ -170,8 +175,9 @@ func (x *Units) Start(ctx context.Context, r executor.Resource) executor.Result 
 	if u.active == "failed" { // otherwise it may hit the start rate limit
 		x.systemctl(ctx, r, "reset-failed", askTimeout, u.name)
 	}
-	began := time.Now()
+	began, watched := time.Now(), x.watchStart(u)
 	o := x.runJob(ctx, r, "start", r.App.StartTimeout, u.start, u.name)
+	watched()
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	switch {
 	case o.Err != nil:

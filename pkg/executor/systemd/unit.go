@@ -41,6 +41,9 @@ type unit struct {
 	programs     []string // programs that its start needs
 	settings     []string // the environment files without which its start fails
 	requires     []string // the services without which it does not start
+	environment  []string // all its environment files
+	made         []string // the directories that systemd makes for it
+	otherRoot    bool     // its paths are not the machine's
 	ownRoot      bool     // it has its own view of the file system
 
 	wantedBy, requiredBy, triggeredBy, boundBy, parts []string
@@ -49,7 +52,11 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts"
+	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts," +
+	"RuntimeDirectory,StateDirectory,CacheDirectory,LogsDirectory"
+
+// madeBelow says where systemd makes the directories of a property.
+var madeBelow = map[string]string{"RuntimeDirectory": "/run", "StateDirectory": "/var/lib", "CacheDirectory": "/var/cache", "LogsDirectory": "/var/log"}
 
 var errMissing = errors.New("internal error: the resource has no application")
 
@@ -191,8 +198,16 @@ func (u *unit) set(key, value string) {
 		if needed && strings.HasPrefix(path, "/etc/") && !strings.ContainsAny(path, "*?[") {
 			u.settings = append(u.settings, path)
 		}
+		if path = strings.TrimSuffix(path, " (ignore_errors=yes)"); strings.HasPrefix(path, "/etc/") && !strings.ContainsAny(path, "*?[") {
+			u.environment = append(u.environment, path)
+		}
+	case "RuntimeDirectory", "StateDirectory", "CacheDirectory", "LogsDirectory":
+		for name := range strings.FieldsSeq(value) {
+			u.made = append(u.made, filepath.Join(madeBelow[key], name))
+		}
 	case "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths":
 		u.ownRoot = u.ownRoot || value != ""
+		u.otherRoot = u.otherRoot || value != "" && strings.HasPrefix(key, "Root")
 	case "WantedBy":
 		u.wantedBy = parseNames(value)
 	case "RequiredBy":

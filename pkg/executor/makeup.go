@@ -1,0 +1,45 @@
+package executor
+
+import (
+	"context"
+	"time"
+)
+
+// A Describer is an Executor of applications that knows what one consists of on this node.
+type Describer interface {
+	// Describe changes nothing. Its answer holds for as long as the application is not started again.
+	Describe(ctx context.Context, r Resource) (Makeup, error)
+}
+
+// A Makeup is what an application consists of. All paths are absolute, and may be missing.
+type Makeup struct {
+	// Processes lists its processes at the time of the call.
+	Processes func() []int
+	// Names are the words after which its directories in /etc and /var are probably named.
+	Names []string
+	// Programs must exist for a start. Settings are the files and directories that configure it.
+	Programs, Settings []string
+	// Made are the directories that a start makes by itself.
+	Made []string
+	// Started is when the start began that opened Read and Written. It is zero if no start was watched.
+	Started       time.Time
+	Read, Written []string
+}
+
+// Describe returns the makeup of an application that the runner has started.
+func (r *Runner) Describe(s Scope) Makeup {
+	return Makeup{Processes: func() []int {
+		marker := r.markerPrefix(s, keptPlace)
+		if r.groups != nil { // a search for the marker reads every process
+			marker = ""
+		}
+		pids, _ := r.members(marker, r.scopeCgroups(s)) // the next call tries again
+		return pids
+	}}
+}
+
+// ProcessesIn lists the processes in a cgroup and below it. It returns none if the cgroup cannot be read.
+func ProcessesIn(cgroup string) []int {
+	pids, _ := cgroupProcesses(cgroup)
+	return pids
+}

@@ -1,0 +1,72 @@
+package opens
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+)
+
+// ownCgroup makes a cgroup, and returns its name and its open directory.
+func ownCgroup(t *testing.T) (string, *os.File) {
+	mounts, err := mtab.Read("self")
+	i := slices.IndexFunc(mounts, func(m mtab.Mount) bool { return m.Type == "cgroup2" })
+	if err != nil || i < 0 || os.Geteuid() != 0 {
+		t.Skip("it needs root and a cgroup v2 hierarchy")
+	}
+	name := fmt.Sprintf("opens-%d.service", os.Getpid())
+	path := filepath.Join(mounts[i].Point, name)
+	if err := os.Mkdir(path, 0o755); err != nil {
+		t.Skip(err)
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dir.Close(); os.Remove(path) })
+	return name, dir
+}
+
+func TestRecordHasOnlyTheServicesFiles(t *testing.T) {
+	name, cgroup := ownCgroup(t)
+	dir, err := os.MkdirTemp("/run", "opens") // on a file system of the system
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	var w Watcher
+	done := make(chan Record, 1)
+	started, err := w.Watch(name, func(r Record) { done <- r })
+	if err != nil {
+		t.Skip(err)
+	}
+	service := exec.Command("/bin/sh", "-c", `read line </etc/passwd; echo >"$0/log"; echo started; read end`, dir)
+	service.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(cgroup.Fd())}
+	in, _ := service.StdinPipe()
+	out, _ := service.StdoutPipe()
+	if err := service.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { in.Close(); _ = service.Wait() }()
+	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
+		t.Fatal(err)
+	}
+	if err := exec.Command("/bin/sh", "-c", `echo >"$0/other"`, dir).Run(); err != nil {
+		t.Fatal(err)
+	}
+	started()
+	r := <-done
+	if !slices.Contains(r.Read, "/etc/passwd") || !slices.Equal(r.Written, []string{dir + "/log"}) || slices.Contains(r.Read, dir+"/other") {
+		t.Errorf("%+v", r)
+	}
+	if w.mu.Lock(); w.stop != nil {
+		t.Error("it still listens")
+	}
+	w.mu.Unlock()
+}
