@@ -3,11 +3,13 @@ package collect
 import (
 	"os"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/ondisk"
 )
 
 // DeviceNumber identifies a device on this node without reading it. It returns "" if the name is not a device.
 func DeviceNumber(name string) string {
-	info, err := os.Stat(devicePath(name))
+	info, err := os.Stat(ondisk.DevicePath(name))
 	if err != nil {
 		return ""
 	}

@@ -147,19 +147,9 @@ func lookDevices(_ context.Context, l *looker) error {
 	return nil
 }
 
-// devicePath resolves any form of a device's name to its file.
-func devicePath(name string) string {
-	for prefix, dir := range map[string]string{"UUID=": "by-uuid", "LABEL=": "by-label", "PARTUUID=": "by-partuuid", "PARTLABEL=": "by-partlabel"} {
-		if v, ok := strings.CutPrefix(name, prefix); ok {
-			return filepath.Join("/dev/disk", dir, strings.Trim(v, `"`))
-		}
-	}
-	return name
-}
-
 // deviceAt inspects a file system's device.
 func deviceAt(name string) verify.Device {
-	p := devicePath(name)
+	p := ondisk.DevicePath(name)
 	if !filepath.IsAbs(p) {
 		return verify.Device{Exists: true, Kind: "other"} // not a path: the mount program knows what it means
 	}

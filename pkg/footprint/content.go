@@ -1,0 +1,164 @@
+package footprint
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
+)
+
+const (
+	maxText   = 1 << 20
+	maxHashed = 256 << 20 // of a larger file, the size and the start count
+	headSize  = 4096
+	// A file may change again within one tick of its clock, and keep its stamp.
+	settled = 2 * time.Second
+)
+
+// content is what is known of a file with that stamp.
+type content struct {
+	stamp
+	form         Form
+	whole, lines string // digests of all bytes, and without comments
+	anonymous    string
+	used         time.Time
+}
+
+// describe returns an entry as a file of that role, without its access.
+func (l *Look) describe(path string, role Role) File {
+	f, e := File{Path: path, Role: role}, l.at(path)
+	switch f.Link = e.link; {
+	case e.link && e.place == away:
+		f.Form, f.Digest = formAway, l.digest([]byte(e.real))
+	case e.link && !e.exists:
+		f.Form = formDangling
+	case !e.exists:
+	case e.is(unix.S_IFDIR):
+		f.Form = formDirectory
+	case !e.is(unix.S_IFREG):
+		f.Form = formSpecial
+	case role == Output:
+		f.Form = formFile
+	default:
+		c := l.content(e)
+		if f.Form, f.Digest = c.form, c.whole; c.lines != "" && (role == Config || below(path, "/etc")) {
+			f.Digest, f.Anonymous = c.lines, c.anonymous
+		}
+	}
+	return f
+}
+
+func (l *Look) content(e *entry) content {
+	l.m.mu.Lock()
+	if c := l.m.contents[e.real]; c != nil && c.stamp == e.stamp {
+		c.used = l.now
+		defer l.m.mu.Unlock()
+		return *c
+	}
+	l.m.mu.Unlock()
+	c, err := l.read(e)
+	if err != nil {
+		return content{form: formUnread}
+	}
+	if c.stamp, c.used = e.stamp, l.now; l.now.Sub(time.Unix(0, e.changed)).Abs() > settled {
+		l.m.mu.Lock()
+		defer l.m.mu.Unlock()
+		l.m.contents[e.real] = new(c)
+	}
+	return c
+}
+
+func (l *Look) read(e *entry) (c content, err error) {
+	f, err := safepath.Open(l.m.Root+e.real, os.O_RDONLY)
+	if err != nil {
+		return c, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return c, errors.Join(err, os.ErrInvalid)
+	}
+	head, err := io.ReadAll(io.LimitReader(f, headSize))
+	if err != nil {
+		return c, err
+	}
+	if c.form = formOf(head); c.form == formText && e.size <= maxText {
+		text, err := io.ReadAll(io.MultiReader(bytes.NewReader(head), io.LimitReader(f, maxText)))
+		if block, _ := pem.Decode(text); block != nil {
+			c.form = formPEM
+		}
+		lines := withoutComments(text)
+		c.whole, c.lines, c.anonymous = l.digest(text), l.digest(lines), l.digest(l.anonymous(lines))
+		return c, err
+	}
+	h := hmac.New(sha256.New, []byte(l.site.Key))
+	fmt.Fprintf(h, "%d %s", e.size, head)
+	if e.size <= maxHashed {
+		_, err = io.Copy(h, io.LimitReader(f, maxHashed))
+	}
+	c.whole = hex.EncodeToString(h.Sum(nil)[:12])
+	return c, err
+}
+
+func (l *Look) digest(b []byte) string {
+	h := hmac.New(sha256.New, []byte(l.site.Key))
+	h.Write(b)
+	return hex.EncodeToString(h.Sum(nil)[:12])
+}
+
+func formOf(head []byte) Form {
+	switch {
+	case len(head) == 0:
+		return formEmpty
+	case bytes.HasPrefix(head, []byte("\x7fELF")):
+		return formProgram
+	case slices.ContainsFunc(head, func(b byte) bool { return b < '\a' }):
+		return formBinary
+	}
+	return formText
+}
+
+// withoutComments drops empty lines, lines of comment, and indentation. It keeps the line that names an interpreter.
+func withoutComments(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	first := true
+	for line := range bytes.Lines(text) {
+		interpreter := first && bytes.HasPrefix(line, []byte("#!"))
+		first = false
+		line = bytes.Trim(line, " \t\n") // a carriage return breaks scripts, so it counts
+		comment := bytes.HasPrefix(line, []byte("#")) || bytes.HasPrefix(line, []byte("//")) ||
+			bytes.HasPrefix(line, []byte(";")) && len(bytes.Trim(line, ";")) > 0
+		if len(line) > 0 && (!comment || interpreter) {
+			out = append(append(out, line...), '\n')
+		}
+	}
+	return out
+}
+
+// hostWord matches a host's name without its domain, or an IPv4 address; colonWord an IPv6 address.
+var hostWord, colonWord = regexp.MustCompile(`[[:alnum:]][[:alnum:]-]*(\.[0-9]+)*`), regexp.MustCompile(`[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:]*`)
+
+// anonymous makes the files of two nodes equal if each names itself, or the other, where the other does.
+func (l *Look) anonymous(text []byte) []byte {
+	replace := func(word []byte) []byte {
+		switch {
+		case slices.Contains(l.site.Own, string(word)):
+			return []byte("\x00")
+		case slices.Contains(l.site.Others, string(word)):
+			return []byte("\x01")
+		}
+		return word
+	}
+	return hostWord.ReplaceAllFunc(colonWord.ReplaceAllFunc(text, replace), replace)
+}

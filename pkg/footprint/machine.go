@@ -1,0 +1,88 @@
+package footprint
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
+)
+
+// forgetAfter is how long the digest or the origin of a file that nobody asks for is kept.
+const forgetAfter = 15 * time.Minute
+
+// A Machine is this node's system. It remembers what is costly to find out, and is safe for concurrent use.
+type Machine struct {
+	// Root is where the machine's files are. It is empty except in tests.
+	Root      string
+	Directory Directory
+	Mounts    func() ([]mtab.Mount, error)
+	Origins   func(ctx context.Context, paths []string) (map[string]installed.Origin, error)
+	// Measure returns the size of a block device without opening it, and Identify reads its format. Both may be nil.
+	Measure  func(device string) (d Disk, number string, ok bool)
+	Identify func(device string) (format string, err error)
+
+	mu       sync.Mutex
+	site     Site
+	contents map[string]*content
+	origins  map[string]*origin
+	formats  map[string]*format
+}
+
+// System returns the machine that this program runs on.
+func System() *Machine {
+	return &Machine{Directory: systemDirectory{}, Mounts: func() ([]mtab.Mount, error) { return mtab.Read("self") },
+		Origins: installed.Origins, Measure: measure, Identify: identify}
+}
+
+// Processes shows what the processes of this machine do.
+type Processes struct{}
+
+// A Site is what a look must know of the cluster.
+type Site struct {
+	Key string // of the digests; the same on all nodes
+	// Own are the names and addresses of this node, and Others those of the other members.
+	Own, Others []string
+	// Shared are the mount points that come and go with groups. Nothing in them is touched.
+	Shared []string
+}
+
+// A Look sees each path once, however many groups use it. It is for one goroutine.
+type Look struct {
+	m      *Machine
+	site   Site
+	now    time.Time
+	places map[string]place // by mount point
+	seen   map[string]*entry
+	users  map[string]user
+}
+
+// Look begins a look at the machine as it is now.
+func (m *Machine) Look(site Site) *Look {
+	l := &Look{m: m, site: site, now: time.Now(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{}}
+	mounts, _ := m.Mounts() // AIX has no such table, and only declared files are compared there
+	for _, mount := range mounts {
+		switch {
+		case mount.OfSystem():
+			l.places[mount.Point] = onSystem
+		case mount.Local():
+			l.places[mount.Point] = onLocalDisk
+		default:
+			l.places[mount.Point] = away
+		}
+	}
+	for _, point := range site.Shared {
+		l.places[point] = away
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.contents == nil || m.site.Key != site.Key || !slices.Equal(m.site.Own, site.Own) || !slices.Equal(m.site.Others, site.Others) {
+		m.site, m.contents, m.origins, m.formats = site, map[string]*content{}, map[string]*origin{}, map[string]*format{}
+	}
+	maps.DeleteFunc(m.contents, func(_ string, c *content) bool { return l.now.Sub(c.used) > forgetAfter })
+	maps.DeleteFunc(m.origins, func(_ string, o *origin) bool { return l.now.Sub(o.used) > forgetAfter })
+	return l
+}

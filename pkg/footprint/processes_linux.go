@@ -1,0 +1,161 @@
+package footprint
+
+import (
+	"bufio"
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
+)
+
+// A database has thousands of processes that are alike, so a few of each name stand for the rest.
+const (
+	maxProcesses   = 4096
+	maxInspected   = 24
+	oldestOfEach   = 3
+	maxDescriptors = 1024 // a listener or a log is opened early
+	maxMappings    = 20_000
+)
+
+// Inspect reads what a few of the processes use. It touches none of their files.
+func (Processes) Inspect(pids []int) Running {
+	r := Running{Sockets: map[uint32][]int{}}
+	mapped := map[string]bool{}
+	for _, pid := range sample(pids) {
+		uid, gid, ok := owner(pid)
+		if !ok {
+			continue
+		}
+		r.Oldest = cmp.Or(r.Oldest, pid)
+		written := descriptors(pid, func(inode uint32) { r.Sockets[inode] = append(r.Sockets[inode], pid) })
+		if !sharesRoot(pid) { // a container has its own files and users
+			continue
+		}
+		r.Users, r.Groups, r.Written = append(r.Users, uid), append(r.Groups, gid), append(r.Written, written...)
+		program, _ := os.Readlink(proc.System.Path(pid, "exe"))
+		if program = existing(program); program != "" && !mapped[program] {
+			mapped[program] = true
+			r.Programs, r.Libraries = append(r.Programs, program), append(r.Libraries, libraries(pid)...)
+		}
+		r.Arguments = append(r.Arguments, strings.FieldsFunc(proc.System.CommandLine(pid), func(c rune) bool {
+			return c == 0 || c == ' ' || c == '=' // a process that sets its title has spaces between the words
+		})...)
+	}
+	return r
+}
+
+// sample returns the oldest processes of each name, and the newest, which may have come from a reload.
+func sample(pids []int) []int {
+	type process struct {
+		pid int
+		proc.Stat
+	}
+	var all []process
+	for _, pid := range slices.Compact(slices.Sorted(slices.Values(pids[:min(len(pids), maxProcesses)]))) {
+		if s := proc.System.Stat(pid); s.Alive {
+			all = append(all, process{pid, s})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b process) int { return cmp.Compare(a.Started, b.Started) })
+	count, newest := map[string]int{}, map[string]int{}
+	for _, p := range all {
+		newest[p.Command] = p.pid
+	}
+	var out []int
+	for _, p := range all {
+		if count[p.Command]++; len(out) < maxInspected && (count[p.Command] <= oldestOfEach || newest[p.Command] == p.pid) {
+			out = append(out, p.pid)
+		}
+	}
+	return out
+}
+
+// owner reads the effective ids. The owner of the process's directory would be root after a change of user.
+func owner(pid int) (uid, gid uint32, ok bool) {
+	text, _ := os.ReadFile(proc.System.Path(pid, "status")) // a process that has ended has no ids
+	found := 0
+	for line := range strings.Lines(string(text)) {
+		f := strings.Fields(line)
+		if len(f) < 3 || f[0] != "Uid:" && f[0] != "Gid:" {
+			continue
+		}
+		id, err := number(f[2])
+		if err != nil {
+			break
+		}
+		if found++; f[0] == "Uid:" {
+			uid = id
+		} else {
+			gid = id
+		}
+	}
+	return uid, gid, found == 2
+}
+
+func sharesRoot(pid int) bool {
+	theirs, err := os.Stat(proc.System.Path(pid, "root"))
+	ours, other := os.Stat("/")
+	return err == nil && other == nil && os.SameFile(theirs, ours)
+}
+
+// descriptors returns the files that a process has open for writing, and reports its sockets.
+func descriptors(pid int, socket func(inode uint32)) (written []string) {
+	dir, err := os.Open(proc.System.Path(pid, "fd"))
+	if err != nil {
+		return nil
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(maxDescriptors) // a process that has ended has none
+	for _, name := range names {
+		link := proc.System.Path(pid, "fd/"+name)
+		target, _ := os.Readlink(link)
+		if text, ok := strings.CutPrefix(target, "socket:["); ok {
+			if inode, err := number(strings.TrimSuffix(text, "]")); err == nil {
+				socket(inode)
+			}
+		} else if path := existing(target); path != "" {
+			if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 { // the link has the mode of the descriptor
+				written = append(written, path)
+			}
+		}
+	}
+	return written
+}
+
+func libraries(pid int) (paths []string) {
+	f, err := os.Open(proc.System.Path(pid, "maps"))
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	for n := 0; n < maxMappings && lines.Scan(); n++ {
+		before, path, _ := strings.Cut(lines.Text(), " /")
+		if path != "" && strings.Contains(before, " r-xp ") {
+			paths = append(paths, existing("/"+path))
+		}
+	}
+	return paths
+}
+
+// existing returns the path of a file that may have been replaced since it was opened, or "" if it is no path.
+func existing(link string) string {
+	if !strings.HasPrefix(link, "/") {
+		return ""
+	}
+	return strings.TrimSuffix(link, " (deleted)")
+}
+
+// SocketsOfInit lists the sockets of process 1, which listens on every node for the services that it starts on demand.
+func (Processes) SocketsOfInit() (inodes []uint32) {
+	descriptors(1, func(inode uint32) { inodes = append(inodes, inode) })
+	return inodes
+}
+
+// State says whether a process lives, and whether a signal or a debugger has stopped it.
+func (Processes) State(pid int) (alive, stopped bool) {
+	s := proc.System.Stat(pid)
+	return s.Alive, s.Stopped
+}

@@ -1,0 +1,26 @@
+//go:build !linux
+
+package footprint
+
+import (
+	"errors"
+	"time"
+)
+
+func measure(string) (d Disk, number string, ok bool) { return d, "", false }
+func identify(string) (string, error)                 { return "", errors.ErrUnsupported }
+func hasAccessList(string) bool                       { return false }
+func bornAfter(string, time.Time) bool                { return false }
+func fileSystemSize(string) int64                     { return 0 }
+func (*Look) madeAtBoot(string) bool                  { return false }
+func volatile(string) bool                            { return false }
+func inRun(string) bool                               { return false }
+
+// Inspect returns nothing, because the system does not show it.
+func (Processes) Inspect([]int) Running { return Running{} }
+
+// SocketsOfInit returns nothing, because only systemd listens for its services.
+func (Processes) SocketsOfInit() []uint32 { return nil }
+
+// State says that the process runs, because more is not known.
+func (Processes) State(int) (alive, stopped bool) { return true, false }

@@ -1,0 +1,155 @@
+package footprint
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
+)
+
+const (
+	maxLinks     = 40
+	maxTreeFiles = 1000
+	maxTreeDepth = 8
+
+	mayRead, mayWrite, mayExecute = 4, 2, 1
+)
+
+// A place is the kind of file system that a path leads to.
+type place int
+
+const (
+	onSystem    place = iota
+	onLocalDisk       // a script may have mounted it, so only declared files are compared there
+	away              // it is never touched
+)
+
+// An entry is where a path leads.
+type entry struct {
+	real   string // without links
+	place  place
+	exists bool
+	link   bool // the last component of the path is one
+	stamp
+	through []*entry // the directories that the path needs
+}
+
+// A stamp changes whenever a file does.
+type stamp struct {
+	inode          uint64
+	size, changed  int64
+	mode, uid, gid uint32
+}
+
+func (e *entry) is(kind uint32) bool { return e.exists && e.mode&unix.S_IFMT == kind }
+
+// at follows a path component by component, so that it stops before it enters a file system that is away.
+func (l *Look) at(path string) *entry { return l.follow(filepath.Clean(path), 0) }
+
+func (l *Look) follow(path string, links int) *entry {
+	if e := l.seen[path]; e != nil {
+		return e
+	}
+	e := &entry{real: path}
+	if parent := filepath.Dir(path); parent != path {
+		dir := l.follow(parent, links)
+		e = &entry{real: filepath.Join(dir.real, filepath.Base(path)), place: dir.place, through: []*entry{dir}}
+		if p, mounted := l.places[e.real]; mounted && dir.place != away {
+			e.place = p
+		}
+		if !dir.is(unix.S_IFDIR) {
+			return e
+		}
+	}
+	var st unix.Stat_t
+	if e.place != away && unix.Lstat(l.m.Root+e.real, &st) == nil {
+		e.exists, e.stamp = true, stamp{st.Ino, st.Size, st.Ctim.Nano(), uint32(st.Mode), st.Uid, st.Gid} //nolint:unconvert // not on all systems
+	}
+	if e.is(unix.S_IFLNK) {
+		e = l.behind(e, links)
+	}
+	l.seen[path] = e
+	return e
+}
+
+func (l *Look) behind(link *entry, links int) *entry {
+	target, err := os.Readlink(l.m.Root + link.real)
+	if err != nil || links >= maxLinks {
+		return &entry{real: link.real, place: link.place, link: true}
+	}
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(filepath.Dir(link.real), target)
+	}
+	e := *l.follow(filepath.Clean(target), links+1)
+	e.link, e.through = true, slices.Concat(link.through, e.through)
+	return &e
+}
+
+// access returns what a user may do with an entry. It grants all where an access list may, because it cannot read those.
+func (l *Look) access(e *entry, u user) uint8 {
+	for _, dir := range e.through {
+		if l.access(dir, u)&mayExecute == 0 {
+			return 0
+		}
+	}
+	bits := e.mode
+	switch {
+	case u.id == 0 && (e.is(unix.S_IFDIR) || bits&0o111 != 0):
+		return mayRead | mayWrite | mayExecute
+	case u.id == 0:
+		return mayRead | mayWrite
+	case e.uid == u.id:
+		bits >>= 6
+	case slices.Contains(u.groups, e.gid):
+		bits >>= 3
+	}
+	if beyond := e.mode >> 3 & 7 &^ bits; beyond != 0 && e.uid != u.id && hasAccessList(l.m.Root+e.real) {
+		bits |= beyond // the group's bits are then the list's mask
+	}
+	return uint8(bits & 7)
+}
+
+// leftover matches what editors, package managers and administrators leave beside a file.
+var leftover = regexp.MustCompile(`^(#.*#|\.#.*|\.git|\.svn|\..*\.sw[a-p])$|~$|` +
+	`[.-](bak|backup|old|orig|save|sav|dist|tmp|rej|dpkg-[a-z]+|ucf-[a-z]+|rpmnew|rpmsave|rpmorig)([._-]?[0-9][0-9._-]*)?$|\.20[0-9._-]{6,}$`)
+
+// tree lists a path and everything below it. It enters no link but the root. whole is false if there is too much.
+func (l *Look) tree(root string) (paths []string, whole bool) {
+	var walk func(path string, depth int) bool
+	walk = func(path string, depth int) bool {
+		e := l.at(path)
+		if !e.exists && !e.link {
+			return true
+		}
+		if paths = append(paths, path); len(paths) > maxTreeFiles || depth > maxTreeDepth {
+			return false
+		}
+		if !e.is(unix.S_IFDIR) || e.link && depth > 0 {
+			return true
+		}
+		for _, name := range l.names(e) {
+			if !leftover.MatchString(name) && !walk(filepath.Join(path, name), depth+1) {
+				return false
+			}
+		}
+		return true
+	}
+	whole = walk(root, 0)
+	return paths, whole
+}
+
+// names returns none for a directory that has just been removed or replaced.
+func (l *Look) names(dir *entry) []string {
+	f, err := safepath.Open(l.m.Root+dir.real, os.O_RDONLY)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	names, _ := f.Readdirnames(2 * maxTreeFiles)
+	slices.Sort(names)
+	return names
+}
