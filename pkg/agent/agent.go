@@ -39,6 +39,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
@@ -92,6 +93,8 @@ type Options struct {
 	Gateways func() map[string][]netip.Addr
 	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
 	Connections tcpconn.System
+	// Footprint reads what running groups use. It gets its default only if WatchLinks does.
+	Footprint *footprint.Machine
 	// Root is the machine's files, in which other cluster managers are found.
 	Root fs.FS
 	// Inspect collects this node's facts for a verification.
@@ -226,7 +229,7 @@ func New(opt Options) (*Agent, error) {
 	}
 	if opt.WatchLinks == nil {
 		opt.WatchLinks, opt.AskNeighbours, opt.SteerRoutes, opt.KeepSources = sys.WatchLinks, sys.AskNeighbours, sys.SteerRoutes, sys.KeepSources
-		opt.Connections, opt.Gateways = sys.Connections, host.Gateways
+		opt.Connections, opt.Gateways, opt.Footprint = sys.Connections, host.Gateways, footprint.System()
 	}
 	if opt.Echo == nil {
 		opt.Echo = echo.Ask

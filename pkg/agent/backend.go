@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
+	"github.com/holdfast-ha/holdfast/pkg/agent/evidence"
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
@@ -40,6 +41,7 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
 		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
 		api.CallLastVerification.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).LastVerification)),
+		api.CallEvidence.By(by(a, func(m *member) *evidence.Evidence { return m.evidence }, (*evidence.Evidence).Ask)),
 		api.CallWhatIf.Of(func(ctx context.Context, _ api.Nothing) (api.WhatIf, error) {
 			m, err := a.configured()
 			if err != nil {
@@ -70,7 +72,7 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallDeleteSnapshot.By(by(a, definitions, (*define.Definitions).DeleteSnapshot)),
 		api.CallVerify.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).Verify)),
 
-		api.CallRequest.By(by(a, operations, (*operate.Operations).Do)),
+		api.CallRequest.By(by(a, func(m *member) *member { return m }, (*member).request)),
 		api.CallPreview.By(by(a, operations, (*operate.Operations).Preview)),
 		api.CallFormatMirror.By(by(a, func(m *member) *mirrors.Mirrors { return m.mirrors }, (*mirrors.Mirrors).Format)),
 		api.CallRemote.By(by(a, remote, (*cspoc.Operations).Begin)),

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/agent/drill"
+	"github.com/holdfast-ha/holdfast/pkg/agent/evidence"
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
@@ -105,6 +106,7 @@ type member struct {
 	worker      *resources.Worker
 	adoption    *adoption.Adoption
 	readiness   struct{ *readiness.Readiness }
+	evidence    *evidence.Evidence
 	conditions  *conditions.Conditions
 	standbys    *standby.Standbys
 	scripts     *scripts.Scripts
@@ -142,7 +144,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 		return nil, err
 	}
 	m.addresses = addresses.New(m.Member, m.opt.Node, voter.Ports(m.opt.Node))
-	if err = m.openParts(); err != nil {
+	if err = m.openParts(again); err != nil {
 		return nil, err
 	}
 	if err := m.openLinks(); err != nil {
@@ -166,7 +168,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 }
 
 // openParts creates all parts. None of them runs or answers calls yet.
-func (m *member) openParts() (err error) {
+func (m *member) openParts(again bool) (err error) {
 	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
 	m.openGrants()
 	m.openWatchdog()
@@ -191,6 +193,7 @@ func (m *member) openParts() (err error) {
 	m.openWorker()
 	m.openGroups()
 	m.openReadiness()
+	m.openEvidence(again)
 	m.openConditions()
 	m.adoption = newAdoption(m)
 	m.load = load.New(m.Member, m.opt.Runner.Run)
@@ -308,6 +311,7 @@ func (m *member) startServing(ctx context.Context) {
 	m.groups.Start()
 	m.Go(m.worker.WatchNames)
 	m.readiness.Start()
+	m.evidence.Start()
 	m.adoption.Start()
 	m.scripts.Start()
 	m.fencing.Start()

@@ -27,7 +27,9 @@ func (m *member) openBoard() (err error) {
 
 // sample returns the data for a scrape of the metrics.
 func (m *member) sample() metrics.Sample {
-	return m.shown.Sample(m.features.Waiting(m.View().Definition))
+	s := m.shown.Sample(m.features.Waiting(m.View().Definition))
+	s.Facts = m.factSamples()
+	return s
 }
 
 // publish passes the loop's own state to the status, the metrics and the logs.

@@ -45,6 +45,7 @@ const (
 	PathState      = "/v1/state"                // GET -> State: the replicated state as a whole, for simulation
 	PathRequests   = "/v1/requests"             // POST Request -> Reply
 	PathPreview    = "/v1/preview"              // POST PreviewRequest -> Preview (a read: changes nothing)
+	PathEvidence   = "/v1/evidence"             // GET ?group=NAME -> Evidence
 	PathWhatIf     = "/v1/what-if"              // GET -> WhatIf
 	PathCluster    = "/v1/cluster"              // POST CreateCluster -> CreateClusterReply; DELETE -> Reply (this node leaves)
 	PathTokens     = "/v1/tokens"               // POST NewToken -> JoinToken

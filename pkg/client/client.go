@@ -205,6 +205,11 @@ func (c *Client) LastVerification(ctx context.Context) (api.LastVerification, er
 	return invoke(ctx, c, api.CallLastVerification, api.Nothing{})
 }
 
+// Evidence returns what the nodes have seen of a group, or of all groups if the name is empty.
+func (c *Client) Evidence(ctx context.Context, group string) (api.Evidence, error) {
+	return invoke(ctx, c, api.CallEvidence, api.EvidenceQuery{Group: group})
+}
+
 // FormatMirror prepares both disks of a mirrored disk, or says what that would do.
 func (c *Client) FormatMirror(ctx context.Context, r api.FormatMirror) (api.MirrorFormatting, error) {
 	return invoke(ctx, c, api.CallFormatMirror, r)

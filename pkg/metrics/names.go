@@ -8,7 +8,7 @@ func Names() []string {
 	m := New("")
 	m.SetSource(func() Sample {
 		return Sample{Nodes: []Node{{Witness: true}}, Groups: []Group{{}}, Lease: &Lease{}, Deadman: &Deadman{Connected: true, Armed: true}, Raft: &Raft{Volume: &Volume{}}, Gossip: []Ring{{}},
-			Conditions: []Condition{{}}, Copies: []Copy{{}}, Refused: &Refused{}, Waiting: []Waiting{{}}, Fences: []FenceDevice{{}}, Cluster: &Cluster{Problems: []Problem{{}}, Groups: []Wanted{{}}}}
+			Conditions: []Condition{{}}, Copies: []Copy{{}}, Facts: []Fact{{Known: true}}, Refused: &Refused{}, Waiting: []Waiting{{}}, Fences: []FenceDevice{{}}, Cluster: &Cluster{Problems: []Problem{{}}, Groups: []Wanted{{}}}}
 	})
 	m.ExecutorRun("")
 	m.ExecutorFailed("")

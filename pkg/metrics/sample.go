@@ -21,6 +21,15 @@ type Sample struct {
 
 	Conditions []Condition
 	Copies     []Copy
+	Facts      []Fact
+}
+
+// A Fact is something that this node has seen itself, and on which "All is well" rests.
+type Fact struct {
+	Kind, Group  string
+	Known, Holds bool
+	AgeSeconds   float64
+	Unchecked    int
 }
 
 // A Copy is a group's replicated data on one node.
@@ -190,6 +199,10 @@ var (
 	problem     = gaugeDesc("problem", "1 for each problem that clmgr check finds; the label command has the next command to run.", "severity", "code", "class", "object", "command")
 	groupWanted = gaugeDesc("group_wanted", "Whether a resource group should be online (1), or an operator took it offline (0).", "group")
 
+	factHolds     = gaugeDesc("evidence_holds", "Whether a fact held (1) or not (0) when this node last looked. It is missing if the node could not look.", "fact", "group")
+	factAge       = gaugeDesc("evidence_age_seconds", "How long ago this node last looked at a fact.", "fact", "group")
+	factUnchecked = gaugeDesc("evidence_unchecked", "Parts of a fact that this node could not check.", "fact", "group")
+
 	fenceUp = gaugeDesc("fence_device_up", "Whether a fence device answered the last check (1) or not (0).", "device")
 	waiting = gaugeDesc("notifications_waiting", "Notifications that wait for delivery, by method; only the leader has them.", "method")
 
@@ -226,6 +239,12 @@ func (s sampler) Collect(out chan<- prometheus.Metric) {
 	}
 	for _, x := range now.Copies {
 		c.copy(x)
+	}
+	for _, x := range now.Facts {
+		if c.gauge(factUnchecked, float64(x.Unchecked), x.Kind, x.Group); x.Known {
+			c.flag(factHolds, x.Holds, x.Kind, x.Group)
+			c.gauge(factAge, x.AgeSeconds, x.Kind, x.Group)
+		}
 	}
 	c.cluster(now.Cluster)
 	for _, f := range now.Fences {

@@ -91,6 +91,24 @@ func (c *Census) Find(s Search) (Presence, error) {
 	return c.search(s), nil
 }
 
+// PIDs lists the processes of these names, as they were at a time or later.
+func (c *Census) PIDs(names []string, since time.Time) ([]int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries == nil || c.readAt.Before(since) {
+		if err := c.read(c.entries == nil); err != nil {
+			return nil, err
+		}
+	}
+	var out []int
+	for _, name := range names {
+		for _, e := range c.named(name) {
+			out = append(out, e.pid)
+		}
+	}
+	return out, nil
+}
+
 func (c *Census) search(s Search) Presence {
 	m := &cluster.ApplicationMonitor{Owner: s.Owner}
 	owner, known := c.accounts[s.Owner]
@@ -115,17 +133,22 @@ func (c *Census) search(s Search) Presence {
 	}}
 }
 
-// oldest returns the oldest living process of that name and user. A negative uid stands for any user.
-func (c *Census) oldest(name string, uid int) (process, bool) {
-	fits := func(e *entry) bool { return e.is(name) && (uid < 0 || e.uid == uid) }
-	var found []*entry
+// named returns the processes of a name. Some may appear twice.
+func (c *Census) named(name string) (found []*entry) {
 	for _, key := range []string{filepath.Base(name), name[:min(len(name), on().commLength())]} {
 		for _, e := range c.byName[key] {
-			if fits(e) {
+			if e.is(name) {
 				found = append(found, e)
 			}
 		}
 	}
+	return found
+}
+
+// oldest returns the oldest living process of that name and user. A negative uid stands for any user.
+func (c *Census) oldest(name string, uid int) (process, bool) {
+	fits := func(e *entry) bool { return e.is(name) && (uid < 0 || e.uid == uid) }
+	found := slices.DeleteFunc(c.named(name), func(e *entry) bool { return !fits(e) })
 	slices.SortFunc(found, func(a, b *entry) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) })
 	for _, e := range found {
 		if e.read.Before(c.readAt) {

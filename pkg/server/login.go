@@ -11,7 +11,7 @@ import (
 // secret passes through the console's machine, which must not become a route to secrets or to root on the nodes.
 var loginCalls = []*api.Call{api.CallStatus.Call, api.CallEvents.Call, api.CallExplain.Call, api.CallHealth.Call,
 	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call, api.CallSettings.Call,
-	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call}
+	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call, api.CallEvidence.Call}
 
 // logIn makes the logged-in person the caller when a shared console calls on their behalf. The certificate remains the
 // console's.

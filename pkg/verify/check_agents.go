@@ -1,6 +1,8 @@
 package verify
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
@@ -29,7 +31,7 @@ var agentChecks = append([]Check{
 		Why: "the application would run on two nodes until the cluster stops one of them", Fix: "disable the unit on this node"},
 	{ID: CheckUnitWatched, Severity: api.SeverityWarning, Title: "systemd watches a process of each unit", run: checkAgents,
 		Why: "if the application fails, it is neither restarted nor moved", Fix: "use the unit that runs the service, or add a monitor"},
-}, promotableChecks...)
+}, slices.Concat(evidenceChecks, promotableChecks)...)
 
 func checkAgents(in *Input, h *hits) {
 	in.each(nil, func(n *cluster.Node, f *Facts) {

@@ -37,6 +37,8 @@ type Facts struct {
 	Targets map[string]string `json:"targets,omitempty"`
 	// Agents lists the problems that the node found with the agents and units of its groups.
 	Agents []AgentFinding `json:"agents,omitempty"`
+	// Evidence lists what the node has seen of the running groups, and how it differs from their holders.
+	Evidence []EvidenceFinding `json:"evidence,omitempty"`
 	// Databases describes the promotable applications that have a copy on the node, by name.
 	Databases map[string]Database `json:"databases,omitempty"`
 	// FenceFaults lists the errors in the definitions of fence devices.

@@ -35,7 +35,8 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	day := c.chart(r, o, periodOf("day"), []string{name})
 	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
 		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders,
-		"tables", []table{o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes}, policy}, "why", why, "day", day,
+		"tables", []table{o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes},
+			c.evidenceTable(r, o, name), policy}, "why", why, "day", day,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 

@@ -33,6 +33,7 @@ type console struct {
 	timelines     memo[api.Timeline]
 	backups       memo[api.BackupList]
 	verifications memo[api.LastVerification]
+	evidence      memo[api.Evidence]
 
 	mu         sync.Mutex
 	seen       map[string]*rendering // by address

@@ -61,7 +61,7 @@ func (c *console) protection(r *http.Request, o *one) (*page, error) {
 		s := map[string]sign{api.FenceAnswers: well, api.FenceDown: warning}[f.State]
 		fences.Rows = append(fences.Rows, o.aged(row{Sign: cmp.Or(s, unknown), Name: f.Name, State: f.State, Note: f.Sentence}))
 	}
-	tables := []table{votes, disks, fences, o.backupsTable(c.backupList(r, o, pageWait)),
+	tables := []table{votes, c.evidenceTable(r, o, ""), disks, fences, o.backupsTable(c.backupList(r, o, pageWait)),
 		o.verificationTable(c.lastVerification(r, o, pageWait))}
 	return o.page("protection").addAll("title", "Protection", "seen", o.seenBy(), "tables", tables)
 }

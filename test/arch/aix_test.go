@@ -38,6 +38,8 @@ var speaksOfBoth = map[string]string{
 	"pkg/executor/locale.go":            "the files of both systems that name the locale; a missing one is skipped",
 	"pkg/scheduler/rework/uses.go":      "the names of logical volumes on both systems",
 	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",
+	"pkg/executor/systemd/makeup.go":    "units: refused where no systemd runs",
+	"pkg/executor/linux/mtab/system.go": "a list of mount points; AIX has no such table",
 	"pkg/host/gateway.go":               "AIX has no such tables, and so no default probe target",
 	"pkg/verify/collect/routes.go":      "without the table the route is unknown",
 	"pkg/client/witness.go":             "witnesses have a unit only under systemd; elsewhere none is found",

@@ -21,7 +21,7 @@ var leaves = []string{"pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellq
 
 // helpers may be imported by every package outside the core, so that none needs its own copy.
 var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath", "pkg/internal/ondisk", "pkg/internal/proc", "pkg/internal/wakeup",
-	"pkg/interrupt"}
+	"pkg/internal/installed", "pkg/interrupt"}
 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
 const parts = "pkg/internal/gate pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
@@ -102,6 +102,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/internal/safepath", ""},
 	{"pkg/internal/ondisk", ""},
 	{"pkg/internal/proc", ""},
+	{"pkg/internal/installed", ""},
 	{"pkg/host", ""}, // the daemon's operating system services, on AIX and on Linux
 
 	{layer, "Adapters: One technology each; they never decide"},
@@ -120,6 +121,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
+	{"pkg/footprint", "pkg/executor"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 
@@ -140,6 +142,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a separate process, and the code that starts it
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
+	{"pkg/agent/evidence", parts + " pkg/agent/readiness pkg/agent/resources pkg/executor pkg/footprint pkg/peer pkg/tcpconn pkg/verify"},
 	{"pkg/agent/inspect", parts + " pkg/executor/drbd pkg/executor/replica pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/deadman/wire pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
 	{"pkg/agent/conditions", parts + " pkg/executor pkg/monitor pkg/stall"},

@@ -3,6 +3,7 @@ package readiness
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -55,6 +56,11 @@ func absentFrom(ctx context.Context, d *cluster.Definition, running map[string]b
 		}
 	}
 	return a
+}
+
+// MountPoints lists the mount points that come and go with groups.
+func MountPoints(ctx context.Context, d *cluster.Definition) []string {
+	return slices.Sorted(maps.Keys(absentFrom(ctx, d, nil).points))
 }
 
 // mountPointOf returns where an application mounts a file system, if that is its job.

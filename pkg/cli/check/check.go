@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -42,7 +43,7 @@ func Action() grammar.Action {
 		Usage: "[CLASS [NAME]] [NODE=node] [FORMAT=nagios|checkmk]", Names: grammar.NamesAll, Run: check,
 		Doc: "report the state of the cluster, or of one object, to a monitoring system. The exit status is 0 OK, 1 WARNING, 2 CRITICAL or 3 " +
 			"UNKNOWN. It is also 3 for wrong usage, without an answer, and for an answer that is too old. Outside the cluster, an access file " +
-			"with the role view is enough. -v adds the cause of each problem and the next command. Classes: " +
+			"with the role view is enough. -v adds the cause of each problem, the next command, and what the nodes have seen. Classes: " +
 			strings.Join(checkedClasses, ", "),
 		Attrs: []grammar.Argument{{"NODE", "node", "with a resource group: WARNING if it does not run on this node"},
 			{"FORMAT", "nagios|checkmk", "checkmk: a local check with one line for the cluster, each group and each node. The exit status is then " +
@@ -164,6 +165,11 @@ func check(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		if s.Verbose {
 			for _, l := range (&verdict.Verdict{Problems: out.Problems}).Lines(0, s.Env.Location, time.Now()) {
 				fmt.Fprintln(s.Out, strings.ReplaceAll(l.Text, "|", "/"))
+			}
+			if (class == "cluster" || class == "resource_group") && v.Severity != api.SeverityUnknown {
+				for _, line := range s.Evidence(ctx, phrase.If(class != "cluster", name)) {
+					fmt.Fprintln(s.Out, strings.ReplaceAll(line, "|", "/"))
+				}
 			}
 		}
 	}

@@ -1,0 +1,215 @@
+package evidence
+
+import (
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
+)
+
+const within = 45 * time.Second
+
+func (m *machine) fact(kind api.FactKind) api.Fact {
+	m.t.Helper()
+	facts := m.Facts()
+	i := slices.IndexFunc(facts, func(f api.Fact) bool { return f.Kind == kind })
+	if i < 0 {
+		m.t.Fatalf("%s has no fact %s: %+v", m.name, kind, facts)
+	}
+	return facts[i]
+}
+
+func TestHealthyGroupHasYoungFacts(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, n2 *machine) {
+		r.quietFor(5 * time.Minute)
+		for want, f := range map[string]api.Fact{"listens on port 80": n1.fact(api.FactAnswers), "compared 2 files with n1": n2.fact(api.FactStandby),
+			"reaches port 80 at 192.0.2.100; its own firewall admits port 80": n2.fact(api.FactReachable)} {
+			if f.Text != want || f.State != api.FactHolds || f.AgeSeconds > 30 {
+				t.Errorf("want %q, got %+v", want, f)
+			}
+		}
+	})
+}
+
+func TestChangeOfOneNodeAfterTheOtherIsNoAlarm(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, n2 *machine) {
+		n1.write("/etc/shop/main", "port 8080")
+		r.quietFor(12 * time.Second)
+		n2.write("/etc/shop/main", "port 8080")
+		r.quietFor(time.Minute)
+	})
+}
+
+func TestDifferenceIsAcceptedOnceTheGroupHasRunWithIt(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		n1.write("/etc/shop/main", "port 80\nid 1")
+		r.after(within, "n2 config_differs")
+		r.runOn("n1") // a restart in place shows nothing about n2
+		r.after(within, "n2 config_differs")
+		for _, node := range []string{"n2", "n1"} {
+			r.runOn(node)
+			r.after(10 * time.Second)
+			r.quietFor(time.Minute)
+		}
+		if kept := openAcceptance(r.cluster.Member("n2"), r.nodes["n2"].dir, true); len(kept.accepted("shop", "n1")) != 1 || kept.Upgraded {
+			t.Errorf("the next daemon finds %+v", kept.record)
+		}
+		n1.write("/etc/shop/main", "port 80\nid 1\nmore")
+		r.after(within, "n2 config_differs")
+	})
+}
+
+func TestDifferenceThatLosesAPortIsNotAccepted(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		n1.write("/etc/shop/site", "port 8080")
+		r.change(func() { n1.ports = []uint16{80, 8080} })
+		r.after(within, "n2 config_differs")
+		r.runOn("n2")
+		r.after(10*time.Minute, "n1 config_differs")
+	})
+}
+
+func TestUpgradeAcceptsWhatDiffersThen(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.nodes["n1"].write("/etc/shop/old", "for years")
+		if err := os.WriteFile(r.nodes["n2"].dir+"/older", nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}, func(r *rig, n1, n2 *machine) {
+		r.quietFor(time.Minute)
+		if got := n2.Findings(); len(got) != 1 || !got[0].Accepted || got[0].Object != "/etc/shop/old" {
+			t.Errorf("a verification lists %+v", got)
+		}
+		n1.write("/etc/shop/new", "today")
+		r.after(within, "n2 config_differs")
+	})
+}
+
+func TestOlderHolderIsNotChecked(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.cluster.Intercept = func(string, string, string, []byte, func() ([]byte, error)) ([]byte, error) {
+			return nil, peer.ErrUnknownMethod
+		}
+	}, func(r *rig, _, n2 *machine) {
+		r.quietFor(5 * time.Minute)
+		if f := n2.fact(api.FactStandby); f.State != api.FactUnknown || !strings.Contains(f.Unchecked[0], "older release") {
+			t.Errorf("%+v", f)
+		}
+	})
+}
+
+func TestWaiverAcceptsOnlyItsFile(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		r.definition.Waivers = []cluster.Waiver{{Name: "w", Check: verify.CheckLikeHolder, Object: "/etc/shop/id"}}
+		r.show()
+		n1.write("/etc/shop/id", "1")
+		r.quietFor(time.Minute)
+		n1.write("/etc/shop/other", "1")
+		r.after(within, "n2 config_differs")
+	})
+}
+
+func TestHungApplication(t *testing.T) {
+	conn := func(port uint16) []tcpconn.Conn {
+		return []tcpconn.Conn{tcpconn.New(netip.MustParseAddrPort(service+":80"), netip.AddrPortFrom(netip.MustParseAddr("192.0.2.9"), port))}
+	}
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		for port := range uint16(60) { // a busy one always has a queue
+			r.change(func() { n1.waiting = conn(port) })
+			r.quietFor(2 * time.Second)
+		}
+		r.after(within, "n1 service_silent critical")
+		r.change(func() { n1.waiting = nil })
+		r.after(10 * time.Second)
+		r.change(func() { n1.stopped = true }) // without any client
+		r.after(within, "n1 service_silent critical")
+	})
+}
+
+func TestClosedPorts(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		r.change(func() { n1.ports = []uint16{80, 4444, 40000} })
+		r.quietFor(time.Minute)
+		r.change(func() { n1.ports = []uint16{80, 443} }) // the others came and went
+		r.quietFor(3 * time.Minute)
+		// The files were written after the bubble's time, which would explain a closed port.
+		if err := os.RemoveAll(n1.root + "/etc"); err != nil {
+			t.Fatal(err)
+		}
+		r.change(func() { n1.ports = []uint16{80} })
+		r.after(within, "n1 port_closed")
+		n1.Clear(r.t.Context(), []string{"shop"})
+		r.after(10 * time.Second)
+		r.change(func() { n1.ports = nil })
+		r.after(within, "n1 port_closed critical")
+	})
+}
+
+func TestPortThatWasConfiguredAwayIsForgotten(t *testing.T) {
+	inRig(t, func(r *rig) { r.nodes["n1"].ports = []uint16{80, 443} }, func(r *rig, n1, n2 *machine) {
+		n1.write("/etc/shop/main", "only port 80")
+		n2.write("/etc/shop/main", "only port 80")
+		r.change(func() { n1.ports = []uint16{80} })
+		r.quietFor(time.Minute)
+	})
+}
+
+func TestFirewalls(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, n2 *machine) {
+		for _, answer := range []tcpconn.Answer{tcpconn.Silent, tcpconn.Closed} {
+			r.change(func() { n2.firewall[80] = answer })
+			r.after(within, "n2 port_blocked")
+			r.change(func() { clear(n2.firewall) })
+			r.after(5 * time.Second)
+		}
+		r.change(func() { n1.firewall[80], n2.firewall[80] = tcpconn.Silent, tcpconn.Silent })
+		r.after(within, "n2 service_unreachable")
+		n1.Clear(r.t.Context(), []string{"shop"}) // members are locked out on purpose
+		r.after(10 * time.Second)
+		r.quietFor(time.Minute)
+		if f := n2.fact(api.FactReachable); f.State != api.FactUnknown || len(f.Unchecked) != 2 {
+			t.Errorf("%+v", f)
+		}
+	})
+}
+
+func TestProbesCanBeTurnedOff(t *testing.T) {
+	inRig(t, func(r *rig) { r.definition.Settings.NoPortProbes = true; r.show() }, func(r *rig, n1, n2 *machine) {
+		r.quietFor(time.Minute)
+		r.change(func() {
+			if n1.knocks+n2.knocks > 0 {
+				t.Error("a SYN was sent")
+			}
+		})
+	})
+}
+
+func TestPortIsTakenOnStandby(t *testing.T) {
+	inRig(t, nil, func(r *rig, _, n2 *machine) {
+		r.change(func() { n2.foreign = []uint16{22} })
+		r.quietFor(time.Minute)
+		r.change(func() { n2.foreign = []uint16{22, 80} })
+		r.after(within, "n2 standby_differs")
+	})
+}
+
+func TestOldEvidenceIsNotWell(t *testing.T) {
+	inRig(t, nil, func(r *rig, _, n2 *machine) {
+		hang := make(chan struct{})
+		r.change(func() { n2.hang = hang })
+		r.after(2*time.Minute, "n2 evidence_old")
+		if f := n2.fact(api.FactStandby); f.AgeSeconds < 100 {
+			t.Errorf("%+v", f)
+		}
+		close(hang)
+		r.after(10 * time.Second)
+	})
+}

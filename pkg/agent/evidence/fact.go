@@ -1,0 +1,200 @@
+package evidence
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
+)
+
+const (
+	named    = 3  // findings in one concern
+	maxShown = 20 // findings of each sort in one fact
+)
+
+type key struct {
+	kind  api.FactKind
+	group string
+}
+
+// A fact is the result of one look. It is not changed once it is set.
+type fact struct {
+	seen      time.Time
+	text      string // what was looked at; empty if nothing could be
+	holder    string
+	findings  []finding
+	unchecked []string
+	failing   time.Time // since when the look itself fails, although it should work
+}
+
+// A finding is one thing that is wrong, or with no kind a note.
+type finding struct {
+	kind           *cause.Kind
+	subject, fault string
+	// patience is how long it must last, because an administrator changes one node after the other.
+	patience time.Duration
+	accepted bool
+	copies   bool // the holder's file would mend it
+
+	since  time.Time
+	lasted bool
+}
+
+func (f *finding) String() string { return f.subject + " " + f.fault }
+
+func (f *finding) alarms() bool { return f.kind != nil && !f.accepted }
+
+// check returns the number by which a waiver accepts the finding.
+func (f *finding) check() string {
+	if slices.Contains([]string{cause.ServiceSilent.Code, cause.PortClosed.Code, cause.ServiceUnreachable.Code}, f.kind.Code) {
+		return verify.CheckServiceAnswers
+	}
+	return verify.CheckLikeHolder
+}
+
+func (f *finding) waived(d *cluster.Definition, node string, now time.Time) bool {
+	return slices.ContainsFunc(d.Waivers, func(w cluster.Waiver) bool {
+		return w.Check == f.check() && (w.Node == "" || w.Node == node) && (w.Object == "" || w.Object == f.subject) && !w.Expired(now)
+	})
+}
+
+// set replaces a fact. A finding that was there before keeps its time.
+func (e *Evidence) set(k key, f fact) {
+	raised := e.View().Concerns.From(e.Name(), source)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	f.seen = time.Now()
+	old := e.facts[k]
+	for i := range f.findings {
+		x := &f.findings[i]
+		if x.since = f.seen; !x.alarms() {
+			continue
+		}
+		if old == nil { // an earlier daemon may have waited already
+			x.lasted = slices.ContainsFunc(raised, func(c concern.Concern) bool { return c.Code == x.kind.Code && c.Group == k.group })
+		} else if at := slices.IndexFunc(old.findings, func(y finding) bool { return y.alarms() && y.kind.Code == x.kind.Code && y.subject == x.subject }); at >= 0 {
+			x.since, x.lasted = old.findings[at].since, old.findings[at].lasted
+		}
+		x.lasted = x.lasted || f.seen.Sub(x.since) >= x.patience
+	}
+	e.facts[k] = &f
+}
+
+// fail records a look that gave no result. What was seen before stays, and grows old. expected means that another
+// problem names the cause.
+func (e *Evidence) fail(k key, why string, expected bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var f fact
+	if old := e.facts[k]; old != nil {
+		f = *old
+	}
+	if f.unchecked = []string{why}; expected {
+		f.failing = time.Time{}
+	} else if f.failing.IsZero() {
+		f.failing = time.Now()
+	}
+	e.facts[k] = &f
+}
+
+// keepOnly drops the facts of a kind about the groups for which keep is false.
+func (e *Evidence) keepOnly(kind api.FactKind, keep func(group string) bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	maps.DeleteFunc(e.facts, func(k key, _ *fact) bool { return k.kind == kind && !keep(k.group) })
+}
+
+// unsettled reports whether a fact has a fault that is younger than the limit. Somebody is then probably at work.
+func (e *Evidence) unsettled(k key, limit time.Duration) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	f := e.facts[k]
+	return f != nil && slices.ContainsFunc(f.findings, func(x finding) bool { return x.alarms() && time.Since(x.since) < limit })
+}
+
+// concerns returns one concern for each code, in the variant of its first finding.
+func (f *fact) concerns(view *state.State, group, node string, now time.Time) (list []concern.Concern) {
+	byCode := map[string][]finding{}
+	for _, x := range f.findings {
+		if x.alarms() && x.lasted && !x.waived(view.Definition, node, now) {
+			byCode[x.kind.Code] = append(byCode[x.kind.Code], x)
+		}
+	}
+	for _, found := range byCode {
+		var why []string
+		for _, x := range found[:min(len(found), named)] {
+			why = append(why, x.String())
+		}
+		if len(found) > named {
+			why = append(why, fmt.Sprintf("and %d more", len(found)-named))
+		}
+		first := found[0]
+		list = append(list, concern.Of(first.kind.About(group).In(group).On(node).Because(strings.Join(why, "; ")).
+			With("holder", f.holder).With("subject", first.subject).With("waiver", first.waiver()).With("copy", phrase.If(first.copies, first.copy(f.holder)))))
+	}
+	return list
+}
+
+// waiver names no node, because the same difference shows on the other node after a move.
+func (f *finding) waiver() string {
+	return fmt.Sprintf("clmgr add waiver %s CHECK=%s OBJECT=%s REASON='it is meant so'", f.name(), f.check(), executor.ShellWord(f.subject))
+}
+
+func (f *finding) copy(holder string) string {
+	return fmt.Sprintf("; if %[1]s has the right one: clmgr add file_collection %[2]s FILES=%[3]s && clmgr sync file_collection %[2]s SOURCE=%[1]s",
+		holder, f.name(), executor.ShellWord(f.subject))
+}
+
+var notInName = regexp.MustCompile(`^[^A-Za-z]+|[^A-Za-z0-9]+`)
+
+// name returns a name for an object that deals with the finding. It differs for each subject.
+func (f *finding) name() string {
+	words := strings.Trim(notInName.ReplaceAllString(filepath.Base(f.subject), "_"), "_")
+	if words == "" {
+		words = "file"
+	}
+	return fmt.Sprintf("%.20s_%.2x", words, sha256.Sum256([]byte(f.subject)))
+}
+
+// shown returns a fact in the form of the API.
+func (f *fact) shown(k key, d *cluster.Definition, node string, now time.Time) api.Fact {
+	out := api.Fact{Kind: k.kind, Group: k.group, Node: node, State: api.FactHolds, Text: f.text, Unchecked: few(f.unchecked)}
+	for _, x := range f.findings {
+		switch {
+		case x.kind == nil:
+			out.Notes = append(out.Notes, x.String())
+		case x.accepted:
+			out.Notes = append(out.Notes, x.String()+" (accepted, because the group has run so)")
+		case x.waived(d, node, now):
+			out.Notes = append(out.Notes, x.String()+" (waived)")
+		default:
+			out.State, out.Faults = api.FactFails, append(out.Faults, x.String())
+		}
+	}
+	if out.Faults, out.Notes = few(out.Faults), few(out.Notes); f.text == "" {
+		out.State = api.FactUnknown
+	} else {
+		out.AgeSeconds = time.Since(f.seen).Seconds()
+	}
+	return out
+}
+
+func few(list []string) []string {
+	if len(list) <= maxShown {
+		return list
+	}
+	return append(list[:maxShown:maxShown], fmt.Sprintf("and %d more", len(list)-maxShown))
+}

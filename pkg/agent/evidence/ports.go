@@ -1,0 +1,197 @@
+package evidence
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
+)
+
+const (
+	maxPorts = 16
+	// Ports come and go. One that the group had from the beginning counts at once, and a later one after this time.
+	learnedAfter = 2 * time.Minute
+	// A port may be closed, or its application busy, for this long, as during a reload.
+	borne = 9 * time.Second
+)
+
+// A Port is where a group listens.
+type Port struct {
+	At netip.AddrPort `json:"at"`
+	// Own means that the group's start binds it, so it must be free on a standby.
+	Own bool `json:"own,omitempty"`
+	// Public means that it gets the connections to a service address, or to any address.
+	Public bool `json:"public,omitempty"`
+}
+
+type listener struct {
+	tcpconn.Listener
+	holders []int // the group's processes that have it
+}
+
+// port is what the holder remembers of one.
+type port struct {
+	since   time.Time
+	learned bool
+	queued  bool
+	waiting map[tcpconn.Conn]time.Time // the connections that were not accepted, since when
+}
+
+// listeners leaves out the ports that the kernel has chosen, because they differ after each start.
+func (e *Evidence) listeners() ([]listener, error) {
+	if e.needs.Ports.Listeners == nil {
+		return nil, errors.New("the ports, which this system does not show")
+	}
+	first, last, err := e.needs.Ports.Ephemeral()
+	if err != nil || first <= 1024 || int(last)-int(first) > 40_000 { // a busy server may have given nearly all ports to the range
+		first, last = 32768, 60999
+	}
+	all, err := e.needs.Ports.Listeners()
+	var out []listener
+	for _, l := range all {
+		if p := l.At.Port(); p < first || p > last {
+			out = append(out, listener{Listener: l})
+		}
+	}
+	return out, err
+}
+
+func serviceAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (out []netip.Addr) {
+	for _, name := range g.ServiceIPs {
+		if a, err := netip.ParseAddr(d.ServiceIP(name).Address); err == nil {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+// portsOf returns the listeners of the group's processes. If it has none, any at its service addresses are the service.
+func (e *Evidence) portsOf(uses *footprint.Group, addresses []netip.Addr, all []listener) (public map[uint16][]listener, ports []Port) {
+	public = map[uint16][]listener{}
+	add := func(l listener, own bool) {
+		p := Port{At: l.At, Own: own && !slices.Contains(e.holder.ofInit, l.Inode),
+			Public: slices.ContainsFunc(addresses, l.Serves) || len(addresses) == 0 && l.At.Addr().IsUnspecified()}
+		if p.Public && (len(public) < maxPorts || public[l.At.Port()] != nil) {
+			public[l.At.Port()] = append(public[l.At.Port()], l)
+		}
+		if !slices.Contains(ports, p) && len(ports) < 2*maxPorts {
+			ports = append(ports, p)
+		}
+	}
+	slices.SortFunc(all, func(a, b listener) int { return cmp.Or(cmp.Compare(a.At.Port(), b.At.Port()), a.At.Compare(b.At)) })
+	processes := false
+	for i := range uses.Applications {
+		a := &uses.Applications[i]
+		processes = processes || a.Running.Oldest != 0
+		for _, l := range all {
+			if l.holders = a.Running.Sockets[l.Inode]; l.holders != nil {
+				add(l, !a.Everywhere)
+			}
+		}
+	}
+	for _, l := range all {
+		if !processes && slices.Contains(addresses, l.At.Addr()) {
+			add(l, false)
+		}
+	}
+	return public, ports
+}
+
+// watchPorts finds out whether the group still listens, and accepts connections.
+func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *holding, all []listener) {
+	public, ports := e.portsOf(h.uses, serviceAddresses(d, g), all)
+	e.holder.mu.Lock()
+	h.listening = ports
+	e.holder.mu.Unlock()
+
+	if _, cleared := e.clearedPorts.LoadAndDelete(g.Name); cleared || len(h.ports) == 0 {
+		h.ports = map[uint16]*port{}
+		for number := range public {
+			h.ports[number] = &port{since: time.Now(), learned: true}
+		}
+	}
+	var f fact
+	open := slices.Sorted(maps.Keys(public))
+	for _, number := range open {
+		p := cmp.Or(h.ports[number], &port{since: time.Now()})
+		h.ports[number], p.learned = p, p.learned || time.Since(p.since) >= learnedAfter
+		if x, hangs := e.hangs(number, p, public[number]); hangs {
+			f.findings = append(f.findings, x)
+		}
+	}
+	f.findings = append(f.findings, e.closed(h, public)...)
+	switch {
+	case len(open) > 0:
+		f.text = "listens on " + portList(open)
+	case len(f.findings) > 0:
+		f.text = "listens on no port"
+	default:
+		f.unchecked = []string{"whether it answers: it has no TCP port that clients could reach"}
+	}
+	e.set(key{api.FactAnswers, g.Name}, f)
+}
+
+// closed returns the learned ports that are gone. While others are left, a change of the configuration explains that.
+func (e *Evidence) closed(h *holding, public map[uint16][]listener) (found []finding) {
+	for _, number := range slices.Sorted(maps.Keys(h.ports)) {
+		p, kind := h.ports[number], cause.PortClosed
+		switch {
+		case public[number] != nil:
+			continue
+		case !p.learned || len(public) > 0 && e.reconfigured(h, p):
+			delete(h.ports, number)
+			continue
+		case len(public) == 0:
+			kind = cause.AllPortsClosed
+		}
+		found = append(found, finding{kind: kind, subject: subjectOf(number), fault: "is closed", patience: borne})
+	}
+	return found
+}
+
+// reconfigured reports whether the configuration has changed since the port was first seen.
+func (e *Evidence) reconfigured(h *holding, p *port) bool {
+	ctx, cancel := context.WithTimeout(e.Context(), askLimit)
+	defer cancel()
+	return e.look(ctx, e.View().Definition).ChangedSince(ctx, *h.uses, p.since)
+}
+
+func subjectOf(port uint16) string { return fmt.Sprint("port ", port) }
+
+// hangs needs no connection of its own: the kernel completes those of a hung application, and keeps them in a queue.
+func (e *Evidence) hangs(number uint16, p *port, listeners []listener) (x finding, hangs bool) {
+	x = finding{kind: cause.ServiceSilent, subject: subjectOf(number)}
+	queued, stopped, running := false, false, false
+	for _, l := range listeners {
+		queued = queued || l.Queued > 0
+		for _, pid := range l.holders {
+			if !running {
+				alive, isStopped := e.needs.Processes.State(pid)
+				stopped, running = stopped || alive && isStopped, alive && !isStopped
+			}
+		}
+	}
+	before := p.waiting
+	if p.waiting = nil; queued && p.queued { // a busy server often has a queue for a moment, and the search reads all connections
+		list, _ := e.needs.Ports.Unaccepted(number) // the next round asks again
+		p.waiting = map[tcpconn.Conn]time.Time{}
+		for _, c := range list {
+			p.waiting[c] = cmp.Or(before[c], time.Now())
+			hangs = hangs || time.Since(p.waiting[c]) >= borne
+		}
+	}
+	if p.queued, x.fault = queued, "has connections that the application does not accept"; stopped && !running {
+		x.fault, x.patience, hangs = "belongs to processes that a signal or a debugger has stopped", borne, true
+	}
+	return x, hangs
+}

@@ -1,0 +1,204 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
+)
+
+const (
+	service = "192.0.2.100"
+	pid     = 4711
+)
+
+// A rig has two nodes with real files. Their processes, ports and firewalls are stand-ins.
+type rig struct {
+	t          *testing.T
+	cluster    *membertest.Cluster
+	definition *cluster.Definition
+	generation uint64
+
+	mu     sync.Mutex
+	holder string
+	nodes  map[string]*machine
+}
+
+type machine struct {
+	*rig
+	*Evidence
+	name, root, dir string
+
+	ports    []uint16 // of the application, while the node is the holder
+	foreign  []uint16 // of another program
+	stopped  bool
+	waiting  []tcpconn.Conn
+	firewall map[uint16]tcpconn.Answer
+	resets   uint64
+	knocks   int
+	hang     chan struct{}
+}
+
+// inRig runs the group shop on n1. prepare may change the nodes before their daemons start.
+func inRig(t *testing.T, prepare func(r *rig), test func(r *rig, n1, n2 *machine)) {
+	synctest.Test(t, func(t *testing.T) {
+		d := membertest.Definition("n1", "n2")
+		d.ServiceIPs = []cluster.ServiceIP{{Name: "ip", Address: service, Network: "net1"}}
+		d.ApplicationControllers = []cluster.ApplicationController{{Name: "app", StartScript: "/opt/start", StopScript: "/opt/stop", Config: []string{"/etc/shop"}}}
+		d.ResourceGroups = []cluster.ResourceGroup{{Name: "shop", Nodes: []string{"n1", "n2"}, ServiceIPs: []string{"ip"}, Applications: []string{"app"}}}
+		r := &rig{t: t, cluster: membertest.New(t, "n1", "n2"), definition: d, nodes: map[string]*machine{}}
+		for _, name := range d.NodeNames() {
+			r.nodes[name] = &machine{rig: r, name: name, root: t.TempDir(), dir: t.TempDir(), ports: []uint16{80}, firewall: map[uint16]tcpconn.Answer{}}
+			r.nodes[name].write("/etc/shop/main", "port 80")
+		}
+		r.runOn("n1")
+		if prepare != nil {
+			prepare(r)
+		}
+		for _, m := range r.nodes {
+			m.start()
+		}
+		r.after(30 * time.Second)
+		test(r, r.nodes["n1"], r.nodes["n2"])
+	})
+}
+
+func (m *machine) start() {
+	_, err := os.Stat(m.dir + "/older")
+	m.Evidence = New(m.cluster.Member(m.name), Needs{Runner: m, Processes: m, Key: "k", StateDir: m.dir, Member: err == nil,
+		Machine: &footprint.Machine{Root: m.root, Mounts: m.mounts},
+		Ports: tcpconn.System{Listeners: m.listening, Knock: m.knock,
+			Ephemeral:  func() (uint16, uint16, error) { return 32768, 60999, nil },
+			Unaccepted: func(uint16) (c []tcpconn.Conn, _ error) { m.change(func() { c = m.waiting }); return c, nil },
+			Resets:     func() (n uint64, _ error) { m.change(func() { n = m.resets }); return n, nil }}})
+	m.Start()
+}
+
+func (r *rig) change(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f()
+}
+
+func (r *rig) runOn(node string) {
+	r.change(func() { r.holder = node })
+	r.generation++
+	r.show()
+}
+
+func (r *rig) show() {
+	r.cluster.Show(&state.State{Definition: r.definition.Clone(), DefinitionVersion: 1, Nodes: map[string]*state.Node{"n1": {Incarnation: 1}, "n2": {Incarnation: 1}},
+		Groups: map[string]*state.Group{"shop": {Name: "shop", Instances: map[string]*state.Instance{
+			r.holder: {State: state.Online, Held: true, Generation: r.generation}}}}})
+}
+
+// after waits, and expects these concerns: "node code", followed by "critical" if it is.
+func (r *rig) after(d time.Duration, want ...string) {
+	r.t.Helper()
+	time.Sleep(d)
+	synctest.Wait()
+	var got []string
+	for _, name := range []string{"n1", "n2"} {
+		own := r.cluster.Member(name)
+		for _, c := range own.Concerns.All(own.View()) {
+			if got = append(got, name+" "+c.Code); c.Critical {
+				got[len(got)-1] += " critical"
+			}
+			r.t.Log(c.Sentence(), c.Advice, c.Command)
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.t.Fatalf("got %q, want %q", got, want)
+	}
+}
+
+// quietFor expects no concern at any moment.
+func (r *rig) quietFor(d time.Duration) {
+	r.t.Helper()
+	for range d / time.Second {
+		r.after(time.Second)
+	}
+}
+
+func (m *machine) write(path, text string) {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(m.root+path), 0o755), os.WriteFile(m.root+path, []byte(text), 0o644)); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m *machine) mounts() ([]mtab.Mount, error) {
+	var hang chan struct{}
+	if m.change(func() { hang = m.hang }); hang != nil {
+		<-hang
+	}
+	return nil, nil
+}
+
+func (m *machine) Describe(executor.Scope) executor.Makeup {
+	return executor.Makeup{Processes: func() []int { return []int{pid} }}
+}
+
+func (m *machine) Inspect([]int) footprint.Running {
+	r := footprint.Running{Oldest: pid, Sockets: map[uint32][]int{}}
+	m.change(func() {
+		for _, port := range m.ports {
+			r.Sockets[uint32(port)] = []int{pid}
+		}
+	})
+	return r
+}
+
+func (*machine) SocketsOfInit() []uint32 { return nil }
+
+func (m *machine) State(int) (alive, stopped bool) {
+	m.change(func() { stopped = m.stopped })
+	return true, stopped
+}
+
+func (m *machine) listening() (list []tcpconn.Listener, _ error) {
+	m.change(func() {
+		for _, port := range m.ports {
+			if m.rig.holder == m.name {
+				list = append(list, tcpconn.Listener{At: netip.AddrPortFrom(netip.IPv4Unspecified(), port), Inode: uint32(port), Queued: len(m.waiting)})
+			}
+		}
+		for _, port := range m.foreign {
+			list = append(list, tcpconn.Listener{At: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), port), Inode: 1})
+		}
+	})
+	return list, nil
+}
+
+func (m *machine) knock(_ context.Context, _, to netip.Addr, ports []uint16, _ time.Duration) (map[uint16]tcpconn.Answer, error) {
+	answers := map[uint16]tcpconn.Answer{}
+	m.change(func() {
+		m.knocks++
+		target := m.nodes[map[string]string{"192.0.2.1": "n1", "192.0.2.2": "n2", service: m.rig.holder}[to.String()]]
+		for _, port := range ports {
+			switch {
+			case target.firewall[port] != "":
+				answers[port] = target.firewall[port]
+			case target.name == m.rig.holder && slices.Contains(target.ports, port):
+				answers[port] = tcpconn.Open
+			default:
+				answers[port] = tcpconn.Closed
+				target.resets++
+			}
+		}
+	})
+	return answers, nil
+}

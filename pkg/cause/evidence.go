@@ -1,0 +1,48 @@
+package cause
+
+// What the nodes have seen of running services, and how standbys differ from their holders. None of these stops or moves anything.
+var (
+	ServiceSilent = declare(Kind{Code: "service_silent", Severity: Error, Class: "resource_group",
+		Meaning: "A group's port is open, but its application accepts no connection. It probably hangs.",
+		Remedy:  "Find out why it hangs, and run clmgr restart resource_group GROUP. With a monitor such as URL=, the cluster restarts it by itself.",
+		What:    "{object} does not answer on {node}",
+		Advice:  "The cluster acts only on a monitor. Find out why it hangs. To restart it", Command: "clmgr restart resource_group {object}"})
+
+	PortClosed = declare(Kind{Code: "port_closed", Severity: Warning, Class: "resource_group",
+		Meaning: "A group no longer listens on a port that it had. It is an error if no port is left.",
+		Remedy:  "Repair or restart the application. If the port was closed on purpose, run clmgr clear resource_group GROUP.",
+		What:    "{object} no longer listens on all its ports on {node}",
+		Advice:  "Check the application. If that is on purpose, let the cluster learn the ports again", Command: "clmgr clear resource_group {object}"})
+	AllPortsClosed = PortClosed.variant(Kind{Severity: Error, What: "{object} no longer listens on {node}"})
+
+	ServiceUnreachable = declare(Kind{Code: "service_unreachable", Severity: Warning, Class: "resource_group",
+		Meaning: "A member could reach a port at a group's service address, and no longer can.",
+		Remedy:  "Check the firewalls and the network. If members are locked out on purpose, run clmgr clear resource_group GROUP.",
+		What:    "{node} no longer reaches {object} at its service address",
+		Advice:  "Check the firewall of {holder} and the network. If only members are locked out, on purpose",
+		Command: "clmgr clear resource_group {object}"})
+
+	PortBlocked = declare(Kind{Code: "port_blocked", Severity: Warning, Class: "resource_group",
+		Meaning: "A group's port can be reached on its holder, but a firewall closes it on a standby.",
+		Remedy:  "Open the port on the standby as on the holder. If a start opens it, add a waiver with the command that clmgr check -v shows.",
+		What:    "clients may not reach {subject} of {object} after a takeover by {node}",
+		Advice:  "Open the port in the firewall of {node}. If clients can reach it all the same, accept this", Command: "{waiver}"})
+
+	StandbyDiffers = declare(Kind{Code: "standby_differs", Severity: Warning, Class: "resource_group",
+		Meaning: "A standby lacks something that a group uses on its holder: a disk's size, an account, a program, a right or a free port.",
+		Remedy:  "Make the standby like the holder. If the group works without it, add a waiver with the command that clmgr check -v shows.",
+		What:    "{object} may not work on {node} as on {holder}, because of {subject}",
+		Advice:  "Repair this on {node}. If the group works there all the same, accept it", Command: "{waiver}"})
+	StandbyLacks = StandbyDiffers.variant(Kind{Blocks: true, What: "{object} would not start on {node}, because of {subject}"})
+
+	ConfigDiffers = declare(Kind{Code: "config_differs", Severity: Warning, Class: "resource_group",
+		Meaning: "A group's configuration or scripts are not the same on a standby as on its holder. Comments and the nodes' own names do not count.",
+		Remedy:  "Copy the right file to the other node, or accept the difference. clmgr check -v shows both commands.",
+		What:    "{object} has another configuration on {node} than on {holder}, in {subject}",
+		Advice:  "Make the files equal{copy}. If they differ on purpose, accept it", Command: "{waiver}"})
+
+	EvidenceOld = declare(Kind{Code: "evidence_old", Severity: Warning, Class: "cluster",
+		Meaning: "A node's look at a service, or its comparison with a holder, has not ended for a minute.",
+		What:    "{node} does not know whether the services answer and would be taken over",
+		Advice:  "Find out what hangs, such as a disk or a file server. To see what was last seen", Command: "clmgr check -v"})
+)

@@ -1,0 +1,44 @@
+package verify
+
+import (
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// The nodes evaluate these checks all the time. A verification lists what they have found.
+const (
+	CheckServiceAnswers = "V1213"
+	CheckLikeHolder     = "V1214"
+)
+
+// An EvidenceFinding is something that a node has seen of a running group.
+type EvidenceFinding struct {
+	Check  string `json:"check"`
+	Object string `json:"object"`
+	Saw    string `json:"saw"`
+	// Accepted means that the group has run in spite of it, or that it was there before the upgrade.
+	Accepted bool `json:"accepted,omitempty"`
+}
+
+var evidenceChecks = []Check{
+	{ID: CheckServiceAnswers, Severity: api.SeverityWarning, Title: "running services answer on their ports", run: checkEvidence,
+		Why: "clients may get no answer", Fix: "check the application and the firewall; clmgr check -v shows what was seen"},
+	{ID: CheckLikeHolder, Severity: api.SeverityWarning, Title: "standbys have what the running groups use", run: checkEvidence,
+		Why: "a takeover may fail, or give clients another service", Fix: "make this node like the holder; clmgr check -v shows how"},
+}
+
+func checkEvidence(in *Input, h *hits) {
+	if !in.Active {
+		return
+	}
+	in.each(nil, func(n *cluster.Node, f *Facts) {
+		for _, e := range f.Evidence {
+			if e.Check != h.check.ID {
+				continue
+			}
+			if hit := h.add(n.Name, e.Object, "%s", e.Saw); e.Accepted {
+				hit.as(api.SeverityInfo)
+			}
+		}
+	})
+}
