@@ -369,6 +369,9 @@ func TestTwoNodesDiskFaults(t *testing.T) {
 							t.Errorf("%s on %s: %s shows %s as %s", kind.what, where, n, o.Name, o.State)
 						}
 					}
+					if q := s.Cluster.Quorum; q.Spare() != 0 || s.Severity != api.SeverityWarning {
+						t.Errorf("%s on %s: %s is %s, and says that %s", kind.what, where, n, s.Severity, q.Sentence)
+					}
 					text := s.Cluster.Repository.Sentence
 					ill := slices.Contains(nodes, n)
 					if told := strings.Contains(text, "cannot reach the volume") || strings.Contains(text, "do not arrive"); told != ill {

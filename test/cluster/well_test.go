@@ -200,3 +200,50 @@ func TestStandbyWithoutDeadmanIsNotTakenForCutOff(t *testing.T) {
 		}
 	})
 }
+
+func TestAllIsNotWellWhileOneNodeLacksTheVolume(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		host := r.host()
+		other := r.others(host)[0]
+		r.machines[other].blind.Store(true)
+		for _, n := range r.names {
+			if p := r.awaitProblem(n, "quorum_risk"); !strings.HasPrefix(p.What, "if "+host+" fails, the cluster stops, because "+other) {
+				t.Errorf("%s: %+v", n, p)
+			}
+			if v := r.verdictOf(n); len(v.Alarms()) != 1 {
+				t.Errorf("%s: %+v", n, v.Alarms())
+			}
+		}
+		r.machines[other].blind.Store(false)
+		r.awaitAllWell()
+		for range 300 {
+			time.Sleep(time.Second)
+			for _, p := range r.verdictOf(host).Problems {
+				if p.Code != "verification_failed" { // these machines have no interfaces
+					r.fatal("a false alarm: %+v", p)
+				}
+			}
+		}
+	})
+}
+
+func TestUnmanagedGroupDoesNotRunAfterItsNodeWasOff(t *testing.T) {
+	inBubble(t, oneGroup, func(r *rig) {
+		r.awaitAllWell()
+		r.do(api.Request{Op: api.OpStop, Nodes: r.names, Manage: api.ManageUnmanage})
+		r.awaitProblem("n2", "group_unmanaged")
+		time.Sleep(5 * time.Second)
+		starts := r.ledger.starts("g1")
+		for _, happens := range []func(){r.machines["n1"].crash, r.machines["n1"].boot} {
+			happens()
+			time.Sleep(30 * time.Second)
+			r.awaitProblem("n2", "group_not_running")
+			if st := r.machines["n2"].agent().Status(); verdict.Count(&st).Online != 0 || r.ledger.starts("g1") != starts {
+				t.Errorf("%+v", st.Groups[0])
+			}
+		}
+		r.do(api.Request{Op: api.OpStart, Nodes: r.names})
+		r.awaitAllWell()
+	})
+}
