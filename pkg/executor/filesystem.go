@@ -68,7 +68,7 @@ type Mounter interface {
 	MountPoints(r Resource) []string
 }
 
-// A MountRecaller is like a Mounter, for an executor that needs commands to find out. It returns what its last probe saw.
+// A MountRecaller is like a Mounter, for an executor that would need commands. It returns what its last probe saw.
 type MountRecaller interface {
 	RecallMounts(r Resource) []string
 }

@@ -13,7 +13,7 @@ const (
 	plentyInodes = 1_000_000
 )
 
-// low reports whether little is left. Once it was so, half as much again must be free, so that the answer does not flap.
+// low reports whether little is left. Once it was so, half as much again must be free, to avoid flapping.
 func (r room) low(plenty uint64, was bool) bool {
 	limit := max(min(r.total/20, plenty), r.total/200)
 	if was {

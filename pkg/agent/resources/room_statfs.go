@@ -13,7 +13,7 @@ import (
 func usageOf(point string) (usage, error) {
 	var fs syscall.Statfs_t
 	var own, above syscall.Stat_t
-	// The comparison comes last, so that the figures cannot be those of the directory beneath a mount that has just gone.
+	// The devices are read last, so that the figures cannot be from beneath a mount that has just gone.
 	if err := errors.Join(syscall.Statfs(point, &fs), syscall.Stat(point, &own), syscall.Stat(point+"/..", &above)); err != nil {
 		return usage{}, err
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 // The log shows a suspended or unmanaged group as it was handed over. So that the status does not say that it runs
-// after it was stopped, its node glances at the applications. No script or agent runs for that, because it could disturb
-// the maintenance, and nothing acts on the result.
+// after it was stopped, its node glances at the applications. No script or agent runs for that, because it could
+// disturb the maintenance, and nothing acts on the result.
 
 const (
 	unwatchedSource = "unwatched"

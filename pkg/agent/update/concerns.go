@@ -10,8 +10,8 @@ import (
 
 const concernSource = "update"
 
-// raise raises a concern for an update that runs, or needs an operator. Every node does so from its own copy, so that a new
-// leader has the list at once.
+// raise raises a concern for an update that runs, or needs an operator. Every node does so from its own copy, so that
+// a new leader has the list at once.
 func (u *Updates) raise() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
