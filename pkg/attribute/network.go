@@ -12,7 +12,7 @@ import (
 // an address on it in the same subnet. A network with no known subnet qualifies if no other fits. The error lists the
 // networks.
 func NetworkFor(d *cluster.Definition, a netip.Addr, nodes []string) (string, error) {
-	var fit, open, all []string
+	var fit, open, all, choices []string
 	for i := range d.Networks {
 		w := &d.Networks[i]
 		if w.Private {
@@ -35,6 +35,7 @@ func NetworkFor(d *cluster.Definition, a netip.Addr, nodes []string) (string, er
 			open = append(open, w.Name)
 		}
 		all = append(all, strings.TrimSpace(w.Name+" "+subnet))
+		choices = append(choices, "NETWORK="+w.Name)
 	}
 	if len(fit) == 0 {
 		fit = open
@@ -45,7 +46,9 @@ func NetworkFor(d *cluster.Definition, a netip.Addr, nodes []string) (string, er
 	case len(all) == 0:
 		return "", because(ErrNotFound, "the cluster has no network for clients; add one (clmgr add network NAME) and the nodes' addresses on it")
 	case len(fit) == 0:
-		return "", because(ErrNotFound, "%s does not belong to a subnet of the cluster's networks (%s)", a, strings.Join(all, ", "))
+		return "", because(ErrNotFound, "%s does not belong to a subnet of the cluster's networks (%s). "+
+			"If the address is right and clients reach it there, add %s, and its prefix length if it has none",
+			a, strings.Join(all, ", "), strings.Join(choices, " or "))
 	}
 	return "", because(ErrMissing, "%s fits several networks; use NETWORK= with one of %s", a, strings.Join(fit, ", "))
 }
