@@ -5,8 +5,9 @@ import "time"
 // A Condition is something that must hold on a node for some groups to run there.
 type Condition struct {
 	Name string `json:"name"`
-	Kind string `json:"kind"` // process, script, ping or group
-	// Checks names the processes, the script (without its arguments), the addresses or the group.
+	Kind string `json:"kind"` // process, script, ping, group, port or url
+	// Checks names the processes, the script (without its arguments), the addresses, the group, the port or the URL
+	// (without its secrets).
 	Checks []string `json:"checks"`
 	// Required means that its groups go offline while it passes on none of their nodes.
 	Required        bool     `json:"required,omitempty"`
@@ -22,6 +23,8 @@ const (
 	ConditionScript  = "script"
 	ConditionPing    = "ping"
 	ConditionGroup   = "group"
+	ConditionPort    = "port"
+	ConditionURL     = "url"
 )
 
 // A ConditionResult is the state of a condition on one node.

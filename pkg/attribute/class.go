@@ -109,6 +109,9 @@ type Attribute struct {
 	// normalise writes a typed element as the list shows it.
 	normalise func(d *cluster.Definition, element string) string
 
+	// show hides the secrets of a typed value in a message. It is nil if the attribute has none.
+	show func(typed string) string
+
 	// noDefault reports whether Default does not apply to the object.
 	noDefault func(d *cluster.Definition, name string) bool
 
@@ -386,6 +389,9 @@ func (c *Class) assign(d *cluster.Definition, name string, set []Assignment) err
 			err = a.checkKept(a.get(d, name))
 		}
 		if err != nil {
+			if a.show != nil {
+				v = a.show(v)
+			}
 			bad = append(bad, because(ErrIncorrect, "%s %s: %s=%s: %v", c.Name, name, a.Name, cluster.Shortened(v), bounded(err)))
 		}
 	}

@@ -137,8 +137,11 @@ func monitorClass() Class {
 	type M = cluster.ApplicationMonitor
 	c := newClass(Class{Name: "application_monitor", Aliases: []string{"am", "mon", "monitor"}, Doc: "a monitor of an application"},
 		func(d *cluster.Definition) *[]M { return &d.ApplicationMonitors }, func(m *M) *string { return &m.Name },
-		enum(Attribute{Name: "TYPE", Values: []string{"Process", "Custom", "Agent"}, Required: true, Doc: "Process: check processes; Custom: run a script; Agent: ask the application's agent"},
-			func(m *M) *string { return &m.Type }, map[string]string{"Process": "process", "Custom": "custom", "Agent": "agent"}),
+		enum(Attribute{Name: "TYPE", Values: []string{"Process", "Custom", "Agent", "Port", "URL"}, Required: true,
+			Doc: "Process: check processes; Custom: run a script; Agent: ask the application's agent; " +
+				"Port: connect to PORT; URL: fetch URL"},
+			func(m *M) *string { return &m.Type }, map[string]string{"Process": "process", "Custom": "custom", "Agent": "agent",
+				"Port": cluster.MonitorPort, "URL": cluster.MonitorURL}),
 		enum(Attribute{Name: "MODE", Values: []string{"longrunning", "startup", "both"}, Default: "longrunning",
 			Doc: "monitor while it runs (longrunning), check the start (startup), or both"}, func(m *M) *string { return &m.Mode }, nil),
 		field[M]{Attribute{Name: "APPLICATIONS", Kind: KindNames, Refers: "application_controller", Doc: "the application controllers that it monitors"},
@@ -159,7 +162,8 @@ func monitorClass() Class {
 			1, 1024, func(m *M) *int { return &m.InstanceCount }),
 		text(Attribute{Name: "MONITORMETHOD", Kind: KindPath, Doc: "the script of a custom monitor, without arguments; exit status 0: the application works"},
 			func(m *M) *string { return &m.MonitorMethod }),
-		seconds(Attribute{Name: "MONITORINTERVAL", Default: cluster.FormatSeconds(cluster.DefaultMonitorInterval), Doc: "how often the script runs; a script that takes longer counts as hung"},
+		seconds(Attribute{Name: "MONITORINTERVAL", Default: cluster.FormatSeconds(cluster.DefaultMonitorInterval),
+			Doc: "how often it checks; a script, port or URL that takes longer counts as hung; 10 for Agent, Port and URL"},
 			func(m *M) *time.Duration { return &m.MonitorInterval }),
 		integer(Attribute{Name: "DEPTH", Aliases: []string{"OCF_CHECK_LEVEL"}, Default: "0", Doc: "how thoroughly an agent checks the application: 0, 10, 20, ..."},
 			0, 100, func(m *M) *int { return &m.Depth }),
@@ -193,6 +197,10 @@ func monitorClass() Class {
 		text(Attribute{Name: "NOTIFYMETHOD", Kind: KindPath, Doc: "a script that runs when the application fails"}, func(m *M) *string { return &m.NotifyMethod }),
 		text(Attribute{Name: "CLEANUPMETHOD", Kind: KindPath, Doc: "a script that runs before a restart; default: the stop script"}, func(m *M) *string { return &m.CleanupMethod }),
 		text(Attribute{Name: "RESTARTMETHOD", Kind: KindPath, Doc: "a script that restarts the application; default: the start script"}, func(m *M) *string { return &m.RestartMethod }),
+		portField("the TCP port that must accept connections", func(m *M) (*int, *string) { return &m.Port, &m.Host }),
+		urlField(func(m *M) *string { return &m.URL }),
+		text(Attribute{Name: "HOST", Doc: "where PORT or URL is asked; default: the host in URL, or the group's addresses"},
+			func(m *M) *string { return &m.Host }),
 	)
 	// Defaults are recomputed from their inputs: the type, the number of restarts and the times.
 	c.settle = func(d *cluster.Definition, name string) {

@@ -87,7 +87,9 @@ func understood(t *testing.T, line string) (string, error) {
 	}
 	if tg.SetsAttributes() && tg.Class != nil && a.Name != "query" {
 		if a.Name == "modify" && tg.Class.Name == "resource_group" {
-			s.Take("CHECK") // as ModifyObject does: it stands for a condition
+			for _, word := range []string{"CHECK", "PORT", "URL"} {
+				s.Take(word) // as ModifyObject does: it stands for a condition or a monitor
+			}
 		}
 		err = tg.KnownAttributes(s.Set)
 	}

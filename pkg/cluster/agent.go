@@ -118,8 +118,9 @@ func (a AgentName) String() string {
 }
 
 // MonitorsOf returns the resolved monitors of an application. An application that has an agent but no monitor is
-// monitored by its agent: checked every 10 s, restarted three times, then moved. An AIX subsystem has only the monitors
-// that are configured for it.
+// monitored by its agent: checked every 10 s, restarted three times, then moved. A port or a URL is asked in addition,
+// because it says nothing about a crash until the next question. An AIX subsystem has only the monitors that are
+// configured for it.
 func (d *Definition) MonitorsOf(a *ApplicationController) []ApplicationMonitor {
 	var out []ApplicationMonitor
 	for _, name := range a.Monitors {
@@ -127,7 +128,9 @@ func (d *Definition) MonitorsOf(a *ApplicationController) []ApplicationMonitor {
 			out = append(out, *m)
 		}
 	}
-	if a.OwnTimes() && len(a.Monitors) == 0 {
+	onlyAsked := len(out) == len(a.Monitors) &&
+		!slices.ContainsFunc(out, func(m ApplicationMonitor) bool { return !m.Asks() })
+	if a.OwnTimes() && onlyAsked {
 		m := ApplicationMonitor{Name: a.Name, Type: "agent", MonitorInterval: DefaultAgentMonitorInterval, FailureAction: "fallover"}
 		m.usual(fillIn)
 		out = append(out, m)

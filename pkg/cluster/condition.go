@@ -33,6 +33,7 @@ func (v resourceRules) conditions() {
 		v.script(p+".script", c.Script, false)
 		v.distinct(p+".processes", c.Processes)
 		v.distinct(p+".ping", c.Ping)
+		v.notOneNode(p+".", c.Endpoint())
 		if g := v.group(c.Group); g != nil && !g.Concurrent() {
 			v.add(p+".group", "a group with startup OAAN, or a same-node dependency",
 				"group %s runs on one node only, so the condition would fail on all others", g.Name)

@@ -22,6 +22,7 @@ const (
 	DefaultStartTimeout          = 60 * time.Second
 	DefaultStopTimeout           = 60 * time.Second
 	DefaultMonitorInterval       = 60 * time.Second // a method that runs longer counts as hung, so keep it generous
+	DefaultEndpointInterval      = 10 * time.Second // of a monitor that asks a port or a URL
 	DefaultProcessStabilization  = 10 * time.Second
 	DefaultCustomStabilization   = 60 * time.Second
 	DefaultRestartCount          = 3
@@ -234,8 +235,11 @@ func (m *ApplicationMonitor) leastRestartInterval() time.Duration {
 
 // defaultInterval is short for an agent, because an agent has its own timeout and does not use the interval as one.
 func (m *ApplicationMonitor) defaultInterval() time.Duration {
-	if m.Type == "agent" {
+	switch {
+	case m.Type == "agent":
 		return DefaultAgentMonitorInterval
+	case m.Asks():
+		return DefaultEndpointInterval
 	}
 	return DefaultMonitorInterval
 }

@@ -194,7 +194,7 @@ type ApplicationController struct {
 // An ApplicationMonitor watches an application.
 type ApplicationMonitor struct {
 	Name string `json:"name"`
-	Type string `json:"type"` // "process", "custom", or "agent" (asks the application's agent)
+	Type string `json:"type"` // "process", "custom", "agent" (asks the application's agent), "port" or "url"
 	Mode string `json:"mode"` // "longrunning" (default), "startup" or "both"
 
 	// Processes lists the command names for a process monitor, as `ps -e -o comm` or argv[0] shows them. With neither
@@ -222,6 +222,11 @@ type ApplicationMonitor struct {
 	NotifyMethod    string        `json:"notify_method,omitempty"`
 	CleanupMethod   string        `json:"cleanup_method,omitempty"` // default: the stop script
 	RestartMethod   string        `json:"restart_method,omitempty"` // default: the start script
+
+	// Port or URL is what a monitor of that type asks, at Host if that is set. See Endpoint.
+	Port int    `json:"port,omitempty"`
+	URL  string `json:"url,omitempty"`
+	Host string `json:"host,omitempty"`
 }
 
 // A FenceDevice powers nodes off and reports whether they are off, or revokes their disk access (Storage).

@@ -1,12 +1,21 @@
 package cluster
 
-import "github.com/holdfast-ha/holdfast/pkg/secret"
+import (
+	"maps"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
+	"github.com/holdfast-ha/holdfast/pkg/secret"
+)
 
 // Secrets returns the values of the definition that are never printed: the secret parameters of fence and resource
-// agents.
+// agents, and the secrets in URLs.
 func (d *Definition) Secrets() []string {
 	var out []string
 	d.eachSecret(func(params map[string]string, k string) { out = append(out, params[k]) })
+	for _, url := range d.urls() {
+		out = append(out, slices.Sorted(maps.Values(endpoint.Secrets(*url)))...)
+	}
 	return out
 }
 
@@ -14,7 +23,23 @@ func (d *Definition) Secrets() []string {
 func (d *Definition) Masked() (*Definition, bool) {
 	c, found := d.Clone(), false
 	c.eachSecret(func(params map[string]string, k string) { params[k], found = Hidden, true })
+	for _, url := range c.urls() {
+		masked := endpoint.Masked(*url)
+		*url, found = masked, found || masked != *url
+	}
 	return c, found
+}
+
+// urls points to the URLs of the monitors and conditions.
+func (d *Definition) urls() []*string {
+	var out []*string
+	for i := range d.ApplicationMonitors {
+		out = append(out, &d.ApplicationMonitors[i].URL)
+	}
+	for i := range d.Conditions {
+		out = append(out, &d.Conditions[i].URL)
+	}
+	return slices.DeleteFunc(out, func(url *string) bool { return *url == "" })
 }
 
 func (d *Definition) eachSecret(f func(params map[string]string, k string)) {

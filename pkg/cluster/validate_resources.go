@@ -249,8 +249,9 @@ func (v resourceRules) monitors() {
 }
 
 func (v resourceRules) monitor(p string, m *ApplicationMonitor) {
-	if v.oneOf(p+"type", m.Type, "process", "custom", "agent") {
+	if v.oneOf(p+"type", m.Type, "process", "custom", "agent", MonitorPort, MonitorURL) {
 		v.monitorType(p, m)
+		v.monitorEndpoint(p, m)
 	}
 	v.oneOf(p+"mode", m.Mode, "longrunning", "startup", "both")
 	v.oneOf(p+"failure_action", m.FailureAction, "notify", "fallover")

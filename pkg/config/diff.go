@@ -118,6 +118,10 @@ func unseen(class, attribute string, a, b *cluster.Definition, name string) stri
 		if !maps.Equal(paramsOf(a, class, name), paramsOf(b, class, name)) {
 			return " (another secret)"
 		}
+	case attribute == "URL":
+		if urlOf(a, class, name) != urlOf(b, class, name) {
+			return " (another secret)"
+		}
 	case class == "cluster":
 		_, was := a.Settings.Timings[strings.ToLower(attribute)]
 		_, is := b.Settings.Timings[strings.ToLower(attribute)]
@@ -127,6 +131,16 @@ func unseen(class, attribute string, a, b *cluster.Definition, name string) stri
 		case was && !is:
 			return " (the profile's)"
 		}
+	}
+	return ""
+}
+
+func urlOf(d *cluster.Definition, class, name string) string {
+	if m := d.ApplicationMonitor(name); class == "application_monitor" && m != nil {
+		return m.URL
+	}
+	if c := d.Condition(name); class == "condition" && c != nil {
+		return c.URL
 	}
 	return ""
 }

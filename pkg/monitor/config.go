@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
+	"github.com/holdfast-ha/holdfast/pkg/monitor/portcheck"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -101,6 +103,8 @@ type Config struct {
 	AwaitRequestedStart func(ctx context.Context) time.Time
 	// Look probes the application's agent once, at the given depth. It is used by monitors of type agent.
 	Look func(ctx context.Context, depth int) (State, string)
+	// Ask asks a port or a URL once, for monitors of those types. It returns soon after the context is done.
+	Ask func(ctx context.Context, e endpoint.Endpoint) portcheck.Result
 	// Cleanup stops the remains of the application, using the method or, if that is empty, the stop script. Restart
 	// starts it again, using the method or the start script.
 	Cleanup func(ctx context.Context, method string) error
@@ -131,6 +135,9 @@ func interval(m *cluster.ApplicationMonitor) time.Duration {
 	}
 	if m.Type == TypeAgent {
 		return cluster.DefaultAgentMonitorInterval
+	}
+	if m.Asks() {
+		return cluster.DefaultEndpointInterval
 	}
 	return DefaultInterval
 }

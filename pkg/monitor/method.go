@@ -190,6 +190,8 @@ func probeOnce(ctx context.Context, c Config, m *cluster.ApplicationMonitor) (St
 		return probeProcesses(ctx, c, m)
 	case TypeAgent:
 		return lookAtAgent(ctx, c, m)
+	case cluster.MonitorPort, cluster.MonitorURL:
+		return probeEndpoint(ctx, c, m)
 	}
 	kind, detail := runMethodOnce(ctx, c, m, interval(m))
 	switch {

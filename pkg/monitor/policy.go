@@ -33,7 +33,7 @@ func PolicyOf(m *cluster.ApplicationMonitor) RestartPolicy {
 	}
 	if p.Interval <= 0 {
 		each := Stabilization(m)
-		if m.Type == TypeCustom {
+		if m.Type == TypeCustom || m.Asks() {
 			each += interval(m)
 		}
 		p.Interval = time.Duration(p.Count) * each * 11 / 10

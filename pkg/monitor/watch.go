@@ -214,10 +214,13 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 	}
 	for {
 		pause := interval(m)
-		if m.Type == TypeProcess {
+		switch {
+		case m.Type == TypeProcess:
 			pause = time.Second
 			watchProcesses(ctx, w.c, m, w.c.Memory.patience(m), tell)
-		} else {
+		case m.Asks():
+			w.watchEndpoint(ctx, m, w.c.Memory.patience(m), tell)
+		default:
 			w.watchHealth(ctx, m, w.c.Memory.patience(m), tell)
 		}
 		if !doubted || sleep.For(ctx, pause) != nil {

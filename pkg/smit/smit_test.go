@@ -276,7 +276,7 @@ func TestAddAGroup(t *testing.T) {
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	for range 17 { // skip the fields of the short form
+	for range 20 { // skip the fields of the short form
 		x.press(tcell.KeyDown)
 	}
 	x.until("[OHN")

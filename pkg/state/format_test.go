@@ -33,6 +33,12 @@ func TestOldestSufficientFormatIsUsed(t *testing.T) {
 		"configuration files": {func(d *cluster.Definition) {
 			d.ApplicationControllers = []cluster.ApplicationController{{Name: "a", Config: []string{"/etc/a"}}}
 		}, 11},
+		"a monitor of a port": {func(d *cluster.Definition) {
+			d.ApplicationMonitors = []cluster.ApplicationMonitor{{Name: "m", Type: cluster.MonitorPort, Port: 80}}
+		}, 11},
+		"a condition with a URL": {func(d *cluster.Definition) {
+			d.Conditions = []cluster.Condition{{Name: "c", URL: "http://localhost/"}}
+		}, 11},
 		"an agent": {func(d *cluster.Definition) {
 			d.ApplicationControllers = []cluster.ApplicationController{{Name: "a", Agent: "ocf:heartbeat:Dummy"}}
 		}, 2},

@@ -8,8 +8,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/monitor/portcheck"
+	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
 // A Checker checks a condition once, with the means of the monitors and the probe targets.
@@ -18,6 +21,7 @@ type Checker struct {
 	Runner    Runner
 	Processes Processes
 	Pinger    Pinger
+	Asker     Asker
 }
 
 // A Runner runs scripts. *executor.Runner implements it.
@@ -35,6 +39,11 @@ type Pinger interface {
 	Ping(ctx context.Context, addresses []string, wait time.Duration) error
 }
 
+// An Asker asks a port or a URL. portcheck.Checker implements it.
+type Asker interface {
+	Ask(context.Context, portcheck.Question) portcheck.Result
+}
+
 // The exit statuses of a shell that cannot run a command.
 const notExecutable, notFound = 126, 127
 
@@ -46,6 +55,8 @@ type result struct {
 	unknown bool // the check could not be made, and why says why
 	stuck   bool // the script could not be killed
 	broken  bool // the script, or a command in it, could not be run
+	// answered means that a port or URL did not fail by silence, and closed that nothing listened.
+	answered, closed bool
 	// awaitEnd, if set, returns nil when the check may no longer pass. Until then it need not be repeated.
 	awaitEnd func(context.Context) error
 }
@@ -57,9 +68,12 @@ func failure(why string) result {
 	return result{why: why, kind: why}
 }
 
-// check checks a condition once. since and thorough are as in monitor.Search.
-func (ch Checker) check(ctx context.Context, c *cluster.Condition, since time.Time, thorough bool) result {
+// check checks a condition once. at is for a port or URL; since and thorough are as in monitor.Search.
+func (ch Checker) check(ctx context.Context, c *cluster.Condition, at endpoint.Place, since time.Time,
+	thorough bool) result {
 	switch {
+	case c.Endpoint().Given():
+		return ch.ask(ctx, c, at)
 	case len(c.Processes) > 0:
 		p, err := ch.Processes.Find(monitor.Search{Names: c.Processes, Owner: c.Owner, Since: since, Thorough: thorough})
 		if err != nil {
@@ -74,6 +88,27 @@ func (ch Checker) check(ctx context.Context, c *cluster.Condition, since time.Ti
 		}
 	}
 	return result{}
+}
+
+func (ch Checker) ask(ctx context.Context, c *cluster.Condition, at endpoint.Place) result {
+	ctx, cancel := stall.WithTimeout(ctx, c.Every())
+	defer cancel()
+	got := ch.Asker.Ask(ctx, portcheck.Question{Endpoint: c.Endpoint(), Place: at, EveryNode: true})
+	if got.State == portcheck.Well {
+		return result{}
+	}
+	r := failure(got.Sentence)
+	r.unknown, r.closed = got.State == portcheck.Unknown, got.State == portcheck.Closed
+	r.answered = r.closed || got.State == portcheck.Wrong
+	return r
+}
+
+// placeOf returns where a node finds the condition's port or URL. Other conditions have no place.
+func placeOf(d *cluster.Definition, c *cluster.Condition, node string) endpoint.Place {
+	if d == nil || !c.Endpoint().Given() {
+		return endpoint.Place{}
+	}
+	return d.PlaceOfCondition(c.Name, node)
 }
 
 func (ch Checker) runScript(ctx context.Context, c *cluster.Condition) result {

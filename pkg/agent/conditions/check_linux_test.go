@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
@@ -34,7 +35,8 @@ func TestRealScriptSaysWhyItFails(t *testing.T) {
 		{withMode("plain", 0o644), "is not executable", time.Minute},
 		{withMode("open", 0o777), "can be written by everybody", time.Minute},
 	} {
-		r := ch.check(t.Context(), &cluster.Condition{Name: "ok", Script: c.path, Args: []string{"a b"}, Interval: c.limit}, time.Now(), true)
+		r := ch.check(t.Context(), &cluster.Condition{Name: "ok", Script: c.path, Args: []string{"a b"}, Interval: c.limit},
+			endpoint.Place{}, time.Now(), true)
 		if r.passed() != (c.want == "") || !strings.Contains(r.why, c.want) || strings.Contains(r.why, "hunter2") {
 			t.Errorf("%s: the cause is %q, want %q", c.path, r.why, c.want)
 		}

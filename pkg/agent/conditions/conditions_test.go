@@ -285,7 +285,8 @@ func TestTryReportsNothingToLog(t *testing.T) {
 		r.set("haproxy", 1)
 		r.hung["/slow"] = true
 		index := r.view().Index
-		failing, err := Try(context.Background(), r.Member("a"), "b", []cluster.Condition{script, process, {Name: "slow", Script: "/slow", Interval: time.Hour}})
+		failing, err := Try(context.Background(), r.Member("a"), definition(), "b",
+			[]cluster.Condition{script, process, {Name: "slow", Script: "/slow", Interval: time.Hour}})
 		if err != nil || len(failing) != 1 || failing["proxy"] != "process haproxy is not running" || r.view().Index != index {
 			t.Errorf("the trial found %v, %v", failing, err)
 		}

@@ -16,6 +16,8 @@ const (
 	slowCheck = 100 * time.Millisecond
 	// stuckPause follows a script that cannot be killed, so that such processes do not pile up.
 	stuckPause = 30 * time.Second
+	// closedRecheck divides the interval after a port was first found closed.
+	closedRecheck = 2
 )
 
 // A looker checks one condition again and again, in a goroutine of its own.
@@ -65,7 +67,11 @@ func (l *looker) count(r result) {
 	if len(c.Processes) > 0 && l.tally.failing() && holdsGroupWith(l.View(), l.Name(), c.Name) {
 		rise = 1
 	}
-	if !r.unknown && l.tally.add(r, c.FallAfter(state.Tolerance(l.View(), l.Name())), rise, time.Now()) {
+	fall := c.FallAfter(state.Tolerance(l.View(), l.Name()))
+	if r.answered {
+		fall = c.FallAfterAnswer()
+	}
+	if !r.unknown && l.tally.add(r, fall, rise, time.Now()) {
 		l.tell(verdict{passing: r.passed(), why: r.why})
 		l.Log().Info("condition", "condition", c.Name, "passing", r.passed(), "detail", r.why)
 	}
@@ -77,6 +83,9 @@ func (l *looker) next(began time.Time, r result) time.Time {
 	switch {
 	case r.stuck:
 		return time.Now().Add(max(every, stuckPause))
+	case r.closed && l.condition.Fall == 0 && l.tally.known && l.tally.passing:
+		// Clients are being refused, and a reload closes a port only for a moment.
+		return time.Now().Add(every / closedRecheck)
 	case len(l.condition.Processes) > 0 && l.tally.failing() && l.tally.steady():
 		// All who miss a process search at the same moment, and so share one read of the process table.
 		return l.origin.Add(began.Sub(l.origin).Truncate(every) + every)
@@ -101,17 +110,18 @@ func (l *looker) awaitEnd(ctx context.Context, r result, due time.Time) bool {
 // look checks the condition. A failure that a stall of this daemon or its disks may have caused gets a second try.
 func (l *looker) look(ctx context.Context, since time.Time) result {
 	c := l.condition
+	at := placeOf(l.View().Definition, c, l.Name())
 	if len(c.Processes) > 0 || l.tally.failing() {
-		return l.checker.check(ctx, c, since, !l.tally.failing())
+		return l.checker.check(ctx, c, at, since, !l.tally.failing())
 	}
 	began, paused := time.Now(), watchForPause(max(c.Every()/4, slowCheck))
-	r := l.checker.check(ctx, c, since, true)
+	r := l.checker.check(ctx, c, at, since, true)
 	wasPaused := paused()
-	if r.passed() || r.stuck || time.Since(began) < slowCheck || !wasPaused && (c.Script == "" || !stall.Await(ctx)) {
+	if r.passed() || r.stuck || time.Since(began) < slowCheck || !wasPaused && (len(c.Ping) > 0 || !stall.Await(ctx)) {
 		return r
 	}
 	l.Log().Info("a check failed while this node stalled, and runs again", "condition", c.Name, "detail", r.why)
-	return l.checker.check(ctx, c, since, true)
+	return l.checker.check(ctx, c, at, since, true)
 }
 
 // watchForPause returns a function that ends the watch, and reports whether this process was woken later than limit.

@@ -127,7 +127,8 @@ func inRig(t *testing.T, d *cluster.Definition, test func(r *rig)) {
 // start does what a new daemon does.
 func (r *rig) start() {
 	r.Loop("b", func() {
-		r.cs = New(r.Member("b"), Checker{Node: "b", Runner: r.machine, Processes: r.machine, Pinger: r.machine})
+		r.cs = New(r.Member("b"), Checker{Node: "b", Runner: r.machine, Processes: r.machine, Pinger: r.machine,
+			Asker: r.machine})
 	})
 	r.wait(0)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -107,6 +108,16 @@ func withSecretsOf(d, old *cluster.Definition) *cluster.Definition {
 		a := &d.ApplicationControllers[i]
 		if k := slices.IndexFunc(old.ApplicationControllers, func(b cluster.ApplicationController) bool { return b.Name == a.Name }); k >= 0 {
 			same(a.Params, old.ApplicationControllers[k].Params)
+		}
+	}
+	for i := range d.ApplicationMonitors {
+		if m, was := &d.ApplicationMonitors[i], old.ApplicationMonitor(d.ApplicationMonitors[i].Name); was != nil {
+			m.URL = endpoint.WithSecretsOf(m.URL, was.URL)
+		}
+	}
+	for i := range d.Conditions {
+		if c, was := &d.Conditions[i], old.Condition(d.Conditions[i].Name); was != nil {
+			c.URL = endpoint.WithSecretsOf(c.URL, was.URL)
 		}
 	}
 	return d

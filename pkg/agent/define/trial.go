@@ -84,7 +84,7 @@ func (defs *Definitions) try(ctx context.Context, view *state.State, d *cluster.
 			continue
 		}
 		wg.Go(func() {
-			failing, err := conditions.Try(ctx, defs.Member, node, list)
+			failing, err := conditions.Try(ctx, defs.Member, d, node, list)
 			if err != nil {
 				defs.Log().Info("a node did not try the new conditions", "node", node, "error", err)
 				return

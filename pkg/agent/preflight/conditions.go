@@ -17,7 +17,7 @@ func (p *Preflight) tryConditions(ctx context.Context, d *cluster.Definition, g 
 	if len(list) == 0 {
 		return nil
 	}
-	failing, _ := conditions.Try(ctx, p.m, node, list) // a node that does not answer is listed as unchecked
+	failing, _ := conditions.Try(ctx, p.m, d, node, list) // a node that does not answer is listed as unchecked
 	var steps []api.PreflightStep
 	for _, c := range list {
 		why, fails := failing[c.Name]

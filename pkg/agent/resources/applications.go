@@ -1,13 +1,16 @@
 package resources
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/monitor/portcheck"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -38,6 +41,11 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 		},
 		Look: func(ctx context.Context, depth int) (monitor.State, string) {
 			return wk.lookAtAgent(executor.WithMonitorInterval(ctx, agentInterval(d, r.App, depth)), r, depth)
+		},
+		Ask: func(ctx context.Context, e endpoint.Endpoint) portcheck.Result {
+			// A watch outlives a change of the group's addresses.
+			place := cmp.Or(wk.View().Definition, d).PlaceOfGroup(r.Group, wk.Name())
+			return portcheck.Checker{}.Ask(ctx, portcheck.Question{Endpoint: e, Place: place})
 		},
 		Cleanup: func(ctx context.Context, method string) error {
 			return wk.restarter(ctx, generation, r, JobStop, func(ctx context.Context, x executor.Restarter) error {

@@ -2,6 +2,7 @@ package define
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -65,36 +66,82 @@ func (v *service) replaceCheck(d *cluster.Definition) error {
 	}
 	c := d.Condition(name)
 	c.Processes, c.Script, c.Args, c.Ping, c.Group = nil, "", nil, nil, ""
+	c.Port, c.URL, c.Host = 0, "", ""
 	if kind != "PROCESSES" {
 		c.Owner = ""
 	}
 	return grammar.ClassNamed("condition").Modify(d, name, []attribute.Assignment{{Attribute: kind, Value: check}})
 }
 
-// modifyCheck implements clmgr modify resource_group with CHECK.
-func modifyCheck(ctx context.Context, s *session.Session, t *grammar.Target, check string) error {
+// takeChecks moves CHECK, PORT and URL out of the assignments of clmgr modify resource_group.
+func takeChecks(s *session.Session) map[string]string {
+	words := map[string]string{}
+	for _, word := range append([]string{"CHECK"}, endpointWords...) {
+		if value, ok := s.Take(word); ok {
+			words[word] = strings.TrimSpace(value)
+		}
+	}
+	return words
+}
+
+// modifyChecks implements clmgr modify resource_group with CHECK, PORT or URL.
+func modifyChecks(ctx context.Context, s *session.Session, t *grammar.Target, words map[string]string) error {
 	v := newService(t.Name())
-	v.words = map[string]string{"CHECK": strings.TrimSpace(check)}
-	what, name := t.What()+" "+t.Name(), v.name("check", 0)
-	switch {
-	case v.words["CHECK"] == "":
-		return exit.Fail(exit.Missing, "%s: CHECK is empty. To remove the check, run: clmgr %s CONDITIONS-=%s", what, what, name)
-	case len(s.Set) > 0:
-		return exit.Fail(exit.Incorrect, "%s: CHECK changes the condition %s, so set %s in a command of its own", what, name,
-			strings.ToUpper(s.Set[0].Attribute))
+	v.words = words
+	what := t.What() + " " + t.Name()
+	if err := v.refuseChecks(s, what); err != nil {
+		return err
 	}
 	var made *cluster.Definition
 	reply, err := s.Edit(ctx, what, func(d *cluster.Definition) error {
 		if _, err := t.Class.Get(d, v.group, "NAME"); err != nil {
 			return err
 		}
-		made = d
-		return v.replaceCheck(d)
+		if made = d; words["CHECK"] != "" {
+			if err := v.replaceCheck(d); err != nil {
+				return err
+			}
+		}
+		return v.setEndpoints(d)
 	})
 	if err != nil {
 		return err
 	}
-	return s.Changed(ctx, what, reply, "resource_group "+v.group+" has the condition "+name+": "+describeCheck(made.Condition(name)))
+	var lines []string
+	has := func(class, text string) {
+		lines = append(lines, "resource_group "+v.group+" has the "+class+" "+text)
+	}
+	if name := v.name("check", 0); words["CHECK"] != "" {
+		has("condition", name+": "+describeCheck(made.Condition(name)))
+	}
+	v.describeEndpoints(made, has)
+	for _, word := range endpointWords {
+		if strings.EqualFold(words[word], "none") {
+			lines = append(lines, "resource_group "+v.group+" has no "+word)
+		}
+	}
+	return s.Changed(ctx, what, reply, strings.Join(lines, "\n"))
+}
+
+// refuseChecks refuses empty words, and other attributes beside them.
+func (v *service) refuseChecks(s *session.Session, what string) error {
+	name := v.name("check", 0)
+	for _, word := range slices.Sorted(maps.Keys(v.words)) {
+		switch empty := v.words[word] == ""; {
+		case empty && word == "CHECK":
+			return exit.Fail(exit.Missing, "%s: CHECK is empty. To remove the check, run: clmgr %s CONDITIONS-=%s",
+				what, what, name)
+		case empty:
+			return exit.Fail(exit.Missing, "%s: %s is empty. To remove the check, run: clmgr %s %s=none", what, word, what, word)
+		case len(s.Set) > 0 && word == "CHECK":
+			return exit.Fail(exit.Incorrect, "%s: CHECK changes the condition %s, so set %s in a command of its own", what, name,
+				strings.ToUpper(s.Set[0].Attribute))
+		case len(s.Set) > 0:
+			return exit.Fail(exit.Incorrect, "%s: %s changes a monitor or a condition, so set %s in a command of its own",
+				what, word, strings.ToUpper(s.Set[0].Attribute))
+		}
+	}
+	return nil
 }
 
 func describeCheck(c *cluster.Condition) string {

@@ -58,8 +58,8 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 		return exit.Fail(exit.Missing, "%s needs ATTR=VALUE; usage: %s", t.What(), t.Usage())
 	}
 	if t.Class.Name == "resource_group" {
-		if check, ok := s.Take("CHECK"); ok {
-			return modifyCheck(ctx, s, t, check)
+		if words := takeChecks(s); len(words) > 0 {
+			return modifyChecks(ctx, s, t, words)
 		}
 	}
 	if err := t.KnownAttributes(s.Set); err != nil {

@@ -22,7 +22,8 @@ func GroupAddition() grammar.Operation {
 	return grammar.Operation{Class: "resource_group", Names: grammar.NamesOne, Run: addGroup, Sets: true, Attrs: serviceAttrs,
 		Usage: "NAME ADDRESS=address DEVICE=disk MOUNT_POINT=path AGENT=agent | NAME NODES=node,... ATTR=VALUE ...",
 		Doc: "define a group. The short form also creates its resources: the address NAME_ip, the file system NAME_fs, the " +
-			"application NAME_app, the monitor NAME_mon, the export NAME_nfs and the condition NAME_check (without an _rg at the end of NAME). It checks " +
+			"application NAME_app, the monitor NAME_mon, the export NAME_nfs, the condition NAME_check, and the checks " +
+			"NAME_port and NAME_url (without an _rg at the end of NAME). It checks " +
 			"all nodes first. Its defaults are all nodes, STARTUP=OFAN and FALLBACK=NFB. The long form uses existing objects"}
 }
 
@@ -48,6 +49,9 @@ var serviceAttrs = []grammar.Argument{
 	{"PROMOTABLE", "true|false", "short form: AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
 	{"CONFIG", "path,...", "short form: more configuration files or directories that every standby must have as the " +
 		"holder has them"},
+	{"PORT", "port,...", "short form: TCP ports that must accept connections, or the application is restarted and then " +
+		"moved. Without an application, the group needs a node where they do"},
+	{"URL", "url", "short form: like PORT, for an http or https URL that must answer with a status from 200 to 399"},
 }
 
 // serviceNeeds lists for each word the words that it cannot do without.
@@ -142,7 +146,8 @@ func (v *service) checkWords(what string) error {
 	var missing []string
 	for _, a := range serviceAttrs {
 		// An empty part is more likely an unset shell variable than a wish to run without that part.
-		if value, given := w[a.Name]; given && value == "" && slices.Contains(serviceParts, a.Name) {
+		if value, given := w[a.Name]; given && value == "" &&
+			(slices.Contains(serviceParts, a.Name) || slices.Contains(endpointWords, a.Name)) {
 			return exit.Fail(exit.Missing, "%s: %s is empty. Give it a value, or leave it out", what, a.Name)
 		}
 		lacks := slices.DeleteFunc(slices.Clone(serviceNeeds[a.Name]), func(n string) bool { return w[n] != "" })
@@ -166,6 +171,11 @@ func (v *service) checkWords(what string) error {
 	for _, name := range []string{"MOUNT_POINT", "EXPORT", "NFS_STATE"} {
 		if w[name] != "" && !strings.HasPrefix(w[name], "/") && (name != "NFS_STATE" || !strings.EqualFold(w[name], "none")) {
 			return exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /srv/data", name, console.Printable(w[name]))
+		}
+	}
+	for _, name := range endpointWords {
+		if _, err := endpointValues(name, w[name]); err != nil {
+			return err
 		}
 	}
 	for _, name := range []string{"START", "STOP"} {

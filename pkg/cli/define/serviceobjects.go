@@ -26,7 +26,8 @@ func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
 	if err := class.Add(d, v.group, withDefaults(d, class, set)); err != nil {
 		return err
 	}
-	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.addCheck, v.refuseLeftovers} {
+	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.addCheck,
+		v.setEndpoints, v.refuseLeftovers} {
 		if err := step(d); err != nil {
 			return err
 		}
@@ -243,6 +244,7 @@ func (v *service) summary(d *cluster.Definition) string {
 	if c := d.Condition(v.name("check", 0)); w["CHECK"] != "" {
 		line("condition", "%s: %s", c.Name, describeCheck(c))
 	}
+	v.describeEndpoints(d, func(class, text string) { line(class, "%s", text) })
 	if len(v.replaced) > 0 {
 		line("replaced", "%s, which no group used", strings.Join(v.replaced, ", "))
 	}

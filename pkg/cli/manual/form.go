@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
 
@@ -283,6 +284,8 @@ func (x *Field) Masked(v string) string {
 	switch {
 	case x.secret:
 		return strings.Repeat("*", len([]rune(v)))
+	case x.Name == "URL":
+		return endpoint.Starred(v)
 	case !x.pairs:
 		return v
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
@@ -60,6 +61,8 @@ func (s *Session) masked() string {
 		v := a.Value
 		if cluster.Secret(a.Attribute) || slices.Contains([]string{"PARAMS", "PARAM"}, strings.ToUpper(a.Attribute)) {
 			v = "***"
+		} else if strings.EqualFold(a.Attribute, "URL") {
+			v = endpoint.Masked(v)
 		}
 		parts = append(parts, a.Attribute+string(a.Op)+"="+v)
 	}

@@ -21,6 +21,7 @@ type Report func(key, want, format string, args ...any)
 // Check reports the problems of the condition, except those of its script's path.
 func (c *Condition) Check(report Report) {
 	c.checkKind(report)
+	c.Endpoint().Check(report)
 	if c.Owner != "" && len(c.Processes) == 0 {
 		report("owner", "leave it out", "only processes have an owner")
 	}
@@ -42,14 +43,15 @@ func (c *Condition) checkKind(report Report) {
 	for _, k := range []struct {
 		key   string
 		given bool
-	}{{"processes", len(c.Processes) > 0}, {"script", c.Script != ""}, {"ping", len(c.Ping) > 0}, {"group", c.Group != ""}} {
+	}{{"processes", len(c.Processes) > 0}, {"script", c.Script != ""}, {"ping", len(c.Ping) > 0}, {"group", c.Group != ""},
+		{"port", c.Port != 0}, {"url", c.URL != ""}} {
 		if k.given {
 			kinds = append(kinds, k.key)
 		}
 	}
 	switch {
 	case len(kinds) == 0:
-		report("", "one of processes, script, ping and group", "the condition checks nothing")
+		report("", "one of processes, script, ping, group, port and url", "the condition checks nothing")
 	case len(kinds) > 1:
 		report("", "remove all but one, and define another condition for each of the others",
 			"%s cannot be in one condition", strings.Join(kinds, " and "))

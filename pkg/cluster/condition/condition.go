@@ -5,10 +5,12 @@ package condition
 import (
 	"cmp"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster/endpoint"
 )
 
 // A Condition is watched on all nodes of the groups that name it, and bars a node only while it fails there. Exactly
-// one of Processes, Script, Ping and Group is set.
+// one of Processes, Script, Ping, Group, Port and URL is set.
 type Condition struct {
 	Name string `json:"name"`
 	// Processes must all run. They are named as for a process monitor, and Owner is their user's name.
@@ -21,6 +23,10 @@ type Condition struct {
 	Ping []string `json:"ping,omitempty"`
 	// Group is a group that runs on all nodes. It must be online and well on the node.
 	Group string `json:"group,omitempty"`
+	// Port or URL must answer on the node, or at Host if that is set. See Endpoint.
+	Port int    `json:"port,omitempty"`
+	URL  string `json:"url,omitempty"`
+	Host string `json:"host,omitempty"`
 
 	// Interval is the time between two checks, and the time limit of each. 0 means the default; see Every.
 	Interval time.Duration `json:"interval,omitempty"`
@@ -45,17 +51,27 @@ func (c *Condition) Every() time.Duration {
 }
 
 // FallAfter returns how many checks in a row must fail. The end of a process is certain, so one is enough by default.
-// A ping measures silence, so its default covers the cluster's tolerance for silence.
+// A ping measures silence, so its default covers the cluster's tolerance for silence. So does that of a port or a
+// URL, but see FallAfterAnswer.
 func (c *Condition) FallAfter(tolerance time.Duration) int {
 	switch {
 	case c.Fall != 0:
 		return c.Fall
 	case len(c.Processes) > 0:
 		return 1
-	case len(c.Ping) > 0:
+	case len(c.Ping) > 0, c.Endpoint().Given():
 		return max(defaultFall, int((tolerance+c.Every()-1)/c.Every())+1)
 	}
 	return defaultFall
+}
+
+// FallAfterAnswer replaces FallAfter when a port or a URL has refused or has answered wrongly, which load does not
+// explain as it does silence.
+func (c *Condition) FallAfterAnswer() int { return cmp.Or(c.Fall, defaultFall) }
+
+// Endpoint returns the port or URL that the condition asks, if it has one.
+func (c *Condition) Endpoint() endpoint.Endpoint {
+	return endpoint.Endpoint{Port: c.Port, URL: c.URL, Host: c.Host}
 }
 
 // RiseAfter returns how many checks in a row must succeed.

@@ -15,7 +15,7 @@ func Period(d *cluster.Condition) time.Duration {
 	switch {
 	case len(d.Ping) > 0:
 		return d.Every() + d.Every()/2
-	case d.Script != "":
+	case d.Script != "", d.Endpoint().Given():
 		return d.Every() + max(d.Every()/10, 50*time.Millisecond)
 	}
 	return 0

@@ -19,6 +19,10 @@ func OfDefinition(d *cluster.Definition) int {
 	if d.Settings.NoPortProbes || slices.ContainsFunc(d.ApplicationControllers, namesConfig) {
 		return 11 // an older daemon does not know the keys
 	}
+	if slices.ContainsFunc(d.ApplicationMonitors, func(m cluster.ApplicationMonitor) bool { return m.Asks() }) ||
+		slices.ContainsFunc(d.Conditions, func(c cluster.Condition) bool { return c.Endpoint().Given() }) {
+		return 11 // an older daemon would restart the application, and let the condition pass
+	}
 	if len(d.Conditions) > 0 || slices.ContainsFunc(d.Dependencies, func(x cluster.Dependency) bool { return len(x.Apart) > 0 }) {
 		return 10 // an older leader would place groups without regard to them
 	}

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package portcheck
+
+import "net/netip"
+
+// inQueue never knows: this system does not show whether a process has accepted a connection.
+func inQueue(_, _ netip.AddrPort) (queued, known bool) { return false, false }
+
+// listensAt reports false: on this system a process cannot listen at an address that the node does not have.
+func listensAt(netip.AddrPort) bool { return false }
