@@ -24,6 +24,7 @@ type recipe struct {
 	program string // the test is skipped without it
 	unit    string
 	port    int
+	hangs   bool // the test also lets the server hang, which takes most of a minute to notice
 
 	// fresh brings a machine to the state after "apt-get install": enabled, running, and with empty data.
 	fresh string
@@ -67,7 +68,7 @@ var mariadbRecipe = recipe{
 const redisClient = "env REDISCLI_AUTH=CHANGE-ME redis-cli -h " + recipeAddress
 
 var redisRecipe = recipe{
-	page: "redis.md", program: "/usr/bin/redis-server", unit: "redis-server", port: 6379,
+	page: "redis.md", program: "/usr/bin/redis-server", unit: "redis-server", port: 6379, hangs: true,
 	fresh:  "rm -rf /var/lib/redis/* && systemctl enable --now redis-server",
 	seed:   "redis-cli -e hset acked 0 0",
 	client: redisClient, request: "hincrby acked %[1]d %[1]d", rows: redisClient + " -e hkeys acked",
@@ -110,6 +111,11 @@ func testRecipe(t *testing.T, r recipe) {
 
 	s.killServer(node1)
 	s.settled("kill -9 of the server", node1)
+
+	if r.hangs {
+		s.hangServer(node1)
+		s.settled("the server hung", node1)
+	}
 
 	node1.off()
 	s.takenOver(node2, node1)
@@ -166,6 +172,16 @@ func (s *recipeCluster) killServer(m *machine) {
 		})
 	}
 	m.must("rm", dropIn)
+}
+
+// hangServer stops the unit's processes, whose port stays open, and waits until the cluster has restarted them.
+func (s *recipeCluster) hangServer(m *machine) {
+	s.t.Helper()
+	before := m.eventCount("server_restart_complete")
+	m.must("systemctl", "kill", "--signal=STOP", s.unit)
+	m.await("the server is restarted", func() string {
+		return lacks(m.eventCount("server_restart_complete") > before, m.must("clmgr", "query", "events"))
+	})
 }
 
 // takenOver waits until the survivor is serving and warning about the dead node.

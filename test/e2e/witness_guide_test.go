@@ -31,7 +31,7 @@ func TestTwoNodesWithoutSharedDisk(t *testing.T) {
 			return
 		}
 		m.write("/etc/haproxy/haproxy.cfg", "global\n  user haproxy\n  maxconn 256\n"+
-			"frontend web\n  mode http\n  timeout client 5s\n  bind :80\n  http-request return content-type text/plain string "+m.name+"\n")
+			"frontend web\n  mode http\n  timeout client 5m\n  bind :80\n  http-request return content-type text/plain string "+m.name+"\n")
 		m.must("systemctl", "enable", "--now", "haproxy", "holdfast-deadman", "holdfast")
 	})
 	const first, second = "10.78.1.100", "10.78.1.101"
@@ -66,7 +66,7 @@ func TestTwoNodesWithoutSharedDisk(t *testing.T) {
 	if user := node3.shell("ps -o uid= -p $(systemctl show -p MainPID --value holdfast-witness@shop)"); strings.TrimSpace(user) == "0" {
 		t.Error("the witness runs as root")
 	}
-	typed(node1, "clmgr add resource_group web ADDRESS="+first+" CHECK=haproxy", "")
+	typed(node1, "clmgr add resource_group web ADDRESS="+first+" CHECK=haproxy PORT=80", "")
 	typed(node1, "clmgr online cluster", "")
 	node1.serves(first, node2)
 	typed(node1, "clmgr add condition router PING=10.78.1.254", "")
@@ -109,7 +109,22 @@ func TestTwoNodesWithoutSharedDisk(t *testing.T) {
 	node2.boot()
 	allWell()
 
-	typed(node1, "clmgr add resource_group web2 ADDRESS="+second+" CHECK=haproxy", "")
+	node1.drainHaproxy()
+	node2.serves(first, node1)
+	node1.must("pidof", "haproxy") // so CHECK has not caused the move
+	node1.await("clmgr check warns of the port", func() string {
+		out, status := node1.checkStatus()
+		return lacks(status == 1 && strings.Contains(out, "nothing listens on port 80"), out)
+	})
+	node1.shell("systemctl stop old-client && systemctl restart haproxy")
+	allWell()
+
+	node2.must("systemctl", "kill", "--signal=STOP", "haproxy")
+	node1.serves(first, node2)
+	node2.must("systemctl", "kill", "--signal=CONT", "haproxy")
+	allWell()
+
+	typed(node1, "clmgr add resource_group web2 ADDRESS="+second+" CHECK=haproxy PORT=80", "")
 	typed(node1, "clmgr modify resource_group web2 CONDITIONS+=router", "")
 	typed(node1, "clmgr add dependency APART=web,web2", "yes")
 	node1.serves(first, node2)
@@ -117,6 +132,18 @@ func TestTwoNodesWithoutSharedDisk(t *testing.T) {
 	if shown := len(page.prompts()); page.typed != shown {
 		t.Errorf("the page has %d commands, and %d were typed", shown, page.typed)
 	}
+}
+
+// drainHaproxy makes haproxy close its port, and keep running for a client that has sent half a request.
+func (m *machine) drainHaproxy() {
+	m.t.Helper()
+	m.must("systemd-run", "--unit=old-client", "bash", "-c",
+		"exec 3<>/dev/tcp/127.0.0.1/80 && printf GET >&3 && touch /run/old-client && exec sleep 600")
+	m.await("the client is connected", func() string {
+		out, _ := m.try("ls", "/run")
+		return lacks(strings.Contains(out, "old-client"), out)
+	})
+	m.must("systemctl", "kill", "--kill-whom=main", "--signal=USR1", "haproxy")
 }
 
 // serves waits until this machine's haproxy answers the client at the address. The others must not have it then.
