@@ -16,7 +16,8 @@ func conditionClass() Class {
 		c := d.Condition(name)
 		return c != nil && !c.Reported()
 	}
-	return newClass(Class{Name: "condition", Doc: "what must hold on a node for a group to run there: PROCESSES, SCRIPT, PING, GROUP, PORT or URL"},
+	return newClass(Class{Name: "condition",
+		Doc: "what must hold on a node for a group to run there: PROCESSES, SCRIPT, PING, GROUP, PORT or URL"},
 		func(d *cluster.Definition) *[]C { return &d.Conditions }, func(c *C) *string { return &c.Name },
 		names(Attribute{Name: "PROCESSES", Aliases: []string{"PROCESS"}, Kind: KindList, Doc: "processes that must all run, as ps -e -o comm shows them"},
 			func(c *C) *[]string { return &c.Processes }),
@@ -36,7 +37,8 @@ func conditionClass() Class {
 		seconds(Attribute{Name: "INTERVAL", Default: cluster.FormatSeconds(condition.DefaultInterval), noDefault: unchecked,
 			Doc: "the time between two checks, and the time limit of each; 0.1 s or more"}, func(c *C) *time.Duration { return &c.Interval }),
 		integer(Attribute{Name: "FALL", Doc: "how many checks in a row must fail; default: 1 for PROCESSES, 2 for SCRIPT, and for PING " +
-			"enough to outlast the cluster's TOLERANCE; PORT and URL are like PING while silent, and otherwise like SCRIPT"}, 1, condition.MaxInARow, func(c *C) *int { return &c.Fall }),
+			"enough to outlast the cluster's TOLERANCE; PORT and URL are like PING while silent, and otherwise like SCRIPT"},
+			1, condition.MaxInARow, func(c *C) *int { return &c.Fall }),
 		integer(Attribute{Name: "RISE", Default: strconv.Itoa(condition.DefaultRise), noDefault: unchecked,
 			Doc: "how many checks in a row must pass after a failure"}, 1, condition.MaxInARow, func(c *C) *int { return &c.Rise }),
 		boolean(Attribute{Name: "REQUIRED", Default: "false",

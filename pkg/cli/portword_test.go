@@ -11,7 +11,8 @@ func TestPortAndURLWatchAnApplication(t *testing.T) {
 	l := newLab(t)
 	out := l.succeeds(t, "add resource_group front ADDRESS=10.1.1.100 AGENT=systemd:nginx CONFIG=/etc/site/ "+
 		"PORT=80,[::1]:443 URL=http://u:s3cret@10.1.1.100/health")
-	for _, want := range []string{"front_port: restarts the application unless port 80 answers", "port 443 of ::1", "u:***@"} {
+	for _, want := range []string{"front_port: restarts the application unless port 80 answers",
+		"port 443 of ::1", "u:***@"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not in %s", want, out)
 		}

@@ -26,8 +26,8 @@ func (v *service) add(d *cluster.Definition, set []attribute.Assignment) error {
 	if err := class.Add(d, v.group, withDefaults(d, class, set)); err != nil {
 		return err
 	}
-	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports, v.addApplication, v.addCheck,
-		v.setEndpoints, v.refuseLeftovers} {
+	for _, step := range []func(*cluster.Definition) error{v.addAddresses, v.addStorage, v.addExports,
+		v.addApplication, v.addCheck, v.setEndpoints, v.refuseLeftovers} {
 		if err := step(d); err != nil {
 			return err
 		}
