@@ -3,6 +3,7 @@
 package machines
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -35,8 +36,24 @@ func (r *Room) attach(image string) (string, error) {
 		return "", fmt.Errorf("losetup %s: %w: %s", image, err, out)
 	}
 	device := strings.TrimSpace(string(out))
-	r.onClose(func() error { return run("losetup", "-d", device) })
-	return device, nil
+	// A device that a machine has made read-only would stay so for its next user.
+	r.onClose(func() error { return errors.Join(run("blockdev", "--setrw", device), run("losetup", "-d", device)) })
+	return device, run("blockdev", "--setrw", device)
+}
+
+// LimitDisk makes a shared disk look smaller to this machine alone, as if it had missed a resize. 0 ends the limit.
+func (m *Machine) LimitDisk(disk string, size uint64) error {
+	f, err := os.OpenFile(m.devices[disk], os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	status, err := unix.IoctlLoopGetStatus64(int(f.Fd()))
+	if err != nil {
+		return err
+	}
+	status.Sizelimit = size
+	return unix.IoctlLoopSetStatus64(int(f.Fd()), status)
 }
 
 // localDisk creates a file system for this machine alone, and returns its device.

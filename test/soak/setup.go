@@ -31,19 +31,10 @@ func disks() map[string]int64 {
 	return all
 }
 
-// installScript puts the programs and units where the packages would. The arguments are the layer, the programs, the units and
-// the soak itself.
+// installScript adds the soak's own programs. The arguments are the layer, the units and the soak itself.
 const installScript = `set -e; umask 022
-install -D -t "$1/usr/sbin" "$2/clstrmgrd" "$2/cldeadman"
-[ ! -e "$2/clworker" ] || install "$2/clworker" "$1/usr/sbin" # older versions have none
-install -D -t "$1/usr/bin" "$2/clmgr"
-install -D -t "$1/usr/lib/holdfast" "$3/holdfast-services"
-install -m 644 -t "$1/usr/lib/systemd/system" "$3"/holdfast.service "$3"/holdfast-deadman.service "$3"/holdfast-shutdown.service
-[ ! -e "$3/holdfast-witness@.service" ] || install -m 644 -t "$1/usr/lib/systemd/system" "$3/holdfast-witness@.service"
-[ ! -e "$3/holdfast-prerequisites.target" ] || install -m 644 -t "$1/usr/lib/systemd/system" "$3/holdfast-prerequisites.target"
-install -D -m 644 "$3/session.conf" "$1/usr/lib/systemd/system/session-.scope.d/50-holdfast.conf"
-[ ! -e "$3/../package/postinstall" ] || install "$3/../package/postinstall" "$1/opt/soak"
-for name in web db shop; do install "$4" "$1/opt/soak/$name"; done
+[ ! -e "$2/../package/postinstall" ] || install "$2/../package/postinstall" "$1/opt/soak"
+for name in web db shop; do install "$3" "$1/opt/soak/$name"; done
 chmod -R u=rwX,go=rX "$1"
 chmod 755 "$1"/opt/soak/*`
 
@@ -69,7 +60,10 @@ func (s *soak) install() error {
 	if err := os.Mkdir(filepath.Join(s.room.Shared, processDir), 0o755); err != nil {
 		return err
 	}
-	if err := onHost(installScript, s.room.Layer, s.bin, s.units, fmt.Sprintf("/proc/%d/exe", os.Getpid())); err != nil {
+	if err := s.room.Install(s.bin, s.units); err != nil {
+		return err
+	}
+	if err := onHost(installScript, s.room.Layer, s.units, fmt.Sprintf("/proc/%d/exe", os.Getpid())); err != nil {
 		return err
 	}
 	for _, v := range services {

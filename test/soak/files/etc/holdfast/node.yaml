@@ -1,1 +1,0 @@
-deadman: {backend: lab, device: /mnt/outside/watchdog}
