@@ -101,6 +101,10 @@ race: ## the tests of the daemons' packages that have goroutines, under the race
 soak: $(if $(filter command line,$(origin BIN)),,build) ## administrators and faults at random on systemd machines (root): SEED=n, FOR=30m, NODES=2|3, WITNESS=true|false, QUIET=yes, BIN=other programs
 	@$(GO) run ./test/soak -bin $(BIN) -for $(or $(FOR),30m) $(if $(SEED),-seed $(SEED)) $(if $(NODES),-nodes $(NODES)) $(if $(WITNESS),-witness=$(WITNESS)) $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM)) $(if $(QUIET),-quiet) $(if $(OPERATIONS),-operations $(OPERATIONS))
 
+spoil: $(if $(filter command line,$(origin BIN)),,build) ## blind changes to standbys of real nginx, MariaDB and PostgreSQL (root): SEED=n, FOR=25m, BREAKING=100, CLUSTERS=6, ONLY=expression, EVERYDAY=yes, BIN=other programs
+	@$(GO) build -o $(CACHE)/spoil ./test/soak/spoil
+	@exec $(CACHE)/spoil -bin $(BIN) $(if $(FOR),-for $(FOR)) $(if $(SEED),-seed $(SEED)) $(if $(BREAKING),-breaking $(BREAKING)) $(if $(CLUSTERS),-clusters $(CLUSTERS)) $(if $(ONLY),-only '$(ONLY)') $(if $(EVERYDAY),-everyday)
+
 docs: ## write the pages, manuals and completion files that are made from the tables anew
 	$(GO) test ./pkg/cli -run "^TestGenerated$$" -count=1 -args -update
 	$(GO) test ./pkg/server -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
@@ -187,4 +191,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
+.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
