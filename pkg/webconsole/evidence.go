@@ -16,7 +16,7 @@ var factSigns = map[api.FactState]sign{api.FactHolds: well, api.FactFails: warni
 
 // evidenceTable shows what the nodes have seen of a group or, without one, of the votes.
 func (c *console) evidenceTable(r *http.Request, o *one, group string) table {
-	t := table{Heading: "What was seen"}
+	t := table{Heading: "Evidence"}
 	e, err := c.evidence.get(r, o, pageWait, question[api.Evidence]{maxAge: detailsAge, version: o.lastEvent(),
 		ask: func(ctx context.Context, c *client.Client) (api.Evidence, error) { return c.Evidence(ctx, "") }})
 	if err != nil {

@@ -153,6 +153,15 @@ func TestClosedPorts(t *testing.T) {
 	})
 }
 
+func TestApplicationWithoutMonitorDies(t *testing.T) {
+	inRig(t, func(r *rig) { r.nodes["n1"].ports = []uint16{80, 443} }, func(r *rig, n1, _ *machine) {
+		r.change(func() { n1.ports, n1.dead = nil, true })
+		r.after(within, "n1 port_closed critical")
+		r.change(func() { n1.ports, n1.dead = []uint16{8080}, false }) // a restart by hand
+		r.after(10 * time.Second)
+	})
+}
+
 func TestPortThatWasConfiguredAwayIsForgotten(t *testing.T) {
 	inRig(t, func(r *rig) { r.nodes["n1"].ports = []uint16{80, 443} }, func(r *rig, n1, n2 *machine) {
 		n1.write("/etc/shop/main", "only port 80")

@@ -56,6 +56,7 @@ type holding struct {
 	definition uint64
 	inspected  time.Time
 	unsure     bool // an executor has not said what the group consists of
+	restarted  bool // an application has ended, and the group has not listened since
 	ports      map[uint16]*port
 
 	// These are replaced under the holder's lock.
@@ -133,13 +134,10 @@ func (e *Evidence) restarted(h *holding) bool {
 
 // inspect finds out what the group's applications consist of, and what their processes use.
 func (e *Evidence) inspect(ctx context.Context, view *state.State, g *cluster.ResourceGroup, h *holding) {
-	d, anew := view.Definition, h.uses == nil || h.definition != view.DefinitionVersion || e.restarted(h) || h.unsure
-	if e.restarted(h) {
-		h.ports = nil
-	}
 	uses, unlearned := h.uses, h.unlearned
-	if anew {
-		uses, unlearned, h.unsure = e.consistsOf(ctx, d, g)
+	h.restarted = h.restarted || e.restarted(h)
+	if uses == nil || h.definition != view.DefinitionVersion || h.restarted || h.unsure {
+		uses, unlearned, h.unsure = e.consistsOf(ctx, view.Definition, g)
 	}
 	uses = &footprint.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
 	for i := range uses.Applications {

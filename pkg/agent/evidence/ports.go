@@ -114,8 +114,8 @@ func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h
 	h.listening = ports
 	e.holder.mu.Unlock()
 
-	if _, cleared := e.clearedPorts.LoadAndDelete(g.Name); cleared || len(h.ports) == 0 {
-		h.ports = map[uint16]*port{}
+	if _, cleared := e.clearedPorts.LoadAndDelete(g.Name); cleared || len(h.ports) == 0 || h.restarted && len(public) > 0 {
+		h.ports, h.restarted = map[uint16]*port{}, false
 		for number := range public {
 			h.ports[number] = &port{since: time.Now(), learned: true}
 		}

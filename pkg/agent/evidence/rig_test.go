@@ -43,14 +43,14 @@ type machine struct {
 	*Evidence
 	name, root, dir string
 
-	ports    []uint16 // of the application, while the node is the holder
-	foreign  []uint16 // of another program
-	stopped  bool
-	waiting  []tcpconn.Conn
-	firewall map[uint16]tcpconn.Answer
-	resets   uint64
-	knocks   int
-	hang     chan struct{}
+	ports         []uint16 // of the application, while the node is the holder
+	foreign       []uint16 // of another program
+	stopped, dead bool
+	waiting       []tcpconn.Conn
+	firewall      map[uint16]tcpconn.Answer
+	resets        uint64
+	knocks        int
+	hang          chan struct{}
 }
 
 // inRig runs the group shop on n1. prepare may change the nodes before their daemons start.
@@ -165,8 +165,8 @@ func (m *machine) Inspect([]int) footprint.Running {
 func (*machine) SocketsOfInit() []uint32 { return nil }
 
 func (m *machine) State(int) (alive, stopped bool) {
-	m.change(func() { stopped = m.stopped })
-	return true, stopped
+	m.change(func() { alive, stopped = !m.dead, m.stopped })
+	return alive, stopped
 }
 
 func (m *machine) listening() (list []tcpconn.Listener, _ error) {
