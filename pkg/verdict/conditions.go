@@ -111,10 +111,11 @@ func (j *judge) onlyStandbyFails(g *api.Group) bool {
 	})
 }
 
-// Selects reports whether a condition may be meant to fail on standbys. That is so for a required script which passes
-// somewhere, such as one that asks whether the node has a database's leader.
+// Selects reports whether a condition may be meant to fail on standbys. That is so for a required script or URL which
+// passes somewhere, such as one that asks whether the node has a database's leader.
 func Selects(c *api.Condition) bool {
-	return c.Required && c.Kind == api.ConditionScript && len(c.Where(api.ConditionPasses)) > 0
+	asks := c.Kind == api.ConditionScript || c.Kind == api.ConditionURL
+	return c.Required && asks && len(c.Where(api.ConditionPasses)) > 0
 }
 
 // conditionUnknown reports the checks that running nodes do not report. A group that is starting has its own notice.
@@ -255,6 +256,8 @@ func repair(c *api.Condition, where string) string {
 		return "Start " + join(c.Checks) + " on " + where
 	case api.ConditionPing:
 		return "Make " + strings.Join(c.Checks, " or ") + " reachable from " + where
+	case api.ConditionPort, api.ConditionURL:
+		return "Make " + join(c.Checks) + " answer on " + where
 	case api.ConditionGroup:
 		return "Get " + join(c.Checks) + " to run on " + where + " (clmgr online resource_group " + strings.Join(c.Checks, ",") + ")"
 	}

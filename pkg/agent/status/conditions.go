@@ -99,6 +99,10 @@ func kindOf(c *cluster.Condition) (kind string, checks []string) {
 		return api.ConditionScript, []string{c.Script}
 	case len(c.Ping) > 0:
 		return api.ConditionPing, c.Ping
+	case c.Port != 0:
+		return api.ConditionPort, []string{c.Endpoint().String()}
+	case c.URL != "":
+		return api.ConditionURL, []string{c.Endpoint().String()}
 	}
 	return api.ConditionProcess, c.Processes
 }
