@@ -143,11 +143,11 @@ func FromServer(f *cluster.FileSystem) bool {
 // nameFull adds the group's nearly full file systems to the reason why its start has failed. Call it before they are
 // unmounted.
 func (wk *Worker) nameFull(t Target, why string) string {
-	found := wk.measureGroup(t)
+	found := slices.DeleteFunc(slices.Clone(wk.measureGroup(t)), func(s shortage) bool { return wk.accepted(t.Definition, s) })
 	if len(found) == 0 {
 		return why
 	}
-	return sayShortages(found) + " (to make room: clmgr explain " + cause.FileSystemFull.Code + "); " + why
+	return sayShortages(found) + "; " + why // first and short, because long reasons lose their middle
 }
 
 func sayShortages(list []shortage) string {

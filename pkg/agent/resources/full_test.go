@@ -60,6 +60,9 @@ func TestFullFileSystemIsNamedUntilTheGroupRunsAgain(t *testing.T) {
 	want("online", `OBJECT="file_system data"`)
 	view.Definition.Waivers = []cluster.Waiver{{Check: cause.CheckFileSystemRoom, Object: "file_system data"}}
 	want("accepted", "")
+	if why := wk.nameFull(target, "it failed"); why != "it failed" {
+		t.Errorf("although it is full by design, the reason is %q", why)
+	}
 	view.Definition.Waivers[0].Expires = "2001-01-01"
 	g := view.Groups["db"]
 	g.Instances, g.Phase = nil, state.PhaseError
