@@ -14,6 +14,8 @@ var (
 		What:    "{object} no longer listens on all its ports on {node}",
 		Advice:  "Check the application. If that is on purpose, let the cluster learn the ports again", Command: "clmgr clear resource_group {object}"})
 	AllPortsClosed = PortClosed.variant(Kind{Severity: Error, What: "{object} no longer listens on {node}"})
+	PortElsewhere  = PortClosed.variant(Kind{Severity: Error, What: "{object} does not listen on {subject} at its service address on {node}",
+		Advice: "Let the application listen at all addresses. To see the group's addresses", Command: "clmgr query resource_group {object}"})
 
 	ServiceUnreachable = declare(Kind{Code: "service_unreachable", Severity: Warning, Class: "resource_group",
 		Meaning: "A member could reach a port at a group's service address, and no longer can.",

@@ -80,14 +80,17 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 			continue
 		}
 		here := c.describe(want.Path, want.Role)
-		switch {
+		switch c.add(c.keys(want)); {
+		case want.Binds && want.Digest == here.Digest:
+			c.add(Difference{Subject: want.Path, Weight: weigh(want),
+				Fault: "names " + c.holder + ", at whose own address the group listens there. Use the service address, or all addresses"})
 		case want.Script && (here.Form == formMissing || here.Form == formDangling || here.Form == formAway):
 		case same(want, here):
 			c.add(c.rights(ctx, want))
 		case want.Role == Config && c.silent(want) && c.silent(here) && here.Form != formMissing:
 		case want.Role == Config:
 			c.add(Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), Config: true, ID: pair(want, here),
-				Copies: (want.Form == formText || want.Form == formPEM) && !want.Link})
+				Copies: (want.Form == formText || want.Form == formPEM) && !want.Link && c.at(filepath.Dir(want.Path)).onlyRoots()})
 		case want.Role == Output:
 			c.add(c.output(want, here))
 		case c.at(want.Path).place != away:
@@ -179,7 +182,7 @@ func (c *comparison) versions(ctx context.Context, list [][2]File) {
 			d.Fault, d.Weight = d.Fault+", and from its package", Likely
 		default:
 			c.add(c.rights(ctx, want))
-			if d.Fault, d.Weight = "has another version than on "+c.holder, Note; below(want.Path, "/etc") {
+			if d.Fault, d.Weight = "has another version than on "+c.holder, Note; below(want.Path, "/etc") && want.Key == "" {
 				continue // such as the tables of hosts and users, which each node has for itself
 			}
 		}

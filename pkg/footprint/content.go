@@ -5,11 +5,11 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"time"
@@ -20,9 +20,11 @@ import (
 )
 
 const (
-	maxText   = 1 << 20
-	maxHashed = 256 << 20 // of a larger file, the size and the start count
-	headSize  = 4096
+	maxText     = 1 << 20
+	maxHashed   = 256 << 20 // of a larger file, the size and the start count
+	headSize    = 4096
+	maxMentions = 200
+	self, other = "\x00", "\x01" // in place of the members' names
 	// A file may change again within one tick of its clock, and keep its stamp.
 	settled = 2 * time.Second
 )
@@ -33,7 +35,11 @@ type content struct {
 	form         Form
 	whole, lines string // digests of all bytes, and without comments
 	anonymous    string
-	used         time.Time
+	keys
+	// A text may name other files, name this node and no other, and make directories.
+	mentions                    []string
+	namesSelf, makesDirectories bool
+	used                        time.Time
 }
 
 // describe returns an entry as a file of that role, without its access.
@@ -95,11 +101,7 @@ func (l *Look) read(e *entry) (c content, err error) {
 	}
 	if c.form = formOf(head); c.form == formText && e.size <= maxText {
 		text, err := io.ReadAll(io.MultiReader(bytes.NewReader(head), io.LimitReader(f, maxText)))
-		if block, _ := pem.Decode(text); block != nil {
-			c.form = formPEM
-		}
-		lines := withoutComments(text)
-		c.whole, c.lines, c.anonymous = l.digest(text), l.digest(lines), l.digest(l.anonymous(lines))
+		l.readText(&c, text)
 		return c, err
 	}
 	h := hmac.New(sha256.New, []byte(l.site.Key))
@@ -109,6 +111,26 @@ func (l *Look) read(e *entry) (c content, err error) {
 	}
 	c.whole = hex.EncodeToString(h.Sum(nil)[:12])
 	return c, err
+}
+
+var (
+	mention = regexp.MustCompile(`(?:^|[\s"'=>(])(/[\w@+.-]+/[\w@+./-]+)`)
+	mkdir   = regexp.MustCompile(`\bmkdir\b|\binstall\b.* -[a-zA-Z]*[dD]`)
+)
+
+func (l *Look) readText(c *content, text []byte) {
+	lines := withoutComments(text)
+	anonymous := l.anonymous(lines)
+	c.whole, c.lines, c.anonymous = l.digest(text), l.digest(lines), l.digest(anonymous)
+	var isPEM bool
+	if c.keys, isPEM = keysIn(text); isPEM {
+		c.form = formPEM
+		return
+	}
+	for _, m := range mention.FindAllSubmatch(lines, maxMentions) {
+		c.mentions = append(c.mentions, filepath.Clean(string(m[1])))
+	}
+	c.namesSelf, c.makesDirectories = bytes.Contains(anonymous, []byte(self)) && !bytes.Contains(anonymous, []byte(other)), mkdir.Match(lines)
 }
 
 func (l *Look) digest(b []byte) string {
@@ -154,9 +176,9 @@ func (l *Look) anonymous(text []byte) []byte {
 	replace := func(word []byte) []byte {
 		switch {
 		case slices.Contains(l.site.Own, string(word)):
-			return []byte("\x00")
+			return []byte(self)
 		case slices.Contains(l.site.Others, string(word)):
-			return []byte("\x01")
+			return []byte(other)
 		}
 		return word
 	}

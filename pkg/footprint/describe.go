@@ -50,6 +50,8 @@ type Group struct {
 	Devices map[string]string
 	// Storage means that some of its files move with it.
 	Storage bool
+	// Bound means that it listens at one of this node's own addresses, and not at all of them.
+	Bound bool
 }
 
 // A describer collects one description.
@@ -72,8 +74,11 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 		}
 		d.application(ctx, a, d.runsAs(a, g.Storage, owners))
 	}
+	d.pairKeys()
 	for _, path := range slices.Sorted(maps.Keys(d.files)) {
-		d.out.Files = append(d.out.Files, d.files[path])
+		f := d.files[path]
+		f.Binds = g.Bound && f.Role == Config && f.Form == formText && d.content(d.at(path)).namesSelf
+		d.out.Files = append(d.out.Files, f)
 	}
 	for _, subject := range slices.Sorted(maps.Keys(d.accounts)) {
 		d.out.Accounts = append(d.out.Accounts, d.accounts[subject])
@@ -140,9 +145,13 @@ func (d *describer) runsAs(a *Application, storage bool, owners []uint32) (name 
 // application adds the files. The first role of a file stays: what is written is no configuration, wherever it lies.
 func (d *describer) application(ctx context.Context, a *Application, user string) {
 	add := func(path string, role Role, change func(*File)) { d.add(ctx, path, role, user, change) }
+	// Most scripts only use their directories. What an agent or the application makes by itself is not known.
+	made := !a.Unit && (len(a.Scripts) == 0 || slices.ContainsFunc(a.Scripts, func(path string) bool {
+		return !d.at(path).is(unix.S_IFREG) || d.content(d.at(path)).makesDirectories
+	}))
 	for _, path := range slices.Concat(a.Written, a.Running.Written) {
 		if dir := filepath.Dir(path); d.outputDirectory(a, dir) {
-			add(dir, Output, func(f *File) { f.Optional = !a.Unit || !a.Started.IsZero() && bornAfter(d.m.Root+dir, a.Started) })
+			add(dir, Output, func(f *File) { f.Optional = made || !a.Started.IsZero() && bornAfter(d.m.Root+dir, a.Started) })
 			add(path, Output, func(f *File) { f.Optional = true })
 		}
 	}
@@ -157,10 +166,31 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 			add(d.soname(path), Input, func(*File) {})
 		}
 	}
+	d.mentioned(ctx, a, user)
 	for _, word := range a.Names {
 		for _, dir := range []string{"/var/lib/" + word, "/var/log/" + word} {
 			if d.outputDirectory(a, dir) && !slices.ContainsFunc(d.site.Shared, func(point string) bool { return below(point, dir) }) {
 				add(dir, Output, func(f *File) { f.Optional = a.Started.IsZero() || bornAfter(d.m.Root+dir, a.Started) })
+			}
+		}
+	}
+}
+
+// mentioned adds the installed files that the configuration names, because a reload may have opened them unseen. It also
+// says which configuration no start has read yet.
+func (d *describer) mentioned(ctx context.Context, a *Application, user string) {
+	for _, path := range slices.Sorted(maps.Keys(d.files)) {
+		f := d.files[path]
+		if f.Role != Config || f.Form != formText || f.Optional {
+			continue
+		}
+		if !a.Started.IsZero() && d.at(path).changed > a.Started.UnixNano() {
+			d.unchecked("whether a start accepts " + path + ", which was changed since the last one")
+		}
+		for _, name := range d.content(d.at(path)).mentions {
+			e := d.at(name)
+			if d.installed(name) && e.is(unix.S_IFREG) && (below(name, "/etc") || below(name, "/usr") || e.mode&0o111 != 0 || e.size <= maxText && d.content(e).form == formPEM) {
+				d.add(ctx, name, Input, phrase.If(!f.Script, user), func(*File) {})
 			}
 		}
 	}

@@ -68,6 +68,13 @@ type File struct {
 	Optional bool `json:"optional,omitempty"`
 	// Vital means that no start works without it.
 	Vital bool `json:"vital,omitempty"`
+	// Key is the file with a certificate's key, and Valid says that the certificate has not expired. Hidden are the rights
+	// that a private key does not give to its group and to others.
+	Key    string `json:"key,omitempty"`
+	Valid  bool   `json:"valid,omitempty"`
+	Hidden uint8  `json:"hidden,omitempty"`
+	// Binds means that the group listens at the holder's own address, which this file names. A copy would not do.
+	Binds bool `json:"binds,omitempty"`
 	// Script means that the definition names it. Readiness finds it if it is missing or cannot run.
 	Script bool `json:"script,omitempty"`
 }

@@ -2,7 +2,11 @@ package footprint
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -145,7 +149,7 @@ func TestChangesOfStandby(t *testing.T) {
 	}{
 		"nothing":       {change: sh("true")},
 		"comments":      {change: sh("printf '\\n  # why\\n' >>etc/shop/shop.conf; echo '# none' >etc/shop/conf.d/empty.conf")},
-		"leftovers":     {change: sh("cd etc/shop/conf.d; for s in '~' .bak .dpkg-old .rpmnew .20261229; do echo x >a.conf$s; done; echo x >.a.conf.swp")},
+		"leftovers":     {change: sh("cd etc/shop/conf.d; for s in '~' .before-tuning -2026-12-29 .bak .dpkg-old .rpmnew .20261229; do echo x >a.conf$s; done; echo x >.a.conf.swp")},
 		"unused file":   {change: sh("echo b 22 >etc/shop/unused/b.conf; echo c >etc/shop/unused/c.conf")},
 		"its own hosts": {change: sh("echo 192.0.2.9 other >>etc/hosts")},
 		"an old log":    {change: sh("echo old >var/log/shop/log.1")},
@@ -249,6 +253,84 @@ func TestOneOfSeveralInstances(t *testing.T) {
 	g.Applications[0].Running.Arguments = []string{"config_file", "/etc/shop/15/main/main.conf"}
 	if found := standby.compare(holder, g); len(found) != 1 || found[0].String() != "/etc/shop/15/main/access is missing" {
 		t.Error(found)
+	}
+}
+
+// newPair writes a certificate and its key.
+func (n *node) newPair(certificate, key string, life time.Duration) {
+	public, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	c := &x509.Certificate{NotAfter: time.Now().Add(life)}
+	signed, err := x509.CreateCertificate(rand.Reader, c, c, public, private)
+	der, other := x509.MarshalPKCS8PrivateKey(private)
+	if err = errors.Join(err, other); err != nil {
+		n.t.Fatal(err)
+	}
+	n.write(certificate, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})))
+	n.write(key, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
+	n.sh("chmod 604 ." + key)
+}
+
+// A reload has opened these files, so only the configuration shows them.
+func TestCertificates(t *testing.T) {
+	for want, change := range map[string]func(standby *node){
+		"":                          func(*node) {}, // each node has its own
+		"/opt/tls/a.pem is missing": func(n *node) { n.sh("rm opt/tls/a.pem") },
+		"/opt/tls/a.pem does not fit the key /opt/tls/a.key":                               func(n *node) { n.newPair("/opt/tls/a.pem", "/opt/tls/forgotten", time.Hour) },
+		"/opt/tls/a.pem has expired, unlike the one on node1":                              func(n *node) { n.newPair("/opt/tls/a.pem", "/opt/tls/a.key", -time.Hour) },
+		"/opt/tls/a.key is a private key with the mode 0666, which is wider than on node1": func(n *node) { n.sh("chmod 666 opt/tls/a.key") },
+	} {
+		holder, standby := twoNodes(t)
+		for _, n := range []*node{holder, standby} {
+			n.write("/etc/shop/conf.d/tls.conf", "certificate /opt/tls/a.pem;\nkey '/opt/tls/a.key';\nlog /opt/tls/log;\n")
+			n.newPair("/opt/tls/a.pem", "/opt/tls/a.key", time.Hour)
+		}
+		holder.write("/opt/tls/log", "only the holder has written it")
+		change(standby)
+		if got := standby.faults(holder, shop()); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func (n *node) faults(holder *node, g Group) string {
+	var list []string
+	for _, d := range n.compare(holder, g) {
+		if d.Weight != Note {
+			list = append(list, d.String())
+		}
+	}
+	return strings.Join(list, "; ")
+}
+
+func TestHoldersAddressInEqualFiles(t *testing.T) {
+	holder, standby := twoNodes(t)
+	g := shop()
+	holder.write("/etc/shop/shop.conf", "listen 192.0.2.1:81")
+	standby.write("/etc/shop/shop.conf", "listen 192.0.2.1:81")
+	if got := standby.faults(holder, g); got != "" { // it may be the address of a backend
+		t.Error(got)
+	}
+	if g.Bound = true; !strings.HasPrefix(standby.faults(holder, g), "/etc/shop/shop.conf names node1") {
+		t.Error("the standby could not bind the address")
+	}
+	if standby.write("/etc/shop/shop.conf", "listen 192.0.2.2:81\n"); standby.faults(holder, g) != "" {
+		t.Error("each node names itself")
+	}
+}
+
+func TestDirectoryIsNeededUnlessTheScriptMakesIt(t *testing.T) {
+	for script, want := range map[string]string{"shop >>/var/log/shop/log": "/var/log/shop is missing", "mkdir -p /var/log/shop\nshop >>/var/log/shop/log": ""} {
+		holder, standby := twoNodes(t)
+		holder.write("/opt/start", script)
+		standby.write("/opt/start", script)
+		standby.sh("rmdir var/log/shop")
+		g := Group{Applications: []Application{{Scripts: []string{"/opt/start"}, Running: Running{Written: []string{"/var/log/shop/log"}}}}}
+		if got := standby.faults(holder, g); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

@@ -47,6 +47,11 @@ type stamp struct {
 
 func (e *entry) is(kind uint32) bool { return e.exists && e.mode&unix.S_IFMT == kind }
 
+// onlyRoots reports whether only root can change a directory. A file collection copies into no other.
+func (e *entry) onlyRoots() bool {
+	return e.exists && e.uid == 0 && e.mode&0o022 == 0 && !slices.ContainsFunc(e.through, func(dir *entry) bool { return !dir.onlyRoots() })
+}
+
 // at follows a path component by component, so that it stops before it enters a file system that is away.
 func (l *Look) at(path string) *entry { return l.follow(filepath.Clean(path), 0) }
 
@@ -117,6 +122,13 @@ func (l *Look) access(e *entry, u user) uint8 {
 var leftover = regexp.MustCompile(`^(#.*#|\.#.*|\.git|\.svn|\..*\.sw[a-p])$|~$|` +
 	`[.-](bak|backup|old|orig|save|sav|dist|tmp|rej|dpkg-[a-z]+|ucf-[a-z]+|rpmnew|rpmsave|rpmorig)([._-]?[0-9][0-9._-]*)?$|\.20[0-9._-]{6,}$`)
 
+// A program finds its files by their ending, so it does not read one that has more behind that, such as x.conf.before.
+var ending, endingInside = regexp.MustCompile(`\.(conf|cnf|cfg|ini|ya?ml|json|xml|toml|properties|d)$`), regexp.MustCompile(`\.(conf|cnf|cfg|ini|ya?ml|json|xml|toml|properties)[._-]`)
+
+func isLeftover(name string) bool {
+	return leftover.MatchString(name) || endingInside.MatchString(name) && !ending.MatchString(name)
+}
+
 // tree lists a path and everything below it. It enters no link but the root. whole is false if there is too much.
 func (l *Look) tree(root string) (paths []string, whole bool) {
 	var walk func(path string, depth int) bool
@@ -132,7 +144,7 @@ func (l *Look) tree(root string) (paths []string, whole bool) {
 			return true
 		}
 		for _, name := range l.names(e) {
-			if !leftover.MatchString(name) && !walk(filepath.Join(path, name), depth+1) {
+			if !isLeftover(name) && !walk(filepath.Join(path, name), depth+1) {
 				return false
 			}
 		}

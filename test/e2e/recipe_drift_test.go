@@ -29,7 +29,7 @@ func TestDriftIsNamed(t *testing.T) {
 		})
 		return out
 	}
-	says(0, "web on node1 listens on port 80", "its own firewall admits port 80", "web, standby node2: compared")
+	says(0, "web on node1 listens on port 80", "its own firewall admits node1 to port 80", "web, standby node2: compared")
 
 	node1.shell(`echo 'server { listen 8080; root /var/www/html; }' >/etc/nginx/conf.d/shop.conf && systemctl reload nginx`)
 	node2.shell(`echo '# a comment' >>/etc/nginx/nginx.conf && cp /etc/nginx/nginx.conf /etc/nginx/nginx.conf.bak && mv /var/log/nginx /var/log/nginx.away &&

@@ -31,7 +31,7 @@ func TestHealthyGroupHasYoungFacts(t *testing.T) {
 	inRig(t, nil, func(r *rig, n1, n2 *machine) {
 		r.quietFor(5 * time.Minute)
 		for want, f := range map[string]api.Fact{"listens on port 80": n1.fact(api.FactAnswers), "compared 2 files with n1": n2.fact(api.FactStandby),
-			"reaches port 80 at 192.0.2.100; its own firewall admits port 80": n2.fact(api.FactReachable)} {
+			"reaches port 80 at 192.0.2.100; its own firewall admits n1 to port 80": n2.fact(api.FactReachable)} {
 			if f.Text != want || f.State != api.FactHolds || f.AgeSeconds > 30 {
 				t.Errorf("want %q, got %+v", want, f)
 			}
@@ -206,6 +206,18 @@ func TestPortIsTakenOnStandby(t *testing.T) {
 		r.change(func() { n2.foreign = []uint16{22} })
 		r.quietFor(time.Minute)
 		r.change(func() { n2.foreign = []uint16{22, 80} })
+		r.after(within, "n2 standby_differs")
+	})
+}
+
+func TestProcessOfConditionWasNotReloadedOnStandby(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.definition.Conditions = []cluster.Condition{{Name: "proxy", Processes: []string{"haproxy"}}}
+		r.definition.ResourceGroups[0].Applications, r.definition.ResourceGroups[0].Conditions = nil, []string{"proxy"}
+		r.nodes["n2"].foreign = []uint16{80}
+		r.show()
+	}, func(r *rig, n1, _ *machine) {
+		r.change(func() { n1.ports = []uint16{80, 8001} })
 		r.after(within, "n2 standby_differs")
 	})
 }

@@ -261,7 +261,13 @@ func (e *Evidence) serveDescribe(ctx context.Context, from string, q question) (
 		if e.holder.look == nil || time.Since(e.holder.looked) > describedFor/2 {
 			e.holder.look, e.holder.looked = e.look(ctx, view.Definition), time.Now()
 		}
-		now := e.holder.look.Describe(ctx, *uses)
+		group := *uses
+		group.Bound = slices.ContainsFunc(a.Ports, func(p Port) bool {
+			return p.Own && slices.ContainsFunc(view.Definition.Networks, func(n cluster.Network) bool {
+				return addressOf(view.Definition, e.Name(), n.Name) == p.At.Addr()
+			})
+		})
+		now := e.holder.look.Describe(ctx, group)
 		if now.Unchecked = append(now.Unchecked, unlearned...); h.description == nil || !now.Equal(h.description) {
 			h.description, h.version = now, rand.Uint64()|1 //nolint:gosec // it only has to differ from an earlier daemon's
 		}

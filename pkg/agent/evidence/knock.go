@@ -175,6 +175,14 @@ func (s *standby) knockAtHolder(ctx context.Context, d *cluster.Definition, v *v
 		v.fact.unchecked = append(v.fact.unchecked, "its own firewall: it shares no network of the group with "+v.holder)
 		return
 	}
+	addresses := serviceAddresses(d, v.group)
+	others := slices.DeleteFunc(slices.Clone(addresses), func(a netip.Addr) bool { return a.Is4() == there.Is4() })
+	for _, a := range others { // a firewall has other rules for each version of IP
+		v.fact.unchecked = append(v.fact.unchecked, "its own firewall for "+a.String()+": the nodes' own addresses have another version of IP")
+	}
+	if len(others) > 0 && len(others) == len(addresses) {
+		return
+	}
 	answers, _ := s.knockAt(ctx, own, there, v.ports) // without answers, no port can be compared
 	for _, port := range v.ports {
 		// A reset comes from the kernel only if the group does not listen at that address.
@@ -229,7 +237,7 @@ func (s *standby) beKnockedAt(ctx context.Context, v *visit) error {
 		}
 	}
 	if len(admitted) > 0 {
-		v.reached = append(v.reached, "its own firewall admits "+portList(admitted))
+		v.reached = append(v.reached, "its own firewall admits "+v.holder+" to "+portList(admitted))
 	}
 	return nil
 }

@@ -32,6 +32,8 @@ type Port struct {
 	Own bool `json:"own,omitempty"`
 	// Public means that it gets the connections to a service address, or to any address.
 	Public bool `json:"public,omitempty"`
+	// Standing means that the processes of a condition have it, so a standby's must have it too.
+	Standing bool `json:"standing,omitempty"`
 }
 
 type listener struct {
@@ -78,8 +80,8 @@ func serviceAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (out []ne
 // portsOf returns the listeners of the group's processes. If it has none, any at its service addresses are the service.
 func (e *Evidence) portsOf(uses *footprint.Group, addresses []netip.Addr, all []listener) (public map[uint16][]listener, ports []Port) {
 	public = map[uint16][]listener{}
-	add := func(l listener, own bool) {
-		p := Port{At: l.At, Own: own && !slices.Contains(e.holder.ofInit, l.Inode),
+	add := func(l listener, own, standing bool) {
+		p := Port{At: l.At, Own: own && !slices.Contains(e.holder.ofInit, l.Inode), Standing: standing,
 			Public: slices.ContainsFunc(addresses, l.Serves) || len(addresses) == 0 && l.At.Addr().IsUnspecified()}
 		if p.Public && (len(public) < maxPorts || public[l.At.Port()] != nil) {
 			public[l.At.Port()] = append(public[l.At.Port()], l)
@@ -95,13 +97,13 @@ func (e *Evidence) portsOf(uses *footprint.Group, addresses []netip.Addr, all []
 		processes = processes || a.Running.Oldest != 0
 		for _, l := range all {
 			if l.holders = a.Running.Sockets[l.Inode]; l.holders != nil {
-				add(l, !a.Everywhere)
+				add(l, !a.Everywhere, a.Everywhere && !a.OwnFiles)
 			}
 		}
 	}
 	for _, l := range all {
 		if !processes && slices.Contains(addresses, l.At.Addr()) {
-			add(l, false)
+			add(l, false, false)
 		}
 	}
 	return public, ports
@@ -135,10 +137,30 @@ func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h
 		f.text = "listens on " + portList(open)
 	case len(f.findings) > 0:
 		f.text = "listens on no port"
+	case len(ports) == 0:
+		f.unchecked = []string{"whether it answers: it has no TCP port"}
 	default:
-		f.unchecked = []string{"whether it answers: it has no TCP port that clients could reach"}
+		f.unchecked = []string{"whether clients reach it: it listens at " + ports[0].At.String() + ", and at no service address"}
+	}
+	for _, number := range declaredPorts(d, g) { // a condition passes at any address of the node
+		i := slices.IndexFunc(ports, func(p Port) bool { return p.At.Port() == number })
+		if i >= 0 && public[number] == nil && len(g.ServiceIPs) > 0 {
+			f.text = cmp.Or(f.text, "listens at no service address")
+			f.findings = append(f.findings, finding{kind: cause.PortElsewhere, subject: subjectOf(number), patience: borne,
+				fault: "is open only at " + ports[i].At.Addr().String()})
+		}
 	}
 	e.set(key{api.FactAnswers, g.Name}, f)
+}
+
+// declaredPorts lists the ports of the group's conditions that name no host, and so stand for the service.
+func declaredPorts(d *cluster.Definition, g *cluster.ResourceGroup) (ports []uint16) {
+	for _, name := range g.Conditions {
+		if c := d.Condition(name); c != nil && c.Port != 0 && c.Host == "" {
+			ports = append(ports, uint16(c.Port)) //nolint:gosec // the definition is valid
+		}
+	}
+	return ports
 }
 
 // closed returns the learned ports that are gone. While others are left, a change of the configuration explains that.

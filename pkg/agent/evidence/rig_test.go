@@ -79,7 +79,7 @@ func inRig(t *testing.T, prepare func(r *rig), test func(r *rig, n1, n2 *machine
 
 func (m *machine) start() {
 	_, err := os.Stat(m.dir + "/older")
-	m.Evidence = New(m.cluster.Member(m.name), Needs{Runner: m, Processes: m, Key: "k", StateDir: m.dir, Member: err == nil,
+	m.Evidence = New(m.cluster.Member(m.name), Needs{Runner: m, Processes: m, Census: m, Key: "k", StateDir: m.dir, Member: err == nil,
 		Machine: &footprint.Machine{Root: m.root, Mounts: m.mounts},
 		Ports: tcpconn.System{Listeners: m.listening, Knock: m.knock,
 			Ephemeral:  func() (uint16, uint16, error) { return 32768, 60999, nil },
@@ -161,6 +161,8 @@ func (m *machine) Inspect([]int) footprint.Running {
 	})
 	return r
 }
+
+func (*machine) PIDs([]string, time.Time) ([]int, error) { return []int{pid}, nil }
 
 func (*machine) SocketsOfInit() []uint32 { return nil }
 

@@ -110,7 +110,7 @@ func (s *standby) compare(ctx context.Context, look func() *footprint.Look, d *c
 		return true
 	}
 	found, unchecked := look().Compare(call, a.Description, w.holder)
-	found = append(found, s.takenPorts(d, group, a.Ports)...)
+	found = slices.Concat(found, s.takenPorts(d, group, a.Ports), s.lackingPorts(d, group, w))
 	accepted := s.acceptance.settle(group, w.holder, acceptable(found), a.Accepted)
 	f := fact{holder: w.holder, text: summary(a.Description, w.holder), unchecked: slices.Concat(a.Description.Unchecked, unchecked)}
 	for _, diff := range found {
@@ -170,6 +170,31 @@ func (s *standby) takenPorts(d *cluster.Definition, group string, ports []Port) 
 			found = append(found, footprint.Difference{Subject: subject, Weight: footprint.Likely,
 				Fault: "is taken by another program, which listens at " + listeners[at].At.String()})
 		}
+	}
+	return found
+}
+
+// lackingPorts finds a condition's process that runs here without a port that it has on the holder, as when only one was
+// reloaded. If it does not run, the condition says so.
+func (s *standby) lackingPorts(d *cluster.Definition, group string, w *watched) (found []footprint.Difference) {
+	want := publicPorts(slices.DeleteFunc(slices.Clone(w.Ports), func(p Port) bool { return !p.Standing }))
+	if len(want) == 0 || s.needs.Census == nil {
+		return nil
+	}
+	listeners, err := s.listeners()
+	want = slices.DeleteFunc(want, func(port uint16) bool {
+		return err != nil || slices.ContainsFunc(listeners, func(l listener) bool { return l.At.Port() == port })
+	})
+	for _, name := range d.Group(group).Conditions {
+		if c := d.Condition(name); len(want) > 0 && c != nil && len(c.Processes) > 0 {
+			if pids, _ := s.needs.Census.PIDs(c.Processes, time.Now().Add(-compareEvery)); len(pids) == 0 {
+				return nil
+			}
+		}
+	}
+	for _, port := range want {
+		found = append(found, footprint.Difference{Subject: subjectOf(port), Weight: footprint.Likely,
+			Fault: "is not open, unlike on " + w.holder + ": the application may need a reload"})
 	}
 	return found
 }

@@ -49,6 +49,12 @@ func (x *Units) Describe(ctx context.Context, r executor.Resource) (executor.Mak
 	if m.Programs = u.programs; filepath.IsAbs(u.fragment) && !strings.HasPrefix(u.fragment, "/run/") {
 		m.Read = []string{u.fragment}
 	}
+	required, _ := x.showAll(ctx, surveyScope, askTimeout, u.requires) // readiness reports one that systemd cannot load
+	for _, other := range required {
+		if m.Settings = append(m.Settings, x.ownFiles(other)...); !other.ownRoot {
+			m.Read = append(m.Read, other.programs...)
+		}
+	}
 	for _, name := range u.names { // redis-server.service has /etc/redis, and postgresql@15-main /etc/postgresql
 		word, _, _ := strings.Cut(strings.TrimSuffix(name, filepath.Ext(name)), "@")
 		first, _, _ := strings.Cut(word, "-")

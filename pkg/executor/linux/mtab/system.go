@@ -5,7 +5,7 @@ import "slices"
 var (
 	localTypes = []string{"ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "overlay", "tmpfs", "rootfs", "squashfs", "erofs"}
 	// systemPoints are where installers split a system into file systems.
-	systemPoints = []string{"/", "/etc", "/opt", "/run", "/usr", "/usr/local", "/var", "/var/lib", "/var/log"}
+	systemPoints = []string{"/", "/etc", "/opt", "/run", "/tmp", "/usr", "/usr/local", "/var", "/var/lib", "/var/log"}
 )
 
 // Local reports whether the mount holds ordinary files, and needs no server to answer.
