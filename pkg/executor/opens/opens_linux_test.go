@@ -29,7 +29,7 @@ func ownCgroup(t *testing.T) (string, *os.File) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { dir.Close(); os.Remove(path) })
+	t.Cleanup(func() { dir.Close(); _ = os.Remove(path) })
 	return name, dir
 }
 
