@@ -63,7 +63,7 @@ func (c *cluster) form() error {
 }
 
 func (c *cluster) check(m *machines.Machine) verdict {
-	out, _ := m.Run(c.ctx, "clmgr", "-j", "check") // it has its own timeout, and fails whenever it warns
+	out, _ := m.Run(c.ctx, "clmgr", "-o", "json", "check") // it has its own timeout, and fails whenever it warns
 	return parseVerdict(out)
 }
 

@@ -32,9 +32,12 @@ type usage struct {
 // findTargets returns what the services use, and the directories that hold it, sorted by path.
 //
 // It leaves out the paths in vital, which the machine and the harness need, and the directories and links that lead
-// to them. It also leaves out all that is not local.
+// to them or to a mount point. It also leaves out all that is not local.
 func findTargets(t tree, usages []usage, vital []string) []target {
 	spared := map[string]bool{"/": true}
+	for point := range t.mounts {
+		vital = append(vital, path.Dir(point))
+	}
 	for _, name := range vital {
 		resolved, links := t.resolve(name)
 		for _, p := range append(links, resolved) {
@@ -94,10 +97,10 @@ func (t tree) reached(paths []string) []string {
 	return all
 }
 
-// describe returns false for a device, a socket, and a file that existed only while the service ran.
+// describe returns false for a device, a socket, a mounted file, and one that existed only while the service ran.
 func (t tree) describe(name string) (target, bool) {
 	info, err := fs.Lstat(t.files, relative(name))
-	if err != nil || info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
+	if err != nil || info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 || !info.IsDir() && t.mounts[name] != "" {
 		return target{}, false
 	}
 	head := t.head(name)

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A verdict is the answer of "clmgr -j check".
+// A verdict is the answer of "clmgr -o json check".
 type verdict struct {
 	Severity string    `json:"severity"`
 	Text     string    `json:"text"`
