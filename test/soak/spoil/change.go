@@ -76,8 +76,9 @@ func edit(path, command string) script {
 	return onPath(path, saveCopy+command, `cp -aT $saved "$f.undo"; mv -fT "$f.undo" "$f"`)
 }
 
+// appendLine avoids >>, because even root may not open another user's file with O_CREAT in a sticky directory.
 func appendLine(path, text string) script {
-	return edit(path, `printf '\n%s\n' `+quote(text)+` >>"$f"`)
+	return edit(path, `printf '\n%s\n' `+quote(text)+` | dd of="$f" oflag=append conv=notrunc,nocreat`)
 }
 
 func remove(path string) script {

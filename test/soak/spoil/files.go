@@ -2,10 +2,7 @@
 
 package main
 
-import (
-	"fmt"
-	"io/fs"
-)
+import "io/fs"
 
 const badLine = "this line is { not valid"
 
@@ -35,8 +32,8 @@ func fileChanges(t target) []change {
 	add(t.mode&0o077 != 0, what+"closed to all but its owner", lock(t.path, "chmod go="))
 	add(true, what+"with another owner", lock(t.path, "chown nobody:nogroup"))
 	add(file && t.mode&0o111 != 0, "file not executable", lock(t.path, "chmod a-x"))
-	add(file, "file emptied", edit(t.path, `truncate -s 0 "$f"`))
-	add(file, "file cut in half", edit(t.path, `truncate -s $(($(stat -c %s "$f") / 2)) "$f"`))
+	add(file, "file emptied", edit(t.path, `truncate -cs 0 "$f"`))
+	add(file, "file cut in half", edit(t.path, `truncate -cs $(($(stat -c %s "$f") / 2)) "$f"`))
 	add(file, "garbage at the start", edit(t.path, garbage("0")))
 	add(file, "garbage in the middle", edit(t.path, garbage(`$(($(stat -c %s "$f") / 2))`)))
 	add(file && t.text, "bad line added", appendLine(t.path, badLine))
@@ -46,5 +43,5 @@ func fileChanges(t target) []change {
 
 // garbage overwrites 64 bytes. They are always the same, so that a run can be repeated.
 func garbage(offset string) string {
-	return fmt.Sprintf(`printf '\377}\001"x=;\n%%.0s' 1 2 3 4 5 6 7 8 | dd of="$f" bs=1 seek=%s conv=notrunc`, offset)
+	return `printf '\377}\001"x=;\n%.0s' 1 2 3 4 5 6 7 8 | dd of="$f" bs=1 conv=notrunc,nocreat seek=` + offset
 }

@@ -86,7 +86,7 @@ func postgresql(version string) *service {
 		tuning: "work_mem = 8MB",
 		reload: "systemctl reload " + unit,
 		reopen: "true",
-		rotate: fmt.Sprintf("cp -p %[1]s %[1]s.1; truncate -s 0 %[1]s", log),
+		rotate: fmt.Sprintf("rm -f %[1]s.1; cp -p %[1]s %[1]s.1; truncate -cs 0 %[1]s", log),
 		follow: "tail -qF -n 0 " + log,
 	}
 }
