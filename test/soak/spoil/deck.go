@@ -3,6 +3,10 @@
 package main
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 )
@@ -14,8 +18,16 @@ const (
 
 func pick[T any](dice *rand.Rand, from []T) T { return from[dice.IntN(len(from))] }
 
-func shuffled[T any](dice *rand.Rand, all []T) []T {
-	dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+// lot returns a random number that depends only on the salt and the name.
+func lot(salt uint64, name string) uint64 {
+	sum := sha256.Sum256(fmt.Append(nil, salt, " ", name))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// shuffled orders by lot, so that one file more or less in a trace does not change the order of the others.
+func shuffled[T fmt.Stringer](dice *rand.Rand, all []T) []T {
+	salt := dice.Uint64()
+	slices.SortFunc(all, func(a, b T) int { return cmp.Compare(lot(salt, a.String()), lot(salt, b.String())) })
 	return all
 }
 
@@ -26,7 +38,7 @@ func deal(seed uint64, s survey) []change {
 	piles, left := make([][]change, len(s.services)), 0
 	for _, t := range s.targets {
 		for _, c := range fileChanges(t) {
-			i := slices.Index(s.services, pick(dice, t.services))
+			i := slices.Index(s.services, t.services[lot(seed, c.String())%uint64(len(t.services))])
 			piles[i] = append(piles[i], c)
 			left++
 		}

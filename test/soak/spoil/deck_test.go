@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"math/rand/v2"
 	"os/exec"
 	"slices"
 	"strings"
@@ -25,6 +26,21 @@ func TestSeedDecidesTheDeck(t *testing.T) {
 	}
 	if slices.Equal(first, descriptions(deal(2, sampleSurvey()))) {
 		t.Error("two seeds have dealt one deck")
+	}
+}
+
+func TestOneFileLessKeepsTheOrderOfTheOthers(t *testing.T) {
+	order := func(targets []target) []string {
+		var all []string
+		for _, found := range shuffled(rand.New(rand.NewPCG(1, 0)), slices.Clone(targets)) {
+			all = append(all, found.path)
+		}
+		return all
+	}
+	targets := sampleSurvey().targets
+	want := slices.DeleteFunc(order(targets), func(name string) bool { return name == targets[0].path })
+	if got := order(targets[1:]); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

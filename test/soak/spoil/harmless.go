@@ -36,7 +36,7 @@ func harmlessChanges(dice *rand.Rand, s survey) []change {
 	onFile := func(damage string, fits func(target) bool, do func(name string) script) {
 		unfit := func(t target) bool { return !t.mode.IsRegular() || !fits(t) }
 		if files := slices.DeleteFunc(slices.Clone(s.targets), unfit); len(files) > 0 {
-			t := pick(dice, files)
+			t := shuffled(dice, files)[0]
 			all = append(all, change{damage: damage, object: t.path, services: t.services, script: do(t.path)})
 		}
 	}

@@ -22,9 +22,11 @@ const toolsScript = `for tool in env cp mv rm chmod chown cat sleep timeout syst
 	$tool --version; done; ip -V; id nobody`
 
 // machineScript lists what the processes of an idle machine have mapped, opened or bound.
-const machineScript = `{ cat /proc/[0-9]*/maps /proc/net/unix; ls -l /proc/[0-9]*/fd/; } 2>/dev/null | grep -o ' /.*'`
+const machineScript = `
+	all=$(exec 2>/dev/null; cat /proc/[0-9]*/maps /proc/net/unix || true; ls -l /proc/[0-9]*/fd/ || true)
+	echo "$all" | grep -o ' /.*'`
 
-// survey traces a start of each service, up to its first answer.
+// survey traces a start of each service, until shortly after its first answer.
 func (b *bench) survey() (survey, error) {
 	s := survey{services: b.services}
 	idle, err := b.ask(b.machine, machineScript)
@@ -83,7 +85,8 @@ func (b *bench) trace(v *service) (usage, error) {
 			return err
 		},
 		func() (err error) {
-			units, err = b.ask(b.machine, "systemctl stop trace",
+			// A unit may leave helpers in the background. Without the wait, each run would see another part of them.
+			units, err = b.ask(b.machine, "sleep 3", "systemctl stop trace",
 				"systemctl show --value -p FragmentPath -p DropInPaths "+v.unit)
 			return err
 		},

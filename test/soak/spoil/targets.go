@@ -22,6 +22,8 @@ type target struct {
 	suffix    string // of a file that was used in this directory
 }
 
+func (t target) String() string { return t.path }
+
 // A usage lists what one service was seen to use.
 type usage struct {
 	service      *service
