@@ -145,5 +145,10 @@ func (c *cluster) rejoin() error {
 	c.clear()
 	var err error
 	within(c.ctx, time.Minute, func() bool { err = c.gather(); return err == nil })
+	for _, v := range c.services {
+		if c.request(v) != nil { // it may have started with spoilt settings, and then it still has them
+			_ = c.do(c.holder, "clmgr restart resource_group "+v.name+" TIMEOUT=30") // the next wait shows the effect
+		}
+	}
 	return err
 }
