@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/evidence"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/firewall"
 	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
@@ -14,7 +15,7 @@ func (m *member) openEvidence(again bool) {
 	needs := evidence.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner, Machine: m.opt.Footprint, Ports: m.opt.Connections,
 		Volume: &m.volume, Key: m.id.ClusterUUID, StateDir: m.opt.Node.StateDir, Member: again}
 	if census, ok := m.opt.Processes.(evidence.Census); ok && !m.opt.Node.OnAIX() {
-		needs.Processes, needs.Census = footprint.Processes{}, census
+		needs.Processes, needs.Census, needs.Firewall = footprint.Processes{}, census, firewall.Read
 	}
 	m.evidence = evidence.New(m.Member, needs)
 }

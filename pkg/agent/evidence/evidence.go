@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/firewall"
 	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -44,7 +45,9 @@ type Needs struct {
 	// Processes is nil, and Ports has no listeners, on a system that does not show them.
 	Processes Processes
 	Ports     tcpconn.System
-	Volume    Volume
+	// Firewall reads this node's rules. It is nil on a system without nftables.
+	Firewall func(context.Context) (firewall.Rules, error)
+	Volume   Volume
 	// Key is the key of the digests, and the same on all nodes.
 	Key, StateDir string
 	// Member says that the node belonged to the cluster before this daemon started.
@@ -74,6 +77,7 @@ type Evidence struct {
 	needs      Needs
 	acceptance *acceptance
 	holder     holder
+	rules      ruleCache
 	// cleared has the groups whose ports each goroutine has yet to forget.
 	clearedPorts, clearedReach sync.Map
 
@@ -96,6 +100,7 @@ func New(own *member.Member, needs Needs) *Evidence {
 	member.Serve(e.Member, rpcClear, e.serveClear)
 	member.Serve(e.Member, rpcDescribe, e.serveDescribe)
 	member.Serve(e.Member, rpcKnock, e.serveKnock)
+	member.Serve(e.Member, rpcRules, e.serveRules)
 	return e
 }
 

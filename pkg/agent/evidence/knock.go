@@ -86,6 +86,7 @@ func (s *standby) knock(ctx context.Context, d *cluster.Definition, groups map[s
 			s.fail(k, "the firewalls now: "+member.PlainCause(err), true)
 			continue
 		}
+		s.compareRules(ctx, v, s.unsettled(k, soonFor))
 		v.fact.text = strings.Join(v.reached, "; ")
 		if v.fact.text == "" && len(v.fact.findings) > 0 {
 			v.fact.text = "has tried " + portList(v.ports)

@@ -1,0 +1,101 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/firewall"
+)
+
+const (
+	rpcRules = "evidence-rules"
+
+	rulesKept, rulesKeptAfterFault = 15 * time.Second, time.Second
+	rulesLimit                     = 5 * time.Second
+)
+
+// ruleCache lets all groups share one run of nft.
+type ruleCache struct {
+	mu    sync.Mutex
+	rules firewall.Rules
+	err   error
+	read  time.Time
+}
+
+// A rulesRequest asks how a node's firewall treats some ports of a group.
+type rulesRequest struct {
+	Group string   `json:"group"`
+	Ports []uint16 `json:"ports"`
+	Fresh bool     `json:"fresh,omitempty"`
+}
+
+func (e *Evidence) serveRules(ctx context.Context, _ string, q rulesRequest) (map[uint16]firewall.Treatment, error) {
+	d := e.View().Definition
+	if d == nil || d.Group(q.Group) == nil || e.needs.Firewall == nil {
+		return nil, errors.New("it cannot read them")
+	}
+	c, kept := &e.rules, rulesKept
+	if q.Fresh {
+		kept = rulesKeptAfterFault
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.read) > kept {
+		ctx, cancel := context.WithTimeout(ctx, rulesLimit)
+		defer cancel()
+		if c.rules, c.err = e.needs.Firewall(ctx); errors.Is(c.err, fs.ErrNotExist) {
+			c.err = errors.New("nft is not installed")
+		}
+		c.read = time.Now()
+	}
+	var members []netip.Addr
+	for _, node := range d.NodeNames() {
+		for _, n := range d.Networks {
+			if a := addressOf(d, node, n.Name); a.IsValid() {
+				members = append(members, a)
+			}
+		}
+	}
+	out := map[uint16]firewall.Treatment{}
+	for _, port := range q.Ports[:min(len(q.Ports), maxPorts)] {
+		out[port] = c.rules.Of(port, serviceAddresses(d, d.Group(q.Group)), members)
+	}
+	return out, c.err
+}
+
+// compareRules finds the ports that this node's firewall would close to clients, although a member gets through.
+func (s *standby) compareRules(ctx context.Context, v *visit, fresh bool) {
+	if s.needs.Firewall == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	q := rulesRequest{v.group.Name, v.ports, fresh}
+	here, err := s.serveRules(ctx, s.Name(), q)
+	if err != nil {
+		v.fact.unchecked = append(v.fact.unchecked, "the rules of its firewall for clients: "+err.Error())
+		return
+	}
+	if !slices.ContainsFunc(v.ports, func(port uint16) bool { return here[port].Drops || here[port].DropsRest }) {
+		return
+	}
+	there, err := member.Ask[map[uint16]firewall.Treatment](ctx, s.Member, v.holder, rpcRules, q)
+	if err != nil {
+		v.fact.unchecked = append(v.fact.unchecked, "the rules of the firewall of "+v.holder+": "+member.PlainCause(err))
+		return
+	}
+	for _, port := range v.ports {
+		known := slices.ContainsFunc(v.fact.findings, func(x finding) bool { return x.kind == cause.PortBlocked && x.subject == subjectOf(port) })
+		if here[port].Stricter(there[port]) && !known {
+			v.fact.findings = append(v.fact.findings, finding{kind: cause.PortBlocked, subject: subjectOf(port), patience: likelyAfter,
+				fault: "is closed to clients by rules that " + v.holder + " does not have: see nft list ruleset"})
+		}
+	}
+}
