@@ -60,7 +60,8 @@ func (l *Look) compareAccount(ctx context.Context, a Account, holder string) (d 
 		return d, fmt.Errorf("%s: %w", d.Subject, err)
 	case id != a.ID && a.Shared:
 		d.Fault = fmt.Sprintf("has the number %d, but %d on %s, and files on shared storage belong to numbers", id, a.ID, holder)
-		if a.Group { // the owner of a file can use it whatever its group
+		// The owner of a file can use it whatever its group, but pg_ctlcluster refuses a group that has no name.
+		if a.Group && l.m.Directory.Name(a.ID, true) != "" {
 			d.Weight = Note
 		} else if a.Owner && a.Vital {
 			d.Weight = Certain

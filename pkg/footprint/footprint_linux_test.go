@@ -41,7 +41,7 @@ type node struct {
 const shopUser = 54321
 
 func newNode(t *testing.T, name, address, otherName, otherAddress string) *node {
-	n := &node{t: t, users: map[string]uint32{"shop": shopUser}, packaged: map[string]string{}, format: "xfs",
+	n := &node{t: t, users: map[string]uint32{"shop": shopUser, "staff": 50}, packaged: map[string]string{}, format: "xfs",
 		disk: Disk{Device: "/dev/data", Bytes: 2 << 30, Sector: 512},
 		site: Site{Key: "k", Own: []string{name, address}, Others: []string{otherName, otherAddress}, Shared: []string{"/data"}}}
 	n.Machine = &Machine{Root: t.TempDir(), Directory: n, Origins: n.origins,
@@ -94,10 +94,12 @@ func (n *node) origins(_ context.Context, paths []string) (map[string]installed.
 }
 
 func (n *node) Name(id uint32, group bool) string {
-	if group || id != n.users["shop"] {
-		return ""
+	for name, number := range n.users {
+		if number == id && group == strings.HasPrefix(name, "staff") {
+			return name
+		}
 	}
-	return "shop"
+	return ""
 }
 
 func (n *node) Find(_ context.Context, name string, _ bool) (uint32, []uint32, error) {
@@ -113,7 +115,7 @@ func shop() Group {
 			Settings: []string{"/etc/systemd/system/shop.service.d"},
 			Read: []string{"/etc/shop/shop.conf", "/etc/shop/conf.d", "/etc/shop/conf.d/a.conf", "/etc/ssl/shop.key", "/etc/ssl/openssl.cnf",
 				"/etc/hosts", "/usr/share/shop/words", "/data/table", "/net/home/file"}},
-		Running: Running{Oldest: 1, Users: []uint32{shopUser}, Programs: []string{"/usr/bin/shop"}, Libraries: []string{"/usr/lib/libx.so.1.0"},
+		Running: Running{Oldest: 1, Users: []uint32{shopUser}, Groups: []uint32{50}, Programs: []string{"/usr/bin/shop"}, Libraries: []string{"/usr/lib/libx.so.1.0"},
 			Written: []string{"/var/log/shop/log", "/data/table"}}}}}
 }
 
@@ -182,6 +184,8 @@ func TestChangesOfStandby(t *testing.T) {
 		"no run directory":    {sh("rmdir run/shop"), Likely, "/run/shop is missing"},
 		"no user":             {func(n *node) { delete(n.users, "shop") }, Certain, "user shop does not exist"},
 		"another number":      {func(n *node) { n.users["shop"] = 777 }, Certain, "user shop has the number 777, but 54321 on node1"},
+		"a nameless group":    {func(n *node) { n.users["staff"] = 51 }, Likely, "group staff has the number 51, but 50"},
+		"exchanged groups":    {change: func(n *node) { n.users["staff"], n.users["staff2"] = 51, 50 }},
 		"a read-only disk":    {func(n *node) { n.disk.ReadOnly = true }, Certain, "/dev/data is read-only"},
 		"a blank disk":        {func(n *node) { n.format = "" }, Certain, "/dev/data lacks the xfs file system"},
 		"a smaller disk":      {func(n *node) { n.disk.Bytes = 1 << 20 }, Certain, "/dev/data has 1 MiB, but 2048 MiB on node1"},
