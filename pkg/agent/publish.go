@@ -27,9 +27,7 @@ func (m *member) openBoard() (err error) {
 
 // sample returns the data for a scrape of the metrics.
 func (m *member) sample() metrics.Sample {
-	s := m.shown.Sample(m.features.Waiting(m.View().Definition))
-	s.Facts = m.factSamples()
-	return s
+	return m.shown.Sample(m.features.Waiting(m.View().Definition), m.factSamples())
 }
 
 // publish passes the loop's own state to the status, the metrics and the logs.

@@ -279,6 +279,14 @@ var plants = map[string]plant{
 	"V1211": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Agents = []verify.AgentFinding{{Check: verify.CheckUnitDisabled, Application: "app", Saw: "the unit is enabled"}}
 	}},
+	"V1213": {"n2", func(in *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		in.Active = true
+		n.Evidence = []verify.EvidenceFinding{{Check: "V1213", Object: "port 80", Saw: "it is closed"}}
+	}},
+	"V1214": {"n2", func(in *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		in.Active = true
+		n.Evidence = []verify.EvidenceFinding{{Check: "V1214", Object: "/etc/shop.conf", Saw: "it is missing"}}
+	}},
 	"V1212": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Agents = []verify.AgentFinding{{Check: verify.CheckUnitWatched, Application: "app", Saw: "the unit has no process"}}
 	}},

@@ -14,6 +14,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 )
 
@@ -84,8 +86,9 @@ func TestClusterUpdatesEveryMetric(t *testing.T) {
 	inBubbleWith(t, conditioned, func(r *rig) {
 		haproxy := &proxy{}
 		haproxy.start()
-		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes = haproxy }}
-	}, func(r *rig) { observe(r, 5*time.Second) })
+		machine := &footprint.Machine{Root: t.TempDir(), Mounts: func() ([]mtab.Mount, error) { return nil, nil }} // it shows no ports
+		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes, o.Footprint = haproxy, machine }}
+	}, func(r *rig) { observe(r, 10*time.Second) })
 	withDatabaseOn(t, options{nodes: 2, witnesses: 1, groups: []string{}, metrics: true}, func(r *rig) { observe(r, time.Second) })
 	want := slices.DeleteFunc(metrics.Names(), func(name string) bool {
 		// In fake time a step may take no time, so a histogram's sum may be 0.

@@ -10,9 +10,9 @@ import (
 
 // Sample returns the data for a scrape, read on demand from the values that the loop has published. It is safe for
 // concurrent use.
-func (bd *Board) Sample(waiting []metrics.Waiting) metrics.Sample {
+func (bd *Board) Sample(waiting []metrics.Waiting, facts []metrics.Fact) metrics.Sample {
 	view, loc, st, wall := bd.View(), bd.local.Load(), bd.needs.Log.Stats(), bd.Wall()
-	out := metrics.Sample{Waiting: waiting, Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
+	out := metrics.Sample{Waiting: waiting, Facts: facts, Raft: &metrics.Raft{Term: st.Term, LastIndex: st.LastIndex, CommitIndex: st.CommitIndex,
 		AppliedIndex: st.AppliedIndex, SnapshotIndex: st.SnapshotIndex, Voter: st.Voter, Voters: st.Voters, Servers: st.Servers,
 		StoreCalls: st.StoreCalls, SlowestStoreCall: st.SlowestStoreCall, Rounds: st.Rounds, RoundsFailed: st.RoundsFailed}}
 	shown := bd.Status()
