@@ -120,7 +120,8 @@ func (d *describer) runsAs(a *Application, storage bool, owners []uint32) (name 
 	users := a.Running.Users
 	unprivileged := len(users) > 0 && !slices.Contains(users, 0)
 	add := func(id uint32, group bool) {
-		account := Account{Group: group, ID: id, Shared: storage, Owner: !group && (unprivileged || slices.Contains(owners, id)), Vital: a.Unit}
+		account := Account{Group: group, ID: id, Shared: storage && (unprivileged || !group),
+			Owner: !group && (unprivileged || slices.Contains(owners, id)), Vital: a.Unit}
 		if id == 0 {
 			return
 		}
