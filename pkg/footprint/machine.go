@@ -34,7 +34,7 @@ type Machine struct {
 
 // System returns the machine that this program runs on.
 func System() *Machine {
-	return &Machine{Directory: systemDirectory{}, Mounts: func() ([]mtab.Mount, error) { return mtab.Read("self") },
+	return &Machine{Directory: systemDirectory{}, Mounts: mounts,
 		Origins: installed.Origins, Measure: measure, Identify: identify}
 }
 

@@ -11,8 +11,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/internal/ondisk"
 )
+
+func mounts() ([]mtab.Mount, error) { return mtab.Read("self") }
 
 func measure(device string) (d Disk, number string, ok bool) {
 	var st unix.Stat_t

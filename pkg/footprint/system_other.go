@@ -5,8 +5,11 @@ package footprint
 import (
 	"errors"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
+func mounts() ([]mtab.Mount, error)                   { return nil, errors.ErrUnsupported }
 func measure(string) (d Disk, number string, ok bool) { return d, "", false }
 func identify(string) (string, error)                 { return "", errors.ErrUnsupported }
 func hasAccessList(string) bool                       { return false }
