@@ -386,7 +386,7 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 			fmt.Fprintf(s.Out, "  %-15s %-*s %s\n", "", width, "", s.Env.Sentence(v.Copy))
 		}
 	}
-	if s.Verbose || s.Env.Columns > 0 { // scripts may count the lines
+	if s.Verbose {
 		for _, line := range s.Evidence(ctx, group) {
 			fmt.Fprintln(s.Out, line)
 		}
