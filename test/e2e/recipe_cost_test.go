@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkWatchedGroups measures the daemons beside real services, which all run on node1. Each run takes a minute. To
-// see what a change costs, run it again with the -bin of the commit before.
+// see what a change costs, run it in the commit before too.
 func BenchmarkWatchedGroups(b *testing.B) {
 	sayLoad()
 	s := followRecipe(b, nginxRecipe, "careful")
