@@ -36,10 +36,17 @@ func BenchmarkWatchedGroups(b *testing.B) {
 }
 
 func (s *recipeCluster) measureDaemons(b *testing.B) {
-	time.Sleep(30 * time.Second) // the first look reads every program
+	s.nodes[0].await("the first look, which reads every program, is over", func() string {
+		out, status := s.nodes[0].checkStatus()
+		online := strings.Count(s.nodes[0].must("clRGinfo"), "ONLINE")
+		if status != 0 || strings.Contains(out, "Seen:") && strings.Count(out, ": compared ") < online { // an older commit shows no looks
+			return out
+		}
+		return ""
+	})
 	before, began := []time.Duration{s.nodes[0].daemonTime(), s.nodes[1].daemonTime()}, time.Now()
 	for b.Loop() {
-		time.Sleep(time.Minute)
+		time.Sleep(time.Minute) // the span that is measured
 	}
 	for i, m := range s.nodes {
 		own := m.shell(`awk '/^RssAnon/ {printf "%.1f", $2 / 1024}' /proc/$(systemctl show --value -p MainPID holdfast)/status`)
