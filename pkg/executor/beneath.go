@@ -36,9 +36,17 @@ const (
 	maxBareFiles = 1000
 )
 
+// An EvictionReport hears what Runner.Evict finds in a directory.
+type EvictionReport struct {
+	// Ends is called before the first signal.
+	Ends func(pids []int, dir string)
+	// Unknown is called for processes that run on because the system did not say whether they use the directory.
+	Unknown func(pids []int, dir string, cause error)
+}
+
 // Evict ends the processes without an owner that run one of the programs and use a bare directory, and their
-// descendants that use it too. It calls found before the first signal.
-func (r *Runner) Evict(ctx context.Context, s Scope, programs []string, bare func() []string, found func(pids []int, dir string)) error {
+// descendants that use it too.
+func (r *Runner) Evict(ctx context.Context, s Scope, programs []string, bare func() []string, report EvictionReport) error {
 	table, _ := on().table(nil) // nothing is ended on a guess
 	candidates := r.strays(s, table, 0, func(p listed) bool {
 		heirOf := r.presumed.scopeOf(p.pid) // another group's server may run the same program
@@ -53,8 +61,10 @@ func (r *Runner) Evict(ctx context.Context, s Scope, programs []string, bare fun
 			continue
 		}
 		users, err := on().usersOf(ctx, dir, pidsOf(withDescendants(candidates, table)))
-		if err != nil {
-			r.log.Warn("cannot find all users of a mount point", "directory", dir, "cause", err.Error())
+		unknown := slices.DeleteFunc(pidsOf(candidates), func(pid int) bool { return slices.Contains(users, pid) })
+		// The start goes on, because a refusal would cost an outage wherever another instance has the same command line.
+		if err != nil && ctx.Err() == nil && len(unknown) > 0 {
+			report.Unknown(unknown, dir, err)
 		}
 		spared := func(p listed) bool {
 			return !slices.Contains(users, p.pid) || p.fingerprint() == "" || p.pid == os.Getpid() || r.OwnerOf(s, p.pid) != Nobody
@@ -63,7 +73,7 @@ func (r *Runner) Evict(ctx context.Context, s Scope, programs []string, bare fun
 		if len(doomed) == 0 {
 			continue
 		}
-		found(pidsOf(doomed), dir)
+		report.Ends(pidsOf(doomed), dir)
 		doomed = signalAndWait(ctx, doomed, syscall.SIGTERM, evictGrace)
 		if doomed = signalAndWait(ctx, doomed, syscall.SIGKILL, r.o.KillWait); len(doomed) > 0 {
 			return fmt.Errorf("processes %v, which run it in the directory beneath mount point %s: %w", pidsOf(doomed), dir, ErrStuck)

@@ -165,8 +165,15 @@ func (x *Applications) Evict(ctx context.Context, r executor.Resource, programs 
 	if len(programs) == 0 || r.App.Detached || executor.HandedOverNow(ctx, r) {
 		return nil
 	}
-	return x.run.Evict(ctx, executor.ScopeOf(r), programs, bare, func(pids []int, dir string) {
-		x.record(r, true, fmt.Sprintf("the cluster ends the processes %v, which run application %s on node %s without its disks; "+
-			"what they have written stays in the node's own directory %s, hidden by the mount", pids, r.Name, x.run.Node(), dir))
+	return x.run.Evict(ctx, executor.ScopeOf(r), programs, bare, executor.EvictionReport{
+		Ends: func(pids []int, dir string) {
+			x.record(r, true, fmt.Sprintf("the cluster ends the processes %v, which run application %s on node %s without its disks; "+
+				"what they have written stays in the node's own directory %s, hidden by the mount", pids, r.Name, x.run.Node(), dir))
+		},
+		Unknown: func(pids []int, dir string, cause error) {
+			x.record(r, true, fmt.Sprintf("the processes %v on node %s may run application %s without its disks; end them if "+
+				"they do (procfiles -n %d shows their files). They run on, because it is unknown whether they use %s: %v",
+				pids, x.run.Node(), r.Name, pids[0], dir, cause))
+		},
 	})
 }

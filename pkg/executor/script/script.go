@@ -35,7 +35,7 @@ type Options struct {
 	Runner *executor.Runner // required
 	Look   Look             // nil if there are no monitors
 	// Tell puts a sentence about processes that the cluster has not started into the history: that they are
-	// adopted, or killed. It may be nil.
+	// adopted, or (killed is true) that they are killed or may have to be. It may be nil.
 	Tell func(r executor.Resource, killed bool, sentence string)
 	// TellKilled does the same for its own processes that are killed after the stop script. It may be nil.
 	TellKilled func(r executor.Resource, sentence string)
