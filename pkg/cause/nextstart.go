@@ -12,7 +12,7 @@ var (
 		Advice: "Do not stop it. Turn the log on while it runs (CONFIG SET appendonly yes), or correct the configuration on all nodes. " +
 			"If the data may be lost, accept this", Command: "{waiver}"})
 	WALMissing = StartLosesData.variant(Kind{What: "{object} would not start after a crash of {node}, because a file is missing in {subject}",
-		Advice: "Run CHECKPOINT in the database now. If the warning stays, run SELECT pg_switch_wal() and CHECKPOINT again. " +
+		Advice: "Do not stop or restart it. Run CHECKPOINT in the database now. If the warning stays, run SELECT pg_switch_wal() and CHECKPOINT again. " +
 			"If the data may be lost, accept this", Command: "{waiver}"})
 	StartsAsCopy = StartLosesData.variant(Kind{What: "{object} would replace its data at the next start, because of {subject}",
 		Advice: "Remove the setting on all nodes. If the group is meant to be a copy of another server, accept this", Command: "{waiver}"})

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,11 +37,8 @@ type control struct {
 	Timeline         uint32
 }
 
-var (
-	segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
-	// startupTitle matches the process that recovers, but no session of a user with the name "startup".
-	startupTitle = regexp.MustCompile(`^postgres: (\S+: )?startup( +recovering [0-9A-F]{24})?[ \x00]*$`)
-)
+// startupTitle matches the process that recovers, but no session of a user with the name "startup".
+var startupTitle = regexp.MustCompile(`^postgres: (\S+: )?startup( +recovering [0-9A-F]{24})?[ \x00]*$`)
 
 // dataDirectory returns "" unless the application is a PostgreSQL on the group's disks.
 func (s *Storage) dataDirectory(a *Application) string {
@@ -104,52 +100,6 @@ func (s *Storage) hasStartupProcess(a *Application) bool {
 		title, _ := os.ReadFile(fmt.Sprintf("%s/proc/%d/cmdline", s.look.m.Root, pid)) // one that has ended has none
 		return startupTitle.Match(title)
 	})
-}
-
-// MissingWAL finds the servers that lack the file with which a recovery would begin.
-func (s *Storage) MissingWAL() (found []Difference) {
-	const version11, smallest, largest = 1100, 1 << 20, 1 << 30
-	for _, a := range s.applications() {
-		dir := s.dataDirectory(a)
-		if dir == "" {
-			continue
-		}
-		c, wal := s.control(dir), dir+"/pg_wal"
-		if c.State != inProduction || c.Version < version11 {
-			continue
-		}
-		files := s.list(s.at(wal))
-		i := slices.IndexFunc(files, func(e fs.DirEntry) bool { return segmentName.MatchString(e.Name()) })
-		if i < 0 {
-			if len(files) > 0 && len(files) < maxListed { // a directory that can be read has archive_status
-				found = append(found, Difference{Subject: wal, Fault: "has no WAL files"})
-			}
-			continue
-		}
-		size := uint64(max(s.at(wal+"/"+files[i].Name()).size, 0))
-		if size < smallest || size > largest || size&(size-1) != 0 {
-			continue
-		}
-		number := fmt.Sprintf("%08X%08X", c.Redo>>32, c.Redo%(1<<32)/size)
-		has := func(timeline uint32) bool { return s.hasRecords(fmt.Sprintf("%s/%08X%s", wal, timeline, number)) }
-		// After a promotion, the file may be one of a later timeline.
-		if has(c.Timeline) || has(c.Timeline+1) || slices.ContainsFunc(files, func(e fs.DirEntry) bool {
-			return segmentName.MatchString(e.Name()) && strings.HasSuffix(e.Name(), number) && s.hasRecords(wal+"/"+e.Name())
-		}) {
-			continue
-		}
-		if s.control(dir) == c { // a checkpoint changes pg_control before it removes files
-			found = append(found, Difference{Subject: wal, Fault: fmt.Sprintf("lacks %08X%s, with which a recovery would begin", c.Timeline, number)})
-		}
-	}
-	return found
-}
-
-// hasRecords is false for a WAL file that is missing or begins with zeros. A server that misses the file which it is
-// writing makes a new one of zeros, and goes on in its middle.
-func (s *Storage) hasRecords(path string) bool {
-	head := s.head(path)
-	return s.at(path).exists && (len(head) == 0 || slices.ContainsFunc(head, func(b byte) bool { return b != 0 }))
 }
 
 // HugePages finds the servers that ALTER SYSTEM has told to insist on huge pages, although this node has none.

@@ -79,6 +79,7 @@ func TestPostgresRecovers(t *testing.T) {
 func TestPostgresLacksWAL(t *testing.T) {
 	n, g, run := withPostgres(t)
 	const write = `psql -X -c 'create table if not exists t (i int)' -c 'insert into t values (1)' -c 'select pg_switch_wal()' -c 'insert into t values (2)'`
+	const current = `psql -XAtc 'select pg_walfile_name(pg_current_wal_lsn())'`
 	for _, step := range []struct{ script, want string }{
 		{write + " -c checkpoint; " + write, ""},
 		{`pg_archivecleanup pg_wal $(psql -XAtc 'select pg_walfile_name(pg_current_wal_lsn())')`, "/data/main/pg_wal"},
@@ -88,10 +89,31 @@ func TestPostgresLacksWAL(t *testing.T) {
 		// A new session makes the removed file anew, without the records that it had.
 		{"psql -Xc 'insert into t select generate_series(1, 5000)' && rm pg_wal/0* && psql -X -c 'insert into t values (3)' -c checkpoint", "/data/main/pg_wal"},
 		{"psql -X -c 'select pg_switch_wal()' -c checkpoint", ""},
+		// The file is neither the first that a recovery reads nor the last.
+		{write + "; f=$(" + current + "); " + write + "; rm pg_wal/$f", "/data/main/pg_wal"},
+		{"psql -Xc checkpoint", ""},
+		// Files that wait for their reuse are no gap.
+		{strings.Repeat(write+"; ", 6) + "psql -X -c checkpoint -c checkpoint; " + write, ""},
 	} {
 		if run(step.script); subjects(n.storage(g).MissingWAL()) != step.want {
 			t.Errorf("after %s: got %v", step.script, n.storage(g).MissingWAL())
 		}
+	}
+	// Only a descriptor shows that the last file was ever written. Ours stands in for that of the server's WAL writer.
+	run("ln -s pg_wal/$(" + current + ") current")
+	name, err := os.Readlink(n.Root + "/data/main/current")
+	if err != nil {
+		t.Fatal(err)
+	}
+	last, err := os.Open(n.Root + "/data/main/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer last.Close()
+	run("rm " + name)
+	g.Applications[0].Running.Deleted = []Deleted{{"/data/main/" + name, "/proc/self/fd/" + strconv.Itoa(int(last.Fd()))}}
+	if got := n.storage(g).MissingWAL(); len(got) != 1 || !strings.Contains(got[0].Fault, filepath.Base(name)) {
+		t.Errorf("without %s: got %v", name, got)
 	}
 }
 

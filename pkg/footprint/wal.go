@@ -1,0 +1,139 @@
+package footprint
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// A recovery of PostgreSQL reads every WAL file from the last checkpoint on, and takes the first gap for the end.
+
+var segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
+
+// unusedAhead is how many files without records of their own end the search. The server keeps many for later use.
+const unusedAhead = 3
+
+// A segment is a WAL file, which holds the log from start on.
+type segment struct {
+	timeline uint32
+	start    uint64
+}
+
+// A walDir is the pg_wal of a running primary.
+type walDir struct {
+	s     *Storage
+	path  string
+	size  uint64    // of each file
+	first segment   // with the last checkpoint
+	later []segment // listed from first on, in the order of the log
+}
+
+// MissingWAL finds the servers that lack a file which a recovery would need.
+func (s *Storage) MissingWAL() (found []Difference) {
+	const version11, smallest, largest = 1100, 1 << 20, 1 << 30
+	for _, a := range s.applications() {
+		dir := s.dataDirectory(a)
+		if dir == "" {
+			continue
+		}
+		c, w := s.control(dir), walDir{s: s, path: dir + "/pg_wal"}
+		if c.State != inProduction || c.Version < version11 {
+			continue
+		}
+		var names []string
+		files := s.list(s.at(w.path))
+		for _, e := range files {
+			if segmentName.MatchString(e.Name()) {
+				names = append(names, e.Name())
+			}
+		}
+		if len(names) == 0 {
+			if len(files) > 0 && len(files) < maxListed { // a directory that can be read has archive_status
+				found = append(found, Difference{Subject: w.path, Fault: "has no WAL files"})
+			}
+			continue
+		}
+		w.size = uint64(max(s.at(w.path+"/"+names[0]).size, 0))
+		if w.size < smallest || w.size > largest || w.size&(w.size-1) != 0 {
+			continue
+		}
+		w.first = segment{c.Timeline, c.Redo - c.Redo%w.size}
+		for _, name := range names {
+			if x, needed := w.parse(name); needed {
+				w.later = append(w.later, x)
+			}
+		}
+		slices.SortFunc(w.later, func(x, y segment) int { return cmp.Compare(x.start, y.start) })
+		// A checkpoint changes pg_control before it removes files.
+		if start, lacks := w.gap(w.knownEnd(a)); lacks && s.control(dir) == c {
+			found = append(found, Difference{Subject: w.path,
+				Fault: "lacks the records of " + w.name(segment{c.Timeline, start}) + ", which a recovery would need"})
+		}
+	}
+	return found
+}
+
+func (w *walDir) name(x segment) string {
+	return fmt.Sprintf("%08X%08X%08X", x.timeline, x.start>>32, x.start%(1<<32)/w.size)
+}
+
+// parse also reports whether the name is that of a WAL file from the last checkpoint on.
+func (w *walDir) parse(name string) (segment, bool) {
+	if !segmentName.MatchString(name) {
+		return segment{}, false
+	}
+	part := func(i int) uint64 {
+		n, _ := strconv.ParseUint(name[8*i:8*i+8], 16, 32) // the pattern has checked it
+		return n
+	}
+	x := segment{uint32(part(0)), part(1)<<32 + part(2)*w.size} //nolint:gosec // it has eight hexadecimal digits
+	return x, x.timeline >= w.first.timeline && x.start >= w.first.start
+}
+
+// begins reports whether a file's first page names this place in the log. A file that waits for its reuse names an
+// older one. A server that misses the file which it is writing makes a new one of zeros, and goes on in its middle.
+func (x segment) begins(head []byte) bool {
+	const pageAddress = 8
+	return len(head) >= pageAddress+8 && binary.NativeEndian.Uint64(head[pageAddress:]) == x.start
+}
+
+// knownEnd returns the start of the last file that the server is seen to have written, even if it is deleted now.
+func (w *walDir) knownEnd(a *Application) uint64 {
+	end, unused := w.first.start, 0
+	for _, x := range w.later {
+		if x.begins(w.s.head(w.path + "/" + w.name(x))) {
+			end, unused = x.start, 0
+		} else if unused++; unused == unusedAhead {
+			break
+		}
+	}
+	for _, file := range a.Running.Deleted {
+		if x, needed := w.parse(filepath.Base(file.Path)); needed && filepath.Dir(file.Path) == w.s.at(w.path).real {
+			if _, head, ok := remainsOf(file.Descriptor); ok && x.begins(head) {
+				end = max(end, x.start)
+			}
+		}
+	}
+	return end
+}
+
+// gap returns the first place up to end for which no file has the records.
+func (w *walDir) gap(end uint64) (uint64, bool) {
+	has := func(x segment) bool {
+		path := w.path + "/" + w.name(x)
+		head := w.s.head(path)
+		return w.s.at(path).exists && (len(head) == 0 || x.begins(head)) // what cannot be read proves nothing
+	}
+	for start := w.first.start; start <= end; start += w.size {
+		// After a promotion, the file may be one of a later timeline.
+		if !has(segment{w.first.timeline, start}) && !has(segment{w.first.timeline + 1, start}) &&
+			!slices.ContainsFunc(w.later, func(x segment) bool { return x.start == start && has(x) }) {
+			return start, true
+		}
+	}
+	return 0, false
+}
