@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -14,12 +15,14 @@ import (
 )
 
 // needlessStop returns why a request to move a running group would only stop it, because the target node has reported
-// that it cannot take it, or why a request to stop a group would harm another. It returns "" if no such problem is
-// known. Force overrides this.
+// that it cannot take it, why a request to stop a group would harm another, or why a restart would lose data. It returns
+// "" if no such problem is known. Force overrides this.
 func needlessStop(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
 	const anyway = ". Repair this, or use clmgr -f to go on anyway"
 	switch {
 	case r.Force || view.Definition == nil:
+	case r.Op == api.OpRestart:
+		return losesData(concerns, r)
 	case r.Op == api.OpOffline:
 		return strandsFollower(view, r)
 	case (r.Op == api.OpMove || r.Op == api.OpOnline) && r.Node != "":
@@ -40,6 +43,18 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 	}
 	return ""
 }
+
+// losesData returns the open warning that the next start of one of the groups would not find its data, or "".
+func losesData(concerns concern.Board, r api.Request) string {
+	for i := range concerns {
+		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && slices.Contains(r.Groups, c.Group) {
+			return "group " + c.Group + " runs on, because a warning is open: " + c.Sentence() + repairOrForce
+		}
+	}
+	return ""
+}
+
+const repairOrForce = ". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"
 
 // doubtfulMove returns why a request would take a running group to a node on which it may not work, or "". The planner
 // says where the groups would go, so those that follow another count too. Force overrides this, as at a shutdown.
@@ -63,8 +78,7 @@ func doubtfulMove(view *state.State, concerns concern.Board, r api.Request, now 
 			continue
 		}
 		if why := concerns.Doubt(name, after[0]); why != "" {
-			return "group " + name + " stays on " + before[0] + ", because a warning is open: " + why +
-				". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"
+			return "group " + name + " stays on " + before[0] + ", because a warning is open: " + why + repairOrForce
 		}
 	}
 	return ""

@@ -99,3 +99,25 @@ func TestOpenWarningRefusesPlannedMove(t *testing.T) {
 		})
 	}
 }
+
+// A restart of a PostgreSQL that lacked WAL left it down for good, although a checkpoint would have mended it.
+func TestRestartThatWouldLoseDataIsRefused(t *testing.T) {
+	view := &state.State{Definition: membertest.Definition("n1", "n2")}
+	board := func(k *cause.Kind) concern.Board {
+		return concern.Board{{Node: "n1", Concern: concern.Concern{Code: k.Code, Group: "db", What: "a file is missing"}}}
+	}
+	for name, c := range map[string]struct {
+		open    *cause.Kind
+		request api.Request
+		refused bool
+	}{
+		"the group":       {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web", "db"}}, true},
+		"forced":          {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"db"}, Force: true}, false},
+		"another group":   {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web"}}, false},
+		"another warning": {cause.StandbyDiffers, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false},
+	} {
+		if why := needlessStop(view, board(c.open), c.request, time.Time{}); strings.Contains(why, "a file is missing") != c.refused {
+			t.Errorf("%s: got %q", name, why)
+		}
+	}
+}
