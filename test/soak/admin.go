@@ -168,6 +168,7 @@ func (r *round) awaitUpdate() string {
 		r.judge.Expect(r.now(), "a step of the update")
 		r.awaitService()
 		r.pause(2 * time.Second)
+		r.endQuarantines()
 		return !slices.ContainsFunc(r.nodes, goesOn)
 	})
 	if !ended {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/test/machines"
 )
 
@@ -45,6 +47,9 @@ func (s *soak) servePower() {
 				return
 			}
 			if s.switchSilent.Load() || s.machine(from).Cable() != machines.Connected {
+				if action == "off" {
+					s.offMissed.Store(true)
+				}
 				continue
 			}
 			calls.Go(func() {
@@ -83,6 +88,7 @@ func (s *soak) switchPower(from, action string, n *node) int {
 	case "off":
 		s.note("  (%s switches %s off)", from, n.Name)
 		s.fenced.Store(n)
+		s.offMissed.Store(false)
 		n.outlet.switched = true
 		n.Off()
 	case "on":
@@ -91,6 +97,22 @@ func (s *soak) switchPower(from, action string, n *node) int {
 		return agentFailure
 	}
 	return agentSuccess
+}
+
+// trustSwitchAgain ends the warning about a missed order in the way that it advises. If the switch returns just after
+// such an order, the cluster cannot tell it from one that only answers queries. Without a missed order, the warning
+// stays and fails the soak.
+func (s *soak) trustSwitchAgain() {
+	n := s.nodes[0]
+	var status api.Status
+	if !s.offMissed.Load() || json.Unmarshal([]byte(s.query(n, "clmgr", "-o", "json", "query", "status")), &status) != nil ||
+		!slices.ContainsFunc(status.Fences, func(f api.FenceDevice) bool { return f.OffFailed }) {
+		return
+	}
+	s.note("  %s# clmgr modify fence_device power, which has missed an order", n.Name)
+	if s.try(n, "clmgr modify fence_device power CHECK_INTERVAL=21 && clmgr modify fence_device power CHECK_INTERVAL=20") {
+		s.offMissed.Store(false)
+	}
 }
 
 // startIfPowered starts a machine, unless it has no power.

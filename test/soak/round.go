@@ -139,8 +139,10 @@ func (s *soak) settle() {
 		s.awaitService()
 		if !well {
 			s.note("  the services answer, but not all is well: clear the groups")
+			s.endQuarantines()
+			s.trustSwitchAgain()
 			s.try(s.nodes[0], "clmgr check; for group in web db shop; do clmgr --timeout 60 clear resource_group $group; done")
-			// Groups that an operator has moved together stay so. Only that advice of the cluster is followed.
+			// Groups that an operator has moved together stay so, unless the cluster's advice is followed.
 			s.try(s.nodes[0], "clmgr check | grep -o 'clmgr unset priority [a-z,]*' | sh")
 		}
 		return well

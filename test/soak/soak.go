@@ -35,6 +35,7 @@ type soak struct {
 	hindered atomic.Bool  // a node is missing or a group is suspended
 
 	switchSilent atomic.Bool          // the power switch does not answer
+	offMissed    atomic.Bool          // it has not answered its last order to switch off
 	fenced       atomic.Pointer[node] // the last node that was switched off in this round
 
 	// Accessed only from the goroutine that runs the steps.
@@ -50,6 +51,7 @@ type node struct {
 	*machines.Machine
 	keptOff atomic.Bool // it has crashed and is not repaired yet
 	boots   atomic.Int64
+	resets  resetLog
 	outlet  outlet
 }
 
@@ -195,6 +197,7 @@ func (s *soak) firmware(n *node) {
 		}
 		if n.Resets() > resets {
 			resets = n.Resets()
+			n.resets.add(time.Now())
 			s.note("  (%s was reset by its watchdog or deadman)", n.Name)
 		}
 		started, err := n.startIfPowered()
