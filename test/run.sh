@@ -173,7 +173,8 @@ all) # It is long, so it goes on after a failure.
   [ -z "$failed" ] || { echo "FAILED:$failed. To repeat one: test/run.sh PART"; exit 1; }
   ;;
 all-cross) make -s cross ;;
-all-packages) tests all -count=1 -timeout 40m $(packages) ;;
+all-packages) # test/cluster takes longest, on one core, so it begins first.
+  tests all -count=1 -timeout 60m ./test/cluster $(packages | grep -v '/test/cluster$') ;;
 all-bigendian) GO=$GO test/bigendian.sh -count=1 ;;
 all-firmware)
   if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null && [ -e /usr/lib/ipxe/ipxe.efi ] && [ -e /usr/share/ovmf/OVMF.fd ]; then
