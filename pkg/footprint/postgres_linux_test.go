@@ -99,21 +99,15 @@ func TestPostgresLacksWAL(t *testing.T) {
 			t.Errorf("after %s: got %v", step.script, n.storage(g).MissingWAL())
 		}
 	}
-	// Only a descriptor shows that the last file was ever written. Ours stands in for that of the server's WAL writer.
-	run("ln -s pg_wal/$(" + current + ") current")
-	name, err := os.Readlink(n.Root + "/data/main/current")
-	if err != nil {
-		t.Fatal(err)
-	}
-	last, err := os.Open(n.Root + "/data/main/" + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer last.Close()
-	run("rm " + name)
-	g.Applications[0].Running.Deleted = []Deleted{{"/data/main/" + name, "/proc/self/fd/" + strconv.Itoa(int(last.Fd()))}}
-	if got := n.storage(g).MissingWAL(); len(got) != 1 || !strings.Contains(got[0].Fault, filepath.Base(name)) {
-		t.Errorf("without %s: got %v", name, got)
+	// Only a descriptor shows that the last file was ever written. The WAL writer opens it for an asynchronous commit.
+	run(`psql -X -c 'set synchronous_commit = off' -c 'insert into t select generate_series(1, 1000)'
+		writer=$(psql -XAtc "select pid from pg_stat_activity where backend_type = 'walwriter'"); f=$(` + current + `)
+		for i in $(seq 600); do
+			ls -l /proc/$writer/fd | grep -q $f && break
+			psql -X -c 'set synchronous_commit = off' -c 'insert into t values (4)'; sleep 0.1
+		done; rm pg_wal/$f`)
+	if got := n.storage(g).MissingWAL(); subjects(got) != "/data/main/pg_wal" {
+		t.Errorf("without the last file: got %v", got)
 	}
 }
 

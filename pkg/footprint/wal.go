@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,7 +13,10 @@ import (
 
 // A recovery of PostgreSQL reads every WAL file from the last checkpoint on, and takes the first gap for the end.
 
-var segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
+var (
+	segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
+	writerTitle = regexp.MustCompile(`^postgres: (\S+: )?walwriter[ \x00]*$`)
+)
 
 // unusedAhead is how many files without records of their own end the search. The server keeps many for later use.
 const unusedAhead = 3
@@ -111,14 +115,29 @@ func (w *walDir) knownEnd(a *Application) uint64 {
 			break
 		}
 	}
-	for _, file := range a.Running.Deleted {
-		if x, needed := w.parse(filepath.Base(file.Path)); needed && filepath.Dir(file.Path) == w.s.at(w.path).real {
+	dir := w.s.look.m.Root + w.s.at(w.path).real
+	for _, file := range slices.Concat(a.Running.Deleted, w.deletedAtWriter(a)) {
+		if x, needed := w.parse(filepath.Base(file.Path)); needed && filepath.Dir(file.Path) == dir {
 			if _, head, ok := remainsOf(file.Descriptor); ok && x.begins(head) {
 				end = max(end, x.start)
 			}
 		}
 	}
 	return end
+}
+
+// deletedAtWriter asks the WAL writer, which outlives the sessions but is not among the processes that are sampled.
+func (w *walDir) deletedAtWriter(a *Application) []Deleted {
+	if a.Processes == nil {
+		return nil
+	}
+	for _, pid := range slices.Sorted(slices.Values(a.Processes())) { // it starts early
+		title, _ := os.ReadFile(fmt.Sprintf("%s/proc/%d/cmdline", w.s.look.m.Root, pid)) // one that has ended has none
+		if writerTitle.Match(title) {
+			return Processes{}.Inspect([]int{pid}).Deleted
+		}
+	}
+	return nil
 }
 
 // gap returns the first place up to end for which no file has the records.
