@@ -23,10 +23,11 @@ func restartAction() grammar.Action {
 }
 
 func restartGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	if _, err := s.Look(ctx, t.Names, nil); err != nil {
+	st, err := s.Look(ctx, t.Names, nil)
+	if err != nil {
 		return err
 	}
-	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: t.Names}, goal.RestartGoal(t.Names, nil))
+	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: t.Names}, goal.RestartGoal(st, t.Names, nil))
 }
 
 func restartApplications(ctx context.Context, s *session.Session, t *grammar.Target) error {
@@ -52,5 +53,5 @@ func restartApplications(ctx context.Context, s *session.Session, t *grammar.Tar
 			return exit.Fail(exit.NotFound, "there is no application controller %q%s in a resource group", name, cluster.DidYouMean(name, known))
 		}
 	}
-	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: groups, Applications: t.Names}, goal.RestartGoal(groups, t.Names))
+	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: groups, Applications: t.Names}, goal.RestartGoal(st, groups, t.Names))
 }

@@ -126,7 +126,7 @@ type Config struct {
 	// Running means that the application is known to be running already (it was adopted). It then gets only the
 	// remainder of its stabilization time.
 	Running bool
-	// Suspect means that the application is known to be unhealthy, so an event is reported when a monitor finds it
+	// Suspect means that the application is known to be unhealthy, so an event is reported when its monitors find it
 	// healthy.
 	Suspect bool
 	// Memory carries state from earlier watches of the application, and is updated by this one. It is nil if nothing is

@@ -40,6 +40,9 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 		if !excused {
 			doubted = failed && kind == unproven
 			shown.set(ctx, phrase.If(doubted, detail))
+			if doubted && !well {
+				tell(unproven, detail)
+			}
 		}
 		switch {
 		case excused:

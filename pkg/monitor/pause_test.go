@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,6 +43,36 @@ func TestSuspectApplicationIsReportedWhenHealthy(t *testing.T) {
 			t.Errorf("it said %q", got)
 		}
 	})
+}
+
+// A monitor that only looks for one kind of fault passes while nothing runs. It once ended the fault of a database that had
+// failed to start, and clmgr restart reported success.
+func TestSuspectApplicationRecoversOnlyWhenAllMonitorsAgree(t *testing.T) {
+	for name, c := range map[string]struct {
+		wellAfter time.Duration // of the second monitor
+		recovers  bool
+	}{"it starts late": {5 * time.Second, true}, "it never starts": {time.Hour, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := &fake{}
+			conf := f.config(cluster.ApplicationMonitor{Name: "lax", Type: TypeCustom, MonitorMethod: "/lax"},
+				cluster.ApplicationMonitor{Name: "strict", Type: TypeCustom, MonitorMethod: "/strict"})
+			conf.Run = func(_ context.Context, m Method) Outcome {
+				if m.Path == "/strict" && time.Since(f.began) < c.wellAfter {
+					return Outcome{Exit: 1, Err: errors.New("no database")}
+				}
+				return Outcome{}
+			}
+			conf.Suspect = true
+			w := Watch(t.Context(), conf)
+			time.Sleep(4 * time.Second)
+			early := f.seen()
+			time.Sleep(10 * time.Minute)
+			w.Stop()
+			if got := f.seen(); len(early) > 0 || strings.Contains(strings.Join(got, " "), "recovered") != c.recovers {
+				t.Errorf("%s: it said %q", name, got)
+			}
+		})
+	}
 }
 
 func TestNoRestartIsMadeOrCountedWithoutStorage(t *testing.T) {

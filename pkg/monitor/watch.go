@@ -112,8 +112,10 @@ func (w *Watcher) set(suspended bool) {
 func (w *Watcher) loop(ctx context.Context) {
 	w.c.Memory.remark(func(r *Remarks) { r.PassingAlone = "" })        // that monitor may be gone
 	running, pending := w.c.Running && !w.catchUp(ctx), map[int]bool{} // pending: restarted after a failure, not yet found healthy
-	for i := range w.c.Monitors {
-		pending[i] = w.c.Suspect
+	if w.c.Suspect {
+		for i := range w.c.Monitors {
+			pending[i] = true
+		}
 	}
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -138,7 +140,9 @@ func (w *Watcher) loop(ctx context.Context) {
 	}
 }
 
-// round starts all monitors and returns the first failure. All monitors have stopped by the time it returns.
+// round starts all monitors and returns the first failure. All monitors have stopped by the time it returns. The
+// application has recovered once all pending monitors that can judge it find it well, because one of them may also pass
+// while nothing runs.
 func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool) (f finding, suspend, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	findings := make(chan finding)
@@ -150,7 +154,12 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 	wg.Go(func() { w.watchTwins(ctx) })
 	defer wg.Wait()
 	defer cancel()
+	var well *finding // the last one that ended a pending monitor's wait
 	for {
+		if well != nil && len(pending) == 0 {
+			w.report(well.monitor, Recovered, "", well.detail)
+			well = nil
+		}
 		select {
 		case <-ctx.Done():
 			return finding{}, false, false
@@ -161,6 +170,11 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 		case f := <-findings:
 			switch f.kind {
 			case seenWell:
+			case unproven:
+				if len(pending) > 1 || well != nil { // otherwise no other monitor will speak for the application
+					delete(pending, f.monitor)
+				}
+				continue
 			case deserted:
 				pending[f.monitor] = true
 				w.notify(ctx, &w.c.Monitors[f.monitor], f.detail)
@@ -176,7 +190,7 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 			w.policies[f.monitor].Well(since)
 			if pending[f.monitor] {
 				delete(pending, f.monitor)
-				w.report(f.monitor, Recovered, "", f.detail)
+				well = &f
 			}
 		}
 	}
@@ -204,7 +218,7 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 		switch {
 		case kind == seenWell:
 			w.c.Memory.noteWell(m.Name)
-		case kind != deserted && w.c.Memory.isUntried(m.Name):
+		case kind != deserted && kind != unproven && w.c.Memory.isUntried(m.Name):
 			if doubted = true; told {
 				return
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Faults of the applications that run here are visible to every node. A fault goes into the log, and is cleared when a
-// monitor finds the application healthy or an operator has it restarted. Nothing is inferred from the group being
+// Faults of the applications that run here are visible to every node. A fault goes into the log, and is cleared when its
+// monitors find the application healthy or an operator has it restarted. Nothing is inferred from the group being
 // ONLINE.
 
 // appTrouble describes an application that is not running properly.
@@ -50,7 +50,8 @@ func (g *Group) Heard(e monitor.Event) {
 	case monitor.Failed:
 		// A monitor reports a fault before it gives up. Only an application with no process left fails without such a
 		// report.
-		g.trouble(e.App, appTrouble{Is: state.TroubleFailed, why: e.Detail, Deserted: g.Apps[e.App] == nil})
+		before := g.Apps[e.App]
+		g.trouble(e.App, appTrouble{Is: state.TroubleFailed, why: e.Detail, Deserted: before == nil || before.Deserted})
 	default:
 		g.trouble(e.App, appTrouble{Is: state.TroubleRestarting, why: e.Detail})
 	}

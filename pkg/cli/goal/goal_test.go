@@ -16,6 +16,19 @@ func besideSBD() *api.Status {
 		Concerns: []api.Problem{{Code: verdict.DeadmanGone, Node: "n2", Command: "systemctl start holdfast-deadman"}}}
 }
 
+func TestRestartHasFailedIfTheGroupHasMoved(t *testing.T) {
+	on := func(node string) *api.Status {
+		return &api.Status{Groups: []api.Group{{Name: "db", Instances: []api.Instance{{Node: node, State: api.GroupOnline}}}}}
+	}
+	g := RestartGoal(on("n1"), []string{"db"}, nil)
+	if lacks := g.Missing(on("n1")); len(lacks) > 0 {
+		t.Errorf("on its node, it lacks %q", lacks)
+	}
+	if why := g.Failed(on("n2")); len(g.Missing(on("n2"))) == 0 || !strings.Contains(why, "did not stay online on n1") {
+		t.Errorf("after a move, it says %q", why)
+	}
+}
+
 func TestNodeWithoutDeadmanReachesOnlyGoalsThatNeedNoLease(t *testing.T) {
 	w := &Waiting{Goal: Goal{Missing: VoteMissing}}
 	if w.Look(besideSBD(), time.Now()); w.Reached || !strings.Contains(w.Lacks[0], "systemctl start holdfast-deadman") {

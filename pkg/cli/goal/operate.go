@@ -304,7 +304,7 @@ func Of(r api.Request, before *api.Status) Goal {
 	case api.OpConfirmDown:
 		return ConfirmGoal(r.Node)
 	case api.OpRestart:
-		return RestartGoal(r.Groups, r.Applications)
+		return RestartGoal(before, r.Groups, r.Applications)
 	case api.OpSuspend:
 		return FlagGoal(r.Groups, true, "suspended")
 	case api.OpResume:

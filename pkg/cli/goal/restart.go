@@ -10,13 +10,14 @@ import (
 )
 
 // RestartGoal is reached when no restart of the groups is in progress and the named applications, or all if none is
-// named, are running.
-func RestartGoal(groups, apps []string) Goal {
-	unchanged := func(st *api.Status) []string { // the restart of a whole group also finishes a change that has failed
-		if len(apps) > 0 {
-			return nil
+// named, are running where they ran before.
+func RestartGoal(before *api.Status, groups, apps []string) Goal {
+	unmet := func(st *api.Status) []string {
+		var out []string
+		if len(apps) == 0 { // the restart of a whole group also finishes a change that has failed
+			out = changesOfGroups(st, groups, nil)
 		}
-		return changesOfGroups(st, groups, nil)
+		return append(out, notRunning(st, groups, apps)...)
 	}
 	return Goal{
 		Calm: true,
@@ -24,10 +25,13 @@ func RestartGoal(groups, apps []string) Goal {
 			if now := restarting(st, groups); len(now) > 0 {
 				return now
 			}
-			return append(unchanged(st), notRunning(st, groups, apps)...)
+			return append(unmet(st), displaced(before, st, groups)...)
 		},
 		Failed: func(st *api.Status) string {
-			return strings.Join(append(unchanged(st), notRunning(st, groups, apps)...), "; ") + repairThen(groups)
+			if left := displaced(before, st, groups); len(left) > 0 {
+				return strings.Join(append(left, unmet(st)...), "; ") + ". See why: clmgr query event"
+			}
+			return strings.Join(unmet(st), "; ") + repairThen(groups)
 		},
 		Done: func(st *api.Status) string {
 			var out []string
@@ -43,6 +47,23 @@ func RestartGoal(groups, apps []string) Goal {
 			return strings.Join(out, "; ")
 		},
 	}
+}
+
+// displaced says which groups have left a node since the request, as one does whose application fails to start again.
+func displaced(before, st *api.Status, groups []string) []string {
+	var out []string
+	for _, name := range groups {
+		was, is := before.Group(name), st.Group(name)
+		if was == nil || is == nil {
+			continue
+		}
+		for _, node := range was.OnlineOn() {
+			if !slices.Contains(is.OnlineOn(), node) {
+				out = append(out, name+" did not stay online on "+node+": "+GroupsAre(st, []string{name}))
+			}
+		}
+	}
+	return out
 }
 
 // restarting says which restarts are under way.
