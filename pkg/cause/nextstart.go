@@ -11,7 +11,7 @@ var (
 	LogNotWritten = StartLosesData.variant(Kind{What: "{object} would start with old data or none, because it does not write {subject} on {node}",
 		Advice: "Do not stop it. Turn the log on while it runs (CONFIG SET appendonly yes), or correct the configuration on all nodes. " +
 			"If the data may be lost, accept this", Command: "{waiver}"})
-	WALMissing = StartLosesData.variant(Kind{What: "{object} would not start after a crash of {node}, because a file is missing in {subject}",
+	WALMissing = StartLosesData.variant(Kind{What: "{object} would lose rows or fail to start after a crash of {node}, because a file was removed from {subject}",
 		Advice: "Do not stop or restart it. Run CHECKPOINT in the database now. If the warning stays, run SELECT pg_switch_wal() and CHECKPOINT again. " +
 			"If the data may be lost, accept this", Command: "{waiver}"})
 	StartsAsCopy = StartLosesData.variant(Kind{What: "{object} would replace its data at the next start, because of {subject}",

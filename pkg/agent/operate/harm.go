@@ -15,14 +15,12 @@ import (
 )
 
 // needlessStop returns why a request to move a running group would only stop it, because the target node has reported
-// that it cannot take it, why a request to stop a group would harm another, or why a restart would lose data. It returns
-// "" if no such problem is known. Force overrides this.
+// that it cannot take it, or why a request to stop a group would harm another. It returns "" if no such problem is known.
+// Force overrides this.
 func needlessStop(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
 	const anyway = ". Repair this, or use clmgr -f to go on anyway"
 	switch {
 	case r.Force || view.Definition == nil:
-	case r.Op == api.OpRestart:
-		return losesData(concerns, r)
 	case r.Op == api.OpOffline:
 		return strandsFollower(view, r)
 	case (r.Op == api.OpMove || r.Op == api.OpOnline) && r.Node != "":
@@ -44,14 +42,23 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 	return ""
 }
 
-// losesData returns the open warning that the next start of one of the groups would not find its data, or "".
+// losesData returns the open warning that a group which the request stops would not find its data at the next start, or
+// "". Force overrides this, as at a shutdown.
 func losesData(concerns concern.Board, r api.Request) string {
 	for i := range concerns {
-		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && slices.Contains(r.Groups, c.Group) {
+		if c := &concerns[i]; !r.Force && c.Code == cause.StartLosesData.Code && stops(r, c.Group, c.Node) {
 			return "group " + c.Group + " runs on, because a warning is open: " + c.Sentence() + repairOrForce
 		}
 	}
 	return ""
+}
+
+// stops reports whether a request ends the applications of a group on a node. For a move, see doubtfulMove.
+func stops(r api.Request, group, node string) bool {
+	if r.Op == api.OpStop {
+		return r.Manage != api.ManageUnmanage && slices.Contains(r.Nodes, node)
+	}
+	return (r.Op == api.OpRestart || r.Op == api.OpOffline) && slices.Contains(r.Groups, group) && (r.Node == "" || r.Node == node)
 }
 
 const repairOrForce = ". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"

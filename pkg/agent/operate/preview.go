@@ -36,11 +36,12 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 			return out, nil
 		}
 	}
-	if r.Op != api.OpOffline { // so that nobody is asked to confirm what is then refused
-		concerns := o.Concerns.All(view)
-		if out.Refused = cmp.Or(needlessStop(view, concerns, r, o.Wall()), doubtfulMove(view, concerns, r, o.Wall())); out.Refused != "" {
-			return out, nil
-		}
+	concerns := o.Concerns.All(view) // so that nobody is asked to confirm what is then refused
+	if r.Op != api.OpOffline {
+		out.Refused = cmp.Or(needlessStop(view, concerns, r, o.Wall()), doubtfulMove(view, concerns, r, o.Wall()))
+	}
+	if out.Refused = cmp.Or(out.Refused, losesData(concerns, r)); out.Refused != "" {
+		return out, nil
 	}
 	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)
 	if err != nil {
