@@ -512,7 +512,7 @@ func TestTwoNodesLoseVolumeAndNetwork(t *testing.T) {
 func TestTwoNodesPartitionInTime(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{nodes: 2, profile: "fast", noAutoBoot: true, rg: "priority: 1"})
+	w := begin(t, setup{nodes: 2, profile: "default", noAutoBoot: true, rg: "priority: 1"}) // careful would wait minutes for the deaths
 	for i := range 4 {
 		first, second := w.nodes[i%2], w.nodes[1-i%2]
 		w.whole()
@@ -520,10 +520,10 @@ func TestTwoNodesPartitionInTime(t *testing.T) {
 		w.onlineOn(group, first)
 		w.await(first+" hosts the voter", func() string {
 			st, err := w.status(first)
-			if err != nil || st.Cluster.Stale() || st.Cluster.Leader != first || st.Cluster.Repository == nil || !st.Cluster.Repository.Alive {
-				return "not yet"
+			if err != nil || st.Cluster.Stale() || st.Cluster.Leader != first || st.Cluster.Repository == nil {
+				return "it does not lead"
 			}
-			return ""
+			return lacks(st.Cluster.Repository.Alive && st.Cluster.Repository.Host == first, "the voter has not come")
 		})
 		// Only the first knows this.
 		want := fmt.Sprint(10 + i)
