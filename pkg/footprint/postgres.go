@@ -50,6 +50,17 @@ func (s *Storage) dataDirectory(a *Application) string {
 
 // head returns the beginning of a file as it is now, or nothing.
 func (s *Storage) head(path string) []byte {
+	f := s.open(path)
+	if f == nil {
+		return nil
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, headSize)) // what is missing proves nothing
+	return head
+}
+
+// open returns nil unless the path is a regular file that can be read.
+func (s *Storage) open(path string) *os.File {
 	e := s.at(path)
 	if !e.is(unix.S_IFREG) {
 		return nil
@@ -58,9 +69,7 @@ func (s *Storage) head(path string) []byte {
 	if err != nil {
 		return nil
 	}
-	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, headSize)) // what is missing proves nothing
-	return head
+	return f
 }
 
 func (s *Storage) control(dir string) (c control) {

@@ -100,16 +100,42 @@ func (w *walDir) parse(name string) (segment, bool) {
 
 // begins reports whether a file's first page names this place in the log. A file that waits for its reuse names an
 // older one. A server that misses the file which it is writing makes a new one of zeros, and goes on in its middle.
-func (x segment) begins(head []byte) bool {
-	const pageAddress = 8
-	return len(head) >= pageAddress+8 && binary.NativeEndian.Uint64(head[pageAddress:]) == x.start
+func (x segment) begins(head []byte) bool { return isPageOf(head, x.start) }
+
+// pageHeader is the part of a page up to the end of its address.
+const pageHeader = 16
+
+func isPageOf(page []byte, place uint64) bool {
+	return len(page) >= pageHeader && binary.NativeEndian.Uint64(page[pageHeader-8:]) == place
+}
+
+func blank(head []byte) bool { return isPageOf(head, 0) }
+
+// resumes reports whether any later page of a file is in its place, as in a file that the server has made anew.
+func (w *walDir) resumes(x segment) bool {
+	const pageSize = 8 << 10
+	f := w.s.open(w.path + "/" + w.name(x))
+	if f == nil {
+		return false
+	}
+	defer f.Close()
+	page := make([]byte, pageHeader)
+	for at := uint64(pageSize); at < w.size; at += pageSize {
+		if _, err := f.ReadAt(page, int64(at)); err != nil { //nolint:gosec // a file has at most 1 GiB
+			return false
+		}
+		if isPageOf(page, x.start+at) {
+			return true
+		}
+	}
+	return false
 }
 
 // knownEnd returns the start of the last file that the server is seen to have written, even if it is deleted now.
 func (w *walDir) knownEnd(a *Application) uint64 {
 	end, unused := w.first.start, 0
 	for _, x := range w.later {
-		if x.begins(w.s.head(w.path + "/" + w.name(x))) {
+		if head := w.s.head(w.path + "/" + w.name(x)); x.begins(head) || blank(head) && w.resumes(x) {
 			end, unused = x.start, 0
 		} else if unused++; unused == unusedAhead {
 			break
