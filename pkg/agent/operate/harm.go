@@ -56,7 +56,7 @@ func losesData(concerns concern.Board, r api.Request) string {
 // stops reports whether a request ends the applications of a group on a node. For a move, see doubtfulMove.
 func stops(r api.Request, group, node string) bool {
 	if r.Op == api.OpStop {
-		return r.Manage != api.ManageUnmanage && slices.Contains(r.Nodes, node)
+		return r.Manage != api.ManageUnmanage && (len(r.Nodes) == 0 || slices.Contains(r.Nodes, node)) // none means all
 	}
 	return (r.Op == api.OpRestart || r.Op == api.OpOffline) && slices.Contains(r.Groups, group) && (r.Node == "" || r.Node == node)
 }

@@ -117,6 +117,7 @@ func TestStopThatWouldLoseDataIsRefused(t *testing.T) {
 		"offline":         {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}}, true},
 		"elsewhere":       {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}, Node: "n2"}, false},
 		"its node":        {cause.LogNotWritten, api.Request{Op: api.OpStop, Nodes: []string{"n1", "n2"}}, true},
+		"all nodes":       {cause.WALMissing, api.Request{Op: api.OpStop, Manage: api.ManageMove}, true},
 		"another node":    {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n2"}}, false},
 		"left running":    {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageUnmanage}, false},
 		"suspended":       {cause.WALMissing, api.Request{Op: api.OpSuspend, Groups: []string{"db"}}, false},
