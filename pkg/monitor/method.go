@@ -117,11 +117,18 @@ func startupPause(m *cluster.ApplicationMonitor) time.Duration {
 
 // AwaitStartup waits after a start until every startup monitor reports that the application is up. The start fails if a
 // monitor does not do so within its stabilization time.
-func AwaitStartup(ctx context.Context, c Config) error {
+func AwaitStartup(ctx context.Context, c Config) error { return awaitAll(ctx, c, startup) }
+
+// AwaitWell does the same with the other monitors. A start script may succeed although it has started nothing.
+func AwaitWell(ctx context.Context, c Config) error {
+	return awaitAll(ctx, c, func(m *cluster.ApplicationMonitor) bool { return !startup(m) })
+}
+
+func awaitAll(ctx context.Context, c Config, chosen func(*cluster.ApplicationMonitor) bool) error {
 	var errs []error
 	limits := map[int]context.Context{} // all begin now
 	for i := range c.Monitors {
-		if m := &c.Monitors[i]; startup(m) {
+		if m := &c.Monitors[i]; chosen(m) {
 			limit, cancel := stall.WithTimeout(stall.With(ctx, c.Data), Stabilization(m))
 			defer cancel()
 			limits[i] = limit
@@ -135,10 +142,21 @@ func AwaitStartup(ctx context.Context, c Config) error {
 	return errors.Join(errs...)
 }
 
+// probeStarted probes an application that this node has just started, so that the start's processes are known.
+func probeStarted(ctx context.Context, c Config, m *cluster.ApplicationMonitor) (State, string) {
+	if !m.WatchesStart() {
+		return probeOnce(ctx, c, m)
+	}
+	if _, ok := ownOldest(ctx, c); !ok {
+		return StateStopped, fmt.Sprintf("monitor %s: the start script left no process", m.Name)
+	}
+	return StateRunning, ""
+}
+
 func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error {
 	last, doubted := "its state was not checked", false
 	for {
-		state, detail := probeOnce(ctx, c, m)
+		state, detail := probeStarted(ctx, c, m)
 		if state == StateRunning {
 			return nil
 		}

@@ -75,6 +75,19 @@ func TestSuspectApplicationRecoversOnlyWhenAllMonitorsAgree(t *testing.T) {
 	}
 }
 
+func TestStartThatLeavesNothingIsNotWell(t *testing.T) {
+	for _, m := range []cluster.ApplicationMonitor{{Name: "m", Type: TypeProcess}, {Name: "m", Type: TypeCustom, MonitorMethod: "/m"}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := &fake{health: func(time.Duration) Outcome { return Outcome{Exit: 1, Err: errors.New("no database")} }}
+			conf := f.config(m)
+			conf.Own = func(context.Context) []int { return nil }
+			if err := AwaitWell(t.Context(), conf); err == nil || time.Since(f.began) != Stabilization(&m) {
+				t.Errorf("a %s monitor says after %s: %v", m.Type, time.Since(f.began), err)
+			}
+		})
+	}
+}
+
 func TestNoRestartIsMadeOrCountedWithoutStorage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{health: func(time.Duration) Outcome { return Outcome{Exit: 1, Err: errors.New("no database")} }}

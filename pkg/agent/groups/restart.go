@@ -96,13 +96,15 @@ func (gs *Groups) isWell(ctx context.Context, t resources.Target, r executor.Res
 	return is == monitor.StateRunning
 }
 
-// restartApps stops all applications in reverse order, and starts those that were seen to stop.
+// restartApps stops all applications in reverse order, and starts those that were seen to stop. An application has
+// started once its monitors find it well. They are asked last, because it may need the others for that.
 func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) {
 	for _, r := range slices.Backward(apps) {
 		if res := gs.needs.Worker.Step(ctx, r, resources.JobStop); res.Status != executor.Stopped {
 			end.failed[r.Name] = "it could not be stopped: " + resources.SentenceOf(res)
 		}
 	}
+	var started []executor.Resource
 	for _, r := range apps {
 		if end.failed[r.Name] != "" {
 			continue
@@ -119,6 +121,13 @@ func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []ex
 			}
 		}
 		if err != nil {
+			end.failed[r.Name] = err.Error()
+			continue
+		}
+		started = append(started, r)
+	}
+	for _, r := range started {
+		if err := monitor.AwaitWell(ctx, gs.needs.Worker.MonitorConfig(t.Definition, r, t.Generation, false)); err != nil {
 			end.failed[r.Name] = err.Error()
 			continue
 		}

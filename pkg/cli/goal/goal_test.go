@@ -29,6 +29,16 @@ func TestRestartHasFailedIfTheGroupHasMoved(t *testing.T) {
 	}
 }
 
+func TestClearWaitsForTheRestartsOfAMonitor(t *testing.T) {
+	st := &api.Status{Groups: []api.Group{{Name: "db", Applications: []api.Application{{Name: "app", State: api.AppFailed}}}}}
+	for _, restarting := range []bool{false, true} {
+		st.Groups[0].Applications[0].Restarting = restarting
+		if why := ClearGoal(st, []string{"db"}).Failed(st); (why == "") != restarting {
+			t.Errorf("restarting %v: it says %q", restarting, why)
+		}
+	}
+}
+
 func TestNodeWithoutDeadmanReachesOnlyGoalsThatNeedNoLease(t *testing.T) {
 	w := &Waiting{Goal: Goal{Missing: VoteMissing}}
 	if w.Look(besideSBD(), time.Now()); w.Reached || !strings.Contains(w.Lacks[0], "systemctl start holdfast-deadman") {

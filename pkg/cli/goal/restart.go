@@ -94,6 +94,14 @@ func notRunning(st *api.Status, groups, apps []string) []string {
 	return out
 }
 
+// monitorRestarts reports whether a monitor is still trying to start an application of the groups.
+func monitorRestarts(st *api.Status, groups []string) bool {
+	return slices.ContainsFunc(groups, func(name string) bool {
+		g := st.Group(name)
+		return g != nil && slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.Restarting })
+	})
+}
+
 func repairThen(groups []string) string {
 	return repairIt + strings.Join(groups, ",")
 }
@@ -119,7 +127,7 @@ func ClearGoal(before *api.Status, groups []string) Goal {
 			return append(out, changesOfGroups(st, groups, nil)...)
 		},
 		Failed: func(st *api.Status) string {
-			if len(changesOfGroups(st, groups, Untried)) > 0 {
+			if len(changesOfGroups(st, groups, Untried)) > 0 || monitorRestarts(st, groups) {
 				return "" // in progress
 			}
 			out, advice := changesOfGroups(st, groups, nil), repairThen(groups)
