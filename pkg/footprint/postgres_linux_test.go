@@ -95,6 +95,9 @@ func TestPostgresLacksWAL(t *testing.T) {
 		// The newest file is made anew, and is not that of the checkpoint.
 		{write + " -c 'insert into t select generate_series(1, 1000)'; rm pg_wal/$(" + current + "); psql -Xc 'insert into t values (5)'", "/data/main/pg_wal"},
 		{"psql -X -c 'select pg_switch_wal()' -c checkpoint", ""},
+		// The new file is whole, because only its first page was in use. But the checkpointer still has the old one.
+		{write + " -c checkpoint; rm pg_wal/$(" + current + "); psql -Xc 'insert into t values (6)'", "/data/main/pg_wal"},
+		{"psql -X -c 'select pg_switch_wal()' -c checkpoint", ""},
 		// Files that wait for their reuse are no gap.
 		{strings.Repeat(write+"; ", 6) + "psql -X -c checkpoint -c checkpoint; " + write, ""},
 	} {

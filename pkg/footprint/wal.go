@@ -15,7 +15,7 @@ import (
 
 var (
 	segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
-	writerTitle = regexp.MustCompile(`^postgres: (\S+: )?walwriter[ \x00]*$`)
+	writerTitle = regexp.MustCompile(`^postgres: (\S+: )?(walwriter|checkpointer)[ \x00]*$`)
 )
 
 // unusedAhead is how many files without records of their own end the search. The server keeps many for later use.
@@ -72,8 +72,11 @@ func (s *Storage) MissingWAL() (found []Difference) {
 			}
 		}
 		slices.SortFunc(w.later, func(x, y segment) int { return cmp.Compare(x.start, y.start) })
-		// A checkpoint changes pg_control before it removes files.
-		if start, lacks := w.gap(w.knownEnd(a)); lacks && s.control(dir) == c {
+		start, lacks := w.gap(w.knownEnd())
+		if !lacks {
+			start, lacks = w.openButDeleted(a)
+		}
+		if lacks && s.control(dir) == c { // a checkpoint changes pg_control before it removes files
 			found = append(found, Difference{Subject: w.path,
 				Fault: "lacks the records of " + w.name(segment{c.Timeline, start}) + ", which a recovery would need"})
 		}
@@ -131,8 +134,8 @@ func (w *walDir) resumes(x segment) bool {
 	return false
 }
 
-// knownEnd returns the start of the last file that the server is seen to have written, even if it is deleted now.
-func (w *walDir) knownEnd(a *Application) uint64 {
+// knownEnd returns the start of the last file that the server is seen to have written.
+func (w *walDir) knownEnd() uint64 {
 	end, unused := w.first.start, 0
 	for _, x := range w.later {
 		if head := w.s.head(w.path + "/" + w.name(x)); x.begins(head) || blank(head) && w.resumes(x) {
@@ -141,29 +144,39 @@ func (w *walDir) knownEnd(a *Application) uint64 {
 			break
 		}
 	}
-	dir := w.s.look.m.Root + w.s.at(w.path).real
-	for _, file := range slices.Concat(a.Running.Deleted, w.deletedAtWriter(a)) {
-		if x, needed := w.parse(filepath.Base(file.Path)); needed && filepath.Dir(file.Path) == dir {
-			if _, head, ok := remainsOf(file.Descriptor); ok && x.begins(head) {
-				end = max(end, x.start)
-			}
-		}
-	}
 	return end
 }
 
-// deletedAtWriter asks the WAL writer, which outlives the sessions but is not among the processes that are sampled.
-func (w *walDir) deletedAtWriter(a *Application) []Deleted {
+// openButDeleted finds a needed file that a process still has open after its removal. A new file of that name does not
+// help, because the process writes on into the old one, such as the checkpoint at a shutdown.
+func (w *walDir) openButDeleted(a *Application) (uint64, bool) {
+	dir := w.s.look.m.Root + w.s.at(w.path).real
+	for _, file := range slices.Concat(a.Running.Deleted, w.deletedAtWriters(a)) {
+		if x, needed := w.parse(filepath.Base(file.Path)); needed && filepath.Dir(file.Path) == dir {
+			if _, head, ok := remainsOf(file.Descriptor); ok && x.begins(head) {
+				return x.start, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// deletedAtWriters asks the WAL writer and the checkpointer, which outlive the sessions but may not be among the
+// processes that are sampled.
+func (w *walDir) deletedAtWriters(a *Application) []Deleted {
 	if a.Processes == nil {
 		return nil
 	}
-	for _, pid := range slices.Sorted(slices.Values(a.Processes())) { // it starts early
+	var writers []int
+	for _, pid := range slices.Sorted(slices.Values(a.Processes())) { // they start early
 		title, _ := os.ReadFile(fmt.Sprintf("%s/proc/%d/cmdline", w.s.look.m.Root, pid)) // one that has ended has none
 		if writerTitle.Match(title) {
-			return Processes{}.Inspect([]int{pid}).Deleted
+			if writers = append(writers, pid); len(writers) == 2 {
+				break
+			}
 		}
 	}
-	return nil
+	return Processes{}.Inspect(writers).Deleted
 }
 
 // gap returns the first place up to end for which no file has the records.
