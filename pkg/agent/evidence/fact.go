@@ -38,6 +38,7 @@ type fact struct {
 	findings  []finding
 	unchecked []string
 	failing   time.Time // since when the look itself fails, although it should work
+	run       run       // of the look at a group's storage
 }
 
 // A finding is one thing that is wrong, or with no kind a note.

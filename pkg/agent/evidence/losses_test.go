@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -27,6 +28,26 @@ func TestLogTurnedOffWarns(t *testing.T) {
 		r.change(func() { n1.running.Written = nil })
 		r.after(within, "n1 start_loses_data")
 		r.change(func() { n1.running.Written = []string{"/data/main/appendonly.aof"} })
+		r.after(within)
+	})
+}
+
+// A wrong monitor ended the warning, check advised a restart, and the database did not start again.
+func TestWarningOfLossLastsAsLongAsTheApplication(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, _ *machine) {
+		r.change(func() { n1.running.Written = nil })
+		r.after(within, "n1 start_loses_data")
+		failed := *n1.View()
+		failed.Groups = map[string]*state.Group{"shop": {Name: "shop", Instances: map[string]*state.Instance{"n1": {State: state.Online,
+			Held: true, Generation: r.generation, Apps: map[string]*state.AppState{"app": {Trouble: state.TroubleFailed}}}}}}
+		r.cluster.Show(&failed)
+		r.after(within, "n1 start_loses_data")
+		r.show()
+		for range 60 {
+			r.after(time.Second, "n1 start_loses_data")
+		}
+		r.cluster.Show(&failed)
+		r.change(func() { n1.dead = true })
 		r.after(within)
 	})
 }

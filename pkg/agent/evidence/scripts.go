@@ -37,19 +37,24 @@ func brokenScripts(ctx context.Context, look func() *footprint.Look, d *cluster.
 	return found
 }
 
-// keepSyntaxErrors reports whether known syntax errors remain in a group that is not at rest. A restart mends none.
-func (e *Evidence) keepSyntaxErrors(ctx context.Context, look func() *footprint.Look, view *state.State, group string) bool {
+// keepKnown reports whether known syntax errors or losses remain in a group that is not at rest. A restart mends no
+// syntax error.
+func (e *Evidence) keepKnown(ctx context.Context, look func() *footprint.Look, view *state.State, group string) bool {
 	k := key{api.FactStorage, group}
 	e.mu.Lock()
 	old := e.facts[k]
 	e.mu.Unlock()
-	if i := view.Instance(group, e.Name()); old == nil || !i.Held || i.State != state.Online ||
-		!slices.ContainsFunc(old.findings, isSyntaxError) {
+	if i := view.Instance(group, e.Name()); old == nil || !i.Held || i.State != state.Online {
 		return false
 	}
-	broken := brokenScripts(ctx, look, view.Definition, group)
-	e.set(k, fact{holder: e.Name(), text: "was checked for syntax errors in its scripts", findings: broken})
-	return len(broken) > 0
+	f := fact{holder: e.Name(), text: "is not checked now, except for the faults that were known"}
+	if f.findings, f.run = e.knownLosses(group); slices.ContainsFunc(old.findings, isSyntaxError) {
+		f.findings = append(f.findings, brokenScripts(ctx, look, view.Definition, group)...)
+	}
+	if len(f.findings) > 0 {
+		e.set(k, f)
+	}
+	return len(f.findings) > 0
 }
 
 // restartsWithSyntaxError keeps a standby's finding while the holder restarts an application. The caller holds the lock.

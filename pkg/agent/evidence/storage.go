@@ -38,7 +38,7 @@ func (e *Evidence) storageRound(ctx context.Context, view *state.State) (pause t
 			e.acceptance.setStarts(g.Name, nil)
 		}
 		if len(g.Applications)+len(g.FileSystems)+len(g.VolumeGroups) == 0 || !atRest(view, g.Name, e.Name()) {
-			has[g.Name] = e.keepSyntaxErrors(ctx, look, view, g.Name)
+			has[g.Name] = e.keepKnown(ctx, look, view, g.Name)
 			continue
 		}
 		e.holder.mu.Lock()
@@ -53,7 +53,7 @@ func (e *Evidence) storageRound(ctx context.Context, view *state.State) (pause t
 		broken := append(brokenScripts(ctx, look, view.Definition, g.Name), gonePrograms(look, view.Definition, g.Name, launched(uses))...)
 		switch {
 		case uses == nil: // the holder's goroutine has yet to find out
-			pause, waits = time.Second, true
+			pause, waits, has[g.Name] = time.Second, true, e.keepKnown(ctx, look, view, g.Name)
 		case !uses.Storage:
 		case e.needs.Processes == nil || !slices.ContainsFunc(uses.Applications, func(a footprint.Application) bool { return !a.Everywhere }):
 			own := footprint.Group{Applications: uses.Applications, MountPoints: e.mountPoints(view.Definition, g)}
@@ -140,7 +140,11 @@ func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *clus
 		now.recovers = true
 	}
 	f.unchecked = append(f.unchecked, look.Untried()...)
+	if old := e.lastingRun(g.Name); old != nil {
+		h.deletions = old.run.deletions
+	}
 	f.findings = append(f.findings, losses(look, h)...)
+	f.run = runOf(uses.Applications, h)
 	changed, starts := look.ChangedRights(ctx, e.acceptance.starts(g.Name))
 	named, lacking := look.Settings()
 	for _, diff := range slices.Concat(changed, lacking, look.HugePages()) {
