@@ -87,23 +87,6 @@ lab() {
   fi
 }
 
-# callers NAMES: the functions of the lab tests whose outermost block calls one of these. NAMES is an expression.
-callers() { NAMES=$1 awk -F'[ (]' '/^func / {name = $2} $0 ~ "^(\t|func .*\\{ )(" ENVIRON["NAMES"] ")\\(" {print name}' test/e2e/*_test.go; }
-
-# all_labs: the tests with the AIX emulator need a core, so they run one after another, but beside the tests that mostly
-# wait. The other tests that do not call t.Parallel need the machine for themselves.
-all_labs() {
-  local together emulated lane failed=
-  together=$(callers 't\.Parallel')
-  together=$(callers "t\.Parallel$(grep -v '^Test' <<<"$together" | sed 's/^/|/' | tr -d '\n')" | grep '^Test') # also through a helper
-  emulated=$(awk -F'[ (]' '/^func Test/ {print $2}' test/e2e/aix*_test.go | grep -vxF "$together")
-  lab all-lab-alone -skip "$(chosen <(printf '%s\n' "$together" "$emulated"))" || failed=yes
-  lab all-lab-aix -run "$(chosen <(echo "$emulated"))" &
-  lane=$!
-  lab all-lab -run "$(chosen <(echo "$together"))" || failed=yes
-  wait "$lane" && [ -z "$failed" ]
-}
-
 # changed_packages COMMIT: the packages whose files or test data differ from the commit.
 changed_packages() {
   { git diff --name-only "$1"; git ls-files --others --exclude-standard; } |
@@ -201,7 +184,7 @@ all-firmware)
   fi
   ;;
 all-simulation) make -s sim STEPS=3000000 ;;
-all-lab) all_labs ;;
+all-lab) lab all-lab ;;
 all-race) if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi ;;
 race) race "${2:-}" ;;
 fuzz)
