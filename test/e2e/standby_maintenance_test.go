@@ -72,7 +72,7 @@ func TestStandbyMaintenance(t *testing.T) {
 	}
 	step("the standby is promoted by hand", true, func() {
 		stray, began := w.postmaster("node1"), time.Now()
-		w.must("node1", "runuser", "-u", "postgres", "--", w.bin+"/pg_ctl", "-D", standbyData, "promote")
+		w.must("node1", "runuser", "-u", "postgres", "--", w.bin+"/pg_ctl", "-D", standbyData, "promote", "--no-wait") // the cluster may stop it first
 		w.await("the second primary is stopped", func() string {
 			if w.postmaster("node1") == stray {
 				return "it still runs"
