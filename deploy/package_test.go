@@ -23,7 +23,7 @@ func installedFiles(t *testing.T) map[string]string {
 	for _, list := range lists {
 		for _, m := range content.FindAllStringSubmatch(read(t, list), -1) {
 			src, dst, kind := m[1], m[2], m[4]
-			if kind == "symlink" || strings.HasPrefix(src, "${BIN}") {
+			if kind == "symlink" || strings.HasPrefix(src, "${") {
 				files[dst] = ""
 				continue
 			}

@@ -6,7 +6,7 @@ bin=$1 out=$2 version=$3 arch=$4
 shift 4
 cd "$(dirname "$0")/../.."
 mkdir -p "$out"
-work=$(mktemp -d)
+work=$(mktemp -d) # for all that is made on the way, because several builds may read BIN at once
 trap 'rm -rf "$work"' EXIT
 # A package holds what the checkout holds, but not the modes that somebody's umask gave it.
 for name in $LINKS; do
@@ -19,9 +19,9 @@ for name in $LINKS; do
     esac
 done >"$work/powerha"
 ./deploy/package/sbom.sh "$version" "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" \
-    "$bin/clmgr" "$bin/clstat" "$bin/cllab" >"$bin/sbom.cdx.json"
+    "$bin/clmgr" "$bin/clstat" "$bin/cllab" >"$work/sbom.cdx.json"
 for package in holdfast-client holdfast holdfast-lab holdfast-powerha-names; do
-    sed -e "s|\${BIN}|$bin|g; s|\${ARCH}|$arch|g; s|\${PACKAGE_VERSION}|$version|g" \
+    sed -e "s|\${BIN}|$bin|g; s|\${WORK}|$work|g; s|\${ARCH}|$arch|g; s|\${PACKAGE_VERSION}|$version|g" \
         -e "/\${LINKS}/{r $work/links
 d
 }" -e "/\${POWERHA_LINKS}/{r $work/powerha

@@ -49,11 +49,7 @@ for platform in $PLATFORMS; do
     [ "$system" != aix ] || formats=aix programs=aix
     make -s -C "$source" packages VERSION="$version" PACKAGE_VERSION="$version" FORMATS="$formats" PACKAGE_PLATFORMS="$arch" \
         DIST="$out" NFPM="$NFPM" GO="$GO" RELEASE_GO="$RELEASE_GO" >/dev/null || fail "the packages for $platform could not be built."
-    set --
-    for program in "$source/.cache/package/$programs"/*; do
-        case $program in *.json) ;; *) set -- "$@" "$program" ;; esac
-    done
-    "$source/deploy/package/sbom.sh" "$version" "$@" >"$out/holdfast-$version.$system.$arch.cdx.json"
+    "$source/deploy/package/sbom.sh" "$version" "$source/.cache/package/$programs"/* >"$out/holdfast-$version.$system.$arch.cdx.json"
     echo "Built $platform."
 done
 
