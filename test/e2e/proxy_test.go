@@ -23,7 +23,7 @@ const router = "10.77.1.249"
 // The checks of haproxy, as keys of a condition.
 const (
 	byProcess = "processes: [haproxy]"
-	byScript  = "script: /usr/bin/pgrep, args: [-x, haproxy], interval: 500ms, fall: 1"
+	byScript  = "script: /usr/bin/pgrep, args: [-x, haproxy], interval: 500ms, fall: 1, timeout: 5s" // a busy machine is no failure
 )
 
 // Each haproxy passes its connections to an application on the same node, so that the answer names the node.
