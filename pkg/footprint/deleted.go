@@ -19,7 +19,12 @@ type Deleted struct {
 type Deletions struct {
 	named   []string // sorted
 	deleted map[string]deletion
+
+	undecided bool
 }
+
+// Undecided reports whether a data file was deleted, and further looks must show whether it is still written.
+func (d *Deletions) Undecided() bool { return d.undecided }
 
 type deletion struct {
 	remains
@@ -62,12 +67,14 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 			data := database.MatchString(path) || binaryHead(head, s.withinDisk(path))
 			if now.deleted[path] = x; log || data && r.size > 0 && x.changes >= changesOfLiveFile {
 				found[path] = Difference{Subject: path, Weight: Likely, Fault: "is deleted, but the application still writes to it"}
+			} else if data && r.size > 0 {
+				now.undecided = true
 			}
 		}
 		now.named = append(now.named, slices.DeleteFunc(slices.Clone(a.Running.Written), func(path string) bool { return nameless[path] })...)
 	}
 	slices.Sort(now.named)
-	*seen = Deletions{slices.Clone(slices.Compact(now.named)), now.deleted}
+	*seen = Deletions{slices.Clone(slices.Compact(now.named)), now.deleted, now.undecided}
 	return sortedByKey(found)
 }
 

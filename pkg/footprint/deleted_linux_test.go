@@ -56,7 +56,9 @@ func TestDeletedDataFile(t *testing.T) {
 				look()
 			}
 			n.sh("rm ." + c.path)
-			look()
+			if look(); c.warns && !seen.Undecided() || c.text != page && !c.warns && seen.Undecided() {
+				t.Errorf("whether further looks are needed: %v", seen.Undecided()) // a rotated log must not delay a stop
+			}
 			for range c.writes {
 				if _, err := f.WriteString(c.text); err != nil {
 					t.Fatal(err)

@@ -59,7 +59,19 @@ func TestTroublesWithSharedDisk(t *testing.T) {
 	node1.must("clmgr", "resume", "resource_group", s.group)
 	s.settled("a start by hand during a maintenance", node1)
 
+	// Somebody cleans the disk and stops the server in the same breath, before any round has seen it.
 	before := postmaster()
+	const psql = "cd / && runuser -u postgres -- psql -qAt "
+	for _, stop := range []string{"restart resource_group " + s.group, "move resource_group " + s.group + " NODE=node2"} {
+		out, err := node1.try("sh", "-c", `needed=$(`+psql+`-c checkpoint -c 'select redo_wal_file from pg_control_checkpoint()') && `+
+			psql+`-c 'select pg_switch_wal()' && rm `+data+`/pg_wal/"$needed" && clmgr `+stop)
+		if err == nil || !strings.Contains(out, "which a recovery would need") || postmaster() != before {
+			t.Fatalf("clmgr %s just after a needed WAL file was removed: %v: %s", stop, err, out)
+		}
+		node1.shell(psql + "-c checkpoint")
+		s.settled("a removed WAL file and a checkpoint", node1)
+	}
+
 	node1.must("fsfreeze", "-f", s.mountPoint)
 	node1.await("clmgr check names the frozen file system", func() string {
 		out, status := node1.checkStatus()

@@ -48,7 +48,7 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 		return api.Reply{}, err
 	}
 	if !c.Force {
-		if err := cmp.Or(defs.keepsCopies(view, d), keepsData(view, defs.Concerns.All(view), d, defs.Wall()), defs.keepsOnline(ctx, view, d)); err != nil {
+		if err := cmp.Or(defs.keepsCopies(view, d), defs.keepsData(ctx, view, d), defs.keepsOnline(ctx, view, d)); err != nil {
 			return api.Reply{}, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/preflight"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // Calls between nodes.
@@ -34,6 +35,8 @@ type Needs struct {
 	// KeepVolumeIDs fills in the ids of the repository volumes that a new definition takes over from the old one, and
 	// refuses any other.
 	KeepVolumeIDs func(old, d *cluster.Definition) error
+	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
+	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
 }
 
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.

@@ -1,6 +1,7 @@
 package define
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -11,13 +12,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// keepsData refuses a change that stops an application while a warning says that its next start would not find its data.
-func keepsData(view *state.State, concerns concern.Board, d *cluster.Definition, now time.Time) error {
+// keepsData refuses a change that stops an application whose next start would not find its data.
+func (defs *Definitions) keepsData(ctx context.Context, view *state.State, d *cluster.Definition) error {
+	stopping, concerns := stoppedByChange(view, d.Clone(), defs.Wall()), defs.Concerns.All(view)
+	if len(stopping) > 0 && defs.needs.LossesOfStop != nil {
+		concerns = append(concerns, defs.needs.LossesOfStop(ctx, stopping)...)
+	}
 	for i := range concerns {
-		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && stopsApplication(view, d.Clone(), c.Group, c.Node, now) {
+		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && slices.Contains(stopping[c.Node], c.Group) {
 			return api.Errorf(api.CodeRefused, "nothing was changed, because this change stops an application of group %s, and a warning is open: %s. "+
 				"Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway", c.Group, c.Sentence())
 		}
@@ -25,20 +29,34 @@ func keepsData(view *state.State, concerns concern.Board, d *cluster.Definition,
 	return nil
 }
 
-// stopsApplication reports whether a change stops one of a running group's applications, in place or with the group.
-func stopsApplication(view *state.State, d *cluster.Definition, group, node string, now time.Time) bool {
+// stoppedByChange returns, for each node, the running groups of which a change stops an application, in place or with
+// the group.
+func stoppedByChange(view *state.State, d *cluster.Definition, now time.Time) map[string][]string {
 	d.Defaults()
 	after := withDefinition(view, d, now)
-	if after == nil || d.Group(group) == nil || !view.Instance(group, node).Held { // the log refuses that, or nothing runs
+	if after == nil { // the log refuses that
+		return nil
+	}
+	stopping, releasedBefore, releasedAfter := map[string][]string{}, scheduler.Releases(view, now), scheduler.Releases(after, now)
+	for _, group := range view.GroupNames() {
+		for node, i := range view.Group(group).Instances {
+			if !i.Held || d.Group(group) == nil {
+				continue
+			}
+			here := func(x scheduler.Decision) bool { return x.Group == group && x.Node == node }
+			if slices.ContainsFunc(releasedAfter, here) && !slices.ContainsFunc(releasedBefore, here) ||
+				stopsInPlace(planOf(view, after, d, group, node), group, node) {
+				stopping[node] = append(stopping[node], group)
+			}
+		}
+	}
+	return stopping
+}
+
+func stopsInPlace(plan rework.Plan, group, node string) bool {
+	if len(plan.Stop) == 0 {
 		return false
 	}
-	released := func(s *state.State) bool {
-		return slices.ContainsFunc(scheduler.Releases(s, now), func(x scheduler.Decision) bool { return x.Group == group && x.Node == node })
-	}
-	if released(after) && !released(view) {
-		return true
-	}
-	plan := planOf(view, after, d, group, node)
 	w, err := resources.Resolve(plan, group, node)
 	return err == nil && slices.ContainsFunc(plan.Stop, func(p *rework.Part) bool { return w.Resource[p].App != nil })
 }

@@ -1,8 +1,8 @@
 package define
 
 import (
+	"context"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
@@ -18,7 +18,8 @@ func TestChangeThatWouldLoseDataIsRefused(t *testing.T) {
 	d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}, Applications: []string{"pg"}}}
 	d.Defaults()
 	c.Found(d)
-	view := *c.Member("n1").View()
+	own := c.Member("n1")
+	view := *own.View()
 	view.Groups = map[string]*state.Group{"db": {Name: "db", Instances: map[string]*state.Instance{"n1": {State: state.Online, Held: true}}}}
 	remove := func(d *cluster.Definition) { d.ResourceGroups[0].Applications = nil }
 	for name, c := range map[string]struct {
@@ -33,8 +34,13 @@ func TestChangeThatWouldLoseDataIsRefused(t *testing.T) {
 		next := view.Definition.Clone()
 		c.edit(next)
 		open := concern.Board{{Node: "n1", Concern: concern.Concern{Code: c.open.Code, Group: "db"}}}
-		if err := keepsData(&view, open, next, time.Time{}); (err != nil) != c.refused {
-			t.Errorf("%s: got %v", name, err)
+		logged, lookedAt := view, Needs{LossesOfStop: func(context.Context, map[string][]string) concern.Board { return open }}
+		logged.Concerns = open
+		if err := (&Definitions{Member: own}).keepsData(t.Context(), &logged, next); (err != nil) != c.refused {
+			t.Errorf("%s, with an open warning: got %v", name, err)
+		}
+		if err := (&Definitions{Member: own, needs: lookedAt}).keepsData(t.Context(), &view, next); (err != nil) != c.refused {
+			t.Errorf("%s, with a warning that only a new look finds: got %v", name, err)
 		}
 	}
 }

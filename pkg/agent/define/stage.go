@@ -61,8 +61,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 			return api.Reply{}, err
 		}
 		if !r.Force {
-			if err := cmp.Or(defs.keepsCopies(view, fresh), keepsData(view, defs.Concerns.All(view), fresh, defs.Wall()),
-				defs.keepsOnline(ctx, view, fresh)); err != nil {
+			if err := cmp.Or(defs.keepsCopies(view, fresh), defs.keepsData(ctx, view, fresh), defs.keepsOnline(ctx, view, fresh)); err != nil {
 				return api.Reply{}, err
 			}
 		}

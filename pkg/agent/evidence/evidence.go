@@ -95,6 +95,8 @@ type Evidence struct {
 	environment environment
 	// cleared has the groups whose ports each goroutine has yet to forget.
 	clearedPorts, clearedReach sync.Map
+	// stopTurn is held during a look before a stop.
+	stopTurn chan struct{}
 
 	mu    sync.Mutex
 	facts map[key]*fact
@@ -109,13 +111,15 @@ type lane struct {
 
 // New begins to answer the other nodes. It looks at nothing before Start.
 func New(own *member.Member, needs Needs) *Evidence {
-	e := &Evidence{needs: needs, facts: map[key]*fact{}, holder: holder{turn: make(chan struct{}, 1), groups: map[string]*holding{}}}
+	e := &Evidence{needs: needs, facts: map[key]*fact{}, holder: holder{turn: make(chan struct{}, 1), groups: map[string]*holding{}},
+		stopTurn: make(chan struct{}, 1)}
 	e.Member = own.Isolate(supervisor{own})
 	member.Serve(e.Member, rpcFacts, e.serveFacts)
 	member.Serve(e.Member, rpcClear, e.serveClear)
 	member.Serve(e.Member, rpcDescribe, e.serveDescribe)
 	member.Serve(e.Member, rpcKnock, e.serveKnock)
 	member.Serve(e.Member, rpcRules, e.serveRules)
+	member.Serve(e.Member, rpcLosses, e.serveLosses)
 	return e
 }
 

@@ -61,6 +61,11 @@ func (f *finding) String() string { return f.subject + " " + f.fault }
 
 func (f *finding) alarms() bool { return f.kind != nil && !f.accepted }
 
+// same reports whether another finding is the same fault, perhaps in other words.
+func (f *finding) same(other finding) bool {
+	return f.alarms() && other.alarms() && f.kind.Code == other.kind.Code && f.subject == other.subject
+}
+
 // check returns the number by which a waiver accepts the finding.
 func (f *finding) check() string {
 	if slices.Contains([]string{cause.ServiceSilent.Code, cause.PortClosed.Code, cause.ServiceUnreachable.Code,
@@ -122,7 +127,7 @@ func (e *Evidence) set(k key, f fact) {
 		}
 		if old == nil { // an earlier daemon may have waited already
 			x.lasted = slices.ContainsFunc(raised, func(c concern.Concern) bool { return c.Code == x.kind.Code && c.Group == k.group })
-		} else if at := slices.IndexFunc(old.findings, func(y finding) bool { return y.alarms() && y.kind.Code == x.kind.Code && y.subject == x.subject }); at >= 0 {
+		} else if at := slices.IndexFunc(old.findings, x.same); at >= 0 {
 			x.since, x.lasted = old.findings[at].since, old.findings[at].lasted
 		}
 		x.lasted = x.lasted || f.seen.Sub(x.since) >= x.patience

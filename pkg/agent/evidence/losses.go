@@ -15,8 +15,8 @@ type run struct {
 	deletions footprint.Deletions
 }
 
-func runOf(apps []footprint.Application, h *holding) run {
-	r := run{deletions: h.deletions}
+func runOf(apps []footprint.Application, deletions footprint.Deletions) run {
+	r := run{deletions: deletions}
 	for i := range apps {
 		if pid := apps[i].Running.Oldest; pid != 0 {
 			r.oldest = append(r.oldest, pid)
@@ -51,7 +51,7 @@ func (e *Evidence) knownLosses(group string) ([]finding, run) {
 
 // losses finds how a stop or the next start would lose data. Each must be seen twice, because a look may fall between the
 // closing of one log and the opening of the next.
-func losses(look *footprint.Storage, h *holding) (found []finding) {
+func losses(look *footprint.Storage, deletions *footprint.Deletions) (found []finding) {
 	add := func(kind *cause.Kind, list []footprint.Difference) {
 		for _, diff := range list {
 			found = append(found, finding{kind: kind, subject: diff.Subject, fault: diff.Fault, patience: certainAfter})
@@ -59,7 +59,7 @@ func losses(look *footprint.Storage, h *holding) (found []finding) {
 	}
 	stale, copies := look.OtherData()
 	add(cause.WALMissing, look.MissingWAL())
-	add(cause.StartLosesData, look.Deleted(&h.deletions))
+	add(cause.StartLosesData, look.Deleted(deletions))
 	add(cause.LogNotWritten, stale)
 	add(cause.StartsAsCopy, copies)
 	return found

@@ -86,11 +86,7 @@ func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *clus
 	mounts mountTable, broken []finding) {
 	d := view.Definition
 	uses.Applications, uses.MountPoints = slices.Clone(uses.Applications), e.mountPoints(d, g)
-	for i := range uses.Applications {
-		if a := &uses.Applications[i]; a.Processes != nil && !a.Everywhere {
-			a.Running = e.needs.Processes.Inspect(a.Processes())
-		}
-	}
+	e.readProcesses(uses.Applications)
 	site, touched := e.site(ctx, d), []string{g.Name}
 	var unrelated []string
 	for i := range d.ResourceGroups {
@@ -143,8 +139,8 @@ func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *clus
 	if old := e.lastingRun(g.Name); old != nil {
 		h.deletions = old.run.deletions
 	}
-	f.findings = append(f.findings, losses(look, h)...)
-	f.run = runOf(uses.Applications, h)
+	f.findings = append(f.findings, losses(look, &h.deletions)...)
+	f.run = runOf(uses.Applications, h.deletions)
 	changed, starts := look.ChangedRights(ctx, e.acceptance.starts(g.Name))
 	named, lacking := look.Settings()
 	for _, diff := range slices.Concat(changed, lacking, look.HugePages()) {
@@ -159,6 +155,15 @@ func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *clus
 	h.stored = now
 	e.holder.mu.Unlock()
 	e.set(key{api.FactStorage, g.Name}, f)
+}
+
+// readProcesses notes what the processes of the applications that move with their group use now.
+func (e *Evidence) readProcesses(apps []footprint.Application) {
+	for i := range apps {
+		if a := &apps[i]; a.Processes != nil && !a.Everywhere {
+			a.Running = e.needs.Processes.Inspect(a.Processes())
+		}
+	}
 }
 
 // tied reports whether a dependency may keep a group with the disks of another.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -40,25 +39,6 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 		}
 	}
 	return ""
-}
-
-// losesData returns the open warning that a group which the request stops would not find its data at the next start, or
-// "". Force overrides this, as at a shutdown.
-func losesData(concerns concern.Board, r api.Request) string {
-	for i := range concerns {
-		if c := &concerns[i]; !r.Force && c.Code == cause.StartLosesData.Code && stops(r, c.Group, c.Node) {
-			return "group " + c.Group + " runs on, because a warning is open: " + c.Sentence() + repairOrForce
-		}
-	}
-	return ""
-}
-
-// stops reports whether a request ends the applications of a group on a node. For a move, see doubtfulMove.
-func stops(r api.Request, group, node string) bool {
-	if r.Op == api.OpStop {
-		return r.Manage != api.ManageUnmanage && (len(r.Nodes) == 0 || slices.Contains(r.Nodes, node)) // none means all
-	}
-	return (r.Op == api.OpRestart || r.Op == api.OpOffline) && slices.Contains(r.Groups, group) && (r.Node == "" || r.Node == node)
 }
 
 const repairOrForce = ". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"

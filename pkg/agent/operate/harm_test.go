@@ -99,31 +99,3 @@ func TestOpenWarningRefusesPlannedMove(t *testing.T) {
 		})
 	}
 }
-
-// A restart of a PostgreSQL that lacked WAL left it down for good, although a checkpoint would have mended it.
-func TestStopThatWouldLoseDataIsRefused(t *testing.T) {
-	board := func(k *cause.Kind) concern.Board {
-		return concern.Board{{Node: "n1", Concern: concern.Concern{Code: k.Code, Group: "db", What: "a file is missing"}}}
-	}
-	for name, c := range map[string]struct {
-		open    *cause.Kind
-		request api.Request
-		refused bool
-	}{
-		"the group":       {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web", "db"}}, true},
-		"forced":          {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"db"}, Force: true}, false},
-		"another group":   {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web"}}, false},
-		"another warning": {cause.StandbyDiffers, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false},
-		"offline":         {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}}, true},
-		"elsewhere":       {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}, Node: "n2"}, false},
-		"its node":        {cause.LogNotWritten, api.Request{Op: api.OpStop, Nodes: []string{"n1", "n2"}}, true},
-		"all nodes":       {cause.WALMissing, api.Request{Op: api.OpStop, Manage: api.ManageMove}, true},
-		"another node":    {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n2"}}, false},
-		"left running":    {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageUnmanage}, false},
-		"suspended":       {cause.WALMissing, api.Request{Op: api.OpSuspend, Groups: []string{"db"}}, false},
-	} {
-		if why := losesData(board(c.open), c.request); strings.Contains(why, "a file is missing") != c.refused {
-			t.Errorf("%s: got %q", name, why)
-		}
-	}
-}

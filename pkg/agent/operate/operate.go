@@ -64,6 +64,7 @@ type Needs struct {
 	Admission   Admission
 	Adoption    Adoption
 	Mounts      Mounts
+	Losses      Losses // may be nil
 }
 
 // Adoption takes over the groups that already run, before a start of cluster services goes to the leader.

@@ -40,7 +40,7 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	if r.Op != api.OpOffline {
 		out.Refused = cmp.Or(needlessStop(view, concerns, r, o.Wall()), doubtfulMove(view, concerns, r, o.Wall()))
 	}
-	if out.Refused = cmp.Or(out.Refused, losesData(concerns, r)); out.Refused != "" {
+	if out.Refused = cmp.Or(out.Refused, losesData(concerns, unforcedStops(view, r, o.Wall()))); out.Refused != "" {
 		return out, nil
 	}
 	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)

@@ -23,7 +23,9 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // a retry already has its answer
 		why := cmp.Or(needlessStop(view, o.Concerns.All(view), r, o.Wall()), o.harmfulResume(ctx, r))
 		if why == "" && !unattended {
-			why = cmp.Or(doubtfulMove(view, o.Concerns.All(view), r, o.Wall()), losesData(o.Concerns.All(view), r))
+			stopping := unforcedStops(view, r, o.Wall())
+			concerns := o.withNewLosses(ctx, view, stopping)
+			why = cmp.Or(doubtfulMove(view, concerns, r, o.Wall()), losesData(concerns, stopping))
 		}
 		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
 			why = o.needs.Guard.GuardStop(r.Nodes)

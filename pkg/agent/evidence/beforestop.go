@@ -1,0 +1,142 @@
+package evidence
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// The last round may be half a minute old, and people clean a disk and restart in one line. So a planned stop gets a
+// look of its own.
+
+const (
+	rpcLosses = "evidence-losses"
+
+	// A deleted file shows in the third look at the earliest, and the fourth confirms it.
+	looksBeforeStop = 4
+	// A group whose disk hangs must still be able to move.
+	stopWaitsAtMost = 6 * time.Second
+)
+
+// LossesOfStop has the nodes look now whether a stop of their groups would lose data, and returns their warnings. groups
+// is indexed by node. A node that does not answer in time, or whose daemon is older, adds nothing.
+func (e *Evidence) LossesOfStop(ctx context.Context, groups map[string][]string) (found concern.Board) {
+	view := e.View()
+	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost)
+	defer cancel()
+	nodes := slices.DeleteFunc(e.alive(view), func(node string) bool {
+		return !slices.ContainsFunc(groups[node], func(group string) bool { return hasData(view.Definition, group) })
+	})
+	answers, silent := member.AskAll[concern.Board](ctx, e.Member, nodes, rpcLosses, groups)
+	for _, node := range nodes {
+		if found = append(found, answers[node]...); silent[node] != "" {
+			e.Log().Warn("no new look at the data before a stop", "node", node, "cause", silent[node])
+		}
+	}
+	return found
+}
+
+// hasData reports whether a group has applications, and disks of its own on which they may keep data.
+func hasData(d *cluster.Definition, group string) bool {
+	if d == nil {
+		return false
+	}
+	g := d.Group(group)
+	return g != nil && len(g.Applications) > 0 && len(g.FileSystems)+len(g.VolumeGroups) > 0
+}
+
+func (e *Evidence) serveLosses(ctx context.Context, _ string, groups map[string][]string) (concern.Board, error) {
+	if e.needs.Machine == nil || e.needs.Processes == nil {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost)
+	defer cancel()
+	select {
+	case e.stopTurn <- struct{}{}: // so that looks do not pile up behind a disk that hangs
+	case <-ctx.Done():
+		return nil, fmt.Errorf("its last look at its disks has not ended: %w", ctx.Err())
+	}
+	done := make(chan struct{})
+	go func() {
+		defer func() { close(done); <-e.stopTurn }()
+		var all sync.WaitGroup
+		for _, group := range groups[e.Name()] {
+			all.Go(func() {
+				defer e.Recover()
+				e.lookForLosses(ctx, group)
+			})
+		}
+		all.Wait()
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+		return nil, fmt.Errorf("its look at its disks does not end: %w", ctx.Err())
+	}
+	return slices.DeleteFunc(concern.Board(e.Concerns.All(e.View())), func(c concern.Raised) bool {
+		return c.Node != e.Name() || c.Code != cause.StartLosesData.Code
+	}), nil
+}
+
+// lookForLosses also looks at a group that is suspended or whose monitor fails. If nothing is suspect, one look is enough.
+func (e *Evidence) lookForLosses(ctx context.Context, group string) {
+	view := e.View()
+	d, generation := view.Definition, view.Instance(group, e.Name()).Generation
+	stillOnline := func() bool {
+		i := e.View().Instance(group, e.Name())
+		return i.Held && i.State == state.Online && i.Generation == generation && ctx.Err() == nil
+	}
+	if !hasData(d, group) || !stillOnline() {
+		return
+	}
+	uses, _, _ := e.consistsOf(ctx, d, d.Group(group)) // the round reports what cannot be learned
+	uses.MountPoints = e.mountPoints(d, d.Group(group))
+	var deletions footprint.Deletions
+	if old := e.lastingRun(group); old != nil {
+		deletions = old.run.deletions
+	}
+	site := e.site(ctx, d)
+	var before []finding
+	for looks := 1; ; looks++ {
+		e.readProcesses(uses.Applications)
+		found := losses(e.needs.Machine.Storage(site, *uses, nil, stillOnline), &deletions)
+		twice := slices.DeleteFunc(slices.Clone(found), func(x finding) bool { return !slices.ContainsFunc(before, x.same) })
+		if len(twice) > 0 && stillOnline() {
+			e.addLosses(group, twice, runOf(uses.Applications, deletions))
+			return
+		}
+		if len(found) == 0 && !deletions.Undecided() || looks == looksBeforeStop || sleep.For(ctx, certainAfter) != nil {
+			return
+		}
+		before = found
+	}
+}
+
+// addLosses raises the warning at once, because the refusal sends the operator to clmgr check.
+func (e *Evidence) addLosses(group string, found []finding, r run) {
+	k, f := key{api.FactStorage, group}, fact{holder: e.Name(), text: "was checked for data that a stop would lose"}
+	e.mu.Lock()
+	if old := e.facts[k]; old != nil {
+		f = *old
+	}
+	e.mu.Unlock()
+	f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool { return slices.ContainsFunc(found, x.same) })
+	for _, x := range found {
+		x.patience = 0
+		f.findings = append(f.findings, x)
+	}
+	f.run = r
+	e.set(k, f)
+	e.raise()
+}

@@ -1,0 +1,61 @@
+package evidence
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+var shopOnN1 = map[string][]string{"n1": {"shop"}}
+
+func TestLookBeforeStopFindsWhatNoRoundHasSeen(t *testing.T) {
+	for name, suspended := range map[string]bool{"at rest": false, "suspended": true} {
+		t.Run(name, func(t *testing.T) {
+			inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+				view := *n1.View()
+				view.Groups = map[string]*state.Group{"shop": {Name: "shop", Suspended: suspended, Instances: view.Groups["shop"].Instances}}
+				r.cluster.Show(&view)
+				r.after(within)
+				began := time.Now()
+				if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) > 0 || time.Since(began) >= certainAfter {
+					r.t.Fatalf("a healthy group, after %v: %+v", time.Since(began), found)
+				}
+				r.change(func() { n1.running.Written = nil })
+				if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) != 1 || found[0].Node != "n1" || found[0].Group != "shop" {
+					r.t.Fatalf("found %+v", found)
+				}
+				for range 60 { // the refusal sends the operator to clmgr check
+					r.after(time.Second, "n1 start_loses_data")
+				}
+			})
+		})
+	}
+}
+
+func TestLookBeforeStopSparesALogThatIsBeingReplaced(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+		var open []string
+		r.change(func() { open, n1.running.Written = n1.running.Written, nil })
+		time.AfterFunc(certainAfter/2, func() { r.change(func() { n1.running.Written = open }) })
+		if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) > 0 {
+			r.t.Errorf("found %+v", found)
+		}
+		r.quietFor(time.Minute)
+	})
+}
+
+// The leader may be the node whose disk hangs.
+func TestDiskThatHangsDelaysAStopOnlyBriefly(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+		hang := make(chan struct{})
+		defer close(hang)
+		r.change(func() { n1.hang = hang })
+		for _, leader := range []*machine{n1, n2, n1} {
+			began := time.Now()
+			if found := leader.LossesOfStop(r.t.Context(), shopOnN1); len(found) > 0 || time.Since(began) > stopWaitsAtMost {
+				r.t.Errorf("asked by %s, after %v: %+v", leader.name, time.Since(began), found)
+			}
+		}
+	})
+}

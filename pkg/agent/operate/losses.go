@@ -1,0 +1,81 @@
+package operate
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/scenario"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/decision"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// Losses has the nodes look whether a stop of their groups would lose data. groups is indexed by node.
+type Losses interface {
+	LossesOfStop(ctx context.Context, groups map[string][]string) concern.Board
+}
+
+// withNewLosses returns the open concerns, after a new look at the groups that would stop.
+func (o *Operations) withNewLosses(ctx context.Context, view *state.State, stopping map[string][]string) concern.Board {
+	open := o.Concerns.All(view)
+	if len(stopping) == 0 || o.needs.Losses == nil {
+		return open
+	}
+	return append(open, o.needs.Losses.LossesOfStop(ctx, stopping)...)
+}
+
+// losesData returns the open warning that a group which stops would not find its data at the next start, or "".
+func losesData(concerns concern.Board, stopping map[string][]string) string {
+	for i := range concerns {
+		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && slices.Contains(stopping[c.Node], c.Group) {
+			return "group " + c.Group + " runs on, because a warning is open: " + c.Sentence() + repairOrForce
+		}
+	}
+	return ""
+}
+
+// unforcedStops returns, for each node, the groups whose applications a request would end there. The planner adds those
+// that the request does not name, such as one that must yield its node. A forced request, as at a shutdown, has none.
+func unforcedStops(view *state.State, r api.Request, now time.Time) map[string][]string {
+	ends := slices.Contains([]api.Op{api.OpRestart, api.OpOffline, api.OpMove, api.OpOnline}, r.Op) || r.Op == api.OpStop && r.Manage != api.ManageUnmanage
+	if r.Force || !ends || unknownNames(view, r) != nil {
+		return nil
+	}
+	planned, stopping := foreseen(view, r, now), map[string][]string{}
+	for _, group := range view.GroupNames() {
+		for node, i := range view.Group(group).Instances {
+			released := i.State == state.Online && slices.ContainsFunc(planned, func(d scenario.Decision) bool {
+				return d.Op == string(decision.Release) && d.Group == group && d.Node == node
+			})
+			if i.Held && (released || names(r, group, node)) {
+				stopping[node] = append(stopping[node], group)
+			}
+		}
+	}
+	return stopping
+}
+
+// foreseen returns what the planner would do. If that is not known, the request itself reports why.
+func foreseen(view *state.State, r api.Request, now time.Time) []scenario.Decision {
+	r.Groups = inOrder(view, r)
+	commands, err := translate(r)
+	if err != nil {
+		return nil
+	}
+	p, err := scenario.Foresee(view, now, commands, r.Groups...)
+	if err != nil {
+		return nil
+	}
+	return p.Decisions
+}
+
+// names reports whether a request itself asks for the stop of a group on a node.
+func names(r api.Request, group, node string) bool {
+	if r.Op == api.OpStop {
+		return len(r.Nodes) == 0 || slices.Contains(r.Nodes, node) // none means all
+	}
+	return (r.Op == api.OpRestart || r.Op == api.OpOffline) && slices.Contains(r.Groups, group) && (r.Node == "" || r.Node == node)
+}

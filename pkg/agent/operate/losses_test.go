@@ -1,0 +1,88 @@
+package operate
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// runningOnN1 has the groups db and web on n1. db may run only there, and must yield to shop, which is on n2.
+func runningOnN1() *state.State {
+	d := membertest.Definition("n1", "n2")
+	d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1"}}, {Name: "shop", Nodes: []string{"n2", "n1"}},
+		{Name: "web", Nodes: []string{"n1", "n2"}}}
+	d.Dependencies = []cluster.Dependency{{DifferentNodes: &cluster.DifferentNodes{High: []string{"shop"}, Low: []string{"db"}}}}
+	d.Defaults()
+	view := &state.State{Definition: d, Nodes: map[string]*state.Node{}, Groups: map[string]*state.Group{}}
+	for _, name := range d.NodeNames() {
+		view.Nodes[name] = &state.Node{Name: name, Incarnation: 1, Services: state.ServicesOn, UpSince: 1, Armed: &lease.Armed{Class: lease.Independent, Mode: "a"}}
+	}
+	for _, g := range d.ResourceGroups {
+		view.Groups[g.Name] = &state.Group{Name: g.Name, Phase: state.PhaseActive,
+			Instances: map[string]*state.Instance{g.Nodes[0]: {State: state.Online, Held: true, Incarnation: 1}}}
+	}
+	return view
+}
+
+func warningOnN1(k *cause.Kind) concern.Board {
+	return concern.Board{{Node: "n1", Concern: concern.Concern{Code: k.Code, Group: "db", What: "a file is missing"}}}
+}
+
+// A restart of a PostgreSQL that lacked WAL left it down for good, although a checkpoint would have mended it.
+func TestStopThatWouldLoseDataIsRefused(t *testing.T) {
+	for name, c := range map[string]struct {
+		open    *cause.Kind
+		request api.Request
+		refused bool
+	}{
+		"the group":           {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web", "db"}}, true},
+		"forced":              {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"db"}, Force: true}, false},
+		"another group":       {cause.WALMissing, api.Request{Op: api.OpRestart, Groups: []string{"web"}}, false},
+		"another warning":     {cause.StandbyDiffers, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false},
+		"offline":             {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}}, true},
+		"elsewhere":           {cause.WALMissing, api.Request{Op: api.OpOffline, Groups: []string{"db"}, Node: "n2"}, false},
+		"its node":            {cause.LogNotWritten, api.Request{Op: api.OpStop, Nodes: []string{"n1", "n2"}}, true},
+		"all nodes":           {cause.WALMissing, api.Request{Op: api.OpStop, Manage: api.ManageMove}, true},
+		"another node":        {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n2"}}, false},
+		"left running":        {cause.WALMissing, api.Request{Op: api.OpStop, Nodes: []string{"n1"}, Manage: api.ManageUnmanage}, false},
+		"suspended":           {cause.WALMissing, api.Request{Op: api.OpSuspend, Groups: []string{"db"}}, false},
+		"it must yield":       {cause.WALMissing, api.Request{Op: api.OpMove, Groups: []string{"shop"}, Node: "n1"}, true},
+		"another group moves": {cause.WALMissing, api.Request{Op: api.OpMove, Groups: []string{"web"}, Node: "n2"}, false},
+		"it is online":        {cause.WALMissing, api.Request{Op: api.OpOnline, Groups: []string{"db"}}, false},
+	} {
+		why := losesData(warningOnN1(c.open), unforcedStops(runningOnN1(), c.request, time.Now()))
+		if strings.Contains(why, "a file is missing") != c.refused {
+			t.Errorf("%s: got %q", name, why)
+		}
+	}
+}
+
+type lossOfDB struct{}
+
+func (lossOfDB) LossesOfStop(_ context.Context, groups map[string][]string) concern.Board {
+	if slices.Contains(groups["n1"], "db") {
+		return warningOnN1(cause.WALMissing)
+	}
+	return nil
+}
+
+// A file was removed and the group restarted in one line, before any warning was open.
+func TestStopGetsANewLook(t *testing.T) {
+	c := membertest.New(t, "n1", "n2")
+	c.Show(runningOnN1())
+	o := New(c.Member("n1"), Needs{Board: fakeBoard{}, Losses: lossOfDB{}})
+	reply, err := o.request(t.Context(), api.Caller{}, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false)
+	if err != nil || !strings.Contains(reply.Refused, "a file is missing") {
+		t.Errorf("%+v %v", reply, err)
+	}
+}
