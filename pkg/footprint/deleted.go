@@ -2,6 +2,7 @@ package footprint
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -47,9 +48,9 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 			path := file.Path
 			old, known := seen.deleted[path]
 			_, hadName := slices.BinarySearch(seen.named, path)
-			log := isRedisLog(a, path)
+			log, table := isRedisLog(a, path), s.isTable(a, path)
 			_, done := now.deleted[path]
-			if nameless[path] = true; done || !known && !hadName && !log || len(now.deleted) >= maxOpenFiles ||
+			if nameless[path] = true; done || !known && !hadName && !log && !table || len(now.deleted) >= maxOpenFiles ||
 				s.at(filepath.Dir(path)).place != onStorage || !log && noData.MatchString(s.withinDisk(path)) {
 				continue
 			}
@@ -65,7 +66,7 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 			}
 			// A rotated log is text, and an emptied one begins with zeros.
 			data := database.MatchString(path) || binaryHead(head, s.withinDisk(path))
-			if now.deleted[path] = x; log || data && r.size > 0 && x.changes >= changesOfLiveFile {
+			if now.deleted[path] = x; log || r.size > 0 && (table || data && x.changes >= changesOfLiveFile) {
 				found[path] = Difference{Subject: path, Weight: Likely, Fault: "is deleted, but the application still writes to it"}
 			} else if data && r.size > 0 {
 				now.undecided = true
@@ -76,6 +77,15 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 	slices.Sort(now.named)
 	*seen = Deletions{slices.Clone(slices.Compact(now.named)), now.deleted, now.undecided}
 	return sortedByKey(found)
+}
+
+var tableName = regexp.MustCompile(`/(global|(base|PG_[0-9.]+_[0-9]+)/[0-9]+)/[0-9]+(\.[0-9]+)?$`)
+
+// isTable reports whether a file is one of PostgreSQL's tables or indexes, in a database that still exists. The server
+// may keep a change in memory until the next checkpoint, so such a file need not change to be in use. But the server
+// empties one before it removes it.
+func (s *Storage) isTable(a *Application, path string) bool {
+	return runs(a, postgres) && tableName.MatchString(path) && s.at(filepath.Dir(path)).exists
 }
 
 // withinDisk leaves out the mount point, whose name says nothing about a file.

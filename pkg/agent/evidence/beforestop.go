@@ -24,7 +24,8 @@ const (
 	rpcLosses = "evidence-losses"
 
 	// A deleted file shows in the third look at the earliest, and the fourth confirms it.
-	looksBeforeStop = 4
+	looksBeforeStop    = 4
+	allProcessesWithin = time.Second
 	// A group whose disk hangs must still be able to move.
 	stopWaitsAtMost = 6 * time.Second
 )
@@ -110,6 +111,7 @@ func (e *Evidence) lookForLosses(ctx context.Context, group string) {
 	var before []finding
 	for looks := 1; ; looks++ {
 		e.readProcesses(uses.Applications)
+		e.addDeleted(uses.Applications)
 		found := losses(e.needs.Machine.Storage(site, *uses, nil, stillOnline), &deletions)
 		twice := slices.DeleteFunc(slices.Clone(found), func(x finding) bool { return !slices.ContainsFunc(before, x.same) })
 		if len(twice) > 0 && stillOnline() {
@@ -120,6 +122,25 @@ func (e *Evidence) lookForLosses(ctx context.Context, group string) {
 			return
 		}
 		before = found
+	}
+}
+
+// addDeleted asks every process, as far as the time allows. A round asks only a few, but one session may be the last
+// that has a deleted file open.
+func (e *Evidence) addDeleted(apps []footprint.Application) {
+	began := time.Now()
+	for i := range apps {
+		a := &apps[i]
+		if a.Processes == nil || a.Everywhere {
+			continue
+		}
+		a.Running.Deleted = slices.Clone(a.Running.Deleted)
+		for _, pid := range a.Processes() {
+			if time.Since(began) > allProcessesWithin {
+				return
+			}
+			a.Running.Deleted = append(a.Running.Deleted, e.needs.Processes.Inspect([]int{pid}).Deleted...)
+		}
 	}
 }
 
