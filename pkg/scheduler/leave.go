@@ -374,7 +374,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	voluntary := cause != "" && cause != state.CauseMove
 	if voluntary { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
-			if cause != "" && (m.tooDear(&m.groups[i]) || contested(m, &m.groups[i], c.node)) {
+			if cause != "" && (m.tooDear(&m.groups[i]) || contested(m, &m.groups[i], c.node) || onlyPreferred(cause) && losesData(m, &m.groups[i])) {
 				cause = ""
 			}
 		}

@@ -40,16 +40,24 @@ func losesData(concerns concern.Board, stopping map[string][]string) string {
 // unforcedStops returns, for each node, the groups whose applications a request would end there. The planner adds those
 // that the request does not name, such as one that must yield its node. A forced request, as at a shutdown, has none.
 func unforcedStops(view *state.State, r api.Request, now time.Time) map[string][]string {
-	ends := slices.Contains([]api.Op{api.OpRestart, api.OpOffline, api.OpMove, api.OpOnline}, r.Op) || r.Op == api.OpStop && r.Manage != api.ManageUnmanage
-	if r.Force || !ends || unknownNames(view, r) != nil {
+	places := len(r.Groups) > 0 || r.Op == api.OpStart || r.Op == api.OpStop || r.Op == api.OpClear
+	if r.Force || !places || unknownNames(view, r) != nil {
 		return nil
 	}
-	planned, stopping := foreseen(view, r, now), map[string][]string{}
+	r.Groups = inOrder(view, r)
+	commands, err := translate(r)
+	if err != nil {
+		return nil // the request itself reports it
+	}
+	var anyway []scenario.Decision
+	planned, stopping := releases(view, now, commands, r.Groups), map[string][]string{}
+	if len(planned) > 0 {
+		anyway = releases(view, now, nil, nil)
+	}
 	for _, group := range view.GroupNames() {
 		for node, i := range view.Group(group).Instances {
-			released := i.State == state.Online && slices.ContainsFunc(planned, func(d scenario.Decision) bool {
-				return d.Op == string(decision.Release) && d.Group == group && d.Node == node
-			})
+			here := func(d scenario.Decision) bool { return d.Group == group && d.Node == node }
+			released := i.State == state.Online && slices.ContainsFunc(planned, here) && !slices.ContainsFunc(anyway, here)
 			if i.Held && (released || names(r, group, node)) {
 				stopping[node] = append(stopping[node], group)
 			}
@@ -58,24 +66,19 @@ func unforcedStops(view *state.State, r api.Request, now time.Time) map[string][
 	return stopping
 }
 
-// foreseen returns what the planner would do. If that is not known, the request itself reports why.
-func foreseen(view *state.State, r api.Request, now time.Time) []scenario.Decision {
-	r.Groups = inOrder(view, r)
-	commands, err := translate(r)
+// releases returns the stops that the planner would decide on after the commands, as far as they can be foreseen.
+func releases(view *state.State, now time.Time, commands []*state.Command, among []string) []scenario.Decision {
+	p, err := scenario.Foresee(view, now, commands, among...)
 	if err != nil {
 		return nil
 	}
-	p, err := scenario.Foresee(view, now, commands, r.Groups...)
-	if err != nil {
-		return nil
-	}
-	return p.Decisions
+	return slices.DeleteFunc(p.Decisions, func(d scenario.Decision) bool { return d.Op != string(decision.Release) })
 }
 
 // names reports whether a request itself asks for the stop of a group on a node.
 func names(r api.Request, group, node string) bool {
 	if r.Op == api.OpStop {
-		return len(r.Nodes) == 0 || slices.Contains(r.Nodes, node) // none means all
+		return r.Manage != api.ManageUnmanage && (len(r.Nodes) == 0 || slices.Contains(r.Nodes, node)) // none means all
 	}
 	return (r.Op == api.OpRestart || r.Op == api.OpOffline) && slices.Contains(r.Groups, group) && (r.Node == "" || r.Node == node)
 }

@@ -67,6 +67,29 @@ func TestStopThatWouldLoseDataIsRefused(t *testing.T) {
 	}
 }
 
+// The return of a node and the end of a placement name no stop, but each led to a fallback that lost writes.
+func TestFallbackThatARequestCausesCountsAsItsStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		before  func(*state.State)
+		request api.Request
+		stops   bool
+	}{
+		"the home node starts": {func(s *state.State) { s.Nodes["n2"].Services, s.Nodes["n2"].UpSince = state.ServicesOff, 0 },
+			api.Request{Op: api.OpStart, Nodes: []string{"n2"}}, true},
+		"the placement ends": {func(s *state.State) { s.Groups["web"].Override = &state.Override{Node: "n1"} },
+			api.Request{Op: api.OpUnsetPriority, Groups: []string{"web"}}, true},
+		"it falls back anyway": {func(*state.State) {}, api.Request{Op: api.OpSuspend, Groups: []string{"db"}}, false},
+	} {
+		view := runningOnN1()
+		view.Definition.Group("web").Nodes = []string{"n2", "n1"}
+		view.Groups["shop"].Instances, view.Groups["shop"].Offline = map[string]*state.Instance{}, true
+		c.before(view)
+		if got := unforcedStops(view, c.request, time.Now()); slices.Contains(got["n1"], "web") != c.stops {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
 type lossOfDB struct{}
 
 func (lossOfDB) LossesOfStop(_ context.Context, groups map[string][]string) concern.Board {

@@ -18,6 +18,9 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 		return other(ctx, who, r)
 	}
 	if r.Op == api.OpStart {
+		if view := o.View(); !unattended { // a warning holds back the fallback, so the start itself need not be refused
+			o.withNewLosses(ctx, view, unforcedStops(view, r, o.Wall()))
+		}
 		return o.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return o.commit(ctx, who, r) })
 	}
 	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // a retry already has its answer
