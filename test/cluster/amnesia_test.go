@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/consensus"
 )
 
 // A10: an older copy of a node's store is restored in the same place while the node is down, so that only the other
@@ -130,9 +131,13 @@ func TestA10RestoredStoreAfterPowerCut(t *testing.T) {
 				r.await(20*time.Second, "what it held runs elsewhere", r.settledBut("n3"))
 				v.crash()
 				saved := readStore(t, store)
+				copied, err := consensus.LoadIdentity(store)
+				must(t, err)
 				v.boot() // a start that only n1 and n2 know, and a command that only they have
-				r.await(30*time.Second, "n1 is back", func() bool { s := r.status(); return s.Node("n1").State == api.NodeNormal })
-				time.Sleep(2 * time.Second)
+				r.await(30*time.Second, "the log has this start of n1", func() bool {
+					id, err := consensus.LoadIdentity(store)
+					return err == nil && id.Last.Number > copied.Last.Number
+				})
 				r.do(api.Request{Op: api.OpSuspend, Groups: []string{"g1"}})
 				v.crash()
 				knows.crash()

@@ -33,9 +33,9 @@ import (
 // first that knows as little as itself. Nobody waits for another's log to be up to date: what counts is what lies in
 // it, so after a power cut of all nodes each can answer as soon as its log is open.
 //
-// What this does not find: a copy that was made and put back within one and the same start; a copy whose newer values
-// lie with no member that can be reached. The record's place (consensus.Identity) finds most of those, and a copy of a
-// whole machine remains an assumption.
+// What this does not find: a copy that was made and put back within one and the same start, which for this purpose
+// lasts until the next start's value is in the log; a copy whose newer values lie with no member that can be reached.
+// The record's place (consensus.Identity) finds most of those, and a copy of a whole machine remains an assumption.
 
 // isLost reports whether the store is known to be a copy.
 func (y *memory) isLost() bool {
