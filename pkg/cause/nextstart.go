@@ -8,6 +8,9 @@ var (
 		What:    "{object} would lose data if it stopped on {node}, because {subject} is deleted",
 		Advice: "Do not stop it. Let the application write the file anew (in Redis: BGREWRITEAOF), or export its data. " +
 			"If the file may be lost, accept this", Command: "{waiver}"})
+	TableDeleted = StartLosesData.variant(Kind{What: "{object} would lose a table's rows if it stopped on {node}, because {subject} is deleted",
+		Advice: "Do not stop it, and end no session. Copy the file back from /proc/PID/fd of a process that has it open, with its owner and mode. " +
+			"Run VACUUM FULL on the table, and then end the sessions that have the old file open. If the table may be lost, accept this", Command: "{waiver}"})
 	LogNotWritten = StartLosesData.variant(Kind{What: "{object} would start with old data or none, because it does not write {subject} on {node}",
 		Advice: "Do not stop it. Turn the log on while it runs (CONFIG SET appendonly yes), or correct the configuration on all nodes. " +
 			"If the data may be lost, accept this", Command: "{waiver}"})

@@ -81,11 +81,14 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 
 var tableName = regexp.MustCompile(`/(global|(base|PG_[0-9.]+_[0-9]+)/[0-9]+)/[0-9]+(\.[0-9]+)?$`)
 
+// IsTableFile reports whether a path has the form of one of PostgreSQL's tables or indexes.
+func IsTableFile(path string) bool { return tableName.MatchString(path) }
+
 // isTable reports whether a file is one of PostgreSQL's tables or indexes, in a database that still exists. The server
 // may keep a change in memory until the next checkpoint, so such a file need not change to be in use. But the server
 // empties one before it removes it.
 func (s *Storage) isTable(a *Application, path string) bool {
-	return runs(a, postgres) && tableName.MatchString(path) && s.at(filepath.Dir(path)).exists
+	return runs(a, postgres) && IsTableFile(path) && s.at(filepath.Dir(path)).exists
 }
 
 // withinDisk leaves out the mount point, whose name says nothing about a file.

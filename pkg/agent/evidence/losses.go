@@ -59,7 +59,13 @@ func losses(look *footprint.Storage, deletions *footprint.Deletions) (found []fi
 	}
 	stale, copies := look.OtherData()
 	add(cause.WALMissing, look.MissingWAL())
-	add(cause.StartLosesData, look.Deleted(deletions))
+	for _, diff := range look.Deleted(deletions) {
+		kind := cause.StartLosesData
+		if footprint.IsTableFile(diff.Subject) {
+			kind = cause.TableDeleted
+		}
+		add(kind, []footprint.Difference{diff})
+	}
 	add(cause.LogNotWritten, stale)
 	add(cause.StartsAsCopy, copies)
 	return found
