@@ -28,6 +28,7 @@ missing_tools() {
   tool redis-server redis-server "the recipe for Redis"
   tool haproxy haproxy "an address in front of haproxy, and the page on two nodes without a shared disk"
   tool keepalived keepalived "the comparison with keepalived (make compare)"
+  tool crm "crmsh corosync pacemaker" "the move from a running Pacemaker"
   tool ipmi_sim openipmi "fencing of a simulated management board"
   tool ipmitool ipmitool "the same"
   tool gpg gnupg "the signature of a release"
@@ -42,6 +43,7 @@ missing_tools() {
   tool ssh openssh-client "fencing of partitions of Power servers"
   tool fence_lpar fence-agents "fencing of partitions of Power servers by the agent of fence-agents"
   [ -e /usr/lib/ocf/resource.d/heartbeat/Dummy ] || left_out "OCF agents: they are not installed here (Debian: resource-agents)"
+  [ -e /usr/lib/ocf/resource.d/heartbeat/pgsqlms ] || left_out "standbys with the agent pgsqlms: it is not installed here (Debian: resource-agents-paf)"
   [ -e /usr/share/pam-configs/systemd ] || left_out "applications in login sessions, on machines with a systemd each: there is no pam_systemd here (Debian: libpam-systemd)"
   [ -e /lib/systemd/systemd ] || left_out "units under a systemd of the tests' own: it is not installed here"
 }

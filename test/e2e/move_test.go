@@ -68,7 +68,7 @@ func testMoveFromPacemaker(t *testing.T, configuration string) {
 	s.typeUnder("5. Switch Pacemaker off")
 	undisturbed("the move")
 	if strings.Contains(configuration, "systemd:") {
-		if before := node2.must("systemctl", "show", "--property=Before", "nginx"); !strings.Contains(before, "holdfast.service") {
+		if before := node2.must("systemctl", "show", "--property=Before", "nginx"); !strings.Contains(before, "holdfast-shutdown.service") {
 			t.Errorf("a shutdown would stop the unit behind the cluster's back: %s", before)
 		}
 		s.moveAway(node2, node1) // Holdfast releases what Pacemaker has started
