@@ -153,6 +153,25 @@ func TestTwoNodesWithGroupsOnBothSurviveBlackout(t *testing.T) {
 	})
 }
 
+// The gateway decides only if it has answered before the cut, so the probes cannot wait for the volume's vote.
+func TestGatewayDecidesAsSoonAsTheVolumeVotes(t *testing.T) {
+	for _, holder := range []string{"n1", "n2"} { // one of them does not host the vote
+		t.Run(holder, func(t *testing.T) {
+			standby := map[string]string{"n1": "n2", "n2": "n1"}[holder]
+			o := options{nodes: 2, groups: []string{"g1 " + holder + " " + standby}}
+			inBubbleWith(t, o, func(r *rig) { r.router, r.unformatted = &router{}, true }, func(r *rig) {
+				r.do(api.Request{Op: api.OpFormat, Repository: "repo"})
+				r.await(time.Minute, "all vote", r.allVote)
+				r.costsNothing("the standby's silent port", func() {
+					r.silencePorts(standby)
+					time.Sleep(30 * time.Second)
+					r.repairPorts()
+				})
+			})
+		})
+	}
+}
+
 func TestTwoNodesStandbyWithSilentPort(t *testing.T) {
 	inEachRole(t, options{}, func(r *rig, holder, standby string) {
 		r.costsNothing("the standby's silent port", func() {

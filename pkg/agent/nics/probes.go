@@ -190,7 +190,7 @@ func othersLive(view *state.State, self string) bool {
 func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reach) lack {
 	d, named := v.definition, len(w.ProbeTargets) > 0
 	var targets []netip.Addr
-	if named || d.Repository() != nil && member.Votes(ni.Servers(), member.RepositoryServer(d)) {
+	if named || ni.gatewayMayDecide(d) {
 		targets = ni.targets(v, w, r.misses == 1)
 	}
 	if len(targets) > 0 {
@@ -210,6 +210,20 @@ func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *rea
 		return lacksTargets
 	}
 	return lacksNothing
+}
+
+// gatewayMayDecide reports whether the default gateway may have to decide between two nodes. It counts only if it has
+// answered before the cut, so the probes begin before the volume gets its vote: when only two nodes are heard.
+func (ni *NICs) gatewayMayDecide(d *cluster.Definition) bool {
+	if d.Repository() == nil {
+		return false
+	}
+	view := ni.View()
+	left := slices.DeleteFunc(d.NodeNames(), func(name string) bool {
+		n := view.Node(name)
+		return n != nil && (n.Lost != nil || n.Dead != nil)
+	})
+	return len(left) <= 2 || member.Votes(ni.Servers(), member.RepositoryServer(d))
 }
 
 // ask probes the targets on each interface of the network. If no probe can be sent at all, none answers. Only pings
