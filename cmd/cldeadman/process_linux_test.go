@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -74,7 +76,23 @@ func newNode(t testing.TB) *node {
 	dir := t.TempDir()
 	n := &node{t: t, dog: newLabWatchdog(t), dir: dir, socket: filepath.Join(dir, "s", "deadman.sock")}
 	n.holder = filepath.Join(dir, "holder.sock")
+	t.Cleanup(n.killHolder)
 	return n
+}
+
+// killHolder ends a holder that a deadman has started, which is meant to outlive it. Only its socket tells its pid.
+func (n *node) killHolder() {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	defer unix.Close(fd)
+	if unix.Connect(fd, &unix.SockaddrUnix{Name: n.holder}) != nil {
+		return
+	}
+	if peer, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil && peer.Pid > 0 && int(peer.Pid) != os.Getpid() {
+		_ = unix.Kill(int(peer.Pid), unix.SIGKILL)
+	}
 }
 
 // process is a running cldeadman.
