@@ -27,6 +27,7 @@ import (
 const (
 	service = "192.0.2.100"
 	pid     = 4711
+	session = 4712
 )
 
 // A rig has two nodes with real files. Their processes, ports and firewalls are stand-ins.
@@ -61,7 +62,8 @@ type machine struct {
 	hang              chan struct{}
 	table             []mtab.Mount
 	running           footprint.Running
-	began, reloaded   time.Time // by the clock of the files
+	unsampled         []footprint.Deleted // of a session, which shows only if it is asked alone
+	began, reloaded   time.Time           // by the clock of the files
 }
 
 // inRig runs the group shop on n1. prepare may change the nodes before their daemons start.
@@ -168,13 +170,23 @@ func (m *machine) mounts() ([]mtab.Mount, error) {
 }
 
 func (m *machine) Describe(executor.Scope) executor.Makeup {
-	return executor.Makeup{Processes: func() []int { return []int{pid} }}
+	return executor.Makeup{Processes: func() []int {
+		pids := []int{pid}
+		m.change(func() {
+			if m.unsampled != nil {
+				pids = append(pids, session)
+			}
+		})
+		return pids
+	}}
 }
 
-func (m *machine) Inspect([]int) footprint.Running {
+func (m *machine) Inspect(pids []int) footprint.Running {
 	var r footprint.Running
 	m.change(func() {
-		r = m.running
+		if r = m.running; slices.Equal(pids, []int{session}) {
+			r.Deleted = m.unsampled
+		}
 		r.Oldest, r.Sockets = cmp.Or(r.Oldest, pid), map[uint32][]int{}
 		for _, port := range m.ports {
 			r.Sockets[uint32(port)] = []int{pid}

@@ -87,6 +87,9 @@ func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *clus
 	d := view.Definition
 	uses.Applications, uses.MountPoints = slices.Clone(uses.Applications), e.mountPoints(d, g)
 	e.readProcesses(uses.Applications)
+	if known, _ := e.knownLosses(g.Name); len(known) > 0 { // a sample of the processes cannot show that a loss is mended
+		e.addDeleted(uses.Applications)
+	}
 	site, touched := e.site(ctx, d), []string{g.Name}
 	var unrelated []string
 	for i := range d.ResourceGroups {
