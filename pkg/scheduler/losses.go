@@ -22,3 +22,24 @@ func losesData(m *model, g *group) bool {
 	}
 	return false
 }
+
+// preferred returns the running groups that leave for a mere preference, and the children that stop with them.
+func preferred(m *model) (names []string) {
+	for i := range m.groups {
+		if g := &m.groups[i]; g.status == online && onlyPreferred(g.leave.cause) {
+			names = append(names, g.def.Name)
+			for _, child := range descendants(m, g) {
+				names = append(names, m.groups[child].def.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// MayServePreference reports whether a decision may be a step of a move that is a mere preference. A stop that follows
+// from another one does not say from which, so all of those count while there is such a move.
+func (r Result) MayServePreference(d Decision) bool {
+	follows := slices.Contains([]state.Cause{state.CauseParent, state.CauseDependency, state.CauseSameNode, state.CauseDisplaced}, d.Cause)
+	return len(r.Preferred) > 0 && d.Op == OpRelease && (onlyPreferred(d.Cause) || follows)
+}

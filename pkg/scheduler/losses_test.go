@@ -1,12 +1,14 @@
 package scheduler
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
@@ -32,4 +34,26 @@ func TestWarningOfLossKeepsNoGroupOnABrokenNode(t *testing.T) {
 	w.link("n2", false)
 	w.after(0, false)
 	w.after(w.patience, true)
+}
+
+// The child stops first, so the look for lost data must come before a release that is no fallback.
+func TestPlanNamesTheGroupsThatStopForAPreference(t *testing.T) {
+	w := newPlanWorld(t, &cluster.Definition{
+		ResourceGroups: []cluster.ResourceGroup{member("a", cluster.FallbackToHigherPriority, "n1", "n2"),
+			member("b", cluster.NeverFallback, "n1", "n2"), member("c", cluster.NeverFallback, "n1", "n2")},
+		Dependencies: []cluster.Dependency{{Parent: "a", Child: "b"}}})
+	for _, group := range []string{"a", "b", "c"} {
+		w.online(group, "n2")
+	}
+	r := Plan(w.s, start)
+	if !slices.Equal(r.Preferred, []string{"a", "b"}) || len(r.Decisions) != 1 || r.Decisions[0].Group != "b" || !r.MayServePreference(r.Decisions[0]) {
+		t.Errorf("the plan is %+v", r)
+	}
+	if r.MayServePreference(Decision{Op: OpRelease, Cause: state.CauseFailure}) || r.MayServePreference(Decision{Op: OpAcquire}) {
+		t.Error("a failover would wait for the look")
+	}
+	w.do(state.Command{Concerns: &concern.Report{Node: "n2", Incarnation: w.s.Nodes["n2"].Incarnation, Source: "test", List: []concern.Concern{logIsOff}}})
+	if r = Plan(w.s, start); len(r.Preferred)+len(r.Decisions) > 0 || r.MayServePreference(Decision{Op: OpRelease, Cause: state.CauseParent}) {
+		t.Errorf("with a warning the plan is %+v", r)
+	}
 }

@@ -29,6 +29,9 @@ type Note = decision.Note
 type Result struct {
 	Decisions []Decision
 	Notes     []Note
+	// Preferred lists the groups that stop only because another node is preferred. A warning of lost data about one of
+	// them would call its move off.
+	Preferred []string
 	// Next is when a timer will change the plan for this same state, or zero if never.
 	Next time.Time
 }
@@ -53,4 +56,5 @@ func (m *model) decide() {
 	m.giveUps()    // failed groups that no node can take
 	m.resets()     // nodes that must give up their lease
 	m.timersFire() // delayed fallbacks that are under way
+	m.res.Preferred = preferred(m)
 }

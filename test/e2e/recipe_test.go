@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // These tests follow the pages in docs/guides/recipes on two fresh machines with Debian's own packages. The NFS recipe needs
@@ -226,4 +227,34 @@ func (s *recipeCluster) verifyRows() {
 		s.t.Errorf("acknowledged rows are lost: %v", lost)
 	}
 	s.t.Logf("%d rows were sent, %d acknowledged, %d lost", sent, len(acks), len(lost))
+}
+
+// The fallback is due before a round of the evidence has seen the fault twice. Only a cable brings the home node back,
+// because an operator's request would get a look of its own.
+func TestFallbackKeepsRedisWhoseLogWasJustTurnedOff(t *testing.T) {
+	t.Parallel()
+	long(t)
+	s := followRecipe(t, redisRecipe, "default")
+	node1, node2 := s.nodes[0], s.nodes[1]
+	node1.must("clmgr", "modify", "resource_group", s.group, "FALLBACK=FBHPN")
+	s.settled("the service was added", node1)
+	node1.must("ip", "link", "set", "eth0", "down")
+	node2.await("the takeover", func() string { return s.onlineOn(node2) })
+	time.Sleep(12 * time.Second) // the rounds that follow a start come sooner
+
+	node2.shell(redisClient + " -e config set appendonly no")
+	node1.must("ip", "link", "set", "eth0", "up")
+	node2.await("the fallback is held back, or is made", func() string {
+		if out, _ := node2.try("clmgr", "explain", s.group); s.onlineOn(node1) != "" && !strings.Contains(out, "because a warning is open") {
+			return out
+		}
+		return ""
+	})
+	if s.onlineOn(node2) != "" {
+		t.Errorf("the group has moved:\n%s", node2.must("clmgr", "query", "events"))
+	}
+
+	node2.shell(redisClient + " -e config set appendonly yes")
+	s.settled("the log was turned on again", node1)
+	s.verifyRows()
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // Decisions makes the cluster's decisions while this node is the leader.
@@ -26,6 +27,8 @@ type Decisions struct {
 type Needs struct {
 	Metrics    *metrics.Metrics
 	Heartbeats Heartbeats
+	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
+	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
 }
 
 // Heartbeats provides the failure detector's verdicts. Its methods are called only from the loop.
@@ -47,6 +50,7 @@ type Lead struct {
 	timing    map[lease.Subject]*phaseTime // for the breakdown of a failover
 	addresses map[string]*addressWatch     // by node
 	alarm     *time.Timer                  // wakes the loop when time will change the plan
+	look      *lossLook                    // nil unless one is under way or recent
 }
 
 // phaseTime notes when the phases of a failover began, for metrics.
@@ -108,7 +112,7 @@ func (ds *Decisions) noteLosses(led *Lead, d *detector.Detector, found []leader.
 
 // plan runs the scheduler if anything has changed since its last run.
 func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []leader.Proposal {
-	res, ok := led.Duties.Plan(view, now, ds.Wall())
+	res, ok := led.Duties.Plan(led.withLosses(view, now), now, ds.Wall())
 	if !ok {
 		return nil
 	}
@@ -126,8 +130,7 @@ func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lea
 		}
 	}
 	var out []leader.Proposal
-	for i := range res.Decisions {
-		d := res.Decisions[i]
+	for _, d := range ds.afterLook(led, view, res) {
 		c := d.Command()
 		view.SetAnew(&c)
 		ds.Log().Info("decision", "op", d.Op, "group", d.Group, "node", d.Node, "reason", d.Reason)

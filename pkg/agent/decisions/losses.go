@@ -1,0 +1,75 @@
+package decisions
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// The planner makes no move for a mere preference while a node warns that the stop would lose data. But that warning can
+// take half a minute to appear, so such a move waits for a new look, as an operator's request does. This only delays
+// stops of groups that run well. It frees nothing, and no start or proof waits for it.
+
+// lookLasts is how long the result of a look counts.
+const lookLasts = 2 * time.Second
+
+// A lossLook asks whether a stop of some groups would lose data.
+type lossLook struct {
+	groups []string
+	ended  lease.Instant // 0 while the nodes look
+	found  concern.Board
+}
+
+// withLosses returns the state to plan on. It includes the warnings of a recent look, which the log may still lack.
+func (led *Lead) withLosses(view *state.State, now lease.Instant) *state.State {
+	if l := led.look; l != nil && l.ended != 0 && now.Sub(l.ended) > lookLasts {
+		led.look = nil
+		led.Duties.Replan()
+	}
+	if led.look == nil || len(led.look.found) == 0 {
+		return view
+	}
+	warned := *view
+	warned.Concerns = slices.Concat(view.Concerns, led.look.found)
+	return &warned
+}
+
+// afterLook returns the decisions that need not wait for a look, and starts the look that the others wait for.
+func (ds *Decisions) afterLook(led *Lead, view *state.State, res scheduler.Result) []scheduler.Decision {
+	if ds.needs.LossesOfStop == nil || !slices.ContainsFunc(res.Decisions, res.MayServePreference) {
+		return res.Decisions
+	}
+	switch l := led.look; {
+	case l != nil && l.ended == 0:
+	case l != nil && !slices.ContainsFunc(res.Preferred, func(group string) bool { return !slices.Contains(l.groups, group) }):
+		return res.Decisions
+	default:
+		ds.lookForLosses(led, view, res.Preferred)
+	}
+	return slices.DeleteFunc(res.Decisions, res.MayServePreference)
+}
+
+func (ds *Decisions) lookForLosses(led *Lead, view *state.State, groups []string) {
+	byNode := map[string][]string{}
+	for _, group := range groups {
+		for node, i := range view.Group(group).Instances {
+			if i.Held {
+				byNode[node] = append(byNode[node], group)
+			}
+		}
+	}
+	l := &lossLook{groups: groups}
+	led.look = l
+	ds.Go(func(context.Context) {
+		found := ds.needs.LossesOfStop(led.Context, byNode)
+		ds.OnLoop(func() {
+			l.ended, l.found = ds.Now(), found
+			led.Duties.Replan()
+		})
+	})
+}
