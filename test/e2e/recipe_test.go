@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 // These tests follow the pages in docs/guides/recipes on two fresh machines with Debian's own packages. The NFS recipe needs
@@ -240,10 +239,18 @@ func TestFallbackKeepsRedisWhoseLogWasJustTurnedOff(t *testing.T) {
 	s.settled("the service was added", node1)
 	node1.must("ip", "link", "set", "eth0", "down")
 	node2.await("the takeover", func() string { return s.onlineOn(node2) })
-	time.Sleep(12 * time.Second) // the rounds that follow a start come sooner
+	s.awaitWrites()
 
-	node2.shell(redisClient + " -e config set appendonly no")
 	node1.must("ip", "link", "set", "eth0", "up")
+	node2.await("the leader waits out the tolerance before the fallback", func() string {
+		for _, m := range s.nodes {
+			if _, err := m.try("grep", "-q", "moves to node1 if this lasts", "/var/log/holdfast/log/clstrmgr.debug"); err == nil {
+				return ""
+			}
+		}
+		return "no log says so"
+	})
+	node2.shell(redisClient + " -e config set appendonly no")
 	node2.await("the fallback is held back, or is made", func() string {
 		if out, _ := node2.try("clmgr", "explain", s.group); s.onlineOn(node1) != "" && !strings.Contains(out, "because a warning is open") {
 			return out
