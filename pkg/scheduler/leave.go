@@ -158,14 +158,36 @@ func (m *model) placeRunning(u *unit, p parts) []int {
 	return m.followers(p, at)
 }
 
-// home returns a unit's current node, which is that of its most important held member.
+// home returns a unit's current node, which is that of its most important held member. If the members run apart, the
+// operator's placement comes first, because the set would go there next.
 func (m *model) home(u *unit) int {
+	if k := m.placedHome(u); k >= 0 {
+		return k
+	}
 	for _, i := range u.groups { // in order of importance
 		if g := &m.groups[i]; g.status == online || g.status == acquiring {
 			return g.holder
 		}
 	}
 	return -1 // unreachable: the caller has seen a held member
+}
+
+// placedHome returns the node on which the operator has placed a set, if a member runs there and all may. Otherwise it
+// returns -1.
+func (m *model) placedHome(u *unit) int {
+	o := m.override(u)
+	if o == nil || len(u.groups) < 2 {
+		return -1
+	}
+	k, known := m.nodeIdx[o.Node]
+	runsThere := func(i int) bool {
+		g := &m.groups[i]
+		return g.holder == k && (g.status == online || g.status == acquiring) && g.leave.cause == ""
+	}
+	if !known || !slices.ContainsFunc(u.groups, runsThere) || slices.ContainsFunc(u.groups, func(i int) bool { return !inList(&m.groups[i], k) }) {
+		return -1
+	}
+	return k
 }
 
 // leader returns the unit's most important group that runs or should run. Its policies apply to the whole set.

@@ -193,3 +193,21 @@ func TestStartingMemberFollowsRecoveringSet(t *testing.T) {
 		w.want("acquire a n2", "acquire b n2")
 	}
 }
+
+// A new set was gathered at its first member, and then moved to the operator's placement of the other. Both stopped,
+// although the plan had announced one stop.
+func TestNewSetGathersWhereTheOperatorHasPlacedAMember(t *testing.T) {
+	for _, c := range []struct{ placed, node, moves string }{{"a", "n1", "b"}, {"b", "n2", "a"}} {
+		w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{
+			member("a", cluster.NeverFallback, "n1", "n2"), member("b", cluster.NeverFallback, "n1", "n2")}})
+		w.online("a", "n1")
+		w.online("b", "n2")
+		w.do(state.Command{MoveGroup: &state.MoveGroup{Group: c.placed, Node: c.node}})
+		w.want()
+		w.s.Definition.Dependencies = []cluster.Dependency{{SameNode: []string{"a", "b"}}}
+		steps := w.settle()
+		if len(steps) != 2 || steps[0].Group != c.moves || steps[1].Group != c.moves || steps[1].Node != c.node {
+			t.Errorf("with %s placed on %s: %+v", c.placed, c.node, steps)
+		}
+	}
+}
