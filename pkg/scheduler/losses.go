@@ -23,18 +23,34 @@ func losesData(m *model, g *group) bool {
 	return false
 }
 
-// preferred returns the running groups that leave for a mere preference, and the children that stop with them.
-func preferred(m *model) (names []string) {
+// doubtOf returns the open warning for which an operator could move the members to the node only by force, or "".
+func doubtOf(m *model, members []int, k int) string {
+	for _, i := range members {
+		if why := m.v.Concerns.Doubt(m.groups[i].def.Name, m.nodes[k].name); why != "" {
+			return "a warning is open: " + why
+		}
+	}
+	return ""
+}
+
+// A Preference is a stop of a running group that has no better reason than that a node is preferred.
+type Preference struct {
+	Group string
+	To    string // empty for a child, which only stops with its parent
+}
+
+func preferred(m *model) (list []Preference) {
 	for i := range m.groups {
 		if g := &m.groups[i]; g.status == online && onlyPreferred(g.leave.cause) {
-			names = append(names, g.def.Name)
+			list = append(list, Preference{Group: g.def.Name, To: m.nodes[g.leave.to].name})
 			for _, child := range descendants(m, g) {
-				names = append(names, m.groups[child].def.Name)
+				if p := (Preference{Group: m.groups[child].def.Name}); !slices.Contains(list, p) {
+					list = append(list, p)
+				}
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return list
 }
 
 // MayServePreference reports whether a decision may be a step of a move that is a mere preference. A stop that follows

@@ -28,6 +28,29 @@ func TestFallbackWaitsWhileAStopWouldLoseData(t *testing.T) {
 	w.after(time.Hour, true)
 }
 
+// The home node's Redis had replicaof. An operator's move there was refused, but the fallback went and lost all rows.
+func TestFallbackHeedsEveryWarningThatRefusesAPlannedMove(t *testing.T) {
+	for node, code := range map[string]string{"n1": cause.StandbyDiffers.Code, "n2": cause.DataOutside.Code} {
+		w := newGateWorld(t, cluster.FallbackToHigherPriority)
+		w.raise(node, concern.Concern{Code: code, Group: "a", What: "it may lose rows"})
+		w.after(0, false)
+		w.after(time.Hour, false)
+		if said := strings.Join(Explain(w.s, "a", w.wall).Sentences, " "); !strings.Contains(said, "does not fall back to n1, because a warning is open") {
+			t.Errorf("explain says: %s", said)
+		}
+		w.link("n2", false)
+		w.after(0, false)
+		w.after(w.patience, true)
+	}
+}
+
+func TestAnotherConfigurationHoldsNoFallbackBack(t *testing.T) {
+	w := newGateWorld(t, cluster.FallbackToHigherPriority)
+	w.raise("n1", concern.Concern{Code: cause.ConfigDiffers.Code, Group: "a", What: "a file differs"})
+	w.after(0, false)
+	w.after(w.patience, true)
+}
+
 func TestWarningOfLossKeepsNoGroupOnABrokenNode(t *testing.T) {
 	w := newGateWorld(t, cluster.NeverFallback)
 	w.raise("n2", logIsOff)
@@ -46,7 +69,7 @@ func TestPlanNamesTheGroupsThatStopForAPreference(t *testing.T) {
 		w.online(group, "n2")
 	}
 	r := Plan(w.s, start)
-	if !slices.Equal(r.Preferred, []string{"a", "b"}) || len(r.Decisions) != 1 || r.Decisions[0].Group != "b" || !r.MayServePreference(r.Decisions[0]) {
+	if !slices.Equal(r.Preferred, []Preference{{Group: "a", To: "n1"}, {Group: "b"}}) || len(r.Decisions) != 1 || r.Decisions[0].Group != "b" || !r.MayServePreference(r.Decisions[0]) {
 		t.Errorf("the plan is %+v", r)
 	}
 	if r.MayServePreference(Decision{Op: OpRelease, Cause: state.CauseFailure}) || r.MayServePreference(Decision{Op: OpAcquire}) {

@@ -29,9 +29,8 @@ type Note = decision.Note
 type Result struct {
 	Decisions []Decision
 	Notes     []Note
-	// Preferred lists the groups that stop only because another node is preferred. A warning of lost data about one of
-	// them would call its move off.
-	Preferred []string
+	// Preferred lists the stops that a warning would call off.
+	Preferred []Preference
 	// Next is when a timer will change the plan for this same state, or zero if never.
 	Next time.Time
 }

@@ -230,19 +230,50 @@ func (s *recipeCluster) verifyRows() {
 
 // The fallback is due before a round of the evidence has seen the fault twice. Only a cable brings the home node back,
 // because an operator's request would get a look of its own.
-func TestFallbackKeepsRedisWhoseLogWasJustTurnedOff(t *testing.T) {
-	t.Parallel()
+func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 	long(t)
-	s := followRecipe(t, redisRecipe, "default")
+	t.Parallel()
+	for _, c := range []struct {
+		name           string
+		node           int
+		damage, repair string
+	}{
+		{"the log is off on the holder", 1, redisClient + " -e config set appendonly no", redisClient + " -e config set appendonly yes"},
+		{"the home node would load another log", 0, "echo 'appendfilename other.aof' >>/etc/redis/redis.conf", "sed -i '$d' /etc/redis/redis.conf"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := followRecipe(t, redisRecipe, "default")
+			node1, node2 := s.nodes[0], s.nodes[1]
+			s.makeFallbackDue()
+			s.nodes[c.node].shell(c.damage)
+			node2.await("the fallback is held back, or is made", func() string {
+				if out, _ := node2.try("clmgr", "explain", s.group); s.onlineOn(node1) != "" && !strings.Contains(out, "because a warning is open") {
+					return out
+				}
+				return ""
+			})
+			if s.onlineOn(node2) != "" {
+				t.Errorf("the group has moved:\n%s", node2.must("clmgr", "query", "events"))
+			} else {
+				s.nodes[c.node].shell(c.repair)
+				s.settled("the repair", node1)
+			}
+			s.verifyRows()
+		})
+	}
+}
+
+// makeFallbackDue returns when the group runs on node2, and the leader waits out the tolerance before it moves it to node1.
+func (s *recipeCluster) makeFallbackDue() {
+	s.t.Helper()
 	node1, node2 := s.nodes[0], s.nodes[1]
 	node1.must("clmgr", "modify", "resource_group", s.group, "FALLBACK=FBHPN")
 	s.settled("the service was added", node1)
 	node1.must("ip", "link", "set", "eth0", "down")
 	node2.await("the takeover", func() string { return s.onlineOn(node2) })
 	s.awaitWrites()
-
 	node1.must("ip", "link", "set", "eth0", "up")
-	node2.await("the leader waits out the tolerance before the fallback", func() string {
+	node2.await("the leader plans the fallback", func() string {
 		for _, m := range s.nodes {
 			if _, err := m.try("grep", "-q", "moves to node1 if this lasts", "/var/log/holdfast/log/clstrmgr.debug"); err == nil {
 				return ""
@@ -250,18 +281,4 @@ func TestFallbackKeepsRedisWhoseLogWasJustTurnedOff(t *testing.T) {
 		}
 		return "no log says so"
 	})
-	node2.shell(redisClient + " -e config set appendonly no")
-	node2.await("the fallback is held back, or is made", func() string {
-		if out, _ := node2.try("clmgr", "explain", s.group); s.onlineOn(node1) != "" && !strings.Contains(out, "because a warning is open") {
-			return out
-		}
-		return ""
-	})
-	if s.onlineOn(node2) != "" {
-		t.Errorf("the group has moved:\n%s", node2.must("clmgr", "query", "events"))
-	}
-
-	node2.shell(redisClient + " -e config set appendonly yes")
-	s.settled("the log was turned on again", node1)
-	s.verifyRows()
 }

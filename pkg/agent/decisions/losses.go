@@ -11,18 +11,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// The planner makes no move for a mere preference while a node warns that the stop would lose data. But that warning can
-// take half a minute to appear, so such a move waits for a new look, as an operator's request does. This only delays
-// stops of groups that run well. It frees nothing, and no start or proof waits for it.
+// The planner makes no move for a mere preference while a node warns of it. But a warning can take half a minute to appear,
+// so such a move waits until both nodes have looked again. This only delays stops of groups that run well. It frees nothing,
+// and no start or proof waits for it.
 
 // lookLasts is how long the result of a look counts.
 const lookLasts = 2 * time.Second
 
-// A lossLook asks whether a stop of some groups would lose data.
+// A lossLook asks whether some moves would lose data.
 type lossLook struct {
-	groups []string
-	ended  lease.Instant // 0 while the nodes look
-	found  concern.Board
+	about []scheduler.Preference
+	ended lease.Instant // 0 while the nodes look
+	found concern.Board
 }
 
 // withLosses returns the state to plan on. It includes the warnings of a recent look, which the log may still lack.
@@ -46,7 +46,7 @@ func (ds *Decisions) afterLook(led *Lead, view *state.State, res scheduler.Resul
 	}
 	switch l := led.look; {
 	case l != nil && l.ended == 0:
-	case l != nil && !slices.ContainsFunc(res.Preferred, func(group string) bool { return !slices.Contains(l.groups, group) }):
+	case l != nil && !slices.ContainsFunc(res.Preferred, func(p scheduler.Preference) bool { return !slices.Contains(l.about, p) }):
 		return res.Decisions
 	default:
 		ds.lookForLosses(led, view, res.Preferred)
@@ -54,16 +54,16 @@ func (ds *Decisions) afterLook(led *Lead, view *state.State, res scheduler.Resul
 	return slices.DeleteFunc(res.Decisions, res.MayServePreference)
 }
 
-func (ds *Decisions) lookForLosses(led *Lead, view *state.State, groups []string) {
+func (ds *Decisions) lookForLosses(led *Lead, view *state.State, about []scheduler.Preference) {
 	byNode := map[string][]string{}
-	for _, group := range groups {
-		for node, i := range view.Group(group).Instances {
-			if i.Held {
-				byNode[node] = append(byNode[node], group)
+	for _, p := range about {
+		for _, node := range view.NodeNames() {
+			if (node == p.To || view.Instance(p.Group, node).Held) && !slices.Contains(byNode[node], p.Group) {
+				byNode[node] = append(byNode[node], p.Group)
 			}
 		}
 	}
-	l := &lossLook{groups: groups}
+	l := &lossLook{about: about}
 	led.look = l
 	ds.Go(func(context.Context) {
 		found := ds.needs.LossesOfStop(led.Context, byNode)

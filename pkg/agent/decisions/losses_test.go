@@ -36,7 +36,7 @@ func inFallbackRig(t *testing.T, test func(r *fallbackRig)) {
 		r.c.Commit(&state.Command{NodeServices: &state.NodeServices{Start: state.StartAuto}})
 		r.Decisions = New(r.c.Member("n1"), Needs{Metrics: metrics.New(""),
 			LossesOfStop: func(ctx context.Context, groups map[string][]string) concern.Board {
-				if len(groups) != 1 || !slices.Equal(groups["n2"], []string{"db"}) {
+				if !slices.Equal(groups["n1"], []string{"db"}) || !slices.Equal(groups["n2"], []string{"db"}) {
 					t.Errorf("asked about %v", groups)
 				}
 				select {
@@ -83,6 +83,8 @@ func TestFallbackWaitsForANewLookAtTheData(t *testing.T) {
 			r.answers <- concern.Board{{Node: "n2", Concern: concern.Concern{Code: cause.StartLosesData.Code, Group: "db"}}}
 			expect("a warning", time.Minute, "acquire")
 		}
+		r.answers <- concern.Board{{Node: "n1", Concern: concern.Concern{Code: cause.StandbyDiffers.Code, Group: "db", What: "it differs"}}}
+		expect("a warning of the home node", time.Minute, "acquire")
 		r.answers <- nil
 		expect("a look that found nothing", time.Second, "acquire", "release")
 	})

@@ -31,7 +31,8 @@ const (
 )
 
 // LossesOfStop has the nodes look now whether a stop of their groups would lose data, and returns their warnings. groups
-// is indexed by node. A node that does not answer in time, or whose daemon is older, adds nothing.
+// is indexed by node. A node that does not hold a group says instead what speaks against its start there. A node that
+// does not answer in time, or whose daemon is older, adds nothing.
 func (e *Evidence) LossesOfStop(ctx context.Context, groups map[string][]string) (found concern.Board) {
 	view := e.View()
 	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost)
@@ -85,9 +86,16 @@ func (e *Evidence) serveLosses(ctx context.Context, _ string, groups map[string]
 	case <-ctx.Done():
 		return nil, fmt.Errorf("its look at its disks does not end: %w", ctx.Err())
 	}
-	return slices.DeleteFunc(concern.Board(e.Concerns.All(e.View())), func(c concern.Raised) bool {
+	view := e.View()
+	doubts, err := e.doubtsOfStart(ctx, slices.DeleteFunc(slices.Clone(groups[e.Name()]), func(group string) bool {
+		return view.Instance(group, e.Name()).Held
+	}))
+	if err != nil {
+		e.Log().Warn("no new comparison before a fallback", "error", err)
+	}
+	return append(doubts, slices.DeleteFunc(e.Concerns.All(e.View()), func(c concern.Raised) bool {
 		return c.Node != e.Name() || c.Code != cause.StartLosesData.Code
-	}), nil
+	})...), nil
 }
 
 // lookForLosses also looks at a group that is suspended or whose monitor fails. If nothing is suspect, one look is enough.

@@ -33,6 +33,23 @@ func TestLookBeforeStopFindsWhatNoRoundHasSeen(t *testing.T) {
 	}
 }
 
+func TestNodeThatIsToGetTheGroupComparesAtOnce(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+		both := map[string][]string{"n1": {"shop"}, "n2": {"shop"}}
+		for _, c := range []struct {
+			conf   string
+			doubts int
+		}{{durableRedis, 0}, {durableRedis + "appendfilename other.aof\n", 1}, {durableRedis + "loglevel debug\n", 0}} {
+			n2.write(redisConf, c.conf)
+			began := time.Now()
+			if found := n1.LossesOfStop(r.t.Context(), both); len(found) != c.doubts || time.Since(began) >= time.Second ||
+				c.doubts > 0 && found.Doubt("shop", "n2") == "" {
+				r.t.Errorf("with %q, after %v: %+v", c.conf, time.Since(began), found)
+			}
+		}
+	})
+}
+
 func TestLookBeforeStopSparesALogThatIsBeingReplaced(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
 		var open []string

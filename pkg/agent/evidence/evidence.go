@@ -96,15 +96,18 @@ type Evidence struct {
 	// cleared has the groups whose ports each goroutine has yet to forget.
 	clearedPorts, clearedReach sync.Map
 	// stopTurn is held during a look before a stop.
-	stopTurn chan struct{}
+	stopTurn    chan struct{}
+	wakeStandby chan struct{}
 
-	mu    sync.Mutex
-	facts map[key]*fact
-	lanes []*lane
+	mu       sync.Mutex
+	facts    map[key]*fact
+	lanes    []*lane
+	compared chan struct{} // see compareNow; nil if nobody waits for the next round
 }
 
 // A lane is one of the goroutines.
 type lane struct {
+	wake  chan struct{}             // ends its pause; may be nil
 	began atomic.Pointer[time.Time] // nil between two rounds
 	ended atomic.Bool               // it has ended a round with nothing left to wait for
 }
@@ -112,7 +115,7 @@ type lane struct {
 // New begins to answer the other nodes. It looks at nothing before Start.
 func New(own *member.Member, needs Needs) *Evidence {
 	e := &Evidence{needs: needs, facts: map[key]*fact{}, holder: holder{turn: make(chan struct{}, 1), groups: map[string]*holding{}},
-		stopTurn: make(chan struct{}, 1)}
+		stopTurn: make(chan struct{}, 1), wakeStandby: make(chan struct{}, 1)}
 	e.Member = own.Isolate(supervisor{own})
 	member.Serve(e.Member, rpcFacts, e.serveFacts)
 	member.Serve(e.Member, rpcClear, e.serveClear)
@@ -138,7 +141,7 @@ func (e *Evidence) Start() {
 	e.acceptance = openAcceptance(e.Member, e.needs.StateDir, e.needs.Member)
 	s := &standby{Evidence: e, groups: map[string]*watched{}, shut: map[string]map[uint16]firewall.Treatment{}}
 	rounds := []func(context.Context, *state.State) (pause time.Duration, waits bool){e.holderRound, s.round, e.storageRound}
-	e.lanes = []*lane{{}, {}, {}}
+	e.lanes = []*lane{{}, {wake: e.wakeStandby}, {}}
 	for i, round := range rounds {
 		go e.repeat(e.Context(), e.lanes[i], round) // a daemon that stops does not wait for a disk that hangs
 	}
@@ -164,11 +167,11 @@ func (e *Evidence) repeat(ctx context.Context, l *lane, round func(context.Conte
 			pause = max(pause, pause*time.Duration(len(d.ResourceGroups))/fullRound)
 			e.raise()
 		}
-		e.wait(ctx, view, pause)
+		e.wait(ctx, l, view, pause)
 	}
 }
 
-func (e *Evidence) wait(ctx context.Context, view *state.State, pause time.Duration) {
+func (e *Evidence) wait(ctx context.Context, l *lane, view *state.State, pause time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
 	before := places(view)
@@ -179,6 +182,8 @@ func (e *Evidence) wait(ctx context.Context, view *state.State, pause time.Durat
 		}
 		select {
 		case <-news:
+		case <-l.wake:
+			return
 		case <-ctx.Done():
 		}
 		if sleep.For(ctx, time.Second/2) != nil {

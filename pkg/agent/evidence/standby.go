@@ -42,6 +42,7 @@ type standby struct {
 	// shut has, by group, the ports that this node's rules close, with what the holder's rules did.
 	shut     map[string]map[uint16]firewall.Treatment
 	commands commandLines
+	orders   []chan struct{} // see compareNow
 }
 
 // ask waits only once in a round for a holder that does not answer. It may have died, with many groups.
@@ -76,7 +77,7 @@ func (s *standby) round(ctx context.Context, view *state.State) (pause time.Dura
 	maps.DeleteFunc(s.groups, func(name string, _ *watched) bool { return d.Group(name) == nil })
 	maps.DeleteFunc(s.shut, func(name string, _ map[uint16]firewall.Treatment) bool { return d.Group(name) == nil })
 	look := sync.OnceValue(func() *footprint.Look { return s.look(ctx, d) })
-	all := time.Since(s.full) >= compareEvery-compareSoon/2
+	all := s.takeOrders() || time.Since(s.full) >= compareEvery-compareSoon/2
 	if all {
 		s.full = time.Now()
 	}
@@ -104,7 +105,9 @@ func (s *standby) round(ctx context.Context, view *state.State) (pause time.Dura
 	s.keepOnly(api.FactReachable, func(group string) bool { // the caller holds the lock
 		return shut[group] || standing[group] != nil && s.facts[key{api.FactReachable, group}].holder != s.Name()
 	})
-	s.raise()
+	if s.raise(); !waits {
+		s.answerOrders()
+	}
 	if s.knock(ctx, d, standing) || soon || waits {
 		return compareSoon, waits
 	}

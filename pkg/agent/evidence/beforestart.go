@@ -1,0 +1,78 @@
+package evidence
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// A fallback is due within seconds of a node's return, but a warning that the node differs waits until an administrator
+// could have changed the other node too. So the node that is to get the group compares at once, and tells all it finds.
+
+// doubtsOfStart returns why these groups, which run on other nodes, may not work here as they do there.
+func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string) (doubts concern.Board, err error) {
+	if len(groups) == 0 {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost-time.Second) // the losses of this node's own groups must still get back
+	defer cancel()
+	select {
+	case <-e.compareNow():
+	case <-ctx.Done():
+		return nil, fmt.Errorf("its comparison with the holder does not end: %w", ctx.Err())
+	}
+	view := e.View()
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, group := range groups {
+		seen := e.facts[key{api.FactStandby, group}]
+		if seen == nil {
+			continue
+		}
+		f := *seen
+		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool {
+			return !x.alarms() || !x.kind.Blocks && cause.Find(x.kind.Code).Doubts != cause.MoveToNode
+		})
+		for i := range f.findings {
+			f.findings[i].lasted = true
+		}
+		for _, c := range f.concerns(view, group, e.Name(), e.Wall()) {
+			doubts = append(doubts, concern.Raised{Concern: c, Node: e.Name(), Source: source, Since: e.Wall()})
+		}
+	}
+	return doubts, nil
+}
+
+// compareNow returns a channel that is closed after a comparison of all groups that begins after the call.
+func (e *Evidence) compareNow() <-chan struct{} {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.compared == nil {
+		e.compared = make(chan struct{})
+	}
+	wakeup.Send(e.wakeStandby)
+	return e.compared
+}
+
+// takeOrders notes who waits for the round that begins, and reports whether anybody does.
+func (s *standby) takeOrders() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.compared != nil {
+		s.orders, s.compared = append(s.orders, s.compared), nil
+	}
+	return len(s.orders) > 0
+}
+
+func (s *standby) answerOrders() {
+	for _, compared := range s.orders {
+		close(compared)
+	}
+	s.orders = nil
+}
