@@ -242,14 +242,18 @@ func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 		{"the home node would load another log", 0, "echo 'appendfilename other.aof' >>/etc/redis/redis.conf", "sed -i '$d' /etc/redis/redis.conf"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			s := followRecipe(t, redisRecipe, "default")
 			node1, node2 := s.nodes[0], s.nodes[1]
 			s.makeFallbackDue()
 			s.nodes[c.node].shell(c.damage)
 			node2.await("the fallback is held back, or is made", func() string {
-				if out, _ := node2.try("clmgr", "explain", s.group); s.onlineOn(node1) != "" && !strings.Contains(out, "because a warning is open") {
+				out, _ := node2.try("clmgr", "explain", s.group)
+				// The machine is asked, because node1 may still show the state from before the cut.
+				if s.resourcesOn(node1) != "address mount server" && !strings.Contains(out, "not fall back to node1, because a warning is open") {
 					return out
 				}
+				t.Log(out)
 				return ""
 			})
 			if s.onlineOn(node2) != "" {
