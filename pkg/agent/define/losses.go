@@ -12,30 +12,42 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// keepsData refuses a change that stops an application whose next start would not find its data.
+// keepsData refuses a change that stops an application whose next start would not find its data, or that takes a group to
+// a node to which a planned move would be refused.
 func (defs *Definitions) keepsData(ctx context.Context, view *state.State, d *cluster.Definition) error {
-	stopping, concerns := stoppedByChange(view, d.Clone(), defs.Wall()), defs.Concerns.All(view)
+	stopping, releases := stoppedByChange(view, d.Clone(), defs.Wall())
+	concerns := defs.Concerns.All(view)
 	if len(stopping) > 0 && defs.needs.LossesOfStop != nil {
 		concerns = append(concerns, defs.needs.LossesOfStop(ctx, stopping)...)
 	}
 	for i := range concerns {
 		if c := &concerns[i]; c.Code == cause.StartLosesData.Code && slices.Contains(stopping[c.Node], c.Group) {
-			return api.Errorf(api.CodeRefused, "nothing was changed, because this change stops an application of group %s, and a warning is open: %s. "+
-				"Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway", c.Group, c.Sentence())
+			return refusedFor("stops an application of group "+c.Group, c.Sentence())
+		}
+	}
+	for _, move := range releases {
+		if why := concern.Board(concerns).Doubt(move.Group, move.To); why != "" && move.To != "" && move.To != move.Node {
+			return refusedFor("moves group "+move.Group+" to "+move.To, why)
 		}
 	}
 	return nil
 }
 
+func refusedFor(effect, warning string) error {
+	return api.Errorf(api.CodeRefused, "nothing was changed, because this change %s, and a warning is open: %s. "+
+		"Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway", effect, warning)
+}
+
 // stoppedByChange returns, for each node, the running groups of which a change stops an application, in place or with
-// the group.
-func stoppedByChange(view *state.State, d *cluster.Definition, now time.Time) map[string][]string {
+// the group. releases are the stops of whole groups.
+func stoppedByChange(view *state.State, d *cluster.Definition, now time.Time) (stopping map[string][]string, releases []scheduler.Decision) {
 	d.Defaults()
 	after := withDefinition(view, d, now)
 	if after == nil { // the log refuses that
-		return nil
+		return nil, nil
 	}
 	stopping, releasedBefore, releasedAfter := map[string][]string{}, scheduler.Releases(view, now), scheduler.Releases(after, now)
 	for _, group := range view.GroupNames() {
@@ -44,13 +56,17 @@ func stoppedByChange(view *state.State, d *cluster.Definition, now time.Time) ma
 				continue
 			}
 			here := func(x scheduler.Decision) bool { return x.Group == group && x.Node == node }
-			if slices.ContainsFunc(releasedAfter, here) && !slices.ContainsFunc(releasedBefore, here) ||
-				stopsInPlace(planOf(view, after, d, group, node), group, node) {
+			at := slices.IndexFunc(releasedAfter, here)
+			released := at >= 0 && !slices.ContainsFunc(releasedBefore, here)
+			if released {
+				releases = append(releases, releasedAfter[at])
+			}
+			if released || stopsInPlace(planOf(view, after, d, group, node), group, node) {
 				stopping[node] = append(stopping[node], group)
 			}
 		}
 	}
-	return stopping
+	return stopping, releases
 }
 
 func stopsInPlace(plan rework.Plan, group, node string) bool {

@@ -44,3 +44,28 @@ func TestChangeThatWouldLoseDataIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// A move to n2 was refused, because its Redis would load other data. A new dependency took the group there all the same.
+func TestChangeMovesNoGroupPastAWarning(t *testing.T) {
+	c, d := membertest.New(t, "n1", "n2", "n3"), membertest.Definition("n1", "n2", "n3")
+	d.ResourceGroups = []cluster.ResourceGroup{{Name: "a", Nodes: d.NodeNames()}, {Name: "db", Nodes: d.NodeNames()}}
+	d.Defaults()
+	c.Found(d)
+	c.Commit(&state.Command{NodeServices: &state.NodeServices{Start: state.StartAuto}})
+	own := c.Member("n1")
+	for group, node := range map[string]string{"a": "n2", "db": "n1"} {
+		incarnation := own.View().Node(node).Incarnation
+		c.Commit(&state.Command{Acquire: &state.Acquire{Group: group, Node: node, Incarnation: incarnation, Reason: "test"}})
+		c.Commit(&state.Command{Report: &state.Report{Group: group, Node: node, Incarnation: incarnation,
+			Generation: own.View().Instance(group, node).Generation, Outcome: state.OutcomeOnline}})
+	}
+	for warns, refused := range map[string]bool{"n2": true, "n3": false} {
+		view := *own.View()
+		view.Concerns = concern.Board{{Node: warns, Concern: concern.Concern{Code: cause.StandbyDiffers.Code, Group: "db", What: "it differs"}}}
+		next := view.Definition.Clone()
+		next.Dependencies = []cluster.Dependency{{SameNode: []string{"a", "db"}}}
+		if err := (&Definitions{Member: own}).keepsData(t.Context(), &view, next); (err != nil) != refused {
+			t.Errorf("with a warning of %s: got %v", warns, err)
+		}
+	}
+}
