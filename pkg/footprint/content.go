@@ -44,7 +44,7 @@ type content struct {
 	namesSelf, makesDirectories bool
 	words                       words
 	modules, preloads           []string
-	settings                    []setting
+	settings, options           []setting
 	locales                     string              // of their archive only
 	hosts                       map[string][]string // of the table of hosts only
 	// A program may be a script, which runs others.
@@ -165,7 +165,7 @@ func (l *Look) readText(c *content, text []byte) {
 	}
 	c.outline = l.outlineOf(lines)
 	c.words = wordsIn(lines)
-	c.settings = settingsIn(lines)
+	c.settings, c.options = settingsIn(lines), optionsIn(lines)
 	c.modules, c.preloads = modulesIn(lines)
 	c.namesSelf, c.makesDirectories = bytes.Contains(anonymous, []byte(self)) && !bytes.Contains(anonymous, []byte(other)), mkdir.Match(lines)
 }

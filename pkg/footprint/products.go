@@ -1,7 +1,9 @@
 package footprint
 
 import (
+	"bytes"
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -72,6 +74,19 @@ func settingsIn(lines []byte) (list []setting) {
 		}
 	}
 	return list
+}
+
+var longOption = regexp.MustCompile(`(?m)(?:^|[\s"'=])--([\w-]+)[ \t=]+("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
+
+// optionsIn returns the settings that a unit or a script gives on a command line, as in "--dir /data".
+func optionsIn(lines []byte) []setting {
+	var asLines []byte
+	if bytes.Contains(lines, []byte("--")) { // most texts have none, and the pattern is slow
+		for _, m := range longOption.FindAllSubmatch(lines, -1) {
+			asLines = fmt.Appendf(asLines, "%s %s\n", m[1], m[2])
+		}
+	}
+	return slices.DeleteFunc(settingsIn(asLines), func(x setting) bool { return deciders[x.name].program == nil })
 }
 
 func runs(a *Application, program *regexp.Regexp) bool {

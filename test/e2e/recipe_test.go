@@ -233,13 +233,17 @@ func (s *recipeCluster) verifyRows() {
 func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 	long(t)
 	t.Parallel()
+	const dropIn = "/etc/systemd/system/redis-server.service.d/log.conf"
 	for _, c := range []struct {
 		name           string
 		node           int
 		damage, repair string
 	}{
 		{"the log is off on the holder", 1, redisClient + " -e config set appendonly no", redisClient + " -e config set appendonly yes"},
-		{"the home node would load another log", 0, "echo 'appendfilename other.aof' >>/etc/redis/redis.conf", "sed -i '$d' /etc/redis/redis.conf"},
+		{"the home node includes another log", 0, "echo 'appenddirname b' >/etc/redis/local.conf && echo 'include /etc/redis/local.conf' >>/etc/redis/redis.conf",
+			"rm /etc/redis/local.conf && sed -i '$d' /etc/redis/redis.conf"},
+		{"the home node's unit names another log", 0, `printf '[Service]\nExecStart=\nExecStart=/usr/bin/redis-server /etc/redis/redis.conf ` +
+			`--supervised systemd --daemonize no --appenddirname c\n' >` + dropIn + " && systemctl daemon-reload", "rm " + dropIn + " && systemctl daemon-reload"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

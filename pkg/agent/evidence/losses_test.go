@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
@@ -60,5 +61,42 @@ func TestWarningOfOtherDataOutlastsRun(t *testing.T) {
 		r.after(within, "n2 standby_differs")
 		r.runOn("n2")
 		r.after(10*time.Minute, "n1 standby_differs")
+	})
+}
+
+// A setting that decides which data a start loads counts wherever it is given.
+func TestOtherDataIsFoundInIncludesAndOptions(t *testing.T) {
+	const unit = "/etc/shop/start.conf"
+	for name, change := range map[string]func(m *machine){
+		"an include": func(m *machine) {
+			m.write("/srv/local.conf", "appenddirname b\ninclude "+redisConf+"\n")
+			m.write(redisConf, durableRedis+"include /srv/*.conf\n")
+		},
+		"a new drop-in": func(m *machine) {
+			m.write(unit, "[Service]\nExecStart=\nExecStart=/usr/bin/redis-server /etc/r --daemonize no --appenddirname c\n")
+		},
+		"a variable": func(m *machine) { m.write("/etc/shop/main", "OPTIONS=\"--dbfilename=z.rdb\"\n") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRig(t, withRedis, func(r *rig, _, n2 *machine) {
+				change(n2)
+				r.after(within, "n2 standby_differs")
+			})
+		})
+	}
+}
+
+func TestWaiverOfOtherDataIsForThoseValues(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, _, n2 *machine) {
+		n2.write(redisConf, durableRedis+"dbfilename z.rdb\n")
+		r.after(within, "n2 standby_differs")
+		n2.Evidence.mu.Lock()
+		found := n2.facts[key{api.FactStandby, "shop"}].findings[0]
+		n2.Evidence.mu.Unlock()
+		r.definition.Waivers = []cluster.Waiver{{Name: "w", Check: found.check(), Object: found.marked()}}
+		r.show()
+		r.after(within)
+		n2.write(redisConf, durableRedis+"dbfilename y.rdb\n")
+		r.after(within, "n2 standby_differs")
 	})
 }
