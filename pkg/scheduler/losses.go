@@ -23,11 +23,19 @@ func losesData(m *model, g *group) bool {
 	return false
 }
 
-// doubtOf returns the open warning for which an operator could move the members to the node only by force, or "".
+// doubtOf returns the open warning that keeps the members from a node that they merely prefer, or "". It is any for which
+// an operator would need force. For a group with data it is also another configuration: no list names every setting
+// that chooses the data, and nobody has decided that this one is the right one.
 func doubtOf(m *model, members []int, k int) string {
 	for _, i := range members {
-		if why := m.v.Concerns.Doubt(m.groups[i].def.Name, m.nodes[k].name); why != "" {
+		g, node := m.groups[i].def, m.nodes[k].name
+		if why := m.v.Concerns.Doubt(g.Name, node); why != "" {
 			return "a warning is open: " + why
+		}
+		for j := range m.v.Concerns {
+			if c := &m.v.Concerns[j]; c.Code == cause.ConfigDiffers.Code && c.Group == g.Name && c.Node == node && len(g.FileSystems)+len(g.VolumeGroups) > 0 {
+				return "a warning is open: " + c.Sentence()
+			}
 		}
 	}
 	return ""

@@ -44,11 +44,16 @@ func TestFallbackHeedsEveryWarningThatRefusesAPlannedMove(t *testing.T) {
 	}
 }
 
-func TestAnotherConfigurationHoldsNoFallbackBack(t *testing.T) {
-	w := newGateWorld(t, cluster.FallbackToHigherPriority)
-	w.raise("n1", concern.Concern{Code: cause.ConfigDiffers.Code, Group: "a", What: "a file differs"})
-	w.after(0, false)
-	w.after(w.patience, true)
+// A drop-in on the home node gave PostgreSQL another data directory, in a form that no list of settings had.
+func TestAnotherConfigurationHoldsBackTheFallbackOfData(t *testing.T) {
+	for _, disks := range [][]string{nil, {"data"}} {
+		w := newGateWorld(t, cluster.FallbackToHigherPriority)
+		w.s.Definition.FileSystems = []cluster.FileSystem{{Name: "data", Device: "/dev/data", MountPoint: "/data"}}
+		w.s.Definition.ResourceGroups[0].FileSystems = disks
+		w.raise("n1", concern.Concern{Code: cause.ConfigDiffers.Code, Group: "a", What: "a file differs"})
+		w.after(0, false)
+		w.after(w.patience, disks == nil)
+	}
 }
 
 func TestWarningOfLossKeepsNoGroupOnABrokenNode(t *testing.T) {

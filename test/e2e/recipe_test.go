@@ -240,6 +240,7 @@ func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 		damage, repair string
 	}{
 		{"the log is off on the holder", 1, redisClient + " -e config set appendonly no", redisClient + " -e config set appendonly yes"},
+		{"the home node has another configuration", 0, "echo 'maxclients 99' >>/etc/redis/redis.conf", "sed -i '$d' /etc/redis/redis.conf"},
 		{"the home node includes another log", 0, "echo 'appenddirname b' >/etc/redis/local.conf && echo 'include /etc/redis/local.conf' >>/etc/redis/redis.conf",
 			"rm /etc/redis/local.conf && sed -i '$d' /etc/redis/redis.conf"},
 		{"the home node's unit names another log", 0, `printf '[Service]\nExecStart=\nExecStart=/usr/bin/redis-server /etc/redis/redis.conf ` +
@@ -269,6 +270,27 @@ func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 			s.verifyRows()
 		})
 	}
+}
+
+func TestMoveSeesOtherDataAtOnce(t *testing.T) {
+	long(t)
+	t.Parallel()
+	s := followRecipe(t, redisRecipe, "careful")
+	node1, node2 := s.nodes[0], s.nodes[1]
+	s.settled("the service was added", node1)
+	node2.await("the standby has compared itself with the holder", func() string {
+		if out, _ := node2.checkStatus(); !strings.Contains(out, "standby node2: compared") {
+			return out
+		}
+		return ""
+	})
+	out, err := node2.try("sh", "-c", "echo 'appenddirname b' >>/etc/redis/redis.conf && clmgr move resource_group "+s.group+" NODE=node2")
+	if err == nil || !strings.Contains(out+err.Error(), "may load other data") {
+		t.Errorf("the move was not refused: %v\n%s", err, out)
+	}
+	node2.shell("sed -i '$d' /etc/redis/redis.conf")
+	s.settled("the repair", node1)
+	s.verifyRows()
 }
 
 // makeFallbackDue returns when the group runs on node2, and the leader waits out the tolerance before it moves it to node1.

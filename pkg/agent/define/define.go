@@ -37,6 +37,8 @@ type Needs struct {
 	KeepVolumeIDs func(old, d *cluster.Definition) error
 	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
 	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
+	// OtherDataOf has the standbys of the groups look whether they would load other data. It may be nil.
+	OtherDataOf func(ctx context.Context, groups []string) concern.Board
 }
 
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.

@@ -28,8 +28,16 @@ func (defs *Definitions) keepsData(ctx context.Context, view *state.State, d *cl
 			return refusedFor("stops an application of group "+c.Group, c.Sentence())
 		}
 	}
-	for _, move := range releases {
-		if why := concern.Board(concerns).Doubt(move.Group, move.To); why != "" && move.To != "" && move.To != move.Node {
+	moves := slices.DeleteFunc(releases, func(x scheduler.Decision) bool { return x.To == "" || x.To == x.Node })
+	if len(moves) > 0 && defs.needs.OtherDataOf != nil {
+		var groups []string
+		for _, move := range moves {
+			groups = append(groups, move.Group)
+		}
+		concerns = append(concerns, defs.needs.OtherDataOf(ctx, groups)...)
+	}
+	for _, move := range moves {
+		if why := concern.Board(concerns).Doubt(move.Group, move.To); why != "" {
 			return refusedFor("moves group "+move.Group+" to "+move.To, why)
 		}
 	}

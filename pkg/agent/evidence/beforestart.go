@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
@@ -15,8 +16,46 @@ import (
 // A fallback is due within seconds of a node's return, but a warning that the node differs waits until an administrator
 // could have changed the other node too. So the node that is to get the group compares at once, and tells all it finds.
 
+const (
+	rpcOtherData = "evidence-other-data"
+	// An operator waits for the answer, and a holder describes a group only some seconds after its start.
+	moveWaitsAtMost = 2 * time.Second
+)
+
+// OtherDataOf has the standbys of these groups look now whether they would load other data than the holder, and returns
+// their warnings. Other new differences refuse nothing yet, because they may be the first half of a change on all nodes.
+func (e *Evidence) OtherDataOf(ctx context.Context, groups []string) (found concern.Board) {
+	view := e.View()
+	groups = slices.DeleteFunc(slices.Clone(groups), func(group string) bool { return !hasData(view.Definition, group) })
+	nodes := slices.DeleteFunc(e.alive(view), func(node string) bool {
+		return !slices.ContainsFunc(groups, func(group string) bool {
+			return view.Definition.Group(group).Has(node) && !view.Instance(group, node).Held
+		})
+	})
+	ctx, cancel := context.WithTimeout(ctx, moveWaitsAtMost)
+	defer cancel()
+	answers, silent := member.AskAll[concern.Board](ctx, e.Member, nodes, rpcOtherData, groups)
+	for _, node := range nodes {
+		if found = append(found, answers[node]...); silent[node] != "" {
+			e.Log().Info("no new comparison before a move", "node", node, "cause", silent[node])
+		}
+	}
+	return found
+}
+
+func (e *Evidence) serveOtherData(ctx context.Context, _ string, groups []string) (concern.Board, error) {
+	if e.needs.Machine == nil || e.needs.Processes == nil {
+		return nil, nil
+	}
+	return e.doubtsOfStart(ctx, groups, func(k *cause.Kind) bool { return k == cause.StandbyLoadsOtherData })
+}
+
+func holdsFallbackBack(k *cause.Kind) bool {
+	return k.Blocks || cause.Find(k.Code).Doubts == cause.MoveToNode || k.Code == cause.ConfigDiffers.Code
+}
+
 // doubtsOfStart returns why these groups, which run on other nodes, may not work here as they do there.
-func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string) (doubts concern.Board, err error) {
+func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string, counts func(*cause.Kind) bool) (doubts concern.Board, err error) {
 	if len(groups) == 0 {
 		return nil, nil
 	}
@@ -36,9 +75,7 @@ func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string) (doubts c
 			continue
 		}
 		f := *seen
-		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool {
-			return !x.alarms() || !x.kind.Blocks && cause.Find(x.kind.Code).Doubts != cause.MoveToNode
-		})
+		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool { return !x.alarms() || !counts(x.kind) })
 		for i := range f.findings {
 			f.findings[i].lasted = true
 		}

@@ -39,13 +39,29 @@ func TestNodeThatIsToGetTheGroupComparesAtOnce(t *testing.T) {
 		for _, c := range []struct {
 			conf   string
 			doubts int
-		}{{durableRedis, 0}, {durableRedis + "appendfilename other.aof\n", 1}, {durableRedis + "loglevel debug\n", 0}} {
+		}{{durableRedis, 0}, {durableRedis + "appendfilename other.aof\n", 1}, {durableRedis, 0}} {
 			n2.write(redisConf, c.conf)
 			began := time.Now()
 			if found := n1.LossesOfStop(r.t.Context(), both); len(found) != c.doubts || time.Since(began) >= time.Second ||
 				c.doubts > 0 && found.Doubt("shop", "n2") == "" {
 				r.t.Errorf("with %q, after %v: %+v", c.conf, time.Since(began), found)
 			}
+		}
+	})
+}
+
+func TestAnotherConfigurationCountsOnlyForAFallback(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+		n2.write(redisConf, durableRedis+"loglevel debug\n")
+		if found := n1.LossesOfStop(r.t.Context(), map[string][]string{"n2": {"shop"}}); len(found) != 1 || found[0].Code != "config_differs" {
+			r.t.Errorf("before a fallback: %+v", found)
+		}
+		if found := n1.OtherDataOf(r.t.Context(), []string{"shop"}); len(found) > 0 {
+			r.t.Errorf("before a move: %+v", found)
+		}
+		n2.write(redisConf, durableRedis+"appenddirname other\n")
+		if found := n1.OtherDataOf(r.t.Context(), []string{"shop"}); found.Doubt("shop", "n2") == "" {
+			r.t.Errorf("before a move to other data: %+v", found)
 		}
 	})
 }

@@ -43,11 +43,14 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 
 const repairOrForce = ". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"
 
+func mayMove(r api.Request) bool {
+	return r.Op == api.OpMove || r.Op == api.OpOnline || r.Op == api.OpStop && r.Manage == api.ManageMove
+}
+
 // doubtfulMove returns why a request would take a running group to a node on which it may not work, or "". The planner
 // says where the groups would go, so those that follow another count too. Force overrides this, as at a shutdown.
 func doubtfulMove(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
-	moves := r.Op == api.OpMove || r.Op == api.OpOnline || r.Op == api.OpStop && r.Manage == api.ManageMove
-	if !moves || r.Force || view.Definition == nil || concerns.Doubt("", "") == "" || unknownNames(view, r) != nil {
+	if !mayMove(r) || r.Force || view.Definition == nil || concerns.Doubt("", "") == "" || unknownNames(view, r) != nil {
 		return ""
 	}
 	r.Groups = inOrder(view, r)

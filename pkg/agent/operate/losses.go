@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 // Losses has the nodes look whether a stop of their groups would lose data. groups is indexed by node.
 type Losses interface {
 	LossesOfStop(ctx context.Context, groups map[string][]string) concern.Board
+	// OtherDataOf has the standbys of the groups look whether they would load other data.
+	OtherDataOf(ctx context.Context, groups []string) concern.Board
 }
 
 // withNewLosses returns the open concerns, after a new look at the groups that would stop.
@@ -25,6 +28,14 @@ func (o *Operations) withNewLosses(ctx context.Context, view *state.State, stopp
 		return open
 	}
 	return append(open, o.needs.Losses.LossesOfStop(ctx, stopping)...)
+}
+
+// otherData returns what a new look at the standbys finds, if the request may move groups to them.
+func (o *Operations) otherData(ctx context.Context, r api.Request, stopping map[string][]string) concern.Board {
+	if len(stopping) == 0 || o.needs.Losses == nil || !mayMove(r) {
+		return nil
+	}
+	return o.needs.Losses.OtherDataOf(ctx, slices.Concat(slices.Collect(maps.Values(stopping))...))
 }
 
 // losesData returns the open warning that a group which stops would not find its data at the next start, or "".

@@ -99,6 +99,8 @@ func (lossOfDB) LossesOfStop(_ context.Context, groups map[string][]string) conc
 	return nil
 }
 
+func (lossOfDB) OtherDataOf(context.Context, []string) concern.Board { return nil }
+
 // A file was removed and the group restarted in one line, before any warning was open.
 func TestStopGetsANewLook(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")

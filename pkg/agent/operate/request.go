@@ -27,7 +27,7 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 		why := cmp.Or(needlessStop(view, o.Concerns.All(view), r, o.Wall()), o.harmfulResume(ctx, r))
 		if why == "" && !unattended {
 			stopping := unforcedStops(view, r, o.Wall())
-			concerns := o.withNewLosses(ctx, view, stopping)
+			concerns := append(o.withNewLosses(ctx, view, stopping), o.otherData(ctx, r, stopping)...)
 			why = cmp.Or(doubtfulMove(view, concerns, r, o.Wall()), losesData(concerns, stopping))
 		}
 		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
