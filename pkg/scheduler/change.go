@@ -51,9 +51,17 @@ func ChangeWaits(v *state.State, name string) bool {
 }
 
 // StopWaits reports whether a node must delay the stop of a group, because a group that must stop first is running.
+// A stop-after target that came online after the group's release had failed does not count. It was started again
+// because that stop was over, and nothing would stop it a second time.
 func StopWaits(v *state.State, name string) bool {
 	m := newModel(v, time.Time{})
 	g := &m.groups[m.grpIdx[name]]
+	if g.status == stuck && !g.def.Concurrent() {
+		g.stopTargets = slices.DeleteFunc(slices.Clone(g.stopTargets), func(i int) bool {
+			target := &m.groups[i]
+			return !target.def.Concurrent() && target.status == online && target.inst.Since > g.inst.Since
+		})
+	}
 	return (!g.def.Concurrent() || !m.isOnline(g)) && m.stopsBefore(g) != ""
 }
 

@@ -693,3 +693,22 @@ func TestStartReasonOmitsEarlierServicesStop(t *testing.T) {
 		t.Errorf("the decision: %+v", d)
 	}
 }
+
+// The group that stops first was started again after the failure, and the failed release was then never tried again.
+func TestFailedReleaseDoesNotWaitForAGroupThatStartedLater(t *testing.T) {
+	for _, later := range []bool{false, true} {
+		w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "shop"}, {Name: "web"}},
+			Dependencies: []cluster.Dependency{{Stop: "shop", After: "web"}}})
+		if !later {
+			w.online("web", "n2")
+		}
+		w.online("shop", "n1")
+		w.report("shop", "n1", state.OutcomeReleaseFailed)
+		if later {
+			w.online("web", "n2")
+		}
+		if waits := StopWaits(w.s, "shop"); waits == later {
+			t.Errorf("web started later: %v; the release waits: %v", later, waits)
+		}
+	}
+}
