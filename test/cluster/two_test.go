@@ -524,7 +524,8 @@ func TestTwoNodesIsolatedReturnsGroupItNeverReceived(t *testing.T) {
 			r.settle(time.Minute)
 			since, boots := r.eventsSeen(), r.machines[loser].boots
 			r.lan.Cut("n1", "n2")
-			if err := r.ask(host, api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: loser}); err != nil {
+			// Without force, the move would first wait for the target's answer, and the cut may be noticed meanwhile.
+			if err := r.ask(host, api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: loser, Force: true}); err != nil {
 				r.fatal("move: %v", err)
 			}
 			r.await(5*time.Second, "g1 is given to "+loser, func() bool {
