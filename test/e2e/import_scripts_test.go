@@ -55,7 +55,7 @@ if ! { read -r pid </run/proxy.pid && kill -0 "$pid"; }; then
 	echo >>/run/starts
 	(while kill -0 $pid && echo tick; do echo >>/run/ticks; sleep 1; done) &
 fi
-if [ -e /run/hang ]; then trap 'echo >>/run/terminated; exit 1' TERM; sleep 1000; fi
+if [ -e /run/hang ]; then trap 'echo >>/run/terminated; exit 1' TERM; cat /run/hang; fi
 if [ -e /run/slow ]; then sleep 2; fi
 echo >>/run/checks
 [ ! -e /run/fail ]
@@ -174,10 +174,12 @@ func (l *scriptedLab) troubles() []string {
 	l.must("node1", "rm", "/run/fail")
 	l.observe("the check passes again", "node1")
 
-	l.must("node1", "touch", "/run/hang")
+	l.must("node1", "mkfifo", "/run/hang")
 	l.grows("node1", "terminated", 1)
 	l.observe("the check hangs", "node2")
-	l.must("node1", "rm", "/run/hang")
+	// Closing the pipe also ends the checks that hang already. keepalived 2.2.7 starts one in every interval, even beside
+	// an unfinished one, and would give the address up again if two of them timed out in a row after the repair.
+	l.must("node1", "sh", "-c", "exec 3<>/run/hang && rm /run/hang")
 	l.observe("the check ends again", "node1")
 
 	// A known difference: keepalived ends unfinished notify scripts when it stops, and Holdfast lets them finish.
