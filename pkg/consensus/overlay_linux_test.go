@@ -7,9 +7,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
 func TestStoreOnOverlayIsRecognizedButItsCopyIsNot(t *testing.T) {
+	if executortest.RerunWithOwnMounts(t) {
+		return
+	}
 	top := t.TempDir()
 	in := func(name string) string { return filepath.Join(top, name) }
 	must := func(err error) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
 // run1 runs a program and returns its output.
@@ -75,6 +77,9 @@ func withoutUUID(t *testing.T, dir string) {
 func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 	for _, fsType := range []string{"xfs", "ext4"} {
 		t.Run(fsType, func(t *testing.T) {
+			if executortest.RerunWithOwnMounts(t) {
+				return
+			}
 			disk := newDisk(t, fsType)
 			disk.boot(t)
 			dir := filepath.Join(disk.dir, "raft")

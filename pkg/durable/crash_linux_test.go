@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 )
 
 // XFS simulates a power cut: "shutdown -f" writes its metadata log and drops everything else in memory. A file that was
@@ -19,6 +20,9 @@ func TestPowerCutLeavesOldOrNewFile(t *testing.T) {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip("xfsprogs is not installed: ", err)
 		}
+	}
+	if executortest.RerunWithOwnMounts(t) {
+		return
 	}
 	run := func(name string, args ...string) {
 		t.Helper()
