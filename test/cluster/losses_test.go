@@ -72,6 +72,26 @@ func (r *rig) restoredOnce(since uint64, what string) {
 // These machines, like AIX, send no change notifications, so everything is found by polling.
 const looks = 25 * time.Second
 
+// Every repair takes equally long here, so the events about one address have the same words.
+func TestRepeatedLossIsAlwaysRepairedButReportedOnceInTenMinutes(t *testing.T) {
+	o := options{seed: 61, more: "persistent_ips:\n  - {name: adm, address: 10.1.0.201, node: n1, network: net1}\n"}
+	inBubble(t, o, func(r *rig) {
+		for _, loss := range []struct {
+			after  time.Duration
+			events int
+		}{{looks, 1}, {time.Second, 0}, {10 * time.Minute, 1}} {
+			time.Sleep(loss.after)
+			since := r.eventsSeen()
+			r.lose("n1", executor.KindPersistentIP, "adm")
+			r.await(looks, "the address is back", r.has("n1", executor.KindPersistentIP, "adm"))
+			time.Sleep(5 * time.Second)
+			if said := r.sentences(since, "resource_restored"); len(said) != loss.events {
+				t.Errorf("the loss after %v has the events %q, want %d", loss.after, said, loss.events)
+			}
+		}
+	})
+}
+
 // A resource that a group or a node has lost is restored in place, with one event. Restoring only the address does not
 // affect the application.
 func TestLostResourcesAreRestored(t *testing.T) {

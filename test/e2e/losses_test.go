@@ -69,18 +69,18 @@ func TestExternallyRemovedResourcesAreRestored(t *testing.T) {
 	once(since, "resource_restored", home)
 	unmoved(since)
 
+	since = w.lastEvent()
+	w.must(home, "ip", "address", "del", persistent+"/24", "dev", "eth0")
+	soon("the persistent address is back", has(home, persistent))
+	once(since, "resource_restored", home)
+
 	// Imitate a reload of systemd-networkd: the node's own address is removed and added again, and the kernel drops its
-	// secondaries.
+	// secondaries. Only the first loss of an address is sure to have an event, because the history omits repetitions.
 	since = w.lastEvent()
 	w.must(home, "sh", "-c", "ip address del 10.77.1.1/24 dev eth0; ip address add 10.77.1.1/24 dev eth0")
 	soon("both addresses are back after the network was configured anew", func() string { return has(home, service)() + has(home, persistent)() })
 	check(t, w.probe.AwaitAnswer(w.ctx(), home))
 	unmoved(since)
-
-	since = w.lastEvent()
-	w.must(home, "ip", "address", "del", persistent+"/24", "dev", "eth0")
-	soon("the persistent address is back", has(home, persistent))
-	once(since, "resource_restored", home)
 
 	// Add it by hand, on a node that does not hold the group.
 	since = w.lastEvent()
