@@ -168,7 +168,8 @@ all) # It is long, so it goes on after a failure.
   missing_tools
   missing_releases
   failed=
-  for part in all-cross all-packages all-bigendian all-firmware all-simulation all-lab all-race; do
+  # The lab is first: it depends most on real time and on this machine, so its failures should be known early.
+  for part in all-lab all-packages all-cross all-bigendian all-firmware all-simulation all-race; do
     test/run.sh $part || failed="$failed $part"
     echo "=== $part has ended, $SECONDS s after the start"
   done
