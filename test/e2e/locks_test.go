@@ -75,7 +75,7 @@ func TestLocks(t *testing.T) {
 	next := w.lockRun(waiter, "db", "sleep", "600")
 
 	t.Log("the holder's daemon is killed: its client takes the session up again")
-	check(t, w.Kill(w.ctx(), holder, "agent"))
+	w.killDaemons(holder)
 	w.whole()
 	time.Sleep(2 * time.Second)
 	if now := w.heldBy(waiter, "db", holder); now.Session != first.Session || now.Token != first.Token {

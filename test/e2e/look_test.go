@@ -211,6 +211,28 @@ func (w *world) whole() {
 	})
 }
 
+// killDaemons kills the daemons of the nodes, and waits until their successors can take commands. Waiting with whole is
+// not enough: the cluster does not notice so short an absence, and goes on showing the nodes as normal.
+func (w *world) killDaemons(nodes ...string) {
+	w.t.Helper()
+	killed := map[string]string{}
+	for _, n := range nodes {
+		killed[n] = w.instance(n)
+		check(w.t, w.Kill(w.ctx(), n, "agent"))
+	}
+	w.await("the killed daemons are back", func() string {
+		for _, n := range nodes {
+			switch st, err := w.status(n); {
+			case err != nil || st.Instance == killed[n]:
+				return n + " has no new daemon"
+			case st.Cluster.Stale() || st.Cluster.Leader == "":
+				return n + " knows no leader"
+			}
+		}
+		return ""
+	})
+}
+
 // unheard returns the nodes whose current boot is not yet in the asked node's log. A crash that was never reported as a
 // loss leaves no other trace.
 func (w *world) unheard(asked string) (not []string) {

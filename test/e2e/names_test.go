@@ -24,7 +24,7 @@ func TestMountedDiskNamePointsToAnotherDisk(t *testing.T) {
 		}
 	}
 	w.must(home, "sh", "-ec", "cd /shared; if [ -e app.img ]; then mv app.img real; cp real app.img; else mv app real; mkdir app; fi")
-	check(t, w.Kill(w.ctx(), home, "agent"))
+	w.killDaemons(home)
 	w.await("another node warns", warns(true))
 	if now := w.appPID(home); now != pid {
 		t.Errorf("the application was restarted: process %s, then %s", pid, now)

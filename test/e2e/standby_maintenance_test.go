@@ -40,12 +40,7 @@ func TestStandbyMaintenance(t *testing.T) {
 		t.Logf("%s: writes paused for %v", what, c.longestSince(from))
 	}
 
-	step("both daemons are killed", false, func() {
-		for _, n := range w.serving() {
-			check(t, w.Kill(w.ctx(), n, "agent"))
-			w.whole()
-		}
-	})
+	step("both daemons are killed", false, func() { w.killDaemons(w.serving()...) })
 	step("suspend and resume", false, func() {
 		w.clmgr("node1", "suspend", "resource_group", group)
 		w.clmgr("node1", "resume", "resource_group", group)
