@@ -3,6 +3,7 @@ package durable_test
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +21,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// After this promise the writer waits for the end of its input, and the test fills the disk.
+const pauseAfter = 5
+
 func promise(path string) {
 	for i := 1; ; i++ {
 		if err := durable.Write(path, fmt.Appendf(nil, "%d %04000d", i, i), 0o600); err != nil {
@@ -27,6 +31,9 @@ func promise(path string) {
 			os.Exit(0)
 		}
 		fmt.Println(i)
+		if i == pauseAfter {
+			_, _ = io.Copy(io.Discard, os.Stdin)
+		}
 	}
 }
 
@@ -42,6 +49,10 @@ func TestAcknowledgedWritesSurviveKillOnFullDisk(t *testing.T) {
 		}
 		cmd := exec.CommandContext(t.Context(), os.Args[0])
 		cmd.Env = append(os.Environ(), "HOLDFAST_TEST_PROMISES="+path)
+		pause, err := cmd.StdinPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
 		out, err := cmd.StdoutPipe()
 		if err == nil {
 			err = cmd.Start()
@@ -57,8 +68,14 @@ func TestAcknowledgedWritesSurviveKillOnFullDisk(t *testing.T) {
 			if _, err := fmt.Sscan(lines.Text(), &last); err != nil {
 				t.Fatal(err)
 			}
-			if last == 5 {
+			if last == pauseAfter {
+				// A writer that goes on meanwhile can pass the point of its death before the disk is full. So it
+				// does that only in every second round.
+				if round%2 == 1 {
+					_ = pause.Close()
+				}
 				stuff(t, dir)
+				_ = pause.Close()
 			}
 			if last == 8+round {
 				_ = cmd.Process.Kill()
