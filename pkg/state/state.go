@@ -29,7 +29,8 @@ import (
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
 //	11 a node has its own copy kept; groups that move away wait for a silent node
-const Format = 11
+//	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost
+const Format = 12
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
 // parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.
