@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -12,6 +13,8 @@ import (
 )
 
 const (
+	maxPath      = 4096 // PATH_MAX of Linux
+	maxPathDepth = 64
 	maxLinks     = 40
 	maxTreeFiles = 1000
 	maxTreeDepth = 8
@@ -59,6 +62,10 @@ func (e *entry) onlyRoots() bool {
 func (l *Look) at(path string) *entry { return l.follow(filepath.Clean(path), 0) }
 
 func (l *Look) follow(path string, links int) *entry {
+	// Each component costs a copy of the path, and any text may look like a path, such as a picture in base64.
+	if len(path) >= maxPath || strings.Count(path, "/") > maxPathDepth {
+		return &entry{real: path, place: away}
+	}
 	if e := l.seen[path]; e != nil {
 		return e
 	}
