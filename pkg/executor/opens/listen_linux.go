@@ -25,7 +25,8 @@ const (
 )
 
 // listen marks whole file systems, because a unit may have a mount namespace of its own. It marks only those of the
-// system: an event holds its file open, and would keep a group's file system from being unmounted.
+// system: an event holds its file open, and would keep a group's file system from being unmounted. The kernel sends events
+// with descriptors only for regular files and directories, so no named pipe or device is opened.
 func listen(add func(cgroups, path string, written bool), wanted func(cgroups string) bool) (stop func(), err error) {
 	mounts, err := mtab.Read("self")
 	if err != nil {

@@ -7,8 +7,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
@@ -69,4 +73,40 @@ func TestRecordHasOnlyTheServicesFiles(t *testing.T) {
 		t.Error("it still listens")
 	}
 	w.mu.Unlock()
+}
+
+// To open a named pipe would wake a writer that waits for its reader, and then break its pipe.
+func TestNamedPipeIsNotOpened(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("it needs root")
+	}
+	dir, err := os.MkdirTemp("/run", "opens") // on a file system of the system
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	if err := unix.Mkfifo(dir+"/pipe", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	opened := make(chan string, 10)
+	stop, err := listen(func(_, path string, _ bool) {
+		if name, ours := strings.CutPrefix(path, dir+"/"); ours && len(opened) < cap(opened) {
+			opened <- name
+		}
+	}, func(string) bool { return true })
+	if err != nil {
+		t.Skip(err)
+	}
+	defer stop()
+	if err := exec.Command("/bin/sh", "-ec", `true <>"$0/pipe"; true >"$0/file"`, dir).Run(); err != nil {
+		t.Fatal(err)
+	}
+	select {
+	case first := <-opened: // events keep their order
+		if first != "file" {
+			t.Errorf("the listener has opened the %s", first)
+		}
+	case <-time.After(time.Minute):
+		t.Error("the listener has seen no file")
+	}
 }
