@@ -62,6 +62,8 @@ can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true
 machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|promotable/postgres|script|systemd)(/.*)?)?|pkg/netboot|test/runner)$'
 # These tests take several seconds each, in packages that are quick otherwise.
 slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
+# These go through all agents of this machine, so their result depends on what is installed.
+slow+='|^TestList(AgreesWith|Covers)InstalledAgents$'
 # These skip themselves under -short.
 full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut)$'
 # The one lab test of the quick tier.
@@ -161,7 +163,7 @@ ci)
   missing_releases
   # In one run, so that the packages that wait share the cores with those that compute.
   tests ci -short -timeout 30m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim $(packages | grep -E "$machine")
-  tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/config ./pkg/server ./pkg/webconsole
+  tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/cli/discover ./pkg/config ./pkg/secret ./pkg/server ./pkg/webconsole
   lab ci-lab -run "$(chosen test/e2e/ci.txt)" -skip "$failover"
   ;;
 all) # It is long, so it goes on after a failure.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,9 +14,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 )
 
+// needAgents skips a test unless the real agents that it names are there. Other packages may add agents and units with
+// the same or a similar name, so the tests describe agents by their full names, and expect no list to be complete.
 func needAgents(t *testing.T) {
 	t.Helper()
-	for _, path := range []string{"/usr/lib/ocf/resource.d/heartbeat/pgsql", "/usr/sbin/fence_ipmilan"} {
+	const ocf = "/usr/lib/ocf/resource.d/heartbeat/"
+	for _, path := range []string{ocf + "Dummy", ocf + "Filesystem", ocf + "galera", ocf + "pgsql", ocf + "postfix", ocf + "symlink",
+		"/usr/sbin/fence_ipmilan", "/usr/sbin/fence_virsh"} {
 		if _, err := os.Stat(path); err != nil {
 			t.Skip("resource-agents and fence-agents are not installed")
 		}
@@ -27,13 +32,13 @@ func TestAgentsAreShownWithoutDaemon(t *testing.T) {
 	l := newLab(t)
 	l.socket = filepath.Join(t.TempDir(), "nobody")
 	for line, want := range map[string]string{
-		"list agents pgsql":                       "ocf:heartbeat:pgsql ",
-		"-cS -a AGENT,USABLE query agent galera":  "ocf\\:heartbeat\\:galera:false\n",
-		"-o json -a AGENT query fence_agent ipmi": `"AGENT": "/usr/sbin/fence_ipmilan"`,
-		"describe agent pgsql":                    "start 120 s",
-		"-c describe agent Filesystem":            "\ndevice:true:string:",
-		"-x describe agent Filesystem":            "<NAME>fstype</NAME>",
-		"describe fence_agent ipmilan":            "onoff|cycle",
+		"list agents pgsql":                          "ocf:heartbeat:pgsql ",
+		"-cS -a AGENT,USABLE query agent galera":     "ocf\\:heartbeat\\:galera:false\n",
+		"-o json -a AGENT query fence_agent ipmi":    `"AGENT": "/usr/sbin/fence_ipmilan"`,
+		"describe agent ocf:heartbeat:pgsql":         "start 120 s",
+		"-c describe agent ocf:heartbeat:Filesystem": "\ndevice:true:string:",
+		"-x describe agent ocf:heartbeat:Filesystem": "<NAME>fstype</NAME>",
+		"describe fence_agent ipmilan":               "onoff|cycle",
 	} {
 		if got := l.run(strings.Fields(line)...); got.status != 0 || got.errors != "" || !strings.Contains(got.out, want) {
 			t.Errorf("%s: %+v; want %q", line, got, want)
@@ -44,7 +49,7 @@ func TestAgentsAreShownWithoutDaemon(t *testing.T) {
 			t.Errorf("%s: %+v", line, got)
 		}
 	}
-	if got := l.run("--connect", "127.0.0.1", "describe", "agent", "Dummy"); !strings.Contains(got.errors, "not those of the cluster's nodes") {
+	if got := l.run("--connect", "127.0.0.1", "describe", "agent", "ocf:heartbeat:Dummy"); !strings.Contains(got.errors, "not those of the cluster's nodes") {
 		t.Errorf("a workstation does not say whose agents it shows: %+v", got)
 	}
 }
@@ -54,7 +59,7 @@ func TestAgentExampleDefinesAGroup(t *testing.T) {
 	l := newLab(t)
 	l.backend.SetYAML(threeNodes)
 	var d discover.Description
-	if err := json.Unmarshal([]byte(l.run("-o", "json", "describe", "agent", "symlink").out), &d); err != nil {
+	if err := json.Unmarshal([]byte(l.run("-o", "json", "describe", "agent", "ocf:heartbeat:symlink").out), &d); err != nil {
 		t.Fatal(err)
 	}
 	if got := l.run("--stage", "-M", strings.TrimPrefix(d.Example, "clmgr ")); got.status != 0 {
@@ -70,14 +75,22 @@ func TestCompletionOfAgentsAndParameters(t *testing.T) {
 	defer daemon.Close()
 	c := &manual.Completion{Ctx: t.Context(), Client: daemon}
 	for line, want := range map[string]string{
-		"describe agent postfi":                                       "postfix",
-		"describe fence_agent fence_virs":                             "fence_virsh",
-		"add rg x AGENT=ocf:heartbeat:postf":                          "AGENT=ocf:heartbeat:postfix",
+		"describe agent postfi":               "postfix",
+		"describe fence_agent fence_virs":     "fence_virsh",
+		"add rg x AGENT=ocf:heartbeat:postf":  "AGENT=ocf:heartbeat:postfix",
+		"add fd x AGENT=/usr/sbin/fence_virs": "AGENT=/usr/sbin/fence_virsh",
+	} {
+		words := strings.Fields(line)
+		got := c.Words(words)
+		if !slices.Contains(got, want) || slices.ContainsFunc(got, func(w string) bool { return !strings.HasPrefix(w, words[len(words)-1]) }) {
+			t.Errorf("%s: %q; want %q, and only words that begin as typed", line, got, want)
+		}
+	}
+	for line, want := range map[string]string{
 		"add rg x AGENT=ocf:heartbeat:pgsql PARAMS=pgda":              "PARAMS=pgdata:",
 		"modify ac db PARAMS+=pgda":                                   "PARAMS+=pgdata:",
 		"modify ac db PARAMS-=pgda":                                   "PARAMS-=pgdata",
 		"modify rg x NODES+=node3":                                    "NODES+=node3",
-		"add fd x AGENT=/usr/sbin/fence_virs":                         "AGENT=/usr/sbin/fence_virsh",
 		"add fd x AGENT=/srv/":                                        manual.FileMark,
 		"add fd x AGENT=/usr/sbin/fence_ipmilan PARAMS=ip:bmc,ipp":    "PARAMS=ip:bmc,ipport:",
 		"add fd x AGENT=/usr/sbin/fence_ipmilan PARAMS=cipher:3,ciph": "",

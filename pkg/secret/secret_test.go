@@ -48,7 +48,7 @@ func TestListCoversInstalledAgents(t *testing.T) {
 	// The manual pages are made from the metadata. Asking each agent would start Python a hundred times.
 	collect("/usr/share/man/man8/fence_*.8.gz", regexp.MustCompile(`(?m)^\.B (\w+)$`))
 	collect("/usr/share/man/man8/fence_*.8.gz", regexp.MustCompile(`Obsoletes: (\w+)`))
-	collect("/usr/lib/ocf/resource.d/*/*", regexp.MustCompile(`<parameter\s+name="(\w+)"`))
+	collect("/usr/lib/ocf/resource.d/heartbeat/*", regexp.MustCompile(`<parameter\s+name="(\w+)"`))
 	if len(found) < 100 {
 		t.Skip("the packages fence-agents and resource-agents are not installed")
 	}

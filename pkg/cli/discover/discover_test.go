@@ -143,7 +143,7 @@ func TestWritableAgentIsNotRun(t *testing.T) {
 // The list reads the text of real agents instead of running them, and must come to the same result.
 func TestListAgreesWithInstalledAgents(t *testing.T) {
 	m := Machine{OCFRoot: Local().OCFRoot}
-	list := m.ListAgents(t.Context())
+	list := slices.DeleteFunc(m.ListAgents(t.Context()), func(d Description) bool { return !strings.HasPrefix(d.Agent, "ocf:heartbeat:") })
 	if len(list) == 0 {
 		t.Skip("resource-agents is not installed")
 	}
