@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +18,7 @@ import (
 )
 
 // Every later version must read the data stored by released versions without loss. testdata/released was written by the
-// first release, whose newest format is 8, and has each earlier format too. Lines are only ever added.
+// first release in the formats up to 8, and by the fourth in format 11. Lines are only ever added.
 
 // lines gives the stored values of one file.
 func lines(t *testing.T, name string) []string {
@@ -136,6 +137,24 @@ func TestReleasedStatesAreRead(t *testing.T) {
 	for f := 1; f <= 8; f++ {
 		if !formats[f] {
 			t.Errorf("no state of format %d is stored", f)
+		}
+	}
+}
+
+// Some keys of format 11 need AIX or a faulty fence device, so the upgrade in the lab cannot write them.
+func TestReleasedSamplesHaveAllKeysOfFormat11(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join("downgrade", "keys.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	samples := slices.DeleteFunc(slices.Concat(lines(t, "commands.jsonl"), lines(t, "states.jsonl")),
+		func(line string) bool { return !strings.HasPrefix(line, `{"format":11,`) })
+	for line := range strings.Lines(string(text)) {
+		if key, ok := strings.CutPrefix(strings.TrimSpace(line), "11 "); ok {
+			names := strings.Split(key, ".")
+			if !slices.ContainsFunc(samples, regexp.MustCompile(`"`+strings.Join(names, `":.*"`)+`":`).MatchString) {
+				t.Errorf("no sample has the key %s", key)
+			}
 		}
 	}
 }

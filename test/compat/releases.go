@@ -19,10 +19,11 @@ var (
 	First  = Release{"38ff65e", "38ff65ebe524cc075b8731ecbca4759c726d9408", 8}
 	Second = Release{"c3489eb", "c3489ebf7ff605aea722d09009b4c4748b626452", 9}
 	Third  = Release{"2439e28b", "2439e28b85de2117f4998d4018ea15818f0f7a96", 10}
+	Fourth = Release{"4f6b9466", "4f6b9466b9c68db34fd99a502f34ed09fb15086f", 11}
 )
 
 // Releases lists all releases, oldest first.
-var Releases = []Release{First, Second, Third}
+var Releases = []Release{First, Second, Third, Fourth}
 
 // Newest returns the last release.
 func Newest() Release { return Releases[len(Releases)-1] }

@@ -57,7 +57,7 @@ func TestPackages(t *testing.T) {
 	readGuide(t, "docs/guides/getting-started.md").printed("node1", "clRGinfo", "", n1.terminal("clRGinfo", ""))
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "APPLICATIONS=demo")
-	u.useNewestFormat()
+	u.useNewerFormat()
 	shutdowns(t, all)
 	phase("each was rebooted, then all were off together")
 	reloadNetwork(t, n1)

@@ -16,16 +16,20 @@ var standbySample = flag.String("record-standby", "", "first write a sample of a
 // sampleServer has the programs of the PostgreSQL that wrote the sample. No other major version opens its data.
 const sampleServer = "/usr/lib/postgresql/15/bin"
 
+func TestReleasedReplicatedGroupOpens(t *testing.T) { openStandbySample(t, compat.Newest()) }
+
+func TestReplicatedGroupOfThirdReleaseOpens(t *testing.T) { openStandbySample(t, compat.Third) }
+
 // The sample has the state directories and both copies of a database after all nodes lost power. The group prefers
 // node1, whose copy is a crashed primary's and lacks 50 of the 150 confirmed rows. Only the stored state says so.
-func TestReleasedReplicatedGroupOpens(t *testing.T) {
+func openStandbySample(t *testing.T, r compat.Release) {
 	t.Parallel()
 	needPrograms(t, sampleServer+"/postgres", agentDir+"pgsql", "setpriv", "xz")
 	if os.Getuid() != 0 {
 		t.Skip("the files of the user postgres need root")
 	}
-	sample := filepath.Join("testdata", "released", compat.Third.String(), "standby.tar.xz")
-	if *standbySample != "" {
+	sample := filepath.Join("testdata", "released", r.String(), "standby.tar.xz")
+	if *standbySample != "" && r == compat.Newest() {
 		sample = *standbySample
 		t.Run("record", func(t *testing.T) { recordStandbySample(t, sample) })
 	}

@@ -44,11 +44,19 @@ func TestDataFromSecondReleaseOpens(t *testing.T) { openSamplesWithBackups(t, co
 // The images of this release are signed.
 func TestDataFromThirdReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Third) }
 
-// This sample also has a witness, a tolerance, conditions of all kinds, and an encrypted image.
+func TestDataFromFourthReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Fourth) }
+
+// These samples also have a witness, a tolerance, conditions of all kinds, and an encrypted image.
 func TestDataWithWitnessOpens(t *testing.T) {
+	for _, r := range []compat.Release{compat.Third, compat.Fourth} {
+		t.Run(r.String(), func(t *testing.T) { openSampleWithWitness(t, r) })
+	}
+}
+
+func openSampleWithWitness(t *testing.T, r compat.Release) {
 	lab := backupSampleLab
 	lab.witness = true
-	w, dir := bootSample(t, compat.Third, storedCluster{"witness", 2}, lab)
+	w, dir := bootSample(t, r, storedCluster{"witness", 2}, lab)
 	w.backupsAreThere(dir)
 	w.onlineAnywhere("front")
 	w.stillSays(dir, "conditions.json", "condition -v")

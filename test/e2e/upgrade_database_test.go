@@ -23,9 +23,16 @@ func TestUpgradeUnderWritingClient(t *testing.T) {
 	s := bootForRecipe(t, postgresRecipe())
 	node1, node2 := s.nodes[0], s.nodes[1]
 	oldPackages(t, from, s.nodes...)
-	s.text = strings.ReplaceAll(s.text, " PORT=5432 MONITOR=/usr/local/sbin/postgres-serves ON_RELEASE_FAILURE=reset", "") // new since the release
 	s.follow(oldVersion, "careful")
+	node1.must("clmgr", "modify", "application_controller", s.group+"_app", "CONFIG=/etc/postgresql/"+s.version+"/main/pg_hba.conf")
+	node1.must("clmgr", "modify", "cluster", "PORT_PROBES=false")
 	s.settled("the release has started the service", node1)
+	definition := node1.must("clmgr", "export")
+	for _, want := range []string{"port: 5432", "pg_hba.conf", "no_port_probes: true"} { // the keys of format 11
+		if !strings.Contains(definition, want) {
+			t.Errorf("the definition lacks %q:\n%s", want, definition)
+		}
+	}
 
 	server := func() string { return node1.must("systemctl", "show", "-p", "MainPID,InvocationID", s.unit) }
 	before, events, written := server(), node1.changes(), s.awaitWrites()
@@ -38,40 +45,18 @@ func TestUpgradeUnderWritingClient(t *testing.T) {
 		if now := node1.changes(); now != events {
 			t.Fatalf("after %s the group's events are\n%s\nbut they were\n%s", after, now, events)
 		}
-	}
-	newSettings := [][]string{
-		{"clmgr", "modify", "resource_group", s.group, "PORT=5432"},
-		{"clmgr", "modify", "application_controller", s.group + "_app", "CONFIG=/etc/postgresql/" + s.version + "/main/pg_hba.conf"},
-		{"clmgr", "modify", "cluster", "PORT_PROBES=false"},
-		{"clmgr", "modify", "cluster", "LOST_SERVER=take_disks"},
+		for _, m := range s.nodes {
+			if now := m.must("clmgr", "export"); now != definition {
+				t.Fatalf("after %s the definition on %s is\n%s\nbut it was\n%s", after, m.name, now, definition)
+			}
+		}
 	}
 
 	node1.upgradeAsPageSays(from, undisturbed)
-	definition := node1.must("clmgr", "export")
-	for _, change := range newSettings {
-		if out, err := node1.try(change...); err == nil || !strings.Contains(out, node2.name) || !strings.Contains(out, "upgrade") {
-			t.Errorf("%s, which the daemon of node2 would not understand: %v: %s", change, err, out)
-		}
-	}
-	if now := node1.must("clmgr", "export"); now != definition {
-		t.Errorf("refused changes have turned the definition\n%s\ninto\n%s", definition, now)
-	}
 	if f := node2.newestStoredFormat(); f > from.Format {
 		t.Errorf("the log of node2 has format %d, but its daemon reads only format %d", f, from.Format)
 	}
 	node2.upgradeAsPageSays(from, undisturbed)
-
-	for _, change := range newSettings {
-		node1.must(change...)
-	}
-	definition = node2.must("clmgr", "export")
-	for _, want := range []string{"port: 5432", "pg_hba.conf", "no_port_probes: true", "take_disks: true"} {
-		if !strings.Contains(definition, want) {
-			t.Errorf("the definition lacks %q:\n%s", want, definition)
-		}
-	}
-	node1.must("clmgr", "modify", "cluster", "LOST_SERVER=wait") // on Linux, take_disks only causes a warning
-	undisturbed("the new settings")
 	if failed := s.load.failedSince(written); failed > 0 {
 		t.Errorf("the client has noticed the upgrade: %d of its rows were not acknowledged", failed)
 	}

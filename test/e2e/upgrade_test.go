@@ -24,14 +24,14 @@ const servingSettings = `daemon off; pid /run/demo.pid; events {}
 http { access_log /run/demo.log; server { listen 8070; return 200; } }
 `
 
-// needsNewestFormat is a change that needs the newest format that a definition can have, that of the third release.
-var needsNewestFormat = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
+// needsFormat10 is a change that needs the third release.
+var needsFormat10 = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
 
 // replicatesData needs the third release. An older leader would start such a group on a stale copy.
 var replicatesData = []string{"clmgr", "-f", "add", "resource_group", "db", "NODES=node2,node3", "ADDRESS=10.78.1.101", "AGENT=ocf:heartbeat:pgsql",
 	"PROMOTABLE=true", "PARAMS=pgdata:/srv/db"}
 
-// needFormat11 are changes that no release understands.
+// needFormat11 are changes that need the fourth release.
 var needFormat11 = [][]string{
 	{"clmgr", "modify", "cluster", "LOST_SERVER=take_disks"},
 	{"clmgr", "modify", "cluster", "PORT_PROBES=false"},
@@ -47,6 +47,8 @@ var needFormat11 = [][]string{
 const oldClmgr = "/root/old/clmgr"
 
 func TestUpgradeFromNewestRelease(t *testing.T) { upgradeFrom(t, compat.Newest()) }
+
+func TestUpgradeFromThirdRelease(t *testing.T) { upgradeFrom(t, compat.Third) }
 
 func TestUpgradeFromSecondRelease(t *testing.T) { upgradeFrom(t, compat.Second) }
 
@@ -73,6 +75,17 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "FALLBACK=NFB", "APPLICATIONS=demo")
 	n2.await("the unit runs", n2.runsDemo)
+	useFormat11 := func() {
+		for _, change := range needFormat11 {
+			n1.must(change...)
+		}
+		n1.mustHaveFormat(compat.Fourth.Format)
+	}
+	hasFormat11 := from.Format >= compat.Fourth.Format
+	if hasFormat11 { // the new daemons must read what the released ones have written
+		useFormat11()
+	}
+	definition := n1.must("clmgr", "export")
 
 	u := beginUpgrade(t, all, from, true)
 	u.install(n2)
@@ -88,9 +101,12 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	refused := slices.Clone(needFormat11)
+	var refused [][]string
+	if !hasFormat11 {
+		refused = slices.Clone(needFormat11)
+	}
 	if from.Format < compat.Third.Format {
-		refused = append(refused, needsNewestFormat, replicatesData)
+		refused = append(refused, needsFormat10, replicatesData)
 	}
 	for _, change := range refused {
 		if out, err := n2.try(change...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
@@ -107,14 +123,17 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 		return ""
 	})
 	u.end()
-	u.useNewestFormat()
-	for _, change := range needFormat11 {
-		n1.must(change...)
+	for _, m := range all {
+		if now := m.must("clmgr", "export"); now != definition {
+			t.Errorf("the definition was\n%s\nand on %s it is\n%s", definition, m.name, now)
+		}
 	}
-	if f := n1.newestStoredFormat(); f != compat.Third.Format+1 {
-		t.Errorf("the newest format in the log is %d", f)
+	u.useNewerFormat()
+	n2.must("truncate", "-s", "0", "/run/demo.log")
+	if !hasFormat11 {
+		useFormat11()
 	}
-	n2.await("the new monitor asks the unit that runs since the upgrade", func() string {
+	n2.await("the monitor asks the unit that runs since the upgrade", func() string {
 		if out := n2.must("cat", "/run/demo.log"); !strings.Contains(out, `"holdfast"`) {
 			return "its log is: " + out
 		}
@@ -211,23 +230,21 @@ func (u *upgrade) end() {
 	}
 }
 
-// useNewestFormat makes a change that needs the newest format, and tries the release's clmgr before and after it. The
+// useNewerFormat makes a change that needs format 10, and tries the release's clmgr before and after it. The
 // cluster must have the application demo.
-func (u *upgrade) useNewestFormat() {
+func (u *upgrade) useNewerFormat() {
 	u.t.Helper()
 	n1 := u.all[0]
 	n1.must(oldClmgr, "test", "cluster")
 	n1.must(oldClmgr, "query", "resource_group", "shop_rg")
-	n1.must(needsNewestFormat...)
-	if f := n1.newestStoredFormat(); f != compat.Third.Format {
-		u.t.Errorf("the newest format in the log is %d, want %d", f, compat.Third.Format)
-	}
+	n1.must(needsFormat10...)
+	n1.mustHaveFormat(max(compat.Third.Format, u.from.Format))
 	for _, clmgr := range []string{oldClmgr, "clmgr"} {
 		if out := n1.must(clmgr, "simulate", "--live", "crash node1"); !strings.Contains(out, "shop_rg") {
 			u.t.Errorf("%s simulates: %s", clmgr, out)
 		}
 	}
-	if !u.genuine || u.from.Format == compat.Third.Format {
+	if !u.genuine || u.from.Format >= compat.Third.Format {
 		return
 	}
 	// It would write the definition back without the attribute that it does not know.
@@ -241,12 +258,24 @@ var storedFormat = regexp.MustCompile(`\d+`)
 // newestStoredFormat returns the newest format among the entries in the machine's on-disk log.
 func (m *machine) newestStoredFormat() int {
 	m.t.Helper()
-	newest := 0
+	return slices.Max(m.storedFormats())
+}
+
+func (m *machine) mustHaveFormat(format int) {
+	m.t.Helper()
+	if all := m.storedFormats(); !slices.Contains(all, format) {
+		m.t.Errorf("the log of %s has the formats %v, but not %d", m.name, all, format)
+	}
+}
+
+func (m *machine) storedFormats() (formats []int) {
+	m.t.Helper()
 	out := m.must("grep", "-aoE", `"format":[0-9]+,"command"`, "/var/lib/holdfast/raft/raft.db")
 	for _, number := range storedFormat.FindAllString(out, -1) {
 		n, err := strconv.Atoi(number)
 		check(m.t, err)
-		newest = max(newest, n)
+		formats = append(formats, n)
 	}
-	return newest
+	slices.Sort(formats)
+	return slices.Compact(formats)
 }

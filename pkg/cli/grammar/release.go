@@ -10,9 +10,10 @@ const (
 	Release1 Release = iota
 	Release2
 	Release3
-	Release4 // not released yet, so new words belong here
+	Release4
+	Release5 // not released yet, so new words belong here
 
-	NewestRelease = Release4
+	NewestRelease = Release5
 )
 
 // laterClasses are the classes of the definition that Release1 did not have.
