@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -79,7 +80,7 @@ func serve(o options, warnings []wire.Warning) error {
 		return err
 	}
 	facts := a.device.Facts()
-	warnings = append(warnings, facts.Warnings...)
+	warnings = slices.Concat(facts.Warnings, warnings) // first, because the proof needs them and a frame holds only a few
 	if facts.Watches && !a.held && d.later == nil {
 		warnings = append(warnings, trouble(wire.NotHeldTwice, a.heldError))
 	}

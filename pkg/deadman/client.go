@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -45,6 +46,16 @@ type Info struct {
 	Fired     bool          // the device reports that it caused the last reset
 	// ResetsAfterPause is true for an older deadman, which resets the node as soon as its clocks have lost time.
 	ResetsAfterPause bool
+	// Slack is how long after Watchdog the device may fire.
+	Slack lease.Slack
+	// WithholdLate is true for an older deadman that would pet for a late grant, although its device may keep the full
+	// timeout then. The agent must drop such grants.
+	WithholdLate bool
+}
+
+// Deadman returns what a lease.Pacer needs to know.
+func (i Info) Deadman() lease.Deadman {
+	return lease.Deadman{Armed: i.Armed, Class: i.Class, Device: i.Device, Counted: i.Watchdog, Slack: i.Slack}
 }
 
 // A Request must be relayed to the leader immediately. At is t_req, on this machine's boot-time clock.
@@ -104,6 +115,8 @@ type Client struct {
 	state   wire.State
 	known   chan struct{} // closed at the first Info
 	figures wire.Figures
+
+	unreported []wire.Warning // what an older deadman does not know of its driver
 }
 
 // Connect connects to the deadman on the socket and sends it the settings, which must fit its watchdog. If the deadman
@@ -140,6 +153,9 @@ func Attach(ctx context.Context, conn net.Conn, s Settings) (*Client, error) {
 func (c *Client) awaitInfo(ctx context.Context) error {
 	select {
 	case <-c.known:
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.unreported = watchdog.Unreported(c.state)
 		return nil
 	case <-c.done:
 		return c.Err()
@@ -180,8 +196,9 @@ func DeviceRefused(err error) bool {
 // Info returns the deadman's latest description of itself.
 func (c *Client) Info() Info {
 	c.mu.Lock()
-	s := c.state
+	s, unreported := c.state, c.unreported
 	c.mu.Unlock()
+	notes := append(s.Warnings[:], unreported...)
 	i := Info{
 		Class: lease.Process, Watchdog: s.Watchdog, Mode: lease.ModeReset, Armed: s.Armed, Pid: int(s.Pid), Started: s.Started,
 		ArmedAt: s.ArmedAt, Device: s.Watchdog, Held: s.Held, TakenOver: s.TakenOver, NoWayOut: s.NoWayOut,
@@ -192,14 +209,17 @@ func (c *Client) Info() Info {
 	}
 	if s.Independent {
 		i.Class = lease.Independent
+		i.Slack = wire.SlackOf(notes)
 		if !s.Held { // the deadman's death closes the device, and closing pets it once more
 			i.Watchdog *= 2
+			i.Slack.Fixed *= 2
 		}
-		if s.Has(wire.CountsTwice) {
+		if slices.Contains(notes, wire.CountsTwice.Warning()) {
 			i.Watchdog *= 2
 		}
+		i.WithholdLate = s.Armed && !s.ModeEvent && slices.Contains(unreported, wire.TimelyOnly.Warning())
 	}
-	for _, w := range s.Warnings {
+	for _, w := range notes {
 		if text := w.Text(); text != "" {
 			i.Warnings, i.Reported = append(i.Warnings, text), append(i.Reported, w)
 		}
@@ -401,7 +421,7 @@ func (c *Client) take(m *wire.Message) {
 		push(c.events, Event{At: m.At, Reason: m.Reason, Text: m.Reason.Text(), Reset: m.Dooms})
 	case wire.Info:
 		c.mu.Lock()
-		c.state = m.State
+		c.state = m.State.WithoutSlack()
 		select {
 		case <-c.known:
 		default:

@@ -15,6 +15,9 @@
 // already in the new term can have confirmed an older one (Grantor.T0). Two clocks whose rates differ by at most Rho
 // measure these two intervals, which gives Expiry.
 //
+// Why a driver's habits change nothing of this. A device whose pets wait in the kernel, or whose clock is slow, fires up
+// to its Slack after W. The node adds that to R in its Armed fact, which is all that a leader of any release goes by.
+//
 // Why a late grant changes nothing of this. The leader relies only on the sum: the watchdog has fired by
 // t_req + A + p + W. For a grant that is older than A the deadman moves k whole seconds (Lateness) from one term to
 // another: it pets before t_req + A + k + p, under the same absolute timer, with the timeout W - k. A device that counts

@@ -45,6 +45,7 @@ type Deadman struct {
 	Class   Class
 	Device  time.Duration // the timeout in force at the device
 	Counted time.Duration // Device, or a multiple if the device may fire late
+	Slack   Slack         // how long after Counted it may fire
 }
 
 // A Look is a snapshot of what a node knows.
@@ -235,5 +236,6 @@ func factOf(l Look, s Settings, device time.Duration) Armed {
 		device *= d.Counted / d.Device
 	}
 	return Armed{Node: l.Subject.Node, Incarnation: l.Subject.Incarnation, Class: d.Class, Mode: s.Mode, Watchdog: device,
-		MaxAge: s.Params.MaxAge, Residue: s.Params.Residue, Margin: s.Params.Margin, Waived: l.Waived && d.Class == Process}
+		MaxAge: s.Params.MaxAge, Residue: s.Params.Residue + d.Slack.Of(device), Margin: s.Params.Margin,
+		Waived: l.Waived && d.Class == Process}
 }

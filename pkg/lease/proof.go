@@ -33,7 +33,7 @@ type Armed struct {
 	Mode        Mode          `json:"mode"`
 	Watchdog    time.Duration `json:"watchdog"` // W in force, read back from the device; doubled where nobody else can hold its descriptor
 	MaxAge      time.Duration `json:"max_age"`
-	Residue     time.Duration `json:"residue"`
+	Residue     time.Duration `json:"residue"` // R, and the Slack of the device
 	Margin      time.Duration `json:"margin"`
 	Waived      bool          `json:"waived,omitempty"` // the operator waived the class: the assumption is printed with the guarantees
 }

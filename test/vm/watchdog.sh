@@ -52,7 +52,9 @@ for scene in ${*:-cut heard ipmi itco nowayout late late-softdog late-ipmi}; do
   nowayout) out=$(machine stop softdog "nowayout=1"); expect "$out" "lived on" ;;
   late) out=$(machine late i6300esb "" -device i6300esb); expect "$out" 6 7.6 ;;
   late-softdog) out=$(machine late softdog "nowayout=1"); expect "$out" 6 7.6 ;;
-  late-ipmi) out=$(machine late "ipmi_si ipmi_watchdog" "action=reset" -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc); expect "$out" 6 7.6 ;;
+  late-ipmi) out=$(machine late "ipmi_si ipmi_watchdog" "action=reset" -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc)
+    expect "$out" "delaying grants" # IPMI takes no late grants, so the lease ends
+    if grep -q "lived on" <<<"$out"; then echo "FAILED: it took late grants"; failed=1; fi ;;
   *) echo "watchdog.sh: there is no scene $scene" >&2; exit 1 ;;
   esac
   echo "$out"

@@ -202,7 +202,7 @@ func (d *Drill) deadmanReport() api.DeadmanReport {
 	p := d.Params()
 	r.Connected, r.Class, r.Mode, r.Armed = true, string(i.Class), string(i.Mode), i.Armed
 	r.Watchdog, r.Counted = i.Device.Seconds(), i.Watchdog.Seconds()
-	r.Bound = lease.Armed{Watchdog: i.Watchdog, MaxAge: p.MaxAge, Residue: p.Residue, Margin: p.Margin}.Expiry().Seconds()
+	r.Bound = lease.Armed{Watchdog: i.Watchdog, MaxAge: p.MaxAge, Residue: p.Residue + i.Slack.Of(i.Watchdog), Margin: p.Margin}.Expiry().Seconds()
 	r.Margin, r.Worst = s.Margin.Seconds(), s.MinMargin.Seconds()
 	r.Pets, r.Late, r.Refused = s.Pets, s.Late, s.Refused
 	r.CanReset = i.Mode == lease.ModeReset

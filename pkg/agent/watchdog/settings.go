@@ -111,8 +111,9 @@ func (wd *Watchdog) look(view *state.State, now lease.Instant) lease.Look {
 }
 
 func (wd *Watchdog) describe() lease.Deadman {
-	info := wd.dm.Info()
-	return lease.Deadman{Armed: wd.armed, Class: info.Class, Device: info.Device, Counted: info.Watchdog}
+	d := wd.dm.Info().Deadman()
+	d.Armed = wd.armed
+	return d
 }
 
 func (wd *Watchdog) proposeArmed(view *state.State, fact lease.Armed, number uint64) {

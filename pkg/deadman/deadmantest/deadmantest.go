@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -41,6 +42,8 @@ type Options struct {
 	// Counts returns the timeout that the device applies for a requested one, or 0 to refuse. If it is nil, any timeout
 	// is accepted.
 	Counts func(asked time.Duration) time.Duration
+	// Device replaces the fake watchdog, and with it Watchdog, Twice and Counts. Its firing does not call Kill.
+	Device watchdog.Device
 	// Kill is called once, when the deadman or the watchdog resets the node.
 	Kill func(why string)
 }
@@ -49,6 +52,7 @@ type Options struct {
 type Watchdog struct {
 	kill   func(string)
 	counts func(time.Duration) time.Duration
+	device watchdog.Device // see Options
 
 	mu      sync.Mutex
 	timeout time.Duration
@@ -59,13 +63,18 @@ type Watchdog struct {
 	dead    bool
 }
 
-func (w *Watchdog) pet() {
+// pet reports whether the device took the pet.
+func (w *Watchdog) pet() bool {
+	if w.device != nil {
+		return w.device.Pet() == nil
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.dead && w.timer != nil {
 		w.due = time.Now().Add(w.life())
 		w.timer.Reset(w.life())
 	}
+	return true
 }
 
 // life returns how long the machine survives after a pet. The caller must hold the lock or have exclusive access.
@@ -77,6 +86,10 @@ func (w *Watchdog) life() time.Duration {
 }
 
 func (w *Watchdog) setTimeout(d time.Duration) time.Duration {
+	if w.device != nil {
+		inForce, _ := w.device.SetTimeout(d) // 0 if it refused
+		return inForce
+	}
 	if w.counts != nil {
 		if d = w.counts(d); d == 0 {
 			return 0
@@ -153,9 +166,12 @@ func Start(o Options) *Deadman {
 	if o.Class == "" {
 		o.Class = lease.Independent
 	}
-	w := &Watchdog{kill: o.Kill, counts: o.Counts, timeout: o.Watchdog, twice: o.Twice}
+	w := &Watchdog{kill: o.Kill, counts: o.Counts, timeout: o.Watchdog, twice: o.Twice, device: o.Device}
 	w.due = time.Now().Add(w.life())
 	w.timer = time.AfterFunc(w.life(), func() { w.fire(Fired) })
+	if o.Device != nil {
+		w.timer.Stop()
+	}
 	return run(o, w, false)
 }
 
@@ -180,12 +196,19 @@ func run(o Options, w *Watchdog, takenOver bool) *Deadman {
 	if o.Twice {
 		options.Warnings = append(options.Warnings, wire.CountsTwice.Warning())
 	}
+	if o.Device != nil {
+		options.Warnings = o.Device.Facts().Warnings
+	}
 	d.k = keeper.New(options, d.reading())
 	d.wg.Go(d.loop)
 	return d
 }
 
 func (w *Watchdog) timeoutInForce() time.Duration {
+	if w.device != nil {
+		inForce, _ := w.device.Timeout() // 0 if unknown
+		return inForce
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.timeout
@@ -394,8 +417,8 @@ func (d *Deadman) settle() lease.Instant {
 				if a.Timeout != 0 {
 					inForce = d.dog.setTimeout(a.Timeout)
 				}
-				d.dog.pet()
-				d.k.Petted(d.reading(), true, inForce)
+				petted := a.PetsWith(inForce) && d.dog.pet()
+				d.k.Petted(d.reading(), petted, inForce)
 			}
 		case keeper.SetTimeout:
 			d.k.TimeoutSet(d.reading(), d.dog.setTimeout(a.Timeout))

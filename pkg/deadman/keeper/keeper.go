@@ -9,6 +9,7 @@
 package keeper
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
@@ -63,7 +64,7 @@ type Options struct {
 	NoWayOut  bool          // the device cannot be stopped
 	Fired     bool          // the device reports that it caused the last reset
 	Pid       int
-	Warnings  []wire.Warning // those over wire.MaxWarnings are dropped
+	Warnings  []wire.Warning // with the notes on the device's habits; those over wire.MaxWarnings are dropped
 	Left      *Left          // the predecessor's saved state; nil if unknown
 }
 
@@ -106,10 +107,11 @@ type Keeper struct {
 	device     time.Duration // the timeout that it has now; 0 if unknown
 	wasSet     bool          // W is the device's answer to this keeper
 
-	trial     trial
-	trialKill lease.Instant // kill time of the newest grant that came in time under these settings, or 0
-	petting   Action        // the pet under way
-	trying    bool          // it is a step of the trial
+	timelyOnly bool // the device gets no trial, and so no late grants
+	trial      trial
+	trialKill  lease.Instant // kill time of the newest grant that came in time under these settings, or 0
+	petting    Action        // the pet under way
+	trying     bool          // it is a step of the trial
 
 	armed   bool
 	armedAt lease.Instant
@@ -146,6 +148,7 @@ func New(o Options, r Reading) *Keeper { return newKeeper(o, r, rules{}) }
 
 func newKeeper(o Options, r Reading, have rules) *Keeper {
 	k := &Keeper{o: o, rules: have, started: r.Boot, watchdog: o.Watchdog, asked: o.Watchdog, device: o.Watchdog, suspended: upper(r)}
+	k.timelyOnly = slices.Contains(o.Warnings, wire.TimelyOnly.Warning())
 	if o.Left != nil {
 		k.inherit(o.Left, r)
 	} else if o.TakenOver && have.has(RuleTaken) {
@@ -461,9 +464,9 @@ func (k *Keeper) event(why wire.Reason, now lease.Instant) {
 
 // info sends the deadman's state to the agent. It precedes any answer, so that the agent knows the state by the time it
 // has the answer.
-func (k *Keeper) info() { k.send(wire.Message{Kind: wire.Info, State: k.State()}) }
+func (k *Keeper) info() { k.send(wire.Message{Kind: wire.Info, State: k.State().WithSlack()}) }
 
-// State returns the description of the deadman that an Info carries.
+// State returns the description of the deadman.
 func (k *Keeper) State() wire.State {
 	s := wire.State{
 		Independent: k.o.Class == lease.Independent, ModeEvent: k.set.ModeEvent, Armed: k.armed, Held: k.o.Held,

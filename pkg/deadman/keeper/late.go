@@ -37,7 +37,7 @@ func (k *Keeper) trialTimeout(now lease.Instant) time.Duration {
 		needed = min(needed, k.set.MaxAge/4+2*k.trial.slowest)
 	}
 	hurried := k.enforces() && k.trialKill.Sub(now) < k.set.Margin+needed
-	if !k.configured || k.isStaged || hurried || k.watchdog < 2*time.Second {
+	if !k.configured || k.isStaged || hurried || k.timelyOnly || k.watchdog < 2*time.Second {
 		return 0
 	}
 	switch k.trial.step {

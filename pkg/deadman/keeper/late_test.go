@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 var patient = wire.Settings{Watchdog: 8000 * ms, Hard: 7900 * ms, MaxAge: 500 * ms, Margin: 100 * ms, Renew: 500 * ms}
@@ -163,4 +164,21 @@ func TestTrialOnSlowDeviceEndsWithFullTimeout(t *testing.T) {
 		expect(t, r.timeout == patient.Watchdog, "the device is left with %v", r.timeout)
 	}
 	expect(t, r.k.Left().Shortest != 0, "there was no trial")
+}
+
+// An older predecessor has tried timeouts that these devices do not keep.
+func TestSuccessorDistrustsTheTrialOfDevicesWithHabits(t *testing.T) {
+	for _, notes := range [][]wire.Warning{{wire.TimelyOnly.Warning()}, wire.SlackNotes(lease.Slack{Fixed: time.Second})} {
+		r, _ := afterLateGrant(t)
+		left := r.k.Left()
+		r.k = New(Options{TakenOver: true, Watchdog: r.timeout, Left: &left, Warnings: notes}, r.reading())
+		r.connect()
+		r.must(r.hello(patient))
+		req, pets := r.newest(), len(r.pets)
+		r.pass(3 * time.Second)
+		code := r.grant(req)
+		expect(t, code == wire.TooOld && len(r.pets) == pets, "%v: answer %v, %d pets", notes, code, len(r.pets)-pets)
+		r.must(r.grant(r.newest()))
+		expect(t, r.timeout == patient.Watchdog, "%v: the device is left with %v", notes, r.timeout)
+	}
 }

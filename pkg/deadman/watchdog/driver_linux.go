@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -26,6 +27,16 @@ type driver struct {
 	// repeats the requested seconds if the firmware does not say what it has set. Its keep-alive is the firmware's
 	// event-scan, which the kernel also calls by itself (drivers/watchdog/wdrtas.c, arch/powerpc/kernel/rtasd.c).
 	inexact bool
+	// slack says how long after its timeout it may fire.
+	slack lease.Slack
+	// windowed means that the device takes no pet in the first part of its timeout, so the kernel holds pets back until
+	// then (min_hw_heartbeat_ms in drivers/watchdog/watchdog_dev.c). The driver does not say for how long.
+	windowed bool
+	// acpi means that kernels before 6.1 hold a pet back for up to the shortest timeout in the firmware's table (Linux
+	// commit 926e09926795).
+	acpi bool
+	// unconfirmed means that it ignores the controller's answer to a new timeout, and reads back its own variable.
+	unconfirmed bool
 	// module names the module that holds its parameters, if it is not in the kernel's watchdog class.
 	module string
 }
@@ -33,16 +44,28 @@ type driver struct {
 // drivers by the identity that they report.
 var drivers = map[string]driver{
 	"iTCO_wdt":          {twice: true},
-	"IPMI":              {keeps: true, module: "ipmi_watchdog"},
+	"IPMI":              {keeps: true, unconfirmed: true, module: "ipmi_watchdog"},
 	"Software Watchdog": {software: true},
 	"wdrtas":            {inexact: true},
+	"wdat_wdt":          {acpi: true},
+	// The driver counts 1,024 ticks for a second, and a tick is 32,768 cycles of the PCI clock. That makes 1.007 s with
+	// QEMU's cycle of 30 ns, and 1.017 s at 33 MHz.
+	"i6300ESB timer": {slack: lease.Slack{Percent: lease.MostPercentSlack}},
+
+	"DA9052 Watchdog":      {slack: lease.Slack{Fixed: 256 * time.Millisecond}},
+	"DA9062 WDT":           {slack: lease.Slack{Fixed: 300 * time.Millisecond}},
+	"DA9063 Watchdog":      {slack: lease.Slack{Fixed: 256 * time.Millisecond}},
+	"K3 RTI Watchdog":      {windowed: true},
+	"BD957x Watchdog":      {windowed: true},
+	"BD96801 Watchdog":     {windowed: true},
+	"xlnx_window watchdog": {windowed: true},
 }
 
 // parameter reads a device parameter from the device's class or its module. /dev/watchdog may belong to a driver
 // outside the class while a different device is first in the class. That device's attributes are then irrelevant.
 func (d driver) parameter(dir, identity, name string) string {
 	if d.module != "" {
-		return attribute("/sys/module/"+d.module+"/parameters", name)
+		return attribute(machineRoot+"/sys/module/"+d.module+"/parameters", name)
 	}
 	if of := attribute(dir, "identity"); of != "" && of != identity {
 		return ""

@@ -44,7 +44,7 @@ func TestDriversByIdentity(t *testing.T) {
 
 // A device that refuses a short timeout gets the shortest one it accepts.
 func TestTimeoutIsRaisedToDeviceMinimum(t *testing.T) {
-	for _, c := range []struct{ ask, shortest, got int32 }{{2, 3, 3}, {2, 5, 5}, {5, 3, 5}, {2, 60, 0}} {
+	for _, c := range []struct{ ask, shortest, got int32 }{{2, 3, 3}, {2, 5, 5}, {5, 3, 5}, {7, 15, 15}, {2, 60, 60}, {2, 61, 0}} {
 		got := int32(0)
 		err := atLeast(c.ask, func(sec int32) error {
 			if sec < c.shortest {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,9 +19,15 @@ import (
 // kernelDevice is a Linux watchdog device.
 type kernelDevice struct {
 	fd    int
+	ioctl control
 	sec   int32
 	facts Facts
 	resetter
+
+	shortest    time.Duration // a shorter timeout could end while the kernel holds a pet back
+	unconfirmed bool          // see driver
+	repeats     int           // pets that still have to set the timeout again
+	inherited   bool          // it was taken over and not petted since, so it may still have a pretimeout
 }
 
 // Flags of struct watchdog_info.
@@ -60,7 +67,7 @@ func openKernel(path string, running bool) (Device, error) {
 		}
 		return nil, fmt.Errorf("open the watchdog %s: %w", path, err)
 	}
-	d, err := newKernel(path, fd)
+	d, err := newKernel(path, fd, controlOf(fd))
 	if err != nil {
 		if !running {
 			_, _ = unix.Write(fd, []byte("V"))
@@ -68,35 +75,44 @@ func openKernel(path string, running bool) (Device, error) {
 		unix.Close(fd)
 		return nil, err
 	}
-	d.facts.Fired = firedBefore(fd)
+	d.opened()
 	return d, nil
 }
 
-// firedBefore reports whether the device caused the last reboot. Many drivers do not know, and return 0 or an error,
-// which counts as no.
-func firedBefore(fd int) bool {
-	var status int32
-	return ioctl(fd, unix.WDIOC_GETBOOTSTATUS, unsafe.Pointer(&status)) == nil && status&statusReset != 0
+// opened prepares a device that was just opened, and so may be petted.
+func (d *kernelDevice) opened() {
+	// Many drivers do not know whether they caused the last reboot, and return 0 or an error, which counts as no.
+	d.facts.Fired = d.ask(unix.WDIOC_GETBOOTSTATUS, 0) == nil && d.sec&statusReset != 0
+	d.inherited = false
+	if _, err := d.endPretimeout(); err != nil {
+		d.facts.Warnings = append(d.facts.Warnings, wire.Pretimeout.Warning())
+	}
 }
 
 func adoptKernel(path string, fd int) (Device, error) {
-	d, err := newKernel(path, fd)
+	d, err := newKernel(path, fd, controlOf(fd))
 	if err != nil {
 		return nil, err
 	}
 	return d, nil
 }
 
-func newKernel(path string, fd int) (*kernelDevice, error) {
+func newKernel(path string, fd int, ioctl control) (*kernelDevice, error) {
 	var info watchdogInfo
-	if err := ioctl(fd, unix.WDIOC_GETSUPPORT, unsafe.Pointer(&info)); err != nil {
+	if err := ioctl(unix.WDIOC_GETSUPPORT, unsafe.Pointer(&info)); err != nil {
 		return nil, fmt.Errorf("query the features of the watchdog %s: %w", path, err)
 	}
-	d := &kernelDevice{fd: fd, resetter: newResetter()}
+	d := &kernelDevice{fd: fd, ioctl: ioctl, resetter: newResetter(), inherited: true}
 	identity := string(info.Identity[:max(0, bytes.IndexByte(info.Identity[:], 0))])
 	d.facts = Facts{Name: fmt.Sprintf("%s (%s)", path, identity), Watches: true}
-	d.facts.Warnings = append(d.facts.Warnings, d.resetter.warnings...)
 	known, dir := drivers[identity], sysfsOf(path)
+	d.facts.Warnings = slices.Concat(known.habits(), []wire.Warning{wire.KnowsHabits.Warning()}, d.resetter.warnings)
+	if delay := wire.SlackOf(d.facts.Warnings).Fixed; delay > 0 {
+		d.shortest = delay + time.Second // the device may round a timeout down
+	}
+	if known.unconfirmed { // its last owner may have left it with another timeout than the driver shows
+		d.unconfirmed, d.repeats = true, repeatedPets
+	}
 	switch known.parameter(dir, identity, "nowayout") {
 	case "1", "Y":
 		d.facts.NoWayOut = true
@@ -121,52 +137,16 @@ func (d *kernelDevice) warn(t wire.Trouble) {
 func (d *kernelDevice) Facts() Facts    { return d.facts }
 func (d *kernelDevice) Descriptor() int { return d.fd }
 
-func ioctl(fd int, req uint, p unsafe.Pointer) error {
-	if _, _, e := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), uintptr(req), uintptr(p)); e != 0 {
-		return e
+// A control makes a request of a device's driver.
+type control func(request uint, arg unsafe.Pointer) error
+
+func controlOf(fd int) control {
+	return func(request uint, arg unsafe.Pointer) error {
+		if _, _, e := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), uintptr(request), uintptr(arg)); e != 0 {
+			return e
+		}
+		return nil
 	}
-	return nil
-}
-
-func (d *kernelDevice) Pet() error {
-	return ioctl(d.fd, unix.WDIOC_KEEPALIVE, unsafe.Pointer(&d.sec))
-}
-
-// SetTimeout rounds up to whole seconds, the kernel's unit, and reads back the timeout that the driver applied.
-func (d *kernelDevice) SetTimeout(t time.Duration) (time.Duration, error) {
-	err := d.set(int32((t + time.Second - 1) / time.Second))
-	if err != nil && !errors.Is(err, unix.EOPNOTSUPP) && !errors.Is(err, unix.ENOTTY) {
-		return 0, err
-	}
-	return d.Timeout()
-}
-
-func (d *kernelDevice) set(sec int32) error {
-	return atLeast(sec, func(sec int32) error {
-		d.sec = sec
-		return ioctl(d.fd, unix.WDIOC_SETTIMEOUT, unsafe.Pointer(&d.sec))
-	})
-}
-
-// roundUp is the most seconds that are added to a requested timeout if the device needs a longer one.
-const roundUp = 4
-
-// atLeast sets the shortest timeout of at least sec that the device accepts. Some devices refuse short timeouts
-// (iTCO_wdt below 3 s, or 5). Only the timeout in force counts, so the node can still work, and a takeover just takes a
-// little longer.
-func atLeast(sec int32, set func(int32) error) error {
-	err := set(sec)
-	for more := int32(1); more <= roundUp && errors.Is(err, unix.EINVAL); more++ {
-		err = set(sec + more)
-	}
-	return err
-}
-
-func (d *kernelDevice) Timeout() (time.Duration, error) {
-	if err := ioctl(d.fd, unix.WDIOC_GETTIMEOUT, unsafe.Pointer(&d.sec)); err != nil {
-		return 0, err
-	}
-	return time.Duration(d.sec) * time.Second, nil
 }
 
 func (d *kernelDevice) Stop() error {

@@ -32,6 +32,9 @@ const (
 	Harmless                      // the watchdog is set to do nothing when its time is over
 	BearsPauses                   // this deadman does not reset the node for a single pause of its clocks
 	Inexact                       // the watchdog's driver may report a shorter timeout than the one in force
+	KnowsHabits                   // this deadman reports the slack of its watchdog's driver, and switches a pretimeout off
+	TimelyOnly                    // the watchdog cannot be trusted with a shorter timeout, so a late grant must not pet it
+	Pretimeout                    // the watchdog has a pretimeout that the deadman has not switched off
 )
 
 var noteText = map[Note]string{
@@ -42,6 +45,8 @@ var noteText = map[Note]string{
 	Harmless: "the watchdog is configured to do nothing when its timeout ends; load ipmi_watchdog with action=reset",
 	Inexact: "the watchdog's driver (wdrtas) counts in minutes and may report a shorter timeout, so that this node's silence does not prove " +
 		"its reset: use the device of pseries-wdt, or add a fence device",
+	Pretimeout: "the watchdog has a pretimeout, which may panic this machine before its lease ends: load its driver without one, or replace " +
+		"a deadman of an earlier release with: systemctl kill --signal=KILL holdfast-deadman",
 }
 
 // Warning encodes the note as a warning.

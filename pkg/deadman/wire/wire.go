@@ -168,7 +168,7 @@ type State struct {
 	TakenOver   bool          // the descriptor came from a predecessor: armed until the agent disarms
 	NoWayOut    bool          // the watchdog cannot be stopped
 	Pid         uint32        // of the deadman
-	Watchdog    time.Duration // in force at the device
+	Watchdog    time.Duration // in force at the device; see WithSlack
 	Started     lease.Instant // when the process began
 	ArmedAt     lease.Instant // when the present arming began, 0 if disarmed
 	Warnings    [MaxWarnings]Warning

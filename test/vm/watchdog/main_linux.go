@@ -268,6 +268,7 @@ func late() error {
 		return err
 	}
 	time.Sleep(3 * time.Second)
+	fmt.Println("HF delaying grants")
 	a.delay.Store(int64(3 * time.Second))
 	time.Sleep(2 * p.Hard)
 	fmt.Println("HF lived on late grants")
