@@ -354,3 +354,16 @@ func TestPretimeoutThatStaysIsReported(t *testing.T) {
 		}
 	})
 }
+
+// A timeout that is shorter than the kernel's delay would reset a node that gets every grant.
+func TestNoDriverResetsAHealthyNode(t *testing.T) {
+	for name, h := range driverHabits {
+		h.install(t, t.TempDir())
+		onNode(t, h, fast, nil, func(n *node) {
+			n.live(50)
+			if early := time.Since(n.driver.end()); early >= 0 {
+				t.Errorf("%s has reset the node %v ago", name, early)
+			}
+		})
+	}
+}
