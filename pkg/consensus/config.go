@@ -51,6 +51,8 @@ type Config struct {
 	// Costly reports whether each answer from the server costs a read of the repository volume; by default none does. A
 	// term is confirmed without such a voter if the others suffice.
 	Costly func(serverID string) bool
+	// Hosts reports whether a costly server runs on this machine; by default none does. It must not block.
+	Hosts func(serverID string) bool
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.
@@ -149,6 +151,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Costly == nil {
 		c.Costly = func(string) bool { return false }
+	}
+	if c.Hosts == nil {
+		c.Hosts = func(string) bool { return false }
 	}
 	if c.RoundTrip == nil {
 		c.RoundTrip = func(string) time.Duration { return 0 }

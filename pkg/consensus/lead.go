@@ -43,9 +43,11 @@ func (n *Node) watchLeadership() {
 	cancel := func(error) {}
 	defer func() { cancel(ErrClosed) }()
 	factor := time.Duration(1)
+	var won uint64 // the term of this node's last lead
 	adjust := time.NewTicker(time.Second)
 	defer adjust.Stop()
 	for {
+		n.backoff.observe(n)
 		n.setTimeouts(factor)
 		select {
 		case <-adjust.C:
@@ -53,6 +55,10 @@ func (n *Node) watchLeadership() {
 			cancel(ErrLost)
 			n.trans.forget()
 			if !up {
+				// Raft steps down after every pause of this machine, because it takes that for the others' silence.
+				if n.raft.Load().CurrentTerm() == won {
+					n.spawn(n.standIfElectable)
+				}
 				factor = 1
 				n.trans.office.Store(nil)
 				continue
@@ -70,6 +76,7 @@ func (n *Node) watchLeadership() {
 				continue
 			}
 			factor = 4 // see beat
+			won = n.raft.Load().CurrentTerm()
 			n.spawn(func() { n.lead(ctx, stop) })
 			n.spawn(func() { n.beat(ctx) })
 		case <-n.ctx.Done():

@@ -32,6 +32,7 @@ type Node struct {
 	raft   atomic.Pointer[raft.Raft] // nil until Open finishes; the transport may read it before then
 
 	resumed bool
+	backoff *backoff
 
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
@@ -62,7 +63,9 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, log: cfg.Logger.With("component", "consensus"), notify: make(chan bool), leads: make(chan *Lead)}
+	slower := &backoff{}
+	cfg.RoundTrip = slower.lengthen(cfg.RoundTrip)
+	n := &Node{cfg: cfg, log: cfg.Logger.With("component", "consensus"), notify: make(chan bool), leads: make(chan *Lead), backoff: slower}
 	rc, err := cfg.raftConfig(n.notify)
 	if err != nil {
 		return nil, err
@@ -86,8 +89,8 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if volume == nil {
 		n.trans.instead = n.answerForRaft
 	}
-	if cfg.Witness {
-		b := &bystander{node: n, began: time.Now()}
+	if cfg.Witness || volume != nil {
+		b := &bystander{node: n, counted: time.Now()}
 		n.trans.mayStand, n.trans.asked = b.mayStand, b.asked
 	}
 	n.stalls = n.newWatch()

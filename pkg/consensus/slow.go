@@ -71,7 +71,7 @@ func (o *office) expects(id string) bool {
 	cfg := &o.node.cfg
 	limit := cfg.Limits().RoundTrip
 	for _, voter := range voters(o.node.Configuration()) {
-		if cfg.Costly(voter) { // its host is a majority without any network, and this node must then ask by mail
+		if cfg.Costly(voter) && !cfg.Hosts(voter) { // its host is a majority without any network, and this node must then ask by mail
 			limit = 0
 		}
 	}

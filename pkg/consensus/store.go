@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A guard monitors every store call. Raft does not notice a hung disk, because heartbeats continue in other goroutines
@@ -82,11 +83,11 @@ func (g *guard) try(call string, f func() error) error {
 	start := time.Now()
 	defer g.open.Begin()()
 	if g.limit > 0 {
-		late := time.AfterFunc(g.limit, func() {
+		stop := sleep.AfterAwake(g.limit, func() {
 			g.fail(fmt.Sprintf("the store in %s hangs: %q has not returned for %v; a server that cannot write must neither lead nor follow, "+
 				"so the process ends. Check the disk", g.what, call, g.limit))
 		})
-		defer late.Stop()
+		defer stop()
 	}
 	if g.before != nil {
 		g.before()

@@ -91,6 +91,7 @@ type stream struct {
 	of     *streams
 	to     string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
 	readBy time.Time // the deadline that raft has set; only the reading goroutine uses it
+	wakeAt time.Time // the deadline of the connection itself; likewise
 }
 
 // later moves one of raft's deadlines, which all come from one fixed timeout. A large message takes several round trips.
@@ -106,24 +107,33 @@ func (s *stream) SetDeadline(t time.Time) error {
 }
 
 func (s *stream) SetReadDeadline(t time.Time) error {
-	s.readBy = t
+	s.readBy, s.wakeAt = t, t
 	return s.Conn.SetReadDeadline(t)
 }
 
 func (s *stream) SetWriteDeadline(t time.Time) error { return s.Conn.SetWriteDeadline(s.later(t)) }
 
-// Read decides only at the deadline whether to wait longer, because a delay may have begun since raft set it.
+// ownPauses is how many pauses of this process one read may outlast.
+const ownPauses = 3
+
+// Read decides only at the deadline whether to wait longer, because a delay may have begun since raft set it. A
+// deadline that is noticed late has passed during a pause of this process, and the answer may be waiting.
 func (s *stream) Read(b []byte) (int, error) {
-	for {
+	for pauses := 0; ; {
 		n, err := s.Conn.Read(b)
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
 		now := time.Now()
-		if s.of.overdue(s.to) {
+		paused := now.Sub(s.wakeAt) > transportTimeout/4 && pauses < ownPauses
+		if paused {
+			pauses++
+		}
+		if paused || s.of.overdue(s.to) {
 			s.readBy = now.Add(transportTimeout)
 		}
-		if !now.Before(s.later(s.readBy)) || s.Conn.SetReadDeadline(now.Add(transportTimeout/4)) != nil {
+		s.wakeAt = now.Add(transportTimeout / 4)
+		if !now.Before(s.later(s.readBy)) || s.Conn.SetReadDeadline(s.wakeAt) != nil {
 			return 0, err
 		}
 	}
@@ -181,7 +191,7 @@ type transport struct {
 	// did.
 	instead func(raft.RPC) bool
 	// mayStand holds back the elections that raft's timers start, and asked sees each message before raft does. Both
-	// are nil except on a witness.
+	// are nil on a node.
 	mayStand func() bool
 	asked    func(raft.RPC)
 	office   atomic.Pointer[office] // nil unless this server leads

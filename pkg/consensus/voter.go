@@ -20,11 +20,12 @@ import (
 // re-read, which also covers the voter's vote for itself and the count of its own copy of an entry. And no answer to a
 // message, including term confirmations, is sent before a re-read that began after its content was read.
 //
-// The voter leads only to hand over; it grants and proposes nothing.
+// The voter stands only when it has to (see bystander), and leads only to hand over; it grants and proposes nothing.
 type Voter struct{ n *Node }
 
 const (
-	// handOverLimit is how long the voter may be leader. Without it, a leader whose volume hangs would lead for ever.
+	// handOverLimit is how long the voter may be leader, unless the tolerance allows for slower nodes. Without it, a
+	// leader whose volume hangs would lead for ever.
 	handOverLimit = 2 * time.Second
 	// handOverPause is the delay between two attempts.
 	handOverPause = 20 * time.Millisecond
@@ -115,12 +116,13 @@ func (n *Node) watchRoom() {
 // node receives the log first. If the transfer does not finish in time, the voter exits and the host restarts it.
 func (n *Node) handOver(ctx context.Context) {
 	n.log.Info("the repository voter leads; handing the leadership to a node")
-	end := time.AfterFunc(handOverLimit, func() {
+	limit := max(handOverLimit, n.cfg.Limits().RoundTrip)
+	stop := sleep.AfterAwake(limit, func() {
 		if ctx.Err() == nil {
-			n.guard.fail(fmt.Sprintf("the repository voter has led for %v and no node could take over, so the process ends", handOverLimit))
+			n.guard.fail(fmt.Sprintf("the repository voter has led for %v and no node could take over, so the process ends", limit))
 		}
 	})
-	defer end.Stop()
+	defer stop()
 	for ctx.Err() == nil {
 		if to, _ := n.successor(); to != "" {
 			if err := n.TransferLeadership(ctx, to); err != nil {

@@ -2,7 +2,7 @@ package consensus
 
 import (
 	"context"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,17 +15,21 @@ import (
 // server left that has the newest committed entry. So it stands only when it has to, and then passes the lead on. This
 // changes when elections begin, and none of their rules.
 
-// A bystander decides when a witness stands for election.
+// A bystander decides when a witness or the repository voter stands for election. Otherwise it would compete with the
+// nodes, and on a machine that pauses, the timers of a node and of its own repository voter are always due together.
 //
 // Longer timeouts would not do: a follower refuses all pre-votes until its own timeout has made it forget its leader.
 type bystander struct {
-	node    *Node
-	began   time.Time
-	refused atomic.Pointer[time.Time] // when a candidate last had a shorter log; nil if never
+	node *Node
+
+	mu      sync.Mutex
+	refused time.Time     // when a candidate last had a shorter log
+	waited  time.Duration // without a leader or a candidate that could win
+	counted time.Time     // up to when
 }
 
 const (
-	// standAfter is how many election timeouts a witness leaves to the others. After that it stands even if nobody has
+	// standAfter is how many election timeouts a bystander leaves to the others. After that it stands even if nobody has
 	// asked for its vote, because a node that lacks the entry which made it a voter never does.
 	standAfter = 4
 	// otherVotes is how long a refused candidate gets to win with other votes.
@@ -35,26 +39,37 @@ const (
 // mayStand reports whether the others have failed to elect a leader.
 func (b *bystander) mayStand() bool {
 	r := b.node.raft.Load()
-	if r == nil {
-		return false
-	}
-	since := r.LastContact()
-	if at := b.refused.Load(); at != nil && at.After(since) {
-		return true
-	}
-	if since.IsZero() {
-		since = b.began
-	}
-	return time.Since(since) >= standAfter*r.ReloadableConfig().ElectionTimeout
+	return r != nil && b.due(time.Now(), r.LastContact(), r.ReloadableConfig().ElectionTimeout)
 }
 
-// asked notes a candidate that raft will refuse for its shorter log.
+// due is mayStand for a server that last heard a leader, or gave its vote, at contact.
+func (b *bystander) due(now, contact time.Time, timeout time.Duration) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if contact.After(b.counted) {
+		b.waited, b.counted = 0, contact
+	}
+	gap := now.Sub(b.counted)
+	if gap > 3*timeout { // raft's timers are never that late unless this process has stood still
+		gap = timeout / 2
+	}
+	b.waited, b.counted = b.waited+gap, now
+	return b.refused.After(contact) || b.waited >= standAfter*timeout
+}
+
+// asked notes a candidate, and whether raft will refuse it for its shorter log.
 func (b *bystander) asked(rpc raft.RPC) {
+	n := b.node
 	switch q := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
-		b.node.spawn(func() { b.lacksEntries(q.LastLogIndex, q.LastLogTerm) })
+		n.spawn(func() {
+			// Once its own timeout has passed, the repository voter does not make the node wait for another.
+			if b.lacksEntries(q.LastLogIndex, q.LastLogTerm) && n.gate != nil && n.raft.Load().State() == raft.Candidate {
+				n.standIfElectable()
+			}
+		})
 	case *raft.RequestVoteRequest:
-		b.node.spawn(func() {
+		n.spawn(func() {
 			if b.lacksEntries(q.LastLogIndex, q.LastLogTerm) {
 				b.standAfterFailureOf(q.Term)
 			}
@@ -62,17 +77,22 @@ func (b *bystander) asked(rpc raft.RPC) {
 	}
 }
 
-// lacksEntries reports and remembers whether a log that ends with this entry is behind the witness's. It reads the store.
+// lacksEntries reports and remembers whether a log that ends with this entry is behind this server's. It reads the store.
 func (b *bystander) lacksEntries(index, term uint64) bool {
 	if b.node.raft.Load() == nil {
 		return false
 	}
 	ownIndex, ownTerm, err := b.node.LastEntry()
-	if err != nil || term > ownTerm || term == ownTerm && index >= ownIndex {
+	if err != nil {
 		return false
 	}
-	now := time.Now()
-	b.refused.Store(&now)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if term > ownTerm || term == ownTerm && index >= ownIndex {
+		b.waited, b.counted = 0, time.Now()
+		return false
+	}
+	b.refused = time.Now()
 	return true
 }
 
@@ -86,14 +106,14 @@ func (b *bystander) standAfterFailureOf(term uint64) {
 	if leader, now := n.Leader(); leader != "" || now != term {
 		return
 	}
-	n.log.Info("this witness has more of the log than the candidate; standing for election to pass it on")
+	n.log.Info("this server has more of the log than the candidate; standing for election to pass it on")
 	if err := n.Hurry(); err != nil {
 		n.log.Debug("hurry the election", "error", err)
 	}
 }
 
-// RequestPreVote asks a voter whether it would vote for this server. A witness that need not stand takes no for an
-// answer without asking.
+// RequestPreVote asks a voter whether it would vote for this server. A bystander that need not stand takes no for
+// an answer without asking.
 func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.mayStand != nil && !t.mayStand() {
 		*resp = raft.RequestPreVoteResponse{Term: req.Term}

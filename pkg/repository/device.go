@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // A Device is the disk under a volume. Reads and writes cover whole blocks at multiples of BlockSize, using buffers
@@ -49,15 +50,14 @@ func newLane(name string) *lane {
 	return l
 }
 
-// do runs one access within the timeout, which includes waiting for earlier accesses. If it returns ErrHung, the access
-// may still be running and using its buffers.
+// do runs one access within the timeout, which includes waiting for earlier accesses, but no pause of this process.
+// If it returns ErrHung, the access may still be running and using its buffers.
 func (l *lane) do(limit time.Duration, access func() error) error {
-	begun := time.Now()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
+	late := make(chan struct{})
+	defer sleep.AfterAwake(limit, func() { close(late) })()
 	select {
 	case <-l.turn:
-	case <-timer.C:
+	case <-late:
 		return fmt.Errorf("%s: %w (earlier accesses took all the time)", l.name, ErrHung)
 	}
 	defer func() { l.turn <- struct{}{} }()
@@ -65,7 +65,7 @@ func (l *lane) do(limit time.Duration, access func() error) error {
 		select {
 		case <-l.pending:
 			l.pending = nil
-		case <-timer.C:
+		case <-late:
 			return fmt.Errorf("%s: %w (an earlier access has not ended yet)", l.name, ErrHung)
 		}
 	}
@@ -77,15 +77,12 @@ func (l *lane) do(limit time.Duration, access func() error) error {
 	}()
 	select {
 	case <-ended:
-	case <-timer.C:
+	case <-late:
 		l.pending = ended
 		return fmt.Errorf("%s: %w within %v", l.name, ErrHung, limit)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", l.name, err)
-	}
-	if took := time.Since(begun); took > limit {
-		return fmt.Errorf("%s: %w within %v (it took %v)", l.name, ErrHung, limit, took.Round(time.Millisecond))
 	}
 	return nil
 }

@@ -331,6 +331,12 @@ func (vo *Volume) Alive(server string) bool {
 	return rep != nil && rep.Host != ""
 }
 
+// Hosts reports whether the voter runs on this node.
+func (vo *Volume) Hosts(server string) bool {
+	rep := vo.repo.reportOf(strings.TrimPrefix(server, member.RepositoryPrefix))
+	return rep != nil && rep.State == voter.Running
+}
+
 // Formatting is a separate step that never happens automatically. It destroys the data on the device.
 
 // serveMemberCert returns this node's certificate, to which the volume's key is sealed.

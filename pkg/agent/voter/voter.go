@@ -227,7 +227,8 @@ func (p *voterProcess) run(ctx context.Context) error {
 	}
 	store := &givenStore{Voter: claim, successor: &p.successor}
 	fsm := member.NewMachine(func() {}, func(why string) { p.Exit(why) })
-	links, err := p.openLinks(fsm)
+	limits := func() lease.Limits { return limitsOf(p.Params, fsm.View(), p.id.Node) }
+	links, err := p.openLinks(fsm, limits)
 	if err != nil {
 		return errors.Join(err, store.Close())
 	}
@@ -242,6 +243,7 @@ func (p *voterProcess) run(ctx context.Context) error {
 	})
 	cfg := consensus.Config{ID: p.vol.ServerID(), ClusterID: p.id.ClusterUUID, Params: p.Params, FSM: fsm, Clock: p.Clock, Logger: p.log,
 		Exit: p.Exit, StoreTimeout: p.vol.Timings().IO + 500*time.Millisecond,
+		Limits: limits, RoundTrip: func(server string) time.Duration { return links.RoundTrip(member.NodeOf(server)) },
 		Dial: func(ctx context.Context, server string) (net.Conn, error) {
 			return links.Dial(ctx, member.NodeOf(server), peer.ProtoRaft)
 		},
@@ -281,6 +283,18 @@ func (p *voterProcess) run(ctx context.Context) error {
 		_ = voter.Close() // reached only in tests, where Exit returns
 		return claim.Err()
 	}
+}
+
+// limitsOf returns the waits of the voter on a node. The process outlives changes of the tolerance, and its log may
+// still be older than the timings with which it was started, so the longer waits apply.
+func limitsOf(started lease.Params, view *state.State, node string) lease.Limits {
+	limits := started.Limits()
+	if view.Definition != nil {
+		if logged := state.Timings(view, node).Limits(); logged.Answer > limits.Answer {
+			return logged
+		}
+	}
+	return limits
 }
 
 // claim waits for its turn, and meanwhile reports which node runs the voter.
@@ -327,7 +341,7 @@ func (p *voterProcess) watchHost(ctx context.Context) {
 
 // openLinks creates the voter's end of the links, with its own identity: it acts as the repository voter, wherever it
 // runs.
-func (p *voterProcess) openLinks(fsm *member.Machine) (*peer.Peer, error) {
+func (p *voterProcess) openLinks(fsm *member.Machine, limits func() lease.Limits) (*peer.Peer, error) {
 	own, err := p.id.As(p.vol.ServerID(), p.vol.ServerID())
 	if err != nil {
 		return nil, err
@@ -341,7 +355,7 @@ func (p *voterProcess) openLinks(fsm *member.Machine) (*peer.Peer, error) {
 		return nil, err
 	}
 	port := fmt.Sprint(p.Node.Port)
-	cfg := peer.Config{Identity: own, Logger: p.log, Epoch: epoch, Members: func(node string) ([]string, bool) {
+	cfg := peer.Config{Identity: own, Logger: p.log, Epoch: epoch, Limits: limits, Members: func(node string) ([]string, bool) {
 		if d := fsm.View().Definition; d != nil {
 			n := d.Node(node)
 			if n == nil {

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
 // The voter obeys a handover order at once. When its input ends, the daemon has exited; the voter keeps running for a
@@ -34,5 +37,18 @@ func TestVoterObeysOrdersAndOutlivesDaemon(t *testing.T) {
 				t.Errorf("%s: the voter goes to %v, want %q", c.what, successor, c.successor)
 			}
 		})
+	}
+}
+
+func TestVoterFollowsTheLongerTolerance(t *testing.T) {
+	c, d := membertest.New(t, "n1", "n2"), membertest.Definition("n1", "n2")
+	d.Settings.Tolerance = 20 * time.Second
+	c.Found(d)
+	for started, want := range map[time.Duration]time.Duration{5 * time.Second: 20 * time.Second, time.Minute: time.Minute} {
+		p, _ := lease.Choice{Tolerance: started}.Params()
+		longer, _ := lease.Choice{Tolerance: want}.Params()
+		if got := limitsOf(p, c.Member("n1").View(), "n1"); got != longer.Limits() {
+			t.Errorf("started with a tolerance of %v, it has %+v", started, got)
+		}
 	}
 }

@@ -1,0 +1,168 @@
+package consensus
+
+import (
+	"net"
+	"os"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+)
+
+// If the repository voter stood too, it would split the vote or lead a term of its own.
+func TestRepositoryVoterLeavesElectionToNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDuo(t)
+		defer d.close()
+		lead, h := d.form2()
+		d.end(h)
+		d.host("c")
+		for leader, round := "a", 0; round < 12; round++ {
+			time.Sleep(3300 * time.Millisecond)
+			other, old := others(leader, "a", "b")[0], lead.Term
+			d.stop(leader)
+			if lead = d.nextLead(other, 5*time.Second); lead.Term != old+1 {
+				t.Fatalf("round %d: the election took from term %d to %d", round, old, lead.Term)
+			}
+			d.start(leader)
+			leader = other
+		}
+	})
+}
+
+func TestBystanderDoesNotCountItsPauses(t *testing.T) {
+	const timeout = 500 * time.Millisecond
+	for gap, want := range map[time.Duration]int{timeout: standAfter, 2 * timeout: standAfter / 2, 4 * time.Second: 2 * standAfter} {
+		contact := time.Unix(1000, 0)
+		b, timeouts := &bystander{}, 1
+		for ; timeouts < 100 && !b.due(contact.Add(time.Duration(timeouts)*gap), contact, timeout); timeouts++ {
+		}
+		if timeouts != want {
+			t.Errorf("with timeouts %v apart it stands after %d of them, want %d", gap, timeouts, want)
+		}
+	}
+}
+
+// survivor returns the lead of a, which has only the vote of the repository, and a function that holds that vote up until
+// the channel is closed.
+func survivor(d *duo, hosts bool) (*Lead, func(<-chan struct{})) {
+	d.params, _ = lease.Choice{Tolerance: 20 * time.Second}.Params()
+	tune := d.tune
+	d.tune = func(cfg *Config) {
+		tune(cfg)
+		cfg.Costly, cfg.Hosts = func(id string) bool { return id == repo }, func(string) bool { return hosts }
+	}
+	lead, _ := d.form2()
+	d.stop("b")
+	time.Sleep(30 * time.Second)
+	return lead, func(until <-chan struct{}) { d.volume.SetHook(func(string, string) { <-until }) }
+}
+
+func TestLeaderWaitsForVoterThatItHosts(t *testing.T) {
+	for _, hosts := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			d := newDuo(t)
+			defer d.close()
+			lead, holdUp := survivor(d, hosts)
+			over := make(chan struct{})
+			holdUp(over)
+			time.Sleep(900 * time.Millisecond)
+			close(over)
+			if leads := lead.Ctx.Err() == nil; leads != hosts {
+				t.Errorf("it hosts the voter: %v; it still leads: %v", hosts, leads)
+			}
+		})
+	}
+}
+
+// A machine that pauses again and again may not run for as long as raft waits before it stands.
+func TestLeaderThatSteppedDownStandsAgainAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDuo(t)
+		defer d.close()
+		lead, holdUp := survivor(d, false)
+		holdUp(lead.Ctx.Done())
+		<-lead.Ctx.Done()
+		d.nextLead("a", 100*time.Millisecond)
+	})
+}
+
+func TestFormerLeaderDeposesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		c.form("a", "b", "c")
+		c.lan.Isolate("a")
+		s, lead := c.anyLead(10*time.Second, "b", "c")
+		time.Sleep(5 * time.Second)
+		c.lan.Heal()
+		c.server("a").node.standIfElectable()
+		time.Sleep(5 * time.Second)
+		if lead.Ctx.Err() != nil {
+			t.Errorf("%s has lost the lead", s.id)
+		}
+	})
+}
+
+// A vote takes longer than the election's timeout, so the first terms must fail.
+func TestFailedElectionsGetMoreTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		c.params, _ = lease.Choice{Tolerance: time.Minute}.Params()
+		var slow atomic.Bool
+		c.tune = func(cfg *Config) {
+			if cfg.ID == "c" {
+				cfg.Witness = true
+				cfg.BeforeStoreCall = func() {
+					if slow.Load() {
+						time.Sleep(240 * time.Millisecond)
+					}
+				}
+			}
+		}
+		c.form("a", "b", "c")
+		time.Sleep(3300 * time.Millisecond)
+		slow.Store(true)
+		defer slow.Store(false)
+		c.stop("a")
+		c.nextLead("b", 30*time.Second)
+		slow.Store(false)
+		time.Sleep(5 * time.Second)
+		if trip := c.server("b").node.cfg.RoundTrip("c"); trip != 0 {
+			t.Errorf("the next election would still allow for %v", trip)
+		}
+	})
+}
+
+// A pausedConn is read by a process that stands still for a while. Go then reports the deadline, not the answer.
+type pausedConn struct {
+	net.Conn
+	pause    time.Duration
+	deadline time.Time
+}
+
+func (c *pausedConn) SetReadDeadline(t time.Time) error { c.deadline = t; return nil }
+
+func (c *pausedConn) Read(b []byte) (int, error) {
+	time.Sleep(c.pause)
+	if c.pause = 0; !time.Now().Before(c.deadline) {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return len(b), nil
+}
+
+func TestOwnPauseDoesNotBreakStream(t *testing.T) {
+	for pause, breaks := range map[time.Duration]bool{transportTimeout: true, 4 * time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &stream{Conn: &pausedConn{pause: pause}, of: &streams{overdue: func(string) bool { return false },
+				allow: func(limit time.Duration, _ int, _ string) time.Duration { return limit }}}
+			must(t, s.SetReadDeadline(time.Now().Add(transportTimeout)))
+			if _, err := s.Read(make([]byte, 1)); (err != nil) != breaks {
+				t.Errorf("a deadline that is noticed after %v: %v", pause, err)
+			}
+		})
+	}
+}
