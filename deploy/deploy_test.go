@@ -224,7 +224,7 @@ func TestUnitsKeepDeadmanSafe(t *testing.T) {
 		{deadman, "Service.FileDescriptorStoreMax", "2"}, // the device, and a handle for the process that holds it
 		{deadman, "Service.FileDescriptorStorePreserve", "yes"}, {deadman, "Service.OOMScoreAdjust", "-1000"}, {deadman, "Service.RuntimeDirectoryPreserve", "yes"},
 		{daemon, "Unit.StartLimitIntervalSec", "0"}, {daemon, "Service.Restart", "always"}, {daemon, "Service.RestartSec", "50ms"}, {daemon, "Service.KillMode", "process"},
-		{daemon, "Service.Type", "notify"}, {daemon, "Service.RuntimeDirectoryPreserve", "yes"},
+		{daemon, "Service.Type", "notify"}, {daemon, "Service.RuntimeDirectoryPreserve", "yes"}, {daemon, "Service.Nice", "-10"},
 	} {
 		if got := w.unit[w.key]; len(got) != 1 || got[0] != w.value {
 			t.Errorf("%s is %v, want %s", w.key, got, w.value)

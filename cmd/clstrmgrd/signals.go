@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"syscall"
+
+	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
 // A servicesScript makes cluster services follow the daemon, where the service manager only sends a signal, as AIX's
@@ -19,6 +21,7 @@ func (s servicesScript) run(ctx context.Context, action string, log *slog.Logger
 	}
 	c := exec.CommandContext(ctx, string(s), action)
 	c.Stdout, c.Stderr = os.Stderr, os.Stderr
+	host.DropPriority(c)
 	if err := c.Run(); err != nil && ctx.Err() == nil {
 		log.Error("the services script has failed", "script", s, "action", action, "error", err)
 	}

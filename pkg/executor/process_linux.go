@@ -32,7 +32,7 @@ func startNormally(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
 		defer unix.Close(fd)
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, fd
 	}
-	// A child inherits the policy and nice value of the forking thread, which nearly always has the right ones already.
+	// A child inherits the policy of the forking thread, which nearly always is the right one already.
 	runtime.LockOSThread()
 	if normal() {
 		defer runtime.UnlockOSThread()
@@ -78,22 +78,22 @@ func fork(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
 	return err
 }
 
-// normal reports whether a child that the calling thread forks gets the normal policy, nice value and umask.
+// normal reports whether a child that the calling thread forks gets the normal policy and umask.
 func normal() bool {
 	attr, err := unix.SchedGetAttr(0, 0)
-	return err == nil && attr.Policy == unix.SCHED_NORMAL && attr.Nice >= 0 && ownUmask() == usualUmask
+	return err == nil && attr.Policy == unix.SCHED_NORMAL && ownUmask() == usualUmask
 }
 
 // usualTimerSlack is the kernel's default, in nanoseconds.
 const usualTimerSlack = 50000
 
-// resetScheduling gives the calling thread the normal policy and nice value, and reports whether that changed anything.
+// resetScheduling gives the calling thread the normal policy, and reports whether that changed anything.
 func resetScheduling() (bool, error) {
 	attr, err := unix.SchedGetAttr(0, 0)
 	if err != nil {
 		return false, fmt.Errorf("read the scheduling policy: %w", err)
 	}
-	if attr.Policy == unix.SCHED_NORMAL && attr.Nice >= 0 {
+	if attr.Policy == unix.SCHED_NORMAL {
 		return false, nil
 	}
 	normal := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}

@@ -11,6 +11,8 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
 // Read asks nft(8), and iptables if that has made rules. The elements of named sets are left out, because a list of
@@ -58,6 +60,7 @@ func readSaved(ctx context.Context, in table) (map[chainName]*chain, error) {
 func output(ctx context.Context, program string, args ...string) ([]byte, error) {
 	c := exec.CommandContext(ctx, program, args...)
 	c.Env = []string{"LC_ALL=C"}
+	host.DropPriority(c)
 	out, err := c.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
 		first, _, _ := bytes.Cut(bytes.TrimSpace(exit.Stderr), []byte("\n"))

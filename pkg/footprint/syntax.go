@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
@@ -125,6 +126,7 @@ func refused(ctx context.Context, shell string, text []byte) (fault string, err 
 	defer cancel()
 	cmd := exec.CommandContext(ctx, shell, args...)
 	cmd.Stdin, cmd.Dir, cmd.Env, cmd.WaitDelay = bytes.NewReader(text), "/", []string{"LC_ALL=C"}, time.Second
+	host.DropPriority(cmd)
 	out, err := cmd.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || ctx.Err() != nil {
 		return "", err

@@ -11,16 +11,23 @@ import (
 )
 
 // Start is like cmd.Start, for a process that must keep running while a disk stalls. The daemon starts every program
-// with it.
+// with it. The program does not inherit the daemon's priority.
 //
 // The command's standard streams must be files or nil. In its SysProcAttr, only Setsid, Setpgid and the cgroup may be
 // set. The context of exec.CommandContext is ignored. If ctx is done while the program is still loading, Start returns
 // nil: the process exists, and the caller must kill it as it would kill the program.
-func Start(ctx context.Context, cmd *exec.Cmd) error {
+func Start(ctx context.Context, cmd *exec.Cmd) error { return startUnlessForbidden(ctx, cmd, false) }
+
+// StartFavoured is like Start, but the program keeps this process's priority.
+func StartFavoured(ctx context.Context, cmd *exec.Cmd) error {
+	return startUnlessForbidden(ctx, cmd, true)
+}
+
+func startUnlessForbidden(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
 	if why := forbidden.Load(); why != nil {
 		return *why
 	}
-	return start(ctx, cmd)
+	return start(ctx, cmd, favoured)
 }
 
 // forbidden is why this process starts no programs, or nil if it may.
@@ -36,6 +43,16 @@ func ForbidPrograms(why error) error {
 // StartPiped is like Start, but also returns pipes to the program's standard input and from its standard output.
 // cmd.Wait closes them.
 func StartPiped(ctx context.Context, cmd *exec.Cmd) (io.WriteCloser, io.ReadCloser, error) {
+	return startPiped(ctx, cmd, false)
+}
+
+// StartHelper is like StartPiped, for a part of the daemon that runs as a process of its own. It keeps the daemon's
+// priority, because its silence would be taken for that of a disk.
+func StartHelper(ctx context.Context, cmd *exec.Cmd) (io.WriteCloser, io.ReadCloser, error) {
+	return startPiped(ctx, cmd, true)
+}
+
+func startPiped(ctx context.Context, cmd *exec.Cmd, favoured bool) (io.WriteCloser, io.ReadCloser, error) {
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, nil, err
@@ -46,7 +63,7 @@ func StartPiped(ctx context.Context, cmd *exec.Cmd) (io.WriteCloser, io.ReadClos
 		return nil, nil, errors.Join(err, in.Close())
 	}
 	defer cmd.Stdout.(io.Closer).Close()
-	if err := Start(ctx, cmd); err != nil {
+	if err := startUnlessForbidden(ctx, cmd, favoured); err != nil {
 		_, _ = in.Close(), out.Close()
 		return nil, nil, err
 	}

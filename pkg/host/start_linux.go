@@ -38,6 +38,7 @@ type launch struct {
 	files           [4]uintptr // become 0, 1, 2 and errorPipe
 	lastFile        uintptr    // the highest descriptor that may be open, for kernels without close_range
 	setsid, setpgid bool
+	usualPriority   bool // set the nice value to 0
 	clone           cloneArgs
 	openFiles       *unix.Rlimit // nil: as in this process
 
@@ -54,11 +55,11 @@ type cloneArgs struct {
 	flags, pidfd, childTID, parentTID, exitSignal, stack, stackSize, tls, setTID, setTIDSize, cgroup uint64
 }
 
-func start(ctx context.Context, cmd *exec.Cmd) error {
+func start(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
 	if cmd.Err != nil {
 		return cmd.Err
 	}
-	pid, err := forkAndWait(ctx, cmd)
+	pid, err := forkAndWait(ctx, cmd, favoured)
 	if err != nil {
 		return &os.PathError{Op: "fork/exec", Path: cmd.Path, Err: err}
 	}
@@ -66,7 +67,7 @@ func start(ctx context.Context, cmd *exec.Cmd) error {
 	return err
 }
 
-func forkAndWait(ctx context.Context, cmd *exec.Cmd) (int, error) {
+func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool) (int, error) {
 	l, err := prepare(cmd)
 	if err != nil {
 		return 0, err
@@ -77,7 +78,8 @@ func forkAndWait(ctx context.Context, cmd *exec.Cmd) (int, error) {
 	}
 	defer unix.Close(pipe[0])
 	l.files[errorPipe] = uintptr(pipe[1])
-	runtime.LockOSThread() // the signal mask belongs to the thread
+	runtime.LockOSThread() // the signal mask and the nice value belong to the thread
+	l.usualPriority = !favoured && favour() > 0
 	pid, errno := l.fork()
 	runtime.UnlockOSThread()
 	runtime.KeepAlive(cmd) // its files
@@ -271,6 +273,9 @@ func (l *launch) exec() (errno syscall.Errno) {
 		if _, _, errno = syscall.RawSyscall6(unix.SYS_CHDIR, uintptr(unsafe.Pointer(l.dir)), 0, 0, 0, 0, 0); errno != 0 {
 			return errno
 		}
+	}
+	if l.usualPriority {
+		_, _, _ = syscall.RawSyscall6(unix.SYS_SETPRIORITY, unix.PRIO_PROCESS, 0, 0, 0, 0, 0) // lowering needs no privilege
 	}
 	_, _, errno = syscall.RawSyscall6(unix.SYS_EXECVE, uintptr(unsafe.Pointer(l.path)), uintptr(unsafe.Pointer(&l.argv[0])),
 		uintptr(unsafe.Pointer(&l.env[0])), 0, 0, 0)

@@ -82,6 +82,7 @@ func Check(ctx context.Context) (string, error) {
 	}
 	cmd := exec.CommandContext(ctx, path, "--order-version")
 	cmd.WaitDelay = time.Second
+	host.DropPriority(cmd)
 	out, err := cmd.Output()
 	if err != nil {
 		return "", Unusable(path, err)

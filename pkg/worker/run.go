@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
@@ -88,6 +89,7 @@ func Stream(ctx context.Context, w io.Writer, args ...string) error {
 	if err != nil {
 		return err
 	}
+	host.DropPriority(cmd)
 	if err := cmd.Start(); err != nil {
 		return Unusable(path, err)
 	}

@@ -103,7 +103,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/internal/safepath", ""},
 	{"pkg/internal/ondisk", ""},
 	{"pkg/internal/proc", ""},
-	{"pkg/internal/installed", ""},
+	{"pkg/internal/installed", "pkg/host"},
 	{"pkg/internal/validity", ""},
 	{"pkg/host", ""}, // the daemon's operating system services, on AIX and on Linux
 	{"pkg/host/users", "pkg/durable pkg/host"},
@@ -125,8 +125,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
-	{"pkg/firewall", ""},
-	{"pkg/footprint", "pkg/executor"},
+	{"pkg/firewall", "pkg/host"},
+	{"pkg/footprint", "pkg/executor pkg/host"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 

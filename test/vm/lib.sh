@@ -60,7 +60,7 @@ mkdir -p /prog /run/holdfast && mount -o ro /dev/vdb /prog
 $([ -z "${TARGET:-}" ] || { echo "TARGETS='${TARGET//,/ }'" && cat guest/iscsi; })
 ${2:-}
 setsid chrt -f 50 /prog/cldeadman --backend watchdog --device /dev/watchdog --socket /run/holdfast/deadman.sock --holder-socket /run/holdfast/holder.sock </dev/null >>/var/log/cldeadman.log 2>&1 &
-setsid bash -c 'while :; do /prog/clstrmgrd --config /etc/holdfast/node.yaml; sleep 0.2; done' </dev/null >>/var/log/clstrmgrd.log 2>&1 & # as systemd would
+setsid nice -n -10 bash -c 'while :; do /prog/clstrmgrd --config /etc/holdfast/node.yaml; sleep 0.2; done' </dev/null >>/var/log/clstrmgrd.log 2>&1 & # as systemd would
 X" || give_up "machine $n cannot be set up"
   done
   for n in 1 2; do on $n sync; done # a crash may come soon

@@ -46,7 +46,7 @@ func StartChild(file string) func(context.Context, Options) (Proc, error) {
 		// Not bound to the context, because stopping it must let it give up its claim.
 		cmd := exec.Command(self, "voter", "--config", file, "--device", o.Device, "--uuid", o.UUID, "--timings", string(params))
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it outlives the agent
-		orders, out, err := host.StartPiped(context.Background(), cmd)
+		orders, out, err := host.StartHelper(context.Background(), cmd)
 		if err != nil {
 			return nil, err
 		}

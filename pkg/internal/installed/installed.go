@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
 // An Origin says how a file compares with its package.
@@ -181,6 +183,7 @@ func (m manager) output(ctx context.Context, command []string) (string, error) {
 	c.Cancel, c.WaitDelay = func() error { return c.Process.Signal(syscall.SIGTERM) }, 5*time.Second
 	var messages strings.Builder
 	c.Stderr = &messages
+	host.DropPriority(c)
 	out, err := c.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || err != nil && !(ok && exit.Exited()) {
 		return "", fmt.Errorf("run %s: %w", command[0], cmp.Or(ctx.Err(), err))

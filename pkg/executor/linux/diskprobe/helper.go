@@ -136,7 +136,7 @@ func (h *helper) start(command func() (*exec.Cmd, error)) error {
 		return err
 	}
 	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Setsid: true}
-	requests, answers, err := host.StartPiped(context.Background(), cmd)
+	requests, answers, err := host.StartHelper(context.Background(), cmd)
 	if err != nil {
 		return err
 	}
