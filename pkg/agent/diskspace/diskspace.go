@@ -124,7 +124,9 @@ type Needs struct {
 }
 
 // Voters can transfer leadership to another node.
-type Voters interface{ HandOver() }
+type Voters interface {
+	HandOverTo(fit func(node string) bool) bool
+}
 
 // Operator has the leader carry out a request.
 type Operator interface {
@@ -264,9 +266,8 @@ func caller(node string) api.Caller {
 
 // makeWay hands over leadership and this node's groups to nodes that have space.
 func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
-	if k.Term() != nil {
+	if k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
 		k.Log().Info("the disk is full; handing over the leadership")
-		k.needs.Voters.HandOver()
 	}
 	view := k.View()
 	if view.Definition == nil {

@@ -16,7 +16,7 @@ import (
 
 type leader struct{ refusal string }
 
-func (leader) HandOver() {}
+func (leader) HandOverTo(func(string) bool) bool { return false }
 
 func (l leader) Do(context.Context, api.Caller, api.Request) (api.Reply, error) {
 	return api.Reply{Refused: l.refusal}, nil
@@ -50,5 +50,25 @@ func TestMoveDoesNotReplaceWarningAboutDisk(t *testing.T) {
 	full.note(t.Context(), state.Note{Event: eventDiskFull, Node: "n1", Group: "rg", Sentence: "rg moves"})
 	if got := other.Warnings(full.View()); !slices.Equal(got, []string{"the disk is full"}) {
 		t.Errorf("n2 warns: %q", got)
+	}
+}
+
+// An offer is a leader that asks whether n2 is fit to take over.
+type offer struct{ fit bool }
+
+func (o *offer) HandOverTo(fit func(string) bool) bool {
+	o.fit = fit("n2")
+	return o.fit
+}
+
+func TestLeadGoesOnlyToNodeWithRoom(t *testing.T) {
+	c, o := membertest.New(t, "n1", "n2"), &offer{}
+	c.Found(membertest.Definition("n1", "n2"))
+	full, other := New(c.Member("n1"), Needs{Voters: o}), New(c.Member("n2"), Needs{})
+	for _, level := range []Level{Enough, Full} {
+		other.level.Store(int32(level))
+		if full.makeWay(t.Context(), gate.Case{}); o.fit != (level == Enough) {
+			t.Errorf("n2 has the level %d, and gets the lead: %v", level, o.fit)
+		}
 	}
 }

@@ -262,28 +262,45 @@ func thirdVotes(d *cluster.Definition, servers []consensus.Server) []string {
 
 // HandOver transfers leadership before this daemon stops, if another node can take it.
 func (v *Voters) HandOver() {
-	servers := v.needs.Log.Configuration()
-	if v.Term() == nil || len(member.VotersOf(servers)) < 2 {
+	if v.HandOverTo(func(string) bool { return true }) {
 		return
 	}
-	to, witness := "", false
+	// A node may only be slow to answer, so the log chooses. But a witness or a repository could only give the lead back.
+	servers := v.needs.Log.Configuration()
+	if v.Term() != nil && len(member.VotersOf(servers)) > 1 &&
+		!slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Voter && !v.mayLead(s.ID) }) {
+		v.transfer("")
+	}
+}
+
+// HandOverTo transfers leadership to a node that answers and is fit, and reports whether there was one. fit may block.
+func (v *Voters) HandOverTo(fit func(node string) bool) bool {
+	if v.Term() == nil {
+		return false
+	}
+	to := ""
 	var newest uint64
 	followers := v.needs.Log.Followers()
-	for _, s := range servers {
-		switch f := followers[s.ID]; {
-		case !s.Voter || member.IsRepository(s.ID):
-		case v.IsWitness(s.ID):
-			witness = true
-		case f.LastIndex > newest && v.answers(s.ID):
+	for _, s := range v.needs.Log.Configuration() {
+		f := followers[s.ID]
+		if s.Voter && v.mayLead(s.ID) && f.LastIndex > newest && v.answers(s.ID) && fit(member.NodeOf(s.ID)) {
 			to, newest = s.ID, f.LastIndex
 		}
 	}
-	if to == "" && witness {
-		return // the log would choose the witness, which could only give it back
+	if to != "" {
+		v.transfer(to)
 	}
+	return to != ""
+}
+
+func (v *Voters) mayLead(server string) bool {
+	return !member.IsRepository(server) && !v.IsWitness(server)
+}
+
+func (v *Voters) transfer(to string) {
 	ctx, cancel := context.WithTimeout(context.Background(), v.Params().RaftElection*2)
 	defer cancel()
 	if err := v.needs.Log.TransferLeadership(ctx, to); err != nil {
-		v.Log().Info("could not hand over the leadership; the other nodes elect a leader", "error", err)
+		v.Log().Info("could not hand over the leadership", "error", err)
 	}
 }

@@ -249,6 +249,7 @@ func TestHandOver(t *testing.T) {
 	for _, tc := range []struct{ name, given, silent, want string }{
 		{"to a voter that answers", "n1-1+ n2-1+ n3-1+", "n2-1", "n3-1"},
 		{"never to the volume", "n1-1+ n3-1+ repository-" + volume1 + "+", "", "n3-1"},
+		{"to nobody, if only the volume answers", "n1-1+ n3-1+ repository-" + volume1 + "+", "n3-1", "nobody"},
 		{"to nobody, if this node votes alone", "n1-1+ n2-1", "", "nobody"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -259,6 +260,16 @@ func TestHandOver(t *testing.T) {
 				t.Errorf("the lead went to %s, want %s", log.successor, tc.want)
 			}
 		})
+	}
+}
+
+func TestHandOverOnlyToNodeThatIsFit(t *testing.T) {
+	for fit, want := range map[string]string{"n3": "n3-1", "none": "nobody"} {
+		_, v, log := leader(t, membertest.Definition("n1", "n2", "n3"), "n1-1+ n2-1+ n3-1+")
+		log.successor = "nobody"
+		if given := v.HandOverTo(func(node string) bool { return node == fit }); log.successor != want || given != (fit != "none") {
+			t.Errorf("%s is fit, and the lead went to %s (%v)", fit, log.successor, given)
+		}
 	}
 }
 
