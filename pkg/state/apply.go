@@ -174,6 +174,8 @@ func (t *tx) apply(c *Command) {
 		applyMigrate(t, c.Migrate)
 	case c.Copy != nil:
 		applyCopy(t, c.Copy)
+	case c.PowerOn != nil:
+		t.powerOn(c.PowerOn)
 	case c.DiskTrial != nil:
 		t.diskTrial(c.DiskTrial)
 	case c.Note != nil:

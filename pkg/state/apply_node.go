@@ -107,7 +107,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 	w.BootID, w.Life, w.Format, w.Version = c.BootID, c.Life, c.Format, c.Version
 	w.Dead, w.Lost, w.Armed, w.Arming, w.Forced, w.Resetting, w.Fencing = nil, nil, nil, "", false, "", nil
 	w.OldArmings, w.ArmedNumber = nil, 0
-	w.NetworksDown, w.Measures, w.Conditions = nil, Measures{}, nil
+	w.NetworksDown, w.Measures, w.Conditions, w.SwitchedOff = nil, Measures{}, nil, nil
 	w.Services, w.StopMode, w.UpSince, w.AbleSince = ServicesOff, "", 0, 0
 	t.each(c.Node, func(d *cluster.ResourceGroup, g *Group) {
 		if i := g.Instances[c.Node]; i != nil && !i.Held && (len(i.Changes) > 0 || i.GrownAt != 0) { // it found everything stopped, including these things

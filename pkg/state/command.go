@@ -98,6 +98,8 @@ type Command struct {
 	Copy     *copies.Command `json:"copy,omitempty"`
 
 	DiskTrial *DiskTrial `json:"disk_trial,omitempty"`
+
+	PowerOn *PowerOn `json:"power_on,omitempty"`
 }
 
 // A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one

@@ -11,6 +11,8 @@ import (
 // understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
+	case c.PowerOn != nil:
+		return 12
 	case c.Copy != nil && c.Copy.Keep != nil, c.NodeServices != nil && c.NodeServices.AwaitSilent:
 		return 11
 	case c.FenceCheck != nil && c.FenceCheck.Cause != "", c.DiskTrial != nil, c.Proof != nil && c.Proof.Kind == ProofDisks:
@@ -78,6 +80,9 @@ func (s *State) needs() int {
 	}
 	if len(s.Preemptible) > 0 || slices.ContainsFunc(s.NodeNames(), func(node string) bool { return s.Nodes[node].lostItsDisks() }) {
 		least = max(least, 11)
+	}
+	if slices.ContainsFunc(s.NodeNames(), func(node string) bool { return s.Nodes[node].isSwitchedOff() }) {
+		least = max(least, 12)
 	}
 	if s.Certs != nil && len(s.Certs.Keys) > 0 { // an older daemon would admit anyone with the CA's key
 		least = max(least, 9)

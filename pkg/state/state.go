@@ -29,7 +29,8 @@ import (
 //	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
 //	11 a node has its own copy kept; groups that move away wait for a silent node
-//	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost
+//	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
+//	   nodes that are to be switched on again
 const Format = 12
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
@@ -178,6 +179,8 @@ type Node struct {
 	Quarantined string      `json:"quarantined,omitempty"` // the reason; empty if not quarantined
 	Resets      []time.Time `json:"resets,omitempty"`      // wall times of the latest boots after an unclean end
 	Fencing     *Fencing    `json:"fencing,omitempty"`     // in progress, or the last result
+	// SwitchedOff is nil unless the node is to be switched on again.
+	SwitchedOff *SwitchedOff `json:"switched_off,omitempty"`
 
 	Migration *Migration `json:"migration,omitempty"` // nil if none was announced
 	// ArmedNumber is the number of the arming's newest numbered fact; see Armed.Number.

@@ -347,6 +347,13 @@ func storyCommands() map[string][]func(*State) Command {
 			arm("n1", 1), start("a", "n1"), do(Command{SetDefinition: &SetDefinition{Base: 2, Definition: withFences(d, true)}}),
 			do(Command{SetDefinition: &SetDefinition{Base: 2, Definition: d}}),
 		),
+		"power-on": with(
+			do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1, Device: "ilo"}}),
+			do(Command{SetDefinition: &SetDefinition{Base: 1, Definition: withFences(d, false)}}),
+			do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 2, Device: "ilo"}}),
+			do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1, Device: "ilo"}}), do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1}}),
+			do(Command{PowerOn: &PowerOn{Node: "n2", Incarnation: 1, Device: "ilo"}}),
+		),
 		"disk-trial": with(
 			do(Command{DiskTrial: &DiskTrial{By: "n1", Nodes: []string{"n1", "none"}}}),
 			do(Command{DiskTrial: &DiskTrial{By: "n1", Nodes: []string{"n1", "n2"}}}), do(Command{DiskTrial: &DiskTrial{By: "n2"}}),

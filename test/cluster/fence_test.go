@@ -294,6 +294,31 @@ func TestUnresponsiveFenceDeviceIsReported(t *testing.T) {
 	})
 }
 
+// The daemon that has fenced a node ends before it has switched the node on, or while it does.
+func TestPowerOnOutlastsTheLeader(t *testing.T) {
+	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], power_on: true}"
+	for _, after := range []string{"node_dead", "node_power_on"} {
+		t.Run("after "+after, func(t *testing.T) {
+			inBubble(t, options{seed: 312, more: device}, func(r *rig) {
+				leader := r.leader()
+				v := r.others(leader)[0]
+				r.lan.Isolate(v)
+				r.await(time.Minute, after, func() bool { return r.told(after) > 0 })
+				r.machines[leader].kill9()
+				r.lan.Heal(v)
+				if r.machines[v].isOn() {
+					t.Fatal("the node is on already, so this test shows nothing")
+				}
+				r.await(time.Minute, "the node is switched on", r.machines[v].isOn)
+				r.recover(60 * time.Second)
+				if on, failed := r.told("node_power_on"), r.told("node_power_on_failed"); on != 1 || failed != 0 {
+					t.Errorf("%d events say that it was switched on, %d that it was not", on, failed)
+				}
+			})
+		})
+	}
+}
+
 // A node that hangs repeatedly is switched on three times, and then stays off. The rig's ledger checks throughout that
 // no group is held twice.
 func TestPowerOnIsBounded(t *testing.T) {

@@ -126,6 +126,8 @@ func nameDevices(aim leader.Shot) string {
 // disks: the agent requires that, and disks without any registration accept writes from anyone.
 func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
 	s := aim.Subject
+	earlier := fe.View().Node(s.Node)
+	interrupted := earlier != nil && earlier.Fencing != nil && earlier.Fencing.Running && earlier.SwitchedOff == nil
 	r, err := fe.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
 	if err != nil { // a stalled log is not the devices' failure, so they keep their turn
 		return "", calledOff("the intent could not be committed: " + err.Error())
@@ -164,8 +166,12 @@ func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (s
 		if err == nil || errors.Is(err, fence.ErrUnknown) && ctx.Err() == nil { // other errors come before the order
 			fe.noteOff(led, *d, s.Node, proof, err)
 		}
-		if err == nil && d.PowerOn && !fence.FoundOff(proof) {
-			led.noteSwitchedOff(s, d.Name, fe.Now())
+		switch {
+		case err != nil || !d.PowerOn:
+		case !fence.FoundOff(proof):
+			fe.noteSwitchedOff(led, s, d.Name)
+		case interrupted:
+			fe.OnLoop(func() { fe.foundOffAfterInterruption(s) })
 		}
 		return proof, err
 	})

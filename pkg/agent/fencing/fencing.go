@@ -26,7 +26,8 @@ type Fencing struct {
 	needs      Needs
 	looks      precedence
 	registered registrationState
-	poweredOn  map[string][]time.Time // when this daemon switched each node on; loop goroutine only
+	poweredOn  map[string][]time.Time         // when this daemon switched each node on; loop goroutine only
+	switched   map[lease.Subject]*switchedOff // incarnations to switch on again; loop goroutine only
 }
 
 // Fencer switches nodes off. *fence.Fencer implements it.
@@ -64,10 +65,9 @@ type Groups interface {
 type Lead struct {
 	*member.Term
 	duties   *leader.Duties
-	attempts map[string]*attempt            // in progress, by node; disk fencings by attemptKey
-	newBoots map[string]*newBoot            // by node, the newest hello of a boot then unknown to the log
-	switched map[lease.Subject]*switchedOff // incarnations to switch on again
-	asking   sync.Map                       // the names of the devices that are being queried after a failed order
+	attempts map[string]*attempt // in progress, by node; disk fencings by attemptKey
+	newBoots map[string]*newBoot // by node, the newest hello of a boot then unknown to the log
+	asking   sync.Map            // the names of the devices that are being queried after a failed order
 
 	// Accessed only from the loop goroutine:
 	checks      leader.Checks
@@ -76,7 +76,7 @@ type Lead struct {
 
 // New returns the Fencing for this node.
 func New(own *member.Member, needs Needs) *Fencing {
-	m := &Fencing{Member: own, needs: needs, poweredOn: map[string][]time.Time{}}
+	m := &Fencing{Member: own, needs: needs, poweredOn: map[string][]time.Time{}, switched: map[lease.Subject]*switchedOff{}}
 	member.Serve(own, rpcFenceCheck, func(ctx context.Context, _ string, q fenceQuestion) (fenceAnswer, error) {
 		return m.probeDevice(ctx, q), nil
 	})
@@ -101,8 +101,7 @@ func (fe *Fencing) Start() {
 
 // NewLead returns the fencing state for a new term. The term's Mu guards duties.
 func NewLead(t *member.Term, duties *leader.Duties) *Lead {
-	return &Lead{Term: t, duties: duties, attempts: map[string]*attempt{}, newBoots: map[string]*newBoot{}, unconfirmed: unconfirmed{},
-		switched: map[lease.Subject]*switchedOff{}}
+	return &Lead{Term: t, duties: duties, attempts: map[string]*attempt{}, newBoots: map[string]*newBoot{}, unconfirmed: unconfirmed{}}
 }
 
 // Trouble returns why this node is not registered with its disks, or "" if nothing failed. Call it only from the loop

@@ -24,8 +24,8 @@ import (
 // of the term kills the agent, so that our "on" never overlaps the "off" of a newer proof.
 //
 // A node that the device found already off stays off: someone may have switched it off to work on it, or a hypervisor
-// may have saved it together with its memory. Only the leader that fenced knows the difference, so a new leader
-// switches nothing on.
+// may have saved it together with its memory. Only the leader that fenced knows the difference, so it puts that into
+// the log for its successors. While an older daemon is a member it cannot, and reports it if the node stays off.
 
 const (
 	eventPowerOn       = "node_power_on"
@@ -35,27 +35,98 @@ const (
 	powerOnTries = 3
 	powerOnPause = 10 * time.Second // between attempts
 
+	// powerOnLimit is how long after the fencing a node may be switched on. Later, someone may be working on it.
+	powerOnLimit = time.Hour
+	recordLimit  = time.Second      // for the entry in the log, which the proof of death waits for
+	leadAgain    = 15 * time.Second // how long a former leader waits to lead again before it gives up
+
 	// This limits how often a node that fails after every boot is switched on.
 	maxPowerOns   = 3
 	powerOnWindow = 24 * time.Hour
 )
 
-// switchedOff records which devices with POWER_ON have switched an incarnation off, and when the last one did.
+// switchedOff records which devices with POWER_ON have switched an incarnation off. It outlasts the term.
 type switchedOff struct {
 	devices []string
-	at      lease.Instant
+	since   time.Time     // when the last one did
+	at      lease.Instant // when this node learnt of that
+	logged  bool          // the log has all of this
+	busy    bool          // the node is being switched on
+	ended   chan struct{} // closed when the record is dropped
 }
 
-func (led *Lead) noteSwitchedOff(s lease.Subject, device string, now lease.Instant) {
-	led.Mu.Lock()
-	defer led.Mu.Unlock()
-	if led.switched[s] == nil {
-		led.switched[s] = &switchedOff{}
+// noteSwitchedOff records that the device must switch the node on again. It waits for the log.
+func (fe *Fencing) noteSwitchedOff(led *Lead, s lease.Subject, device string) {
+	logged := fe.logPowerOn(led, s, device)
+	fe.OnLoop(func() {
+		off := fe.switched[s]
+		if off == nil {
+			off = fe.owe(s)
+		}
+		off.since, off.at, off.logged = fe.Wall(), fe.Now(), off.logged && logged
+		if !slices.Contains(off.devices, device) {
+			off.devices = append(off.devices, device)
+		}
+	})
+}
+
+// logPowerOn commits a state.PowerOn if all daemons understand it, and reports whether it did.
+func (fe *Fencing) logPowerOn(led *Lead, s lease.Subject, device string) bool {
+	c := &state.Command{Term: led.Number, PowerOn: &state.PowerOn{Node: s.Node, Incarnation: s.Incarnation, Device: device}}
+	if len(fe.View().BehindFormat(c.Needs())) > 0 {
+		return false
 	}
-	off := led.switched[s]
-	if off.at = now; !slices.Contains(off.devices, device) {
-		off.devices = append(off.devices, device)
+	ctx, cancel := context.WithTimeout(led.Context, recordLimit)
+	defer cancel()
+	r, err := fe.Commit(ctx, c)
+	return err == nil && r.Refused == ""
+}
+
+// owe creates the record for an incarnation, which lasts until it is settled or another node has taken the lead.
+func (fe *Fencing) owe(s lease.Subject) *switchedOff {
+	off := &switchedOff{logged: true, ended: make(chan struct{})}
+	fe.switched[s] = off
+	fe.Go(func(ctx context.Context) {
+		for {
+			select {
+			case <-time.After(leadAgain):
+				fe.OnLoop(func() { fe.leaveToSuccessor(s) })
+			case <-off.ended:
+				return
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return off
+}
+
+func (fe *Fencing) forgetSwitchedOff(s lease.Subject) {
+	close(fe.switched[s].ended)
+	delete(fe.switched, s)
+}
+
+// leaveToSuccessor drops the record if another node leads.
+func (fe *Fencing) leaveToSuccessor(s lease.Subject) {
+	off, leader := fe.switched[s], fe.Leader()
+	if off == nil || off.busy || leader == "" || leader == fe.Name() {
+		return
 	}
+	fe.forgetSwitchedOff(s)
+	if n := fe.View().Node(s.Node); !off.logged && n != nil && n.Incarnation == s.Incarnation && !n.Alive() {
+		fe.staysOff(s.Node, "the leader changed after the fencing")
+	}
+}
+
+// foundOffAfterInterruption handles a node that was already off when an unfinished fencing was repeated.
+func (fe *Fencing) foundOffAfterInterruption(s lease.Subject) {
+	if fe.switched[s] == nil {
+		fe.staysOff(s.Node, "its first fencing was interrupted, so it is not known whether the device or a person switched it off")
+	}
+}
+
+func (fe *Fencing) staysOff(node, why string) {
+	fe.Note(state.Note{Event: eventPowerOnFailed, Node: node, Sentence: "node " + node + " stays off, because " + why})
 }
 
 // provenDead reports whether the incarnation is the node's newest, and the cluster itself has proven its death. If an
@@ -67,31 +138,65 @@ func provenDead(view *state.State, s lease.Subject) bool {
 
 // PowerOn switches fenced nodes on when they are due. Call it only from the leader's loop goroutine.
 func (fe *Fencing) PowerOn(led *Lead, view *state.State, now lease.Instant) {
+	for name, n := range view.Nodes {
+		if s := (lease.Subject{Node: name, Incarnation: n.Incarnation}); n.SwitchedOff != nil && fe.switched[s] == nil {
+			off := fe.owe(s)
+			off.devices, off.since, off.at = slices.Clone(n.SwitchedOff.Devices), n.SwitchedOff.At, now
+		}
+	}
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
-	for s, off := range led.switched {
+	for s, off := range fe.switched {
 		n := view.Node(s.Node)
-		unproven := n != nil && n.Incarnation == s.Incarnation && n.Lost != nil && n.Dead == nil
-		if unproven || led.attempts[s.Node] != nil || now.Sub(off.at) < offFor {
-			continue
+		current := n != nil && n.Incarnation == s.Incarnation
+		switch {
+		case off.busy || led.attempts[s.Node] != nil || now.Sub(off.at) < offFor:
+		case !current || off.logged && n.SwitchedOff == nil: // it has booted, or another leader has seen to it
+			fe.forgetSwitchedOff(s)
+		case n.Lost == nil || n.Dead != nil:
+			fe.settle(led, view, s, off)
 		}
-		delete(led.switched, s)
-		if !provenDead(view, s) {
-			continue
-		}
-		if fe.recentPowerOns(view, s.Node) >= maxPowerOns {
-			fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node, Sentence: fmt.Sprintf(
-				"node %s stays off, because it was fenced and switched on again %d times in the last 24 hours", s.Node, maxPowerOns)})
-			continue
-		}
-		fe.poweredOn[s.Node] = append(fe.poweredOn[s.Node], fe.Wall())
-		fe.Go(func(context.Context) {
-			if err := fe.switchOn(led, s, off.devices); err != nil {
-				fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node,
-					Sentence: text.ForLog(text.OneLine(fmt.Sprintf("node %s was not switched on again: %v", s.Node, err)))})
-			}
-		})
 	}
+}
+
+// settle switches the node on unless it must stay as it is, and then drops the record. If the term ends first, the next
+// leader repeats the order, which does nothing to a node that is on.
+func (fe *Fencing) settle(led *Lead, view *state.State, s lease.Subject, off *switchedOff) {
+	on := provenDead(view, s)
+	again := on && slices.ContainsFunc(view.Events(0), func(e state.Event) bool {
+		return e.Name == eventPowerOn && e.Node == s.Node && e.Index > view.Node(s.Node).Dead.Index
+	})
+	why := ""
+	switch {
+	case !on:
+	case fe.Wall().Sub(off.since) > powerOnLimit:
+		why = "it was fenced more than an hour ago, and someone may be working on it"
+	case again:
+	case fe.recentPowerOns(view, s.Node) >= maxPowerOns:
+		why = fmt.Sprintf("it was fenced and switched on again %d times in the last 24 hours", maxPowerOns)
+	}
+	off.busy = true
+	devices := slices.Clone(off.devices)
+	fe.Go(func(context.Context) {
+		var err error
+		if on && why == "" {
+			err = fe.switchOn(led, s, devices, again)
+		}
+		if err != nil && (led.Context.Err() != nil || errors.Is(err, errNotBegun)) {
+			fe.OnLoop(func() { off.busy = false })
+			return
+		}
+		if why != "" {
+			fe.staysOff(s.Node, why)
+		} else if err != nil {
+			fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node,
+				Sentence: text.ForLog(text.OneLine(fmt.Sprintf("node %s was not switched on again: %v", s.Node, err)))})
+		}
+		if n := fe.View().Node(s.Node); n != nil && n.SwitchedOff != nil {
+			fe.logPowerOn(led, s, "") // if this fails, a later pass finds the record again
+		}
+		fe.OnLoop(func() { fe.forgetSwitchedOff(s) })
+	})
 }
 
 // recentPowerOns counts a node's recent power-ons from both the history, which survives a change of leader, and this
@@ -108,15 +213,23 @@ func (fe *Fencing) recentPowerOns(view *state.State, node string) int {
 	return max(count, len(fe.poweredOn[node]))
 }
 
-// switchOn commits the event first, which counts the attempt and shows that this node is still the leader.
-func (fe *Fencing) switchOn(led *Lead, s lease.Subject, devices []string) error {
-	r, err := fe.Commit(led.Context, &state.Command{Term: led.Number, Note: &state.Note{Event: eventPowerOn, Node: s.Node,
-		Sentence: "node " + s.Node + " is being switched on again by " + strings.Join(devices, " and ")}})
-	if err != nil {
-		return err
-	}
-	if r.Refused != "" {
-		return errors.New(r.Refused)
+// errNotBegun means that no order was sent, because this node may no longer lead.
+var errNotBegun = errors.New("the term could not be confirmed")
+
+// switchOn shows first that this node is still the leader. The event does that, and also counts the attempt, so an
+// attempt that is made again only has its term confirmed.
+func (fe *Fencing) switchOn(led *Lead, s lease.Subject, devices []string, again bool) error {
+	if again {
+		if err := led.Confirm(led.Context); err != nil {
+			return errNotBegun
+		}
+	} else {
+		r, err := fe.Commit(led.Context, &state.Command{Term: led.Number, Note: &state.Note{Event: eventPowerOn, Node: s.Node,
+			Sentence: "node " + s.Node + " is being switched on again by " + strings.Join(devices, " and ")}})
+		if err != nil || r.Refused != "" {
+			return errNotBegun
+		}
+		fe.OnLoop(func() { fe.poweredOn[s.Node] = append(fe.poweredOn[s.Node], fe.Wall()) })
 	}
 	var errs []error
 	for _, name := range devices {

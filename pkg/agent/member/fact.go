@@ -83,6 +83,10 @@ func (m *Member) sendNotes(ctx context.Context) {
 		m.factsMu.Unlock()
 		c := &state.Command{ID: NewID(), Note: &n}
 		for ctx.Err() == nil {
+			// A leader refuses a note about a third node, and a former leader's would hold up all later ones.
+			if leader := m.Leader(); leader != "" && leader != m.Name() {
+				n.Node = m.Name()
+			}
 			try, cancel := context.WithTimeout(ctx, reportLimit(m, 3*time.Second))
 			_, err := m.Report(try, c)
 			cancel()
