@@ -309,6 +309,8 @@ func TestPowerOnOutlastsTheLeader(t *testing.T) {
 				if r.machines[v].isOn() {
 					t.Fatal("the node is on already, so this test shows nothing")
 				}
+				time.Sleep(time.Second)
+				r.machines[leader].startAgent()
 				r.await(time.Minute, "the node is switched on", r.machines[v].isOn)
 				r.recover(60 * time.Second)
 				if on, failed := r.told("node_power_on"), r.told("node_power_on_failed"); on != 1 || failed != 0 {

@@ -334,7 +334,8 @@ func (m *machine) disturb(f *diskTrouble) (better func()) {
 
 // diskTroubles returns a fresh list of faults for each use.
 func diskTroubles() []*diskTrouble {
-	return []*diskTrouble{{what: "gone", err: syscall.EIO}, {what: "read-only", write: syscall.EROFS}, {what: "slow", delay: time.Second},
+	return []*diskTrouble{{what: "gone", err: syscall.EIO}, {what: "read-only", write: syscall.EROFS},
+		{what: "slow", delay: 1010 * time.Millisecond}, // just over T_io
 		{what: "hung", hang: make(chan struct{})}}
 }
 
