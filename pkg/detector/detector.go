@@ -105,6 +105,7 @@ type node struct {
 	heard     map[Path]lease.Instant
 	roundTrip time.Duration // measured, if the node is slow
 	anyAuth   bool          // ever heard on a path that counts
+	reads     reads
 
 	refused  lease.Instant // last refused probe
 	failed   int           // consecutive probe timeouts; for display only
@@ -415,7 +416,7 @@ func (d *Detector) tick(now lease.Instant) {
 		return max(at, min(at.Add(gap), now))
 	}
 	for _, n := range d.nodes {
-		n.since, n.refused = shift(n.since), shift(n.refused)
+		n.since, n.refused, n.reads.ended = shift(n.since), shift(n.refused), shift(n.reads.ended)
 		for p, at := range n.heard {
 			n.heard[p] = shift(at)
 		}

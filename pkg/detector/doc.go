@@ -19,5 +19,6 @@
 //   - The observer's own stalls do not count as another node's silence. If the loop has not run for more than
 //     Silence/3, that time is subtracted from all silences (on a saturated machine the messages are waiting in the
 //     socket, not missing).
+//   - A disk heartbeat has stopped only when a completed read shows that (AwaitsRead).
 //   - A slow node gets its measured round trip on top of Silence.
 package detector

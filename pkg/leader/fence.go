@@ -130,9 +130,16 @@ func copies(level []*cluster.FenceDevice) []cluster.FenceDevice {
 // and the node may never hand it over. But only a strong proof frees it, so waiting while the node is granted costs
 // nothing that the operator's confirmation could not end.
 func (d *Duties) HandsOver(l Look, s lease.Subject) bool {
-	if !l.Detector.OnDisk(s.Node, l.Now) && !l.Detector.ComesBack(s.Node, l.Now) {
-		return false
-	}
+	return (l.Detector.OnDisk(s.Node, l.Now) || l.Detector.ComesBack(s.Node, l.Now)) && d.hasTimeToHandOver(l, s)
+}
+
+// mayHandOver reports whether only the next reads of the repository volume can tell if a silent node hands over. Its
+// silence is tolerated until then, so a power switch that says "off" still counts at once.
+func (d *Duties) mayHandOver(l Look, s lease.Subject) bool {
+	return l.Detector.AwaitsRead(s.Node, l.Now) && d.hasTimeToHandOver(l, s)
+}
+
+func (d *Duties) hasTimeToHandOver(l Look, s lease.Subject) bool {
 	if len(l.View.Holds(s.Node, s.Incarnation)) == 0 {
 		return true // there is nothing to free
 	}

@@ -18,7 +18,7 @@ func NeedsQuiet(v *state.State, name string) bool {
 
 // showsLife reports whether a silent node's kernel may still answer or write.
 func (l *Look) showsLife(name string) bool {
-	return l.MayAnswer[name] || l.Detector.OnDisk(name, l.Now)
+	return l.MayAnswer[name] || l.Detector.OnDisk(name, l.Now) || l.Detector.AwaitsRead(name, l.Now)
 }
 
 // contradictsWaiver reports whether a node that the waiver would declare dead shows a sign of life. Its deadman may hang

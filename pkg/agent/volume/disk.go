@@ -128,6 +128,9 @@ type diskHooks struct {
 	pace func(repository.Timings) diskPace
 	// seen reports a heartbeat that was written after the time at.
 	seen func(node string, b repository.Beat, at lease.Instant)
+	// compared reports that a node's heartbeat was compared with the previous one, by a read that began at that time.
+	// It follows seen.
+	compared func(node string, begun lease.Instant)
 	// letter delivers a letter from mail that was not read before.
 	letter func(from string, l repository.Letter)
 	// glass reports which groups a node holds through a break-glass start, at every read and for every node that can be
@@ -225,9 +228,13 @@ func (d *disk) read(p diskPace) (tried bool, err error) {
 			}
 			d.hooks.glass(s.Node, s.Beat.BreakGlass)
 			post = post || own >= 0 && own < len(s.Beat.Mail) && s.Beat.Mail[own] > d.mailSeen[s.Node]
-			if s.Advanced && before != 0 {
+			if before == 0 {
+				continue
+			}
+			if s.Advanced {
 				d.hooks.seen(s.Node, s.Beat, before)
 			}
+			d.hooks.compared(s.Node, now)
 		}
 	}
 	if tried {
@@ -465,6 +472,9 @@ func (vo *Volume) diskHooks(ctx context.Context) diskHooks {
 				vo.OnLoop(func() {})
 			}
 		},
+		compared: func(node string, begun lease.Instant) {
+			vo.Detector(func(d *detector.Detector) { d.DiskRead(node, begun, vo.Now()) })
+		},
 		letter: func(from string, l repository.Letter) { vo.gotLetter(ctx, from, l) },
 		glass:  vo.SawGlass,
 		read: func() {
@@ -577,7 +587,7 @@ func (vo *Volume) sawBeat(node string, b repository.Beat, at lease.Instant) {
 	if n == nil || n.Incarnation == 0 || b.Boot != member.BootKey(n.BootID, n.Life) {
 		return
 	}
-	vo.Detector(func(d *detector.Detector) { d.Observe(node, detector.PathDisk, at) })
+	vo.Detector(func(d *detector.Detector) { d.DiskChanged(node, at, vo.Now()) })
 	vo.poison(node, n, b)
 }
 

@@ -32,6 +32,7 @@ func (c bubbleClock) Now() lease.Instant { return lease.Instant(time.Hour + time
 
 // A diskNode is one node's disk with its observations.
 type diskNode struct {
+	compared []lease.Instant
 	*disk
 	t      *testing.T
 	handle *repositorytest.Handle
@@ -72,8 +73,9 @@ func diskPair(t *testing.T) (a, b *diskNode, clock bubbleClock) {
 			pace: func(repository.Timings) diskPace {
 				return diskPace{beat: 333 * time.Millisecond, poll: 100 * time.Millisecond, watch: n.watch, post: n.post}
 			},
-			glass: func(node string, groups []string) { n.glass = append(n.glass, fmt.Sprint(node, groups)) },
-			read:  func() {},
+			glass:    func(node string, groups []string) { n.glass = append(n.glass, fmt.Sprint(node, groups)) },
+			read:     func() {},
+			compared: func(_ string, begun lease.Instant) { n.compared = append(n.compared, begun) },
 			seen: func(node string, b repository.Beat, at lease.Instant) {
 				n.seen, n.at = append(n.seen, fmt.Sprintf("%s %d %s", node, b.Incarnation, b.Boot)), append(n.at, at)
 			},
@@ -516,3 +518,17 @@ func (n benchNode) MayRun() bool                                  { return n.b.r
 func (n benchNode) Reset(string)                                  { n.b.resets++ }
 func (benchNode) Apart(bool)                                      {}
 func (benchNode) Reach(lease.Instant) map[string]repository.Reach { return nil }
+
+// The first read has nothing to compare with, so it does not show that a heartbeat has stopped.
+func TestFirstReadComparesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b, clock := diskPair(t)
+		run(t, 3*time.Second, a)
+		run(t, time.Millisecond, b)
+		second := clock.Now()
+		run(t, time.Millisecond, b)
+		if len(b.compared) != 1 || b.compared[0] < second {
+			t.Errorf("compared at %v, and the second read began at %v", b.compared, second)
+		}
+	})
+}
