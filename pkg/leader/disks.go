@@ -9,7 +9,8 @@ import (
 
 // byDisks is the last resort against a silent node without a watchdog: it returns the order to take the node's disks,
 // and later the proof. The order waits until every power switch has failed, the node's deadman should have reset it,
-// and it shows no sign of life. As in withoutDisks, the node gets no grant while an order runs or has succeeded.
+// and it shows no sign of life. As in withoutDisks, the node gets no grant while an order runs or has succeeded. An
+// order that fails after its first preempt has ended the grants for good, through the log (state.ResetNode).
 func (d *Duties) byDisks(l Look, s lease.Subject, n *state.Node) (*state.Proof, []Shot) {
 	groups, power := l.View.FreedByDisks(s.Node), d.attempts.at(s)
 	if len(groups) == 0 || power.proof != "" {

@@ -358,7 +358,7 @@ type GiveUp struct {
 }
 
 // ResetNode is the decision that a node gives up its lease, because a group could not be released there and its policy
-// demands a reset.
+// demands a reset, or because its disks are being taken.
 type ResetNode struct {
 	Node        string `json:"node"`
 	Incarnation uint64 `json:"incarnation"`

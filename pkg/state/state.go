@@ -169,7 +169,8 @@ type Node struct {
 	// absence of an Armed fact prove nothing until it arms or boots again.
 	Forced bool `json:"forced,omitempty"`
 
-	// Resetting is set when a failed release made the planner tell the node to give up its lease (on_release_failure: reset).
+	// Resetting is set when a failed release made the planner tell the node to give up its lease (on_release_failure: reset),
+	// and before the node's disks are taken.
 	Resetting string `json:"resetting,omitempty"` // the reason; empty if not resetting
 
 	// NetworksDown lists the networks on which the node has lost all its interfaces, sorted.

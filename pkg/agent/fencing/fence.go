@@ -155,7 +155,7 @@ func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (s
 		return nil
 	}
 	if aim.Groups != nil {
-		return fe.takeDisks(ctx, aim, still)
+		return fe.takeDisks(ctx, led.Number, aim, still)
 	}
 	return fe.useLevel(ctx, fe.View().Definition, aim.Devices, s.Node, func(d *cluster.FenceDevice) (string, error) {
 		fe.needs.Metrics.ExecutorRun("fence")

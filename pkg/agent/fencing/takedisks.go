@@ -13,12 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // The leader takes a silent node's disks in two steps, through nodes that see them. First all reservations are read, so
 // that nothing is taken unless everything can be. Then the leader confirms its term, and only then are the keys that
 // were read preempted. So the order of a deposed leader names a key that is gone, and cannot hit the next owner.
+//
+// A preempt cannot be undone, and one that fails may have taken some disks. So the log says before the first that the
+// node must reset. From then on no leader grants it a lease.
 
 const (
 	rpcReadDisks    = "disks-read"
@@ -40,7 +44,7 @@ type diskOrder struct {
 }
 
 // takeDisks takes all disks of the shot's groups, and returns the proof.
-func (fe *Fencing) takeDisks(ctx context.Context, aim leader.Shot, still func() error) (string, error) {
+func (fe *Fencing) takeDisks(ctx context.Context, term uint64, aim leader.Shot, still func() error) (string, error) {
 	view := fe.View()
 	var orders []*diskOrder
 	for _, name := range aim.Groups {
@@ -58,6 +62,9 @@ func (fe *Fencing) takeDisks(ctx context.Context, aim leader.Shot, still func() 
 	if err := still(); err != nil {
 		return "", err
 	}
+	if err := fe.endLease(ctx, term, aim.Subject); err != nil {
+		return "", err
+	}
 	if err := fe.sendAll(ctx, rpcPreemptDisks, orders); err != nil {
 		return "", err
 	}
@@ -67,6 +74,19 @@ func (fe *Fencing) takeDisks(ctx context.Context, aim leader.Shot, still func() 
 	}
 	return fmt.Sprintf("all disks of %s (%d) were taken from node %s, and read back as reserved for another node",
 		strings.Join(aim.Groups, " and "), disks, aim.Subject.Node), nil
+}
+
+// endLease commits that the incarnation must reset if it still runs.
+func (fe *Fencing) endLease(ctx context.Context, term uint64, s lease.Subject) error {
+	reset := &state.ResetNode{Node: s.Node, Incarnation: s.Incarnation, Reason: "its disks are being taken"}
+	r, err := fe.Commit(ctx, &state.Command{Term: term, ResetNode: reset})
+	switch {
+	case err != nil:
+		return calledOff("no disk was taken, because the decision could not be committed: " + err.Error())
+	case r.Refused != "":
+		return calledOff("no disk was taken: " + r.Refused)
+	}
+	return nil
 }
 
 // takerOf returns the first node of the group's list that can take its disks, which is usually the next owner.

@@ -180,6 +180,8 @@ func knowsBoot(view *state.State, req lease.Request) (Answer, bool) {
 		return Answer{Boot: true}, false
 	case n.Dead != nil:
 		return Answer{Dead: n.Dead.Sentence}, false
+	case n.Resetting != "" && view.Definition.Settings.TakeDisks: // some of its disks may be gone
+		return Answer{Wait: "node " + req.Node + " must reset: " + n.Resetting}, false
 	case req.Incarnation != 0 && n.Incarnation != req.Incarnation:
 		return Answer{Wait: "the request names another incarnation than the log"}, false
 	}
