@@ -206,8 +206,9 @@ func (l *launch) serve(stderr io.Writer) error {
 		return err
 	}
 	defer release()
-	a, err := agent.New(agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
+	err = agent.Serve(ctx, agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
 		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
+		Armed: func() bool { return isArmed(node) },
 		Ready: func() {
 			l.ready = true
 			if l.refusal == nil && !node.Witness {
@@ -229,9 +230,6 @@ func (l *launch) serve(stderr io.Writer) error {
 			log.flush(exitLimit)
 			os.Exit(exitError)
 		}})
-	if err == nil {
-		err = a.Run(ctx)
-	}
 	if err != nil {
 		log.Error("clstrmgrd ends", "error", err)
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)

@@ -58,6 +58,14 @@ func holdsGroups(node *config.Node) bool {
 		return false
 	}
 	defer release()
+	return isArmed(node)
+}
+
+// isArmed asks the node's deadman. The caller holds the machine's lock.
+func isArmed(node *config.Node) bool {
+	if node.Witness {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	info, err := deadman.Look(ctx, node.Deadman.Socket)

@@ -106,6 +106,8 @@ type Options struct {
 	Exit    func(reason string)
 	// Abandon ends the process, whose work would outlast the lease of an armed node. It may be nil.
 	Abandon func()
+	// Armed asks the deadman whether it is armed, before this daemon connects to it. Only Serve needs it.
+	Armed func() bool
 	// NodeFileRefusal, if set, is why Node holds the previous daemon's settings and not those of the node file.
 	NodeFileRefusal error
 	// CheckNodeFile reads the administrator's node file as the next start would. It may be nil.
@@ -126,7 +128,8 @@ type Options struct {
 	// use it to take frequent snapshots.
 	TuneLog func(*consensus.Config)
 
-	instance string
+	instance  string
+	salvaging *salvaging // nil unless the state directory is damaged
 }
 
 // An Agent is one daemon. Until it belongs to a cluster, it serves only its local API.
@@ -164,6 +167,9 @@ func New(opt Options) (*Agent, error) {
 	diskspace.CutOutputs(opt.Node, a.log)
 	for _, dir := range []string{opt.Node.StateDir, opt.Node.RunDir, opt.Node.LogDir} {
 		err := diskspace.CheckDir(dir)
+		if dir == opt.Node.StateDir {
+			err = damage(err)
+		}
 		if err != nil && (dir == opt.Node.RunDir || !diskspace.Passing(err)) {
 			return nil, err
 		}
@@ -174,7 +180,7 @@ func New(opt Options) (*Agent, error) {
 	if opt.BootID == "" {
 		id, err := machine.ReadBootID(context.Background(), opt.Node, opt.Clock)
 		if err != nil {
-			return nil, err
+			return nil, damage(err)
 		}
 		opt.BootID = id
 	}
@@ -184,18 +190,21 @@ func New(opt Options) (*Agent, error) {
 		}
 	}
 	if opt.Runner == nil {
-		cgroups := ""
+		cgroups, origin := "", ""
+		if opt.salvaging != nil {
+			origin = filepath.Join(opt.salvaging.stateDir, "runner")
+		}
 		if opt.Node.Witness {
 			cgroups = "none"
 		}
 		r, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(opt.Node.StateDir, "runner"), OutputDir: diskspace.OutputDir(opt.Node),
-			CgroupRoot: cgroups, Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
+			CopyOf: origin, CgroupRoot: cgroups, Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
 				if w, ok := a.worker(); ok {
 					w.TooLong(c, elapsed)
 				}
 			}})
 		if err != nil {
-			return nil, fmt.Errorf("prepare the command runner: %w", err)
+			return nil, damage(fmt.Errorf("prepare the command runner: %w", err))
 		}
 		opt.Runner, a.reserve = r, diskspace.Reserve
 		if opt.KeepOutputs == nil {
@@ -271,13 +280,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := breakglass.MayStart(a.opt.Node.StateDir, a.opt.BootID, a.log); err != nil {
 		return err
 	}
-	if err := diskspace.Await(ctx, a.opt.Node.StateDir, a.log); err != nil || ctx.Err() != nil {
-		return err
-	}
-	if err := a.Membership.Start(ctx); err != nil {
+	defer a.endMember()
+	if err := a.takePart(ctx); err != nil || ctx.Err() != nil {
 		return joining.AdviseWitness(a.opt.Node, err)
 	}
-	defer a.endMember()
 	beside.Go(func() { a.watchAccounts(ctx) })
 	front, err := a.openDoor()
 	if err != nil {

@@ -86,7 +86,9 @@ func (m *member) runLoop(ctx context.Context) {
 		if view.DefinitionVersion != m.Shared.Defined {
 			m.putIntoEffect(view)
 		}
-		m.keys.Pass(view, now)
+		if m.opt.salvaging == nil { // a new key would be lost with the copy of the state directory
+			m.keys.Pass(view, now)
+		}
 		if led := m.leading(); led != nil {
 			// A state read before the leadership was noticed may be older than the term's first entry. A leader that
 			// acted on it could, for example, remove a voter whose arrival it has not applied yet, because Apply does

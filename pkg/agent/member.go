@@ -42,6 +42,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/agent/salvage"
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
 	"github.com/holdfast-ha/holdfast/pkg/agent/standby"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
@@ -141,9 +142,10 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 	m := &member{a: a, opt: &a.opt, id: id, mail: newMailbox(), loopDone: make(chan struct{})}
 	m.fsm = base.NewMachine(m.viewChanged, func(why string) { m.a.fail(errors.New(why)) })
 	m.openBase(id.Node, a.log.With("node", id.Node))
+	lifeLost := introduction.CheckLife(m.opt.Node.StateDir) != nil
 	var err error
 	if m.life, err = introduction.OpenLife(m.opt.Node.StateDir, m.opt.BootID); err != nil {
-		return nil, err
+		return nil, damage(err)
 	}
 	m.addresses = addresses.New(m.Member, m.opt.Node, voter.Ports(m.opt.Node))
 	if err = m.openParts(again); err != nil {
@@ -153,7 +155,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 		return nil, err
 	}
 	if err = m.recovery.AskMemories(); err == nil {
-		err = m.openLog(again)
+		err = damage(m.openLog(again))
 	}
 	if err != nil {
 		m.links.Close()
@@ -162,9 +164,14 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 	if err := m.recovery.Begin(m.raft.Node); err != nil {
 		_ = m.raft.Close()
 		m.links.Close()
-		return nil, err
+		return nil, damage(err)
 	}
 	m.timings.Follow(m.View(), m.Name())
+	if m.opt.salvaging != nil {
+		m.openSalvage(lifeLost)
+		return m, nil
+	}
+	salvage.Serve(m.Member)
 	m.Open(m.raft.Node, m.links.Peer)
 	return m, nil
 }
@@ -178,12 +185,12 @@ func (m *member) openParts(again bool) (err error) {
 	m.openVolume()
 	m.openFencing()
 	if err = m.openRecovery(); err != nil {
-		return err
+		return damage(err)
 	}
 	m.openVoters()
 	m.openAdmission()
 	if m.tombstones, err = executor.OpenTombstones(filepath.Join(m.opt.Node.StateDir, "tombstones")); err != nil {
-		return err
+		return damage(err)
 	}
 	if err = m.openScripts(); err != nil {
 		return err
@@ -270,6 +277,9 @@ func (m *member) openLog(again bool) error {
 		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts,
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}
+	if m.opt.salvaging != nil {
+		m.isolateLog(&cfg)
+	}
 	if m.opt.TuneLog != nil {
 		m.opt.TuneLog(&cfg)
 	}
@@ -287,10 +297,10 @@ func (m *member) start(ctx context.Context) {
 	if m.opt.Node.Witness {
 		m.startPulse()
 		m.Go(m.volume.Hearsay.Follow)
+		m.Go(m.space.Keep)
 	} else {
 		m.startServing(ctx)
 	}
-	m.Go(m.space.Keep)
 	m.Go(m.inspection.KeepVerifying)
 	m.Go((&paths.Watch{Member: m.Member, Port: m.opt.Node.Port, Dial: m.dialTCP, Meter: m.meter()}).Keep)
 	m.features.Start(m.links.Peer)
@@ -304,11 +314,16 @@ func (m *member) start(ctx context.Context) {
 // startServing starts the parts that lead the cluster and run groups, which a witness does not need.
 func (m *member) startServing(ctx context.Context) {
 	m.opt.Replicas.Open(m.standbys)
-	m.watchdog.Start()
+	if m.opt.salvaging == nil {
+		m.watchdog.Start()
+		m.volume.Start(ctx)
+		m.Go(m.space.Keep)
+	} else {
+		m.startSalvage()
+	}
 	m.Go(m.watchLeadership)
 	m.nics.Start()
 	m.connections.Start()
-	m.volume.Start(ctx)
 	m.load.Start()
 	m.Go(m.cspoc.KeepCollections)
 	m.groups.Start()

@@ -65,7 +65,9 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	if m.introduction.UnderWay() {
 		return // the introduction probes and stops by itself; one action per group at a time
 	}
-	m.recovery.Pass(view, m.Shared.Incarnation != 0)
+	if m.opt.salvaging == nil { // the log must not take this for a start of the node's store
+		m.recovery.Pass(view, m.Shared.Incarnation != 0)
+	}
 	m.groups.ReconcileWatches(view)
 	m.groups.ReconcileHandovers(view)
 	m.groups.Prepare(view)
@@ -115,12 +117,12 @@ func (m *member) doLocal(view *state.State, a nodeplan.LocalAction) {
 			m.groups.BeginJob(view, a.Group, 0, resources.JobProbe)
 		}
 	case nodeplan.DoStart:
-		switch ready, why := m.fencing.MayWrite(view); {
+		switch ready, why := m.mayStart(view); {
 		case ready:
 			m.groups.BeginJob(view, a.Group, a.Generation, resources.JobStart)
 		case why != "": // the next node is tried
 			g := m.groups.Get(a.Group)
-			g.Known.StartFailed, g.Known.StartWhy = a.Generation, "node "+m.Name()+" is not registered with its disks: "+why
+			g.Known.StartFailed, g.Known.StartWhy = a.Generation, why
 		}
 	case nodeplan.DoAdopt:
 		m.groups.Adopt(view, a.Group, a.Generation)

@@ -75,6 +75,16 @@ var (
 		Why:     "its daemon cannot reach the deadman",
 		Advice:  "To start the deadman, run on {object}", Command: "{command}"})
 
+	StateDamaged = declare(Kind{Code: "state_damaged", Severity: Warning, Class: "node", Blocks: true,
+		Meaning: "A daemon cannot use its state directory. The node has no vote and starts no groups. It hands its groups over when other nodes can take them all.",
+		Remedy: "When the node holds no groups, repair the disk and restart the daemon. If the daemon still refuses its files, remove raft from the " +
+			"state directory, restart the daemon, and let the node join again. Then start its cluster services.",
+		What: "{object} has no vote and starts no groups, because its state directory is damaged",
+		Why:  "{error}",
+		Advice: "When {object} holds no groups, repair its disk and restart its daemon. If the daemon still refuses its files, remove raft from the " +
+			"state directory, restart the daemon, and run clmgr join cluster there with a new token",
+		Command: "clmgr add token {object}"})
+
 	NotRegistered = declare(Kind{Code: "not_registered", Severity: Warning, Class: "node", Blocks: true, Quiet: true,
 		Meaning: "A node could not register with the disks of a storage fence device, so it starts no groups.",
 		What:    "{object} cannot start groups",

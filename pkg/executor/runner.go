@@ -47,6 +47,8 @@ type RunnerOptions struct {
 	// TooLong is called when a command has run for WarnAfter, and again every WarnEvery (config_too_long). It must not block.
 	TooLong func(c Command, elapsed time.Duration)
 	Logger  *slog.Logger
+	// CopyOf is the directory that Dir was copied from, if any. The runner then finds the processes of that one's.
+	CopyOf string
 }
 
 // A Runner runs all of a daemon's commands: by argument vector, in their own session and (given a writable cgroup v2
@@ -106,7 +108,7 @@ func NewRunner(o RunnerOptions) (*Runner, error) {
 	if err != nil {
 		return nil, err
 	}
-	instance, err := instanceName(o.Dir, o.Node)
+	instance, err := instanceName(cmp.Or(o.CopyOf, o.Dir), o.Node)
 	if err != nil {
 		return nil, err
 	}

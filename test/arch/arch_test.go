@@ -163,6 +163,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
 	{"pkg/agent/paths", parts + " pkg/agent/heartbeat"},
+	{"pkg/agent/salvage", parts + " pkg/config pkg/executor"},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
 	{"pkg/agent/timings", parts},

@@ -5,6 +5,9 @@ import (
 	"syscall"
 )
 
+// locksReadOnly says whether lockFile works on a file that is open only for reading.
+const locksReadOnly = false
+
 // lockFile takes the file's lock for this process, or fails at once.
 func lockFile(f *os.File) error {
 	l := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: 0}

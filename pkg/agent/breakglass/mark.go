@@ -49,6 +49,11 @@ func HoldMachine(node *config.Node) (release func(), err error) {
 	}
 	path := filepath.Join(node.StateDir, "daemon.lock")
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil && locksReadOnly { // a daemon must start on a read-only disk too, to hand over its groups
+		if old, rerr := os.Open(path); rerr == nil {
+			f, err = old, nil
+		}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot write to the state directory %s: open the lock of this node's daemon: %w", node.StateDir, err)
 	}

@@ -1,7 +1,9 @@
 package introduction
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"sync/atomic"
 
@@ -25,7 +27,7 @@ type lifeRecord struct {
 
 // OpenLife continues this boot's current life, or starts its first.
 func OpenLife(stateDir, bootID string) (*Life, error) {
-	l := &Life{file: filepath.Join(stateDir, "life.json"), bootID: bootID}
+	l := &Life{file: lifeFile(stateDir), bootID: bootID}
 	var r lifeRecord
 	if _, err := durable.Load(l.file, member.RecordFormat, &r); err == nil && r.BootID == bootID {
 		l.life.Store(&r.Life)
@@ -36,6 +38,24 @@ func OpenLife(stateDir, bootID string) (*Life, error) {
 		begin()
 	}
 	return l, err
+}
+
+// CheckLife returns an error if the record of the life is there, but cannot be read. A record that is missing or of
+// another boot is no damage: the other records of this boot are then in doubt too, and only a reset is safe.
+func CheckLife(stateDir string) error {
+	_, err := durable.Load(lifeFile(stateDir), member.RecordFormat, new(lifeRecord))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read the record of this boot: %w", err)
+	}
+	return nil
+}
+
+func lifeFile(stateDir string) string { return filepath.Join(stateDir, "life.json") }
+
+// Resume continues a life whose record was lost.
+func (l *Life) Resume(life string) error {
+	l.life.Store(&life)
+	return durable.Save(l.file, member.RecordFormat, lifeRecord{BootID: l.bootID, Life: life})
 }
 
 // Next stores a new life for this boot, and waits for the disk. The life takes effect only when begin is called,
