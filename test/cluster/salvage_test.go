@@ -103,6 +103,9 @@ func TestDamagedNodeKeepsGroupsThatNobodyCanTakeAndHasNoVote(t *testing.T) {
 			r.fatal("g1 is on %q after %d more starts", r.holder("g1"), r.ledger.starts("g1")-starts)
 		}
 		r.showsDamage()
+		if q := r.leaderStatus().Cluster.Quorum; q.Alive != 2 {
+			r.fatal("the status counts %d votes", q.Alive)
+		}
 		r.machines["n3"].crash()
 		r.await(30*time.Second, "the leases end without a majority", func() bool { return r.holder("g1") == "" && r.holder("g2") == "" })
 	})
@@ -134,6 +137,7 @@ func TestRepairedNodeReturnsWithItsTombstones(t *testing.T) {
 		m.startAgent()
 		time.Sleep(5 * time.Second)
 		r.do(api.Request{Op: api.OpStart, Nodes: []string{holder}})
-		r.recover(time.Minute)
+		r.do(api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: holder})
+		r.await(20*time.Second, "g1 is back", func() bool { return r.holder("g1") == holder })
 	})
 }

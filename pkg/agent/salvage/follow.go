@@ -36,12 +36,15 @@ type stateReply struct {
 	State  []byte `json:"state,omitempty"` // compressed; empty unless it is newer
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term,omitempty"` // set if the member itself leads
+	// Servers are those of the log, for the status.
+	Servers []consensus.Server `json:"servers,omitempty"`
 }
 
-// Serve answers members that have no log.
+// Serve answers members that have no log. This member has one, so it withdraws what its predecessor has reported.
 func Serve(own *member.Member) {
+	own.Concerns.Raise(source, nil)
 	member.Serve(own, methodState, func(ctx context.Context, _ string, q stateRequest) (stateReply, error) {
-		r := stateReply{Leader: own.Leader()}
+		r := stateReply{Leader: own.Leader(), Servers: own.Servers()}
 		if led := own.Term(); led != nil {
 			wait, cancel := context.WithTimeout(ctx, newsWait)
 			defer cancel()
@@ -92,6 +95,7 @@ type contact struct {
 	server string
 	term   uint64
 	at     lease.Instant
+	all    []consensus.Server
 }
 
 // NewFollower returns a Follower that knows no leader yet.
@@ -133,7 +137,7 @@ func (f *Follower) ask(ctx context.Context, node string, show func(*state.State)
 		show(view)
 	}
 	if n := f.own.View().Node(node); n != nil && r.Term != 0 {
-		f.leader.Store(&contact{n.RaftID, r.Term, f.own.Now()})
+		f.leader.Store(&contact{n.RaftID, r.Term, f.own.Now(), r.Servers})
 	}
 	return r, nil
 }
@@ -160,8 +164,13 @@ func (f *Follower) LastContact() (ago time.Duration, ok bool) {
 	return f.own.Now().Sub(c.at), true
 }
 
-// Configuration returns no servers, because the state does not say which of them vote.
-func (f *Follower) Configuration() []consensus.Server { return nil }
+// Configuration returns the servers that a leader has named last.
+func (f *Follower) Configuration() []consensus.Server {
+	if c := f.leader.Load(); c != nil {
+		return c.all
+	}
+	return nil
+}
 
 // Deaf returns a listener that closes every connection, so that no message reaches the empty log.
 func Deaf(l net.Listener) net.Listener { return deaf{l} }

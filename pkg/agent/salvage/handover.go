@@ -20,6 +20,7 @@ type Operator interface {
 }
 
 const (
+	source    = "salvage" // of the concern
 	lookEvery = time.Second
 	tryAgain  = 15 * time.Second // after a refusal
 )
@@ -27,7 +28,7 @@ const (
 // HandOver reports the damage, and stops this node's cluster services as an operator would, whenever other nodes can
 // take all its groups. Until then the groups run on here. It returns when ctx is done.
 func HandOver(ctx context.Context, own *member.Member, operator Operator, why string) {
-	own.Concerns.Raise("salvage", concern.Only(cause.StateDamaged.About(own.Name()).With("error", why)))
+	own.Concerns.Raise(source, concern.Only(cause.StateDamaged.About(own.Name()).With("error", why)))
 	who := api.Caller{User: "the damaged state directory of " + own.Name(), UID: -1, Role: api.RoleOperate}
 	for pause := lookEvery; sleep.For(ctx, pause) == nil; {
 		pause = lookEvery

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
@@ -12,10 +13,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/agent/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -140,7 +143,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 			if bd.needs.Volume.Alive(s.ID) {
 				q.Alive++
 			}
-		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() {
+		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() && !bd.lacksLog(view, n.Name) {
 			q.Alive++
 		}
 	}
@@ -159,6 +162,11 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 		q.Sentence = fmt.Sprintf("one more failure is survived (the votes survive %d)", spare)
 	}
 	return q
+}
+
+// lacksLog reports whether a node runs without its log, and so cannot vote.
+func (bd *Board) lacksLog(view *state.State, node string) bool {
+	return slices.ContainsFunc(bd.Concerns.All(view), func(r concern.Raised) bool { return r.Code == cause.StateDamaged.Code && r.Node == node })
 }
 
 func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {
