@@ -118,7 +118,7 @@ func TestFailedElectionsGetMoreTime(t *testing.T) {
 				cfg.Witness = true
 				cfg.BeforeStoreCall = func() {
 					if slow.Load() {
-						time.Sleep(240 * time.Millisecond)
+						time.Sleep(600 * time.Millisecond) // a vote takes two writes
 					}
 				}
 			}

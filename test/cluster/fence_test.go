@@ -321,6 +321,33 @@ func TestPowerOnOutlastsTheLeader(t *testing.T) {
 	}
 }
 
+// The leader ends before the device has answered. Its successor finds the node off, as if a person had switched it off.
+func TestInterruptedFencingSaysThatNodeStaysOff(t *testing.T) {
+	const device = "fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [n1, n2, n3], power_on: true}"
+	inBubbleWith(t, options{seed: 313, more: device}, func(r *rig) {
+		r.fenceHand = func(device, node string) (string, error) {
+			if !r.machines[node].isOn() {
+				return "switch " + device + " says that " + node + " was already off", nil
+			}
+			r.machines[node].end("fenced")
+			time.Sleep(time.Second)
+			return "", errNoPower
+		}
+	}, func(r *rig) {
+		leader := r.leader()
+		v := r.others(leader)[0]
+		r.lan.Isolate(v)
+		r.await(time.Minute, "the node is off", func() bool { return !r.machines[v].isOn() })
+		r.machines[leader].kill9()
+		r.lan.Heal(v)
+		time.Sleep(2 * time.Second)
+		r.machines[leader].startAgent()
+		r.await(time.Minute, "an event says that it stays off", func() bool { return r.told("node_power_on_failed") == 1 })
+		r.machines[v].boot()
+		r.recover(60 * time.Second)
+	})
+}
+
 // A node that hangs repeatedly is switched on three times, and then stays off. The rig's ledger checks throughout that
 // no group is held twice.
 func TestPowerOnIsBounded(t *testing.T) {

@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +31,25 @@ func TestPowerOnRequiresProofOfDeath(t *testing.T) {
 	if got := powerEvents(m.View()); got != "" {
 		t.Errorf("a node that the operator confirmed as down: %s", got)
 	}
+}
+
+func TestNodeThatWasFencedLongAgoStaysOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := membertest.New(t, "n1", "n2")
+		c.Found(membertest.Definition("n1", "n2"))
+		c.Commit(&state.Command{NodeLost: &state.NodeLost{Node: "n2", Incarnation: 1, Sentence: "silent"}})
+		c.Commit(&state.Command{Proof: &state.Proof{Node: "n2", Incarnation: 1, Kind: state.ProofFenced}})
+		m, led := New(c.Member("n1"), Needs{}), NewLead(member.NewTerm(t.Context(), 3, nil), nil)
+		c.Loop("n1", func() {
+			off := m.owe(lease.Subject{Node: "n2", Incarnation: 1})
+			off.since, off.logged = m.Wall().Add(-powerOnLimit-time.Second), false
+			m.PowerOn(led, m.View(), m.Now().Add(10*offFor))
+		})
+		time.Sleep(time.Second)
+		if got := powerEvents(m.View()); !strings.HasPrefix(got, "node n2 stays off, because it was fenced more than an hour ago") {
+			t.Errorf("the history says %q", got)
+		}
+	})
 }
 
 func powerEvents(view *state.State) (sentences string) {
