@@ -41,7 +41,8 @@ const layer = "#"
 var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Terms: Definitions and arithmetic, without I/O, clock, goroutines or randomness"},
 	{causes + "/...", ""},
-	{"pkg/lease", ""},
+	{"pkg/era", ""},
+	{"pkg/lease", "pkg/era"},
 	{"pkg/secret", ""},
 	{"pkg/zone", ""},
 	{"pkg/backup", "pkg/zone"},
@@ -67,7 +68,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state/firing", "pkg/cluster pkg/zone"},
 	{"pkg/state/formats", "pkg/cluster"},
 	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
-	{"pkg/state", "pkg/cluster pkg/lease pkg/detector pkg/state/... pkg/zone"},
+	{"pkg/state", "pkg/cluster pkg/era pkg/lease pkg/detector pkg/state/... pkg/zone"},
 	{"pkg/state/ring", ""},
 	{"pkg/state/envelope", ""},
 	{"pkg/scheduler/nodeplan", "pkg/cluster pkg/lease pkg/state pkg/scheduler"},
@@ -110,7 +111,7 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	{layer, "Adapters: One technology each; they never decide"},
 	{"pkg/powervs", ""},
-	{"pkg/consensus", "pkg/cluster pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall"},
+	{"pkg/consensus", "pkg/cluster pkg/era pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall"},
 	{"pkg/consensus/stall", ""},
 	{"pkg/consensus/voting", ""},
 	{"pkg/consensus/boltcheck", ""},
@@ -140,7 +141,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/heartbeat", parts + " pkg/gossip pkg/peer"},
 	{"pkg/agent/watchdog", parts + " pkg/agent/grants pkg/deadman"},
 	{"pkg/agent/decisions", parts},
-	{"pkg/agent/recovery", parts + " pkg/consensus pkg/durable pkg/peer"},
+	{"pkg/agent/recovery", parts + " pkg/consensus pkg/durable pkg/era pkg/peer"},
 	{"pkg/agent/volume", parts + " pkg/agent/grants pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
 	{"pkg/agent/voters", parts + " pkg/consensus/voting"},
 	{"pkg/agent/introduction", parts},
