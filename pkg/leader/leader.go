@@ -3,6 +3,7 @@ package leader
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -24,6 +25,7 @@ type Duties struct {
 	began       lease.Instant                   // time of the term's first Look
 	attempts                                    // power fencing of silent nodes
 	disks       attempts                        // disk fencing, once their leases have run out
+	absent      attempts                        // queries to the switches of nodes that are not accounted for
 	proofsAfter lease.Instant                   // no proof before this, since one was just refused
 	plansAfter  lease.Instant                   // no plan before this, since a proposal was just refused
 	planned     uint64                          // index of the last plan's state; 0 if none or invalidated
@@ -33,7 +35,7 @@ type Duties struct {
 
 // New starts a term of the node's leadership, with that term's ledger of grants.
 func New(self string, grantor *lease.Grantor) *Duties {
-	return &Duties{self: self, grantor: grantor, attempts: attempts{}, disks: attempts{}, lockless: map[lease.Subject]lease.Instant{}}
+	return &Duties{self: self, grantor: grantor, attempts: attempts{}, disks: attempts{}, absent: attempts{}, lockless: map[lease.Subject]lease.Instant{}}
 }
 
 // A Look is a snapshot of what the leader knows.
@@ -85,7 +87,8 @@ func (d *Duties) Findings(l Look) ([]Proposal, []Shot) {
 	if len(found) == 0 && l.Now >= d.proofsAfter {
 		found, shots = d.proofs(l)
 	}
-	return append(found, d.lockEnds(l)...), shots
+	absent, questions := d.absences(l)
+	return slices.Concat(found, absent, d.lockEnds(l)), append(shots, questions...)
 }
 
 // facts turns what the detector sees into proposals.

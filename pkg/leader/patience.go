@@ -109,11 +109,15 @@ func (f *fencing) questions(s lease.Subject, levels [][]*cluster.FenceDevice, no
 type Question struct {
 	level   int
 	silence uint64
+	absence bool // it is about a node's mark, and not about an incarnation
 }
 
 // Told records the answer to a status query. off means that all its devices reported the node off.
 func (d *Duties) Told(shot Shot, off bool, now lease.Instant) {
 	f := d.attempts[shot.Subject]
+	if shot.Ask.absence {
+		f = d.absent[shot.Subject]
+	}
 	if f == nil || f.silence != shot.Ask.silence {
 		return // the node was heard meanwhile
 	}

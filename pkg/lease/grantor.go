@@ -87,6 +87,17 @@ func (g *Grantor) T0(s Subject) Instant {
 	return t0
 }
 
+// T0OfNode is like T0, for all incarnations of a node.
+func (g *Grantor) T0OfNode(node string) Instant {
+	t0 := g.T0(Subject{Node: node})
+	for s, last := range g.granted {
+		if s.Node == node && t0 != 0 {
+			t0 = max(t0, last)
+		}
+	}
+	return t0
+}
+
 // votersT0 takes the best majority of voters already in the term and returns the latest instant at which any of them
 // can have confirmed an older term. An older leader needs a member of every majority for a grant, so all its grants
 // answer requests made before that instant.

@@ -22,10 +22,3 @@ const LongestMinimum = time.Minute
 func (s Slack) Of(timeout time.Duration) time.Duration {
 	return s.Fixed + timeout*time.Duration(s.Percent)/100
 }
-
-// LongestExpiry is Expiry with the most slack that a driver can add. It holds for a device that takes W and counts it
-// once. Only a node's Armed fact shows that its device needs a longer timeout, or counts twice.
-func (p Params) LongestExpiry() time.Duration {
-	w := WholeSeconds(p.Watchdog)
-	return expiry(p.MaxAge, w, p.Residue+Slack{MostFixedSlack, MostPercentSlack}.Of(w), p.Margin)
-}

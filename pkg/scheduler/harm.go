@@ -122,6 +122,9 @@ func unreadyFor(m *model, members []int, k int) string {
 		if why := m.unready(m.groups[i].def.Name, m.nodes[k].name); why != "" {
 			return why
 		}
+		if heldUp(m, &m.groups[i]) {
+			return Awaited(m.v, m.groups[i].def.Name)
+		}
 	}
 	return ""
 }

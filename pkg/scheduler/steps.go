@@ -218,6 +218,9 @@ func (m *model) startIfClear(g *group, k int, based uint64, why string) {
 
 // startsAfter returns what an acquisition waits for, or "" if it can start.
 func (m *model) startsAfter(g *group, k int) string {
+	if why := Awaited(m.v, g.def.Name); why != "" {
+		return "it waits, because " + why
+	}
 	for _, p := range g.parents {
 		if up := &m.groups[p]; !m.serves(up) {
 			return "it starts after its parent " + up.def.Name + " is online"

@@ -168,6 +168,14 @@ func (t *tx) apply(c *Command) {
 		t.restartGroup(c.RestartGroup)
 	case c.Restarted != nil:
 		t.restarted(c.Restarted)
+	case c.Cold != nil:
+		t.cold(c.Cold)
+	case c.Account != nil:
+		t.account(c.Account)
+	case c.Absent != nil:
+		t.absent(c.Absent)
+	case c.Forgotten != nil:
+		t.forgotten(c.Forgotten)
 	case c.Concerns != nil:
 		applyConcerns(t, c.Concerns)
 	case c.Migrate != nil:

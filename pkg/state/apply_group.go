@@ -68,6 +68,9 @@ func (s *State) startForbidden(d *cluster.ResourceGroup, g *Group, n *Node) stri
 	case n.Resetting != "":
 		return cannot + "the node is about to be reset"
 	}
+	if nodes := s.Awaited(d.Name); len(nodes) > 0 && !d.Concurrent() {
+		return cannot + "node " + nodes[0] + " is not accounted for since the cluster's start"
+	}
 	for _, node := range heldNodes(g) {
 		i := g.Instances[node]
 		if !d.Concurrent() || node == n.Name {

@@ -27,7 +27,7 @@ func (t *tx) nodeBoot(c *NodeBoot) {
 		t.refuse("the boot id of node %s is that of an older boot: this message is late, or the machine is a copy", c.Node)
 	case c.Replaces != n.Incarnation:
 		t.refuse("node %s says that it follows incarnation %d, but the newest is %d", c.Node, c.Replaces, n.Incarnation)
-	case n.Incarnation > 0 && c.BootID == n.BootID && !t.s.Definition.IsWitness(c.Node) && !endedUnarmed(n) && !(endedByTime(n) && c.AllStopped):
+	case n.Incarnation > 0 && c.BootID == n.BootID && !t.s.Definition.IsWitness(c.Node) && !endedUnarmed(n) && !((endedByTime(n) || c.Anew) && c.AllStopped):
 		t.refuse("node %s must boot: incarnation %d of this boot may still hold what it has started", c.Node, n.Incarnation)
 	default:
 		t.newIncarnation(c)
@@ -72,6 +72,8 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 
 	if old.Incarnation > 0 && old.Dead == nil {
 		switch {
+		case sameBoot && !endedUnarmed(old):
+			t.die(c.Node, old.Incarnation, ProofTime, "it has stopped everything, and begun anew")
 		case sameBoot: // it has started nothing, by the check above
 			t.die(c.Node, old.Incarnation, ProofNeverArmed, "it began anew without ever having armed")
 		case c.AllStopped && !def.PlatformRestart:
@@ -197,10 +199,15 @@ func (t *tx) restrain(w *Node) {
 
 func (t *tx) clearNode(c *ClearNode) {
 	n := t.s.Nodes[c.Node]
-	switch {
-	case n == nil:
+	if n == nil {
 		t.refuse("there is no node %s in the definition", c.Node)
-	case n.Quarantined != "":
+		return
+	}
+	if n.Forgotten != nil {
+		t.node(c.Node).Forgotten = nil
+		t.event(EventNodeCleared, c.Node, "", "%s has taken note of the lost decisions that node %s knew", t.by(), c.Node)
+	}
+	if n.Quarantined != "" {
 		w := t.node(c.Node)
 		w.Quarantined, w.Resets = "", nil
 		t.event(EventNodeCleared, c.Node, "", "the quarantine of node %s was ended by %s", c.Node, t.by())
@@ -413,6 +420,9 @@ func (t *tx) proof(c *Proof) {
 	if why := t.s.proofFails(c, n, former); why != "" {
 		t.refuse("%s", why)
 		return
+	}
+	if former < 0 && (c.Kind == ProofFenced || c.Kind == ProofOperator) { // the machine is off, whatever it ran
+		t.mark(c.Node, nil)
 	}
 	if c.Kind.endsLocks() && (former >= 0 || n.Dead != nil) {
 		t.endSessions(c.Node, c.Incarnation, "the node is dead: proof "+string(c.Kind))

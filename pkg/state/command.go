@@ -93,6 +93,11 @@ type Command struct {
 	Note           *Note           `json:"note,omitempty"`
 	Noop           *Noop           `json:"noop,omitempty"`
 
+	Cold      *Cold      `json:"cold,omitempty"`
+	Account   *Account   `json:"account,omitempty"`
+	Absent    *Absent    `json:"absent,omitempty"`
+	Forgotten *Forgotten `json:"forgotten,omitempty"`
+
 	Concerns *concern.Report `json:"concerns,omitempty"`
 	Migrate  *Migrate        `json:"migrate,omitempty"`
 	Copy     *copies.Command `json:"copy,omitempty"`
@@ -202,6 +207,9 @@ type NodeBoot struct {
 	Reset   string `json:"reset,omitempty"`
 	Format  int    `json:"format,omitempty"`
 	Version string `json:"version,omitempty"`
+	// Anew lets a new Life follow an armed one of the same boot, if AllStopped. The node has left that life in a history
+	// that the log has forgotten, and nothing else would end it while the node is heard.
+	Anew bool `json:"anew,omitempty"`
 }
 
 // BootRandom records the value that the node's store proposed at this boot, for the check against amnesia.
@@ -455,7 +463,7 @@ type (
 	ManageGroup struct {
 		Group string `json:"group"`
 	}
-	// ClearNode ends a quarantine.
+	// ClearNode ends a quarantine, and the warning of the decisions that only this node knew.
 	ClearNode struct {
 		Node string `json:"node"`
 	}

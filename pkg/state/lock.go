@@ -238,6 +238,9 @@ func (t *tx) lockAcquire(c *LockAcquire) {
 		t.seq(x, c.Seq)
 	case waits != nil:
 		t.refuse("the session waits for lock %s already", c.Name)
+	case !c.Wait && len(t.s.Awaited("")) > 0:
+		t.refuse("lock %s may be held on node %s, which has not answered since the cluster's start", c.Name, t.s.Awaited("")[0])
+		t.res.Busy = true
 	case !c.Wait && !l.Free(c.Mode):
 		t.refuse("lock %s is held by %s", c.Name, t.s.lockHolders(l))
 		t.res.Busy = true
@@ -327,10 +330,22 @@ func (t *tx) leaveLock(session, name string) {
 	t.grantLock(name)
 }
 
+// grantLocks grants each lock that has waiters to whom it can.
+func (t *tx) grantLocks() {
+	if t.s.Locks == nil {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.s.Locks.Locks)) {
+		if len(t.s.Lock(name).Waiters) > 0 {
+			t.grantLock(name)
+		}
+	}
+}
+
 // grantLock grants the lock to the next compatible waiters, and deletes a lock that is unused.
 func (t *tx) grantLock(name string) {
 	l := t.lock(name)
-	for len(l.Waiters) > 0 && l.Admits(l.Waiters[0].Mode) {
+	for len(l.Waiters) > 0 && l.Admits(l.Waiters[0].Mode) && len(t.s.Awaited("")) == 0 {
 		h := l.Waiters[0]
 		all := t.locks()
 		all.Token = max(all.Token, t.s.Epoch<<generationBits) + 1

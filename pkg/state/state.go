@@ -43,6 +43,9 @@ type State struct {
 	// Generation is the newest generation issued to any group: epoch<<40 | count.
 	Generation uint64 `json:"generation"`
 
+	// Era is that of the newest Cold; see package era.
+	Era uint64 `json:"era,omitempty"`
+
 	Index uint64 `json:"index"` // of the last entry applied
 	Term  uint64 `json:"term"`
 
@@ -168,6 +171,11 @@ type Node struct {
 	// Forced means that after a forced configuration it is unknown what the incarnation armed and holds. Time and the
 	// absence of an Armed fact prove nothing until it arms or boots again.
 	Forced bool `json:"forced,omitempty"`
+
+	// Unaccounted is set while the node may run what the log has forgotten. It outlasts the node's incarnations.
+	Unaccounted *Unaccounted `json:"unaccounted,omitempty"`
+	// Forgotten has the decisions that only this node knew, until an operator clears them.
+	Forgotten *LostDecisions `json:"forgotten,omitempty"`
 
 	// Resetting is set when a failed release made the planner tell the node to give up its lease (on_release_failure: reset),
 	// and before the node's disks are taken.

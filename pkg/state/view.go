@@ -45,7 +45,7 @@ func (s *State) Holds(node string, incarnation uint64) []lease.Held {
 			continue
 		}
 		only := i.State == Releasing || i.State == Error || i.State == Unknown
-		out = append(out, lease.Held{Group: name, Generation: i.Generation, Releasing: only})
+		out = append(out, lease.Held{Group: name, Generation: i.Generation, Releasing: only, Waits: s.startWaits(name)})
 	}
 	sort.Slice(out, func(a, b int) bool { return out[a].Group < out[b].Group })
 	return out

@@ -263,9 +263,6 @@ func TestWhatEachDriverAddsToATakeover(t *testing.T) {
 			if got := fact.Watchdog + fact.Residue - usual.Watchdog - usual.Residue; got != adds {
 				t.Errorf("%s adds %v, want %v", name, got, adds)
 			}
-			if fact.Watchdog == usual.Watchdog && fact.Expiry() > usual.LongestExpiry() {
-				t.Errorf("%s: the expiry %v is over the longest, %v", name, fact.Expiry(), usual.LongestExpiry())
-			}
 			if takes := n.grant(2 * time.Second); takes == (name == "IPMI" || name == "diag288") {
 				t.Errorf("%s takes a late grant: %t", name, takes)
 			}

@@ -490,6 +490,8 @@ func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed b
 		l.do(LocalAction{Kind: DoAdopt, Group: name, Generation: inst.Generation, Reason: "part of it runs here, and it is suspended or being changed"})
 	case g.Seen == SeenUnclear && inst.State == state.Online:
 		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "what runs here could not be seen"})
+	case l.grant.Waits(name):
+		l.ask = l.ask || len(l.v.Awaited(name)) == 0
 	default:
 		l.do(LocalAction{Kind: DoStart, Group: name, Generation: inst.Generation, Reason: inst.Sentence})
 	}

@@ -24,6 +24,7 @@ const (
 	HalfCopied Fitness = "half-copied" // it is being overwritten, or was left so
 	Kept       Fitness = "kept"        // it is not current, and must not be overwritten
 	Stale      Fitness = "stale"       // it is not current
+	Doubted    Fitness = "doubted"     // the log calls it current, but an absent node may know better
 	Failed     Fitness = "failed"      // it is current, but its standby has failed
 	Rivalled   Fitness = "rivalled"    // it is current, but another copy was made a primary by hand
 	Starting   Fitness = "starting"    // it is current, but its standby does not run yet
@@ -45,6 +46,8 @@ func Of(g *state.Group, node string) Fitness {
 		return Stale
 	case i != nil && i.Held:
 		return Fit
+	case len(s.Unheard) > 0:
+		return Doubted
 	case s.Standbys[node].State == copies.Failed:
 		return Failed
 	case rival(g, node) != "":
@@ -66,6 +69,8 @@ func Sentence(g *state.Group, node string) string {
 		return its + " is half copied" + aside(s.Standbys[node].Sentence)
 	case Failed:
 		return standby + " has failed" + aside(s.Standbys[node].Sentence)
+	case Doubted:
+		return its + " may be old, because a member was restored and " + strings.Join(s.Unheard, " and ") + " has not answered since"
 	case Rivalled:
 		return rivalSentence(g, rival(g, node))
 	case Starting:
@@ -130,6 +135,11 @@ func Stands(v *state.State, name string) *Standstill {
 	case s.IsNew() && !copies.IsMirror(r):
 		out.Sentence = "its source " + s.Chosen + " is not ready. If the data is on another node"
 		out.Command = "clmgr online resource_group " + name + " NODE=" + cmp.Or(out.Next, "NAME")
+	case len(s.Unheard) > 0:
+		out.Newest, out.Next = nil, ""
+		absent := strings.Join(s.Unheard, " and ")
+		out.Sentence = absent + " may have newer data. Start " + absent + ", or repair its network. If it is lost, name the best copy"
+		out.Command = "clmgr confirm data_loss " + name + " NODE=NAME"
 	case len(out.Newest) == 0:
 		out.Sentence = "it is not known which copy has the newest data. Look at the copies, and name the best one"
 		out.Command = "clmgr confirm data_loss " + name + " NODE=NAME"

@@ -201,6 +201,8 @@ func (s *Set) overwrite(c *Overwrite, node string, f Facts) Outcome {
 		why = "the group is not ONLINE on another node with a current copy"
 	case f.Suspended:
 		why = "the group is suspended"
+	case s.Awaits(node):
+		why = "its node has not said yet whether it knows of newer writes"
 	}
 	if why != "" {
 		return refuse("the copy of group %s on node %s must not be overwritten: %s", group, node, why)
@@ -365,7 +367,7 @@ func (s *Set) name(source string, formatted bool, f Facts) Outcome {
 	o := Outcome{Set: s.edit()}
 	w := o.Set
 	o.tell(EventSource, source, "the copy on node %s is the source of group %s: named by %s", source, f.Group.Name, f.By)
-	w.Kept = nil
+	w.Kept, w.Unheard = nil, nil
 	for _, node := range without(f.Group.Nodes, source) {
 		o.leave(f.Group.Name, node, Departure{At: f.At, Cause: Overruled, Sentence: source + " was named as the source"})
 		if !formatted && (!s.IsPartial(node) || s.IsKept(node) || s.IsCurrent(node)) {

@@ -20,6 +20,8 @@ type Set struct {
 	// Partial lists the nodes whose copy is being overwritten, or was left half copied, sorted. A node stays in it
 	// until it is made current, or reports a whole copy. A database whose standby runs has one.
 	Partial []string `json:"partial,omitempty"`
+	// Unheard lists the nodes that may know of a newer copy, sorted; see Await.
+	Unheard []string `json:"unheard,omitempty"`
 	// Left says when and why each node left Current.
 	Left map[string]Departure `json:"left,omitempty"`
 	// Primary is the node on which the group was online last, and Until is when that ended; zero while it lasts.
@@ -52,7 +54,9 @@ func (s *Set) edit() *Set {
 }
 
 // IsUsable reports whether the group may start on the node's copy.
-func (s *Set) IsUsable(node string) bool { return s.IsCurrent(node) && !s.IsPartial(node) }
+func (s *Set) IsUsable(node string) bool {
+	return s.IsCurrent(node) && !s.IsPartial(node) && len(s.Unheard) == 0
+}
 
 // IsActive reports whether the node's standby runs or is being started.
 func (s *Set) IsActive(node string) bool {
@@ -88,6 +92,7 @@ const (
 	Unmanaged Cause = "unmanaged" // the group was left running without supervision
 	Replaced  Cause = "replaced"  // its node has joined anew or is rebuilt, so its disks may be others
 	Forced    Cause = "forced"    // the configuration was forced, so the log may be old
+	Forgotten Cause = "forgotten" // it was not current in a history that the log has forgotten
 	Overruled Cause = "overruled" // an operator has named another source
 )
 

@@ -118,6 +118,7 @@ func (s *Set) refit(was, g *cluster.ResourceGroup) *Set {
 
 func (s *Set) forget(node string) {
 	s.Current, s.Kept, s.Partial = without(s.Current, node), without(s.Kept, node), without(s.Partial, node)
+	s.Unheard = without(s.Unheard, node)
 	drop(&s.Left, node)
 	drop(&s.Standbys, node)
 	drop(&s.Reported, node)

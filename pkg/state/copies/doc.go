@@ -16,7 +16,8 @@
 //     an unmanaged time. The holder never looks between a Stale and its effect (package agent/standby/turn).
 //   - A copy loses writes. Overwrite is refused for a current copy, and the node must report that its standby runs
 //     before it can become current again. A node that joins anew or is rebuilt leaves the list.
-//   - The log loses entries. That takes a forced configuration, which empties the list.
+//   - The log loses entries. A forced configuration empties the list. After a voter was found to be restored, no copy is
+//     usable until every node has spoken, and then only those that are current in each history (restored.go).
 //   - The definition changes. The record follows the data's key, which cannot change while the group is held.
 //
 // Writes that were never confirmed may be on any copy, and may appear or vanish with the next holder. A copy that has

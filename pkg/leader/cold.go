@@ -1,0 +1,43 @@
+package leader
+
+import (
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/pkg/detector"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// In a new era no group starts until every node is accounted for (state.Cold). A node that is there says what it runs.
+// For the others the leader finds that nothing can run there, without relying on what the log says of them. It switches
+// no node off for that, because after most cold starts nothing was forgotten.
+
+// absences proposes the end of each mark whose node can run nothing any more, and asks the switches of the others.
+func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
+	for _, name := range l.View.NodeNames() {
+		n := l.View.Node(name)
+		if n == nil || n.Unaccounted == nil {
+			continue
+		}
+		absent := func(why string) {
+			out = append(out, fact(state.Command{Absent: &state.Absent{Node: name, Sentence: why}}))
+		}
+		s, longest := lease.Subject{Node: name}, n.Unaccounted.Lease
+		f := d.absent.at(s)
+		if f.since == 0 {
+			f.since = l.Now
+		}
+		switch t0 := d.grantor.T0OfNode(name); {
+		case t0 != 0 && l.Now.Sub(t0) >= longest:
+			absent(fmt.Sprintf("it has had no lease for %.1f s, so whatever ran there has stopped", longest.Seconds()))
+		case f.saidOff > 0:
+			absent("its power switch says that it is off")
+		case name != d.self && !state.Migrating(l.View, name) && (n.Lost != nil || n.Dead != nil || l.Detector.Verdict(name, l.Now) == detector.Lost):
+			for _, shot := range f.questions(s, l.View.Definition.FenceLevelsOf(name), l.Now) {
+				shot.Ask.absence = true
+				shots = append(shots, shot)
+			}
+		}
+	}
+	return out, shots
+}

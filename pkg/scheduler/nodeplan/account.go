@@ -1,0 +1,55 @@
+package nodeplan
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// Account returns what the node must tell the log of a new era about itself, or nil if it owes nothing now. asked is
+// Grant.Account of the last grant by mail, or 0; an isolated node has no other way to learn of its mark. Call it only
+// while the deadman's state is known.
+//
+// Foreign resources on a node that is not armed do not count. No forgotten lease covers them, and they would not have
+// held up a start on any other day.
+func Account(v *state.State, node string, grant *lease.Grant, asked uint64, local LocalView) *state.Account {
+	n := v.Nodes[node]
+	if n == nil || asked == 0 && n.Unaccounted == nil && !v.AwaitsWord(node) {
+		return nil
+	}
+	c := &state.Account{Node: node, Era: v.Era, Arming: local.Arming}
+	if asked != 0 {
+		c.Era, c.Isolated = asked, true
+	}
+	for _, name := range v.GroupNames() {
+		g, inst := local.Groups[name], v.Instance(name, node)
+		mine := inst.Held && inst.Incarnation == local.Incarnation
+		unknown := g.Seen == NotProbed && v.Definition.Group(name).Has(node)
+		busy := g.Started != 0 || g.Busy == Starting || g.Busy == Stopping
+		if mine || busy || local.Armed && (unknown || g.Seen == SeenRunning || g.Seen == SeenPartly) ||
+			grant != nil && slices.ContainsFunc(grant.Hold, func(h lease.Held) bool { return h.Group == name && h.Generation > g.Tombstone }) {
+			c.Runs = append(c.Runs, name)
+		}
+		if mine && g.Tombstone < inst.Generation && (g.Started == inst.Generation || g.Seen == SeenRunning) {
+			c.Serves = append(c.Serves, name)
+		}
+	}
+	for _, g := range local.Groups {
+		c.Generation = max(c.Generation, g.Tombstone)
+	}
+	if !c.Isolated && !v.Learns(c) {
+		return nil
+	}
+	return c
+}
+
+// Started reports whether this process runs a group, or works on one.
+func (v *LocalView) Started() bool {
+	for _, g := range v.Groups {
+		if g.Started != 0 || g.Busy != Idle {
+			return true
+		}
+	}
+	return false
+}
