@@ -147,9 +147,11 @@ type Agent struct {
 		id    string
 		epoch uint64
 	}
-	version uint64
-	changed chan struct{} // closed and replaced when member changes
-	fatal   chan error
+	version  uint64
+	changed  chan struct{} // closed and replaced when member changes
+	fatal    chan error
+	renewing sync.Mutex // held while one member replaces another
+
 	reserve int64 // bytes to set aside in the state directory
 }
 
@@ -338,7 +340,9 @@ const abandonAfter = 1500 * time.Millisecond
 // would reset the node with all its groups. The next daemon takes that work up as after a crash: the log still has the
 // group on this node, because only the report of a finished release frees it.
 func (a *Agent) endMember() {
+	a.renewing.Lock()
 	m := a.takeMember()
+	a.renewing.Unlock()
 	if m == nil {
 		return
 	}

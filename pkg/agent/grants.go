@@ -22,7 +22,7 @@ func (o leaseOutcomes) Taken(g *lease.Grant, requested, received lease.Instant) 
 	m.watchdog.TookGrant(requested)
 	m.opt.Metrics.LeaseGranted(received.Sub(requested))
 	m.OnLoop(func() {
-		m.loop.node.unknown = false
+		m.loop.node.unknown, m.loop.node.asked = false, g.Account
 		if m.watchdog.Granted(g, requested) {
 			m.groups.AnnounceSoon()
 		}

@@ -46,6 +46,8 @@ func (b boots) StopAll() func(context.Context, *introduction.Cluster) bool {
 	}
 }
 
+func (b boots) Anew() bool { return b.m.recovery.KnowsBetter() }
+
 func (b boots) Known() {
 	b.m.loop.node.unknown = false
 	b.m.watchdog.Renew()

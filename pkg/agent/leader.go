@@ -68,5 +68,5 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 // openDecisions wires up package decisions.
 func (m *member) openDecisions() {
 	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Heartbeats: m.heartbeats,
-		LossesOfStop: m.evidence.LossesOfStop})
+		Log: &m.raft, LossesOfStop: m.evidence.LossesOfStop})
 }

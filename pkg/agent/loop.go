@@ -170,6 +170,10 @@ func (m *member) watchLeadership(ctx context.Context) {
 			return
 		case l := <-m.raft.Leads():
 			led := m.newLeadership(l)
+			if !m.decisions.Open(led.Term) {
+				continue
+			}
+			led.Began = m.Now()
 			m.heartbeats.Lead(led.Began)
 			m.Log().Info("this node leads the cluster", "term", l.Term)
 			m.lead.Store(led)

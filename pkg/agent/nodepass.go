@@ -14,7 +14,8 @@ import (
 
 // ownState is this node's local state. It is accessed only from the loop goroutine.
 type ownState struct {
-	unknown bool // the leader does not know this boot
+	unknown bool   // the leader does not know this boot
+	asked   uint64 // Grant.Account of the last grant
 
 	recovered bool // an earlier agent's actions have been terminated
 	renewing  bool // the next life of this boot is being stored
@@ -74,10 +75,14 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.fencing.ReconcileRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
 	m.Shared.CaughtUp = m.Shared.CaughtUp || nodeplan.CaughtUp(view, grant)
-	m.standbys.Pass(view)
-	for _, a := range nodeplan.Local(view, m.Name(), grant, m.localView(view, now)) {
+	if !m.recovery.KnowsBetter() { // the log must first learn what this node knows of the copies
+		m.standbys.Pass(view)
+	}
+	local := m.localView(view, now)
+	for _, a := range nodeplan.Local(view, m.Name(), grant, local) {
 		m.doLocal(view, a)
 	}
+	m.account(view, grant, local)
 	m.groups.Changes.Reconcile(view, now)
 	m.groups.ReconcileApplications(view)
 	m.groups.ReconcileSwaps(view, now)
@@ -89,13 +94,27 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	m.groups.Announce(view, now)
 }
 
+// account tells the log of a new era what may run here. A node that has parted from the log leaves it instead, once its
+// groups are stopped.
+func (m *member) account(view *state.State, grant *lease.Grant, local nodeplan.LocalView) {
+	switch {
+	case m.watchdog.Deadman() == nil && !m.recovery.HasParted():
+	case m.recovery.KnowsBetter():
+		m.recovery.Leave(!local.Armed || len(m.groups.Working()) == 0 && !local.Started())
+	default:
+		if c := nodeplan.Account(view, m.Name(), grant, m.loop.node.asked, local); c != nil {
+			m.Once("account", &state.Command{Account: c})
+		}
+	}
+}
+
 // introduce makes this boot and this daemon's version known to the log.
 func (m *member) introduce(view *state.State, now lease.Instant) {
 	n := &m.loop.node
 	if inc := m.Incarnation(view); inc != 0 {
 		m.Shared.Incarnation = inc
 		m.introduction.TellVersion()
-	} else if (m.Shared.Incarnation == 0 || n.unknown) && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
+	} else if (m.Shared.Incarnation == 0 || n.unknown) && !m.recovery.HasParted() && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
 		m.introduction.Begin()
 	}
 }
@@ -104,6 +123,7 @@ func (m *member) localView(view *state.State, now lease.Instant) nodeplan.LocalV
 	v := nodeplan.LocalView{BootID: m.opt.BootID, Incarnation: m.Shared.Incarnation, CaughtUp: m.Shared.CaughtUp,
 		Resumed: m.raft.Resumed(), Now: now}
 	m.watchdog.Show(&v)
+	v.Soft = v.Soft || m.recovery.HasParted()
 	v.SuspendedStops = scheduler.SuspendedStops(view, m.Name(), m.Wall())
 	v.Groups = m.groups.Local(view)
 	return v

@@ -10,6 +10,7 @@ import (
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
@@ -34,6 +35,36 @@ func (r recovering) Others() []string {
 		others = append(others, base.RepositoryPrefix+v.UUID)
 	}
 	return others
+}
+
+func (r recovering) KeepDefinition(name, description string, d *cluster.Definition, version uint64) error {
+	return r.m.definitions.KeepSnapshot(name, description, "the cluster", d, version)
+}
+
+func (r recovering) Renew() { go r.m.a.renew(r.m) }
+
+// renew starts a member anew on an empty log. To the deadman that is a restart of the daemon.
+func (a *Agent) renew(m *member) {
+	release, ok := a.Membership.Hold()
+	if !ok {
+		a.fail(errors.New("this node's log must be replaced while the node joins or leaves the cluster"))
+		return
+	}
+	defer release()
+	a.renewing.Lock()
+	defer a.renewing.Unlock()
+	if a.current() != m {
+		return // the daemon ends, and the next one finds the same
+	}
+	a.stopMember()
+	keptAt, err := m.raft.Renew()
+	if err == nil {
+		a.log.Warn("this node has set its log aside, and takes the cluster's", "kept", keptAt)
+		err = a.begin(context.WithoutCancel(m.Context()), m.id, true, nil)
+	}
+	if err != nil {
+		a.fail(err)
+	}
 }
 
 // LeftBehind ends the boot too: the new epoch may have given this node's groups to others, and an incarnation that was

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
+	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -24,8 +25,17 @@ type (
 func RunVoter(ctx context.Context, o VoterOptions) error {
 	return voter.Run(ctx, o, voter.Needs{Friends: addresses.Read, Source: nics.OwnSource,
 		Epoch: recovery.ReadEpoch,
-		Remember: func(from string, question []byte, view *state.State, unapplied func(func([]byte)) error) ([]byte, error) {
-			return recovery.AnswerMemory(from, question, view, unapplied, false)
+		Remember: func(from string, question []byte, view *state.State, log *consensus.Voter) ([]byte, error) {
+			if log == nil {
+				return recovery.AnswerMemory(from, question, view, nil, false)
+			}
+			return recovery.AnswerMemory(from, question, view, log, false)
+		},
+		Continues: func(view *state.State, log *consensus.Voter, snapshot []byte) bool {
+			return recovery.Continues(view, log, snapshot)
+		},
+		KeepLost: func(dir string, view *state.State, log *consensus.Voter) error {
+			return recovery.KeepLost(dir, true, view, log)
 		},
 		Standing: func(index, term uint64) any { return recovery.Standing{Index: index, Term: term} }})
 }

@@ -41,6 +41,7 @@ func (m *member) witnessPass(view *state.State, now lease.Instant) {
 		return
 	}
 	m.recovery.Pass(view, m.Shared.Incarnation != 0)
+	m.recovery.Leave(true)
 	if n := view.Node(m.Name()); m.Incarnation(view) != 0 && n.Dead != nil {
 		m.beginNewLife("the cluster had given this witness up")
 	}

@@ -40,6 +40,14 @@ var (
 		Why:    "it gets no answer from {nodes}, which may be running without it",
 		Advice: "Check the network of {self}. To see the state of the cluster, run on another node", Command: "clmgr check -v"})
 
+	DecisionsLost = declare(Kind{Code: "decisions_lost", Severity: Warning, Class: "node",
+		Meaning: "A majority of the votes was restored from snapshots, and went on while the member that knew better was away. " +
+			"The cluster lacks the decisions that were made after those snapshots.",
+		Remedy: "Repeat the decisions that you still want. If the definition was changed, the member has kept it as a snapshot. See " +
+			"docs/tasks/recovery.md.",
+		What:   "the cluster has gone back to an older state, and lacks decisions that {object} knew",
+		Advice: "{snapshot}Repeat those that you still want, and then end this warning", Command: "clmgr clear node {object}"})
+
 	NoLeader = declare(Kind{Code: "no_leader", Severity: Warning, Class: "cluster",
 		Meaning: "The nodes are electing a leader. Groups keep running, but none can start or move.",
 		What:    "the cluster has no leader at this moment, so it cannot start or move groups",

@@ -56,7 +56,7 @@ func clusterCommands() commands {
 		},
 		"clear": {
 			{Class: "node", Usage: "NODE", Names: grammar.NamesOne, Run: clearNode, Attrs: []grammar.Argument{grammar.TimeoutAttr}, Doc: "end the quarantine of a " +
-				"node"},
+				"node, and the warning of the lost decisions that it knew"},
 		},
 		"confirm": {
 			{Class: "node_down", Usage: "NODE", Names: grammar.NamesOne, Run: confirmNodeDown, Attrs: []grammar.Argument{grammar.TimeoutAttr},

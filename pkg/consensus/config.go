@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -57,6 +58,19 @@ type Config struct {
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.
 	IsWitness func(serverID string) bool
+
+	// IsHost reports whether this repository voter runs on the server's machine; by default it does not.
+	IsHost func(serverID string) bool
+
+	// Ahead returns the end of the longest log among the members that were ahead of this server at its start, and still
+	// answer. Restored reports whether this server's store was found to be older than it should be. Neither may block,
+	// and by default they know of nothing.
+	Ahead    func() era.Position
+	Restored func() bool
+	// Continues reports whether a leader's snapshot of the FSM follows from the committed commands; by default it does.
+	// OnParted is called once if the leader's log does not (see parted.go).
+	Continues func(snapshot []byte) bool
+	OnParted  func()
 
 	// RoundTrip returns the measured round trip to a slow server, and 0 for others; by default none is slow. Limits
 	// returns the waits that follow the tolerance; by default those of Params. Neither may block.
@@ -163,6 +177,21 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.IsWitness == nil {
 		c.IsWitness = func(string) bool { return false }
+	}
+	if c.IsHost == nil {
+		c.IsHost = func(string) bool { return false }
+	}
+	if c.Ahead == nil {
+		c.Ahead = func() era.Position { return era.Position{} }
+	}
+	if c.Restored == nil {
+		c.Restored = func() bool { return false }
+	}
+	if c.Continues == nil {
+		c.Continues = func([]byte) bool { return true }
+	}
+	if c.OnParted == nil {
+		c.OnParted = func() {}
 	}
 	if c.Witness { // the log's file is mapped, and a witness must stay small
 		unset.Default(&c.SnapshotThreshold, 512)

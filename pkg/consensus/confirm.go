@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -33,6 +34,8 @@ type Answer struct {
 	Voter   string
 	Receipt lease.Instant
 	Age     time.Duration
+	// Restored means that the voter has found its store to be older than it should be.
+	Restored bool
 }
 
 // rounds runs the confirmation rounds of one lead and batches the requests that each round serves.
@@ -45,6 +48,7 @@ type rounds struct {
 	running   int
 	lastBegun time.Time
 	timer     *time.Timer
+	roll      era.Roll
 }
 
 type roundEnd struct {
@@ -122,6 +126,8 @@ func (r *rounds) run(batch []chan<- roundEnd) {
 	confirmed, err := r.lead.round(r.last.Add(1))
 	if err != nil {
 		n.roundsFailed.Add(1)
+	} else {
+		r.admit(confirmed.Round)
 	}
 	for _, end := range batch {
 		end <- roundEnd{confirmed, err}
@@ -131,6 +137,39 @@ func (r *rounds) run(batch []chan<- roundEnd) {
 	r.running--
 	r.beginIfDue()
 }
+
+// admit admits the newcomers that were heard before a round which has confirmed the term, and tells them at once.
+func (r *rounds) admit(round uint64) {
+	end := era.Position{Term: r.lead.Term, Index: r.lead.node.raft.Load().LastIndex()}
+	r.mu.Lock()
+	some := r.roll.Confirmed(round, end)
+	r.mu.Unlock()
+	if some {
+		r.add(make(chan roundEnd, 1))
+	}
+}
+
+// admission returns what the next request tells a voter.
+func (r *rounds) admission(voter string) *era.Admission {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.roll.Admission(voter)
+}
+
+// counts notes a voter's process, and reports whether it is admitted. A new one gets a round at once, because a failure
+// of the leader before its admission would need a new era.
+func (r *rounds) counts(voter, newcomer string) bool {
+	r.mu.Lock()
+	fresh, counts := r.roll.Heard(voter, newcomer, r.last.Load()), r.roll.Counts(voter, newcomer)
+	r.mu.Unlock()
+	if fresh {
+		r.add(make(chan roundEnd, 1))
+	}
+	return counts
+}
+
+// errNewcomer is the refusal of a voter that confirms the term, but is not admitted.
+var errNewcomer = errors.New("it has started anew, and is not admitted yet")
 
 // round asks the voters and returns once a majority has confirmed the term.
 func (l *Lead) round(number uint64) (Confirmed, error) {
@@ -163,13 +202,17 @@ func majority(voters []string) int { return len(voters)/2 + 1 }
 // costly voters are asked only if one of those refuses or stays silent. A voter that is not asked is treated like one
 // whose answer was lost: it is not counted, and the required majority stays the same. So the rounds of an older and a
 // newer leader still have a voter in common, and that voter knows when it last confirmed the older term (Answer.Age).
+//
+// If only newcomers complete the majority, their earlier processes may have served another leader meanwhile. The lead
+// then ends, and this server opens a new era.
 func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 	n := l.node
-	req := ConfirmRequest{ClusterID: n.cfg.ClusterID, Term: l.Term, Leader: n.cfg.ID, Round: number}
+	req := ConfirmRequest{ClusterID: n.cfg.ClusterID, Term: l.Term, Leader: n.cfg.ID, Round: number, Eras: true}
 	// The context outlives a round that finishes early. A slow voter's answer may still be in flight, and cancelling
 	// the request would break its link.
 	ctx, cancel := context.WithTimeout(l.Ctx, n.cfg.Limits().Answer)
 	type heard struct {
+		voter  string
 		answer Answer
 		err    error
 	}
@@ -185,39 +228,70 @@ func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 		left.Add(1)
 		n.spawn(func() {
 			defer left.Done()
-			if n.cfg.Costly(voter) && !await(wanted, costlyPause, collected) {
+			if l.spares(voter) && !await(wanted, costlyPause, collected) {
 				return
 			}
 			a, err := l.ask(ctx, voter, req)
-			ch <- heard{a, err}
+			ch <- heard{voter, a, err}
 		})
 	}
 	n.spawn(func() { left.Wait(); <-collected; cancel() })
 
 	var answers []Answer
 	var refusals []string
-	for range asked {
+	var overdue <-chan time.Time // ends the wait for admitted voters, once newcomers would make a majority
+	missing, newcomers := slices.Clone(asked), 0
+	for waits := true; waits && len(missing) > 0; {
 		select {
 		case h := <-ch:
+			missing = slices.DeleteFunc(missing, func(voter string) bool { return voter == h.voter })
+			if errors.Is(h.err, errNewcomer) {
+				newcomers++
+			}
 			if h.err != nil {
 				refusals = append(refusals, h.err.Error())
 				wantAll()
 			} else {
 				answers = append(answers, h.answer)
 			}
+		case <-overdue:
+			waits = false
 		case <-ctx.Done():
-			refusals = append(refusals, "others did not answer in time")
+			refusals, waits = append(refusals, "others did not answer in time"), false
 		}
 		if len(answers) >= majority(asked) {
 			return answers, nil
 		}
-		if ctx.Err() != nil {
-			break
+		if overdue == nil && len(answers)+newcomers >= majority(asked) {
+			overdue = time.After(l.patience(missing))
 		}
+	}
+	if overdue != nil && l.Ctx.Err() == nil {
+		l.cancel(ErrLost)
+		n.openEra(l.Term)
 	}
 	slices.Sort(refusals)
 	return nil, fmt.Errorf("confirm term %d: %w: %d of %d voters did; %s",
 		l.Term, ErrNoMajority, len(answers), len(asked), strings.Join(refusals, "; "))
+}
+
+// spares reports whether a round may leave the voter out. A costly one is asked until it is admitted.
+func (l *Lead) spares(voter string) bool {
+	o := l.node.trans.office.Load()
+	return l.node.cfg.Costly(voter) && o != nil && o.isAdmitted(voter)
+}
+
+// patience returns how long the voters that have not answered a round may take. Those that were silent before get no
+// time, because the leases are running out meanwhile.
+func (l *Lead) patience(missing []string) (longest time.Duration) {
+	n := l.node
+	for _, id := range missing {
+		limit := n.cfg.allow(n.cfg.Params.RaftHeartbeat, 1, id)
+		if at := n.trans.follower(id).Contact; id == n.cfg.ID || at != 0 && n.now().Sub(at) < limit {
+			longest = max(longest, limit)
+		}
+	}
+	return longest
 }
 
 // canSpare reports whether the recently heard voters that are not costly form a majority.
@@ -253,6 +327,7 @@ func (l *Lead) ask(ctx context.Context, voter string, req ConfirmRequest) (Answe
 	n := l.node
 	var reply ConfirmReply
 	var err error
+	req.Admits = l.rounds.admission(voter)
 	if voter == n.cfg.ID {
 		reply = n.Confirm(req)
 	} else {
@@ -274,7 +349,10 @@ func (l *Lead) ask(ctx context.Context, voter string, req ConfirmRequest) (Answe
 		return Answer{}, errors.New(voter + ": it reported a negative age")
 	}
 	if o := n.trans.office.Load(); o != nil {
-		o.noteConfirmation(voter)
+		o.noteConfirmation(voter, reply.Newcomer == "")
 	}
-	return Answer{Voter: voter, Receipt: receipt, Age: reply.Age}, nil
+	if !l.rounds.counts(voter, reply.Newcomer) && !reply.Hosted {
+		return Answer{}, fmt.Errorf("%s: %w", voter, errNewcomer)
+	}
+	return Answer{Voter: voter, Receipt: receipt, Age: reply.Age, Restored: reply.Restored}, nil
 }

@@ -43,6 +43,10 @@ type disk struct {
 	stable    *stableStore
 	snapshots *snapshotStore
 
+	records *records          // those of volume
+	stamp   func([]*raft.Log) // sees entries before they are stored; nil while no server runs on the store
+
+	unused         bool   // it was made for a server that has never taken part
 	snapshotAtOpen uint64 // index of the newest whole snapshot when the directory was opened
 }
 
@@ -64,6 +68,7 @@ func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 		return nil, fmt.Errorf("make the directory of the log: %w", err)
 	}
 	path := filepath.Join(cfg.Dir, boltName)
+	replaced := wasReplaced(path) // before anything touches the file
 	indexes, err := boltcheck.File(path)
 	if err != nil {
 		return nil, damaged(path, err)
@@ -72,7 +77,10 @@ func openDisk(cfg Config, g *guard, t *terms) (*disk, error) {
 	if d.identity, err = findIdentity(cfg, path, len(indexes) > 0); err != nil {
 		return nil, err
 	}
-	if d.bolt, err = openBolt(path, d.identity == nil); err != nil {
+	if d.unused = d.identity == nil; !d.unused && d.identity.restored == nil {
+		d.identity.restored = replaced
+	}
+	if d.bolt, err = openBolt(path, d.unused); err != nil {
 		return nil, err
 	}
 	if err := d.open(cfg, g, t, path, indexes); err != nil {
@@ -96,7 +104,10 @@ func findIdentity(cfg Config, path string, entries bool) (*Identity, error) {
 	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 		return nil, fmt.Errorf("the log %s is missing or empty, although this server has already been a member; %w", path, ErrUntrusted)
 	}
-	return id, id.check(cfg.ClusterID, cfg.ID, cfg.MachineID)
+	if err = id.check(cfg.ClusterID, cfg.ID, cfg.MachineID); errors.Is(err, errMoved) {
+		id.restored, err = err, nil
+	}
+	return id, err
 }
 
 func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint64) error {
@@ -128,7 +139,7 @@ func (d *disk) open(cfg Config, g *guard, t *terms, path string, indexes []uint6
 	if cfg.logs != nil {
 		inner = cfg.logs(inner)
 	}
-	d.logs, err = raft.NewLogCache(cachedEntries, &logStore{LogStore: inner, guard: g, onConfiguration: voter})
+	d.logs, err = raft.NewLogCache(cachedEntries, &logStore{LogStore: inner, guard: g, onConfiguration: voter, disk: d})
 	return err
 }
 

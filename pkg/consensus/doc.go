@@ -17,8 +17,8 @@
 // It does not promise that a Lead is still the leader while its context is live, because a deposed leader finds out
 // late. Callers that need to know use Lead.Confirm. The package does not interpret the log; it opens no sockets of its
 // own (streams and the messages of a round come from the caller) and authenticates nobody. Bit rot in the newest meta
-// page of the store's file loses that file's last transaction, which this package cannot detect. See Identity for how
-// restored disks are handled.
+// page of the store's file loses that file's last transaction, which this package cannot detect. Stores that were
+// restored from snapshots are handled by ballot.go and parted.go, with package era.
 //
 // Close ends all of its goroutines. One drains raft's leadership notifications; one forwards messages to raft; one
 // probes the others while the store stalls, and one makes a test write when asked. While this server leads, one

@@ -67,13 +67,7 @@ func (d *disk) force(id string, commands [][]byte, term uint64) error {
 		return errors.New("the log is empty, because this server has never been a member of the cluster")
 	}
 	term = max(term, lastTerm+1)
-	if err := d.stable.SetUint64([]byte(keyCurrentTerm), term); err != nil {
-		return err
-	}
-	if err := d.stable.SetUint64([]byte(keyLastVoteTerm), term); err != nil {
-		return err
-	}
-	if err := d.stable.Set([]byte(keyLastVoteCand), []byte(id)); err != nil {
+	if err := d.voteForItself(id, term); err != nil {
 		return err
 	}
 	var entries []*raft.Log
@@ -88,6 +82,17 @@ func (d *disk) force(id string, commands [][]byte, term uint64) error {
 	add(raft.Log{Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter, ID: raft.ServerID(id), Address: raft.ServerAddress(id)}}})})
 	return d.logs.StoreLogs(entries)
+}
+
+// voteForItself enters the term, in which the server can then vote for no other.
+func (d *disk) voteForItself(id string, term uint64) error {
+	if err := d.stable.SetUint64([]byte(keyCurrentTerm), term); err != nil {
+		return err
+	}
+	if err := d.stable.SetUint64([]byte(keyLastVoteTerm), term); err != nil {
+		return err
+	}
+	return d.stable.Set([]byte(keyLastVoteCand), []byte(id))
 }
 
 const forceTimeout = 10 * time.Second // per store call; nobody is waiting for this server

@@ -130,7 +130,10 @@ func (m *machine) apply(l *raft.Log) applied {
 	return out
 }
 
-const snapshotMagic = "HFSNAP1\n"
+const (
+	snapshotMagic = "HFSNAP1\n"
+	snapshotHead  = len(snapshotMagic) + 16
+)
 
 type snapshot struct {
 	index, term uint64
@@ -184,18 +187,17 @@ func (m *machine) restore(r io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("read the snapshot: %w", err)
 	}
-	const head = len(snapshotMagic) + 16
 	switch {
 	case len(b) > MaxSnapshot:
 		return fmt.Errorf("read the snapshot: it is larger than %d bytes", MaxSnapshot)
-	case len(b) < head || string(b[:len(snapshotMagic)]) != snapshotMagic:
+	case len(b) < snapshotHead || string(b[:len(snapshotMagic)]) != snapshotMagic:
 		return fmt.Errorf("read the snapshot: it is damaged, or another version wrote it")
 	}
 	index := binary.BigEndian.Uint64(b[len(snapshotMagic):])
 	if m.ahead && index < m.index.Load() {
 		return nil
 	}
-	if err := m.fsm.Restore(b[head:]); err != nil {
+	if err := m.fsm.Restore(b[snapshotHead:]); err != nil {
 		return fmt.Errorf("restore the state: %w", err)
 	}
 	m.term = binary.BigEndian.Uint64(b[len(snapshotMagic)+8:])

@@ -13,17 +13,16 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 )
 
-// Identity is a record, kept in a store's directory, of the store's location and of the boots that the log knows. A
-// store that was restored from an image, copied or cloned has forgotten promises, and may vote twice in one term
-// (attack A10). Its server must not take part; it rejoins under a new server id.
+// Identity is a record, kept in a store's directory, of the store's owner and location, and of the boots that the log
+// knows. Open refuses the store of another cluster, server or machine, because two servers with one id would vote twice.
 //
-// Two checks detect such a store before it votes or acknowledges anything. Open creates the record for a new store and
-// compares the location of an existing one. Matches, which the caller must use before Open (see LoadIdentity), compares
-// the newest boot that the log holds for this server, as reported by every reachable voter. A copy of the whole machine
-// goes undetected if it is never compared with another voter.
+// The rest is evidence that the store was restored from a copy (Restored, Matches). Safety does not rest on it, because
+// a snapshot of the whole machine leaves none; see package era.
 type Identity struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"`
@@ -34,7 +33,8 @@ type Identity struct {
 	Last     Boot   `json:"last"`
 	Proposed []Boot `json:"proposed,omitempty"`
 
-	path string
+	path     string
+	restored error
 
 	writing sync.Mutex // held across I/O while changing the record
 	mu      sync.Mutex // guards Last and Proposed; never held across I/O
@@ -90,6 +90,7 @@ var (
 	ErrNoIdentity = errors.New("the directory has no identity record")
 	// ErrAmnesia means that the store is not the one that recorded this server's promises.
 	ErrAmnesia = errors.New("this is a copy or an older state of the server's store")
+	errMoved   = fmt.Errorf("%w", ErrAmnesia) // on the same machine
 )
 
 const (
@@ -150,6 +151,10 @@ func (id *Identity) check(clusterID, serverID, machineID string) error {
 	bad := func(what string, was, now any) error {
 		return fmt.Errorf("check the identity record %s: %s was %v and is now %v: %w; %w", id.path, what, was, now, ErrAmnesia, ErrUntrusted)
 	}
+	moved := func(what string, was, is any) error {
+		id.Place = now
+		return fmt.Errorf("%s was %v and is now %v: %w", what, was, is, errMoved)
+	}
 	switch {
 	case id.ClusterID != clusterID:
 		return bad("the cluster", id.ClusterID, clusterID)
@@ -159,15 +164,28 @@ func (id *Identity) check(clusterID, serverID, machineID string) error {
 		return bad("the machine id", was.MachineID, now.MachineID)
 	case now.overlay && now.Born != 0 && was.Born == now.Born: // a copy was born later
 	case was.Inode != now.Inode:
-		return bad("the directory's inode", was.Inode, now.Inode)
+		return moved("the directory's inode", was.Inode, now.Inode)
 	case was.Born != 0 && now.Born != 0 && was.Born != now.Born:
-		return bad("the directory's creation time", was.Born, now.Born)
+		return moved("the directory's creation time", was.Born, now.Born)
 	case !was.sameFileSystem(&now):
-		return bad("the file system", was.fileSystem(), now.fileSystem())
+		return moved("the file system", was.fileSystem(), now.fileSystem())
 	}
 	now.UUID, now.Born = cmp.Or(now.UUID, was.UUID), cmp.Or(now.Born, was.Born)
 	id.Place = now
 	return nil
+}
+
+// Restored returns why the store looked like a copy when it was opened, or nil.
+func (id *Identity) Restored() error { return id.restored }
+
+// wasReplaced returns an error if the file was put back in place, as cp -a does: that keeps the time of its last write,
+// but not of its last change. A new owner or mode looks the same.
+func wasReplaced(path string) error {
+	var st unix.Stat_t
+	if unix.Stat(path, &st) != nil || st.Ctim.Sec-st.Mtim.Sec <= 1 {
+		return nil
+	}
+	return fmt.Errorf("%s was changed after its last write: %w", path, ErrAmnesia)
 }
 
 func (p *Place) fileSystem() string { return fmt.Sprintf("%d/%s/%s", p.Device, p.FileSystem, p.UUID) }
@@ -184,11 +202,11 @@ func (id *Identity) Matches(logged Boot) error {
 	case slices.Contains(known, logged), logged.Number < known[0].Number:
 		return nil
 	case logged.Number > newest:
-		return fmt.Errorf("check the boots of server %s: the log has boot %d, but this store has only boot %d: %w; %w",
-			id.ServerID, logged.Number, newest, ErrAmnesia, ErrUntrusted)
+		return fmt.Errorf("check the boots of server %s: the log has boot %d, but this store has only boot %d: %w",
+			id.ServerID, logged.Number, newest, ErrAmnesia)
 	default:
-		return fmt.Errorf("check the boots of server %s: this store does not have the log's boot %d: %w; %w",
-			id.ServerID, logged.Number, ErrAmnesia, ErrUntrusted)
+		return fmt.Errorf("check the boots of server %s: this store does not have the log's boot %d: %w",
+			id.ServerID, logged.Number, ErrAmnesia)
 	}
 }
 

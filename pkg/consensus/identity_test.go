@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // open1 opens a server on the directory and closes it again.
@@ -28,13 +29,14 @@ func open1(t *testing.T, dir string, change func(*Config)) (err error) {
 			c.servers["a"] = &server{id: "a", node: n}
 			<-n.Leads()
 			_, err = n.Identity().Propose() // as each start does
+			err = errors.Join(err, n.Identity().Restored())
 		}
 		must(t, n.Close())
 	})
 	return err
 }
 
-func TestA10CopiedStoreIsRefused(t *testing.T) {
+func TestA10CopiedStoreIsNoticed(t *testing.T) {
 	base := t.TempDir()
 	dir := filepath.Join(base, "raft")
 	must(t, open1(t, dir, nil))
@@ -42,15 +44,21 @@ func TestA10CopiedStoreIsRefused(t *testing.T) {
 
 	copied := filepath.Join(base, "copy")
 	must(t, os.CopyFS(copied, os.DirFS(dir)))
-	if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) || !errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), "join the node") {
-		t.Errorf("a copy: error %v, want ErrAmnesia", err)
+	if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) || errors.Is(err, ErrUntrusted) {
+		t.Errorf("a copy: error %v, want it to take part as a restored store", err)
+	}
+	must(t, open1(t, copied, nil)) // from then on it is the server's store
+	earlier := time.Now().Add(-time.Minute)
+	must(t, os.Chtimes(filepath.Join(copied, boltName), earlier, earlier))
+	if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) || errors.Is(err, ErrUntrusted) {
+		t.Errorf("a file that was put back in place: error %v, want it to take part as a restored store", err)
 	}
 	for what, change := range map[string]func(*Config){
 		"machine": func(c *Config) { c.MachineID = "machine-2" },
 		"server":  func(c *Config) { c.ID = "b" },
 		"cluster": func(c *Config) { c.ClusterID = "other" },
 	} {
-		if err := open1(t, dir, change); !errors.Is(err, ErrAmnesia) {
+		if err := open1(t, dir, change); !errors.Is(err, ErrAmnesia) || !errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), "join the node") {
 			t.Errorf("another %s: error %v, want ErrAmnesia", what, err)
 		}
 	}

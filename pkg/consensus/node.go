@@ -34,6 +34,12 @@ type Node struct {
 	resumed bool
 	backoff *backoff
 
+	endAtOpen   uint64        // the log's last index
+	stampAtOpen uint64        // how far the log was known to be committed
+	agreed      atomic.Uint64 // a term whose leader has everything that is committed here
+	parted      atomic.Bool   // see parted.go
+	leftTerm    atomic.Uint64 // one more than the last term that this server has left for a new era
+
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	notify  chan bool
@@ -81,10 +87,15 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.terms.begin(n.disk.unused)
+	n.disk.stable.voted, n.disk.stamp = n.terms.voted, n.stamp
+	n.stampAtOpen = n.disk.stamped()
+	n.endAtOpen, _, _ = n.disk.end() // raft reports a store that cannot be read
 	n.fsm = &machine{fsm: cfg.FSM, fail: n.guard.stop, onApply: n.applied, advanced: make(chan struct{}, 1)}
 	mark := loadBookmark(cfg)
 	committed, all := n.disk.commandsUpTo(mark) // before raft can change the log
 	n.trans = newTransport(cfg, n.steady, n.Voter, n.gate)
+	n.trans.node = n
 	n.trans.leads, n.trans.broken = n.leadsIn, n.sendAgain
 	if volume == nil {
 		n.trans.instead = n.answerForRaft
@@ -112,6 +123,8 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if cfg.Bookmark != "" {
 		n.wg.Go(func() { n.keepBookmark(mark) })
 	}
+	n.trans.start()
+	n.standAlone()
 	n.wg.Go(n.watchLeadership)
 	if volume == nil {
 		n.wg.Go(n.bearStalls)
@@ -154,7 +167,10 @@ func (n *Node) Close() error {
 	err := down.Error() // waits, and closes the transport too
 	close(n.fsm.advanced)
 	n.wg.Wait()
-	n.guard.running.Store(false) // late callers get an empty answer
+	n.guard.running.Store(false)                                // late callers get an empty answer
+	if n.parted.Load() && n.disk.records != nil && err == nil { // no other process may touch the volume, so renew it now
+		err = n.disk.records.forgetLog()
+	}
 	if cerr := n.disk.close(); err == nil {
 		err = cerr
 	}
@@ -211,11 +227,15 @@ func (n *Node) steady(term uint64) bool {
 // Identity returns the record of the store, in which the caller notes this start (Propose, Accept).
 func (n *Node) Identity() *Identity { return n.disk.identity }
 
+// EndAtOpen returns the index of the last entry that the store had when it was opened.
+func (n *Node) EndAtOpen() uint64 { return n.endAtOpen }
+
 // Confirm is the voter's side of a round of term confirmation.
 func (n *Node) Confirm(req ConfirmRequest) ConfirmReply {
 	_, stalled := n.Stalled()
 	reply := n.terms.confirm(req, stalled)
 	if req.Term != 0 && reply.Term != 0 {
+		reply.Hosted, reply.Restored = n.cfg.IsHost(req.Leader), n.cfg.Restored()
 		takeAsHeartbeat(n, req)
 	}
 	if req.Probe != nil && reply.Term != 0 {
@@ -229,6 +249,9 @@ func (n *Node) Confirm(req ConfirmRequest) ConfirmReply {
 
 // Leader returns the leader known to this server ("" if none, or while it is Unanswered) and the current term.
 func (n *Node) Leader() (id string, term uint64) {
+	if n.parted.Load() { // what this server would tell the leader rests on another history
+		return "", n.terms.highest()
+	}
 	if c := n.missed(); c != nil {
 		if time.Since(c.at) > 2*n.cfg.allow(n.cfg.Params.RaftHeartbeat, 1, c.leader) { // as long as raft would still trust it
 			return "", c.term

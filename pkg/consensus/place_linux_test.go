@@ -102,6 +102,8 @@ func TestA10StoreSurvivesDeviceRenumbering(t *testing.T) {
 			if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) {
 				t.Errorf("a copy of the files: error %v, want ErrAmnesia", err)
 			}
+			copied += "2" // the first copy has recorded its new place
+			run1(t, "cp", "-a", dir, copied)
 			withoutUUID(t, copied)
 			if err := open1(t, copied, nil); !errors.Is(err, ErrAmnesia) {
 				t.Errorf("a copy of the files with an older record: error %v, want ErrAmnesia", err)

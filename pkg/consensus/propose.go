@@ -97,14 +97,9 @@ func outcome(err error) error {
 	}
 }
 
-// Unapplied calls f, in order, for each command in this server's log that has not been applied yet. These may be
-// committed without this server knowing, for example after a start. It fails if the log is truncated concurrently, and
-// may then be retried.
-func (n *Node) Unapplied(f func(data []byte)) error {
-	return n.Tail(func(_, _ uint64, data []byte) { f(data) })
-}
-
-// Tail is like Unapplied, but also passes each command's position.
+// Tail calls f, in order, for each command in this server's log that has not been applied yet. These may be committed
+// without this server knowing, for example after a start. It fails if the log is truncated concurrently, and may then
+// be retried.
 func (n *Node) Tail(f func(index, term uint64, data []byte)) error {
 	first, err := n.disk.logs.FirstIndex()
 	if err != nil {

@@ -32,6 +32,7 @@ type office struct {
 
 	mu        sync.Mutex
 	confirmed map[string]lease.Instant // when each voter last confirmed the term
+	admitted  map[string]bool          // each voter that has counted in a round since its last new connection
 	beats     map[string]*sentBeat     // heartbeats whose outcome raft has not been given
 }
 
@@ -43,13 +44,26 @@ type sentBeat struct {
 }
 
 func newOffice(n *Node) *office {
-	return &office{node: n, began: n.now(), confirmed: map[string]lease.Instant{}, beats: map[string]*sentBeat{}}
+	return &office{node: n, began: n.now(), confirmed: map[string]lease.Instant{}, admitted: map[string]bool{}, beats: map[string]*sentBeat{}}
 }
 
-func (o *office) noteConfirmation(voter string) {
+func (o *office) noteConfirmation(voter string, admitted bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.confirmed[voter] = o.node.now()
+	o.confirmed[voter], o.admitted[voter] = o.node.now(), admitted
+}
+
+// noteDial records a new connection, behind which there may be a new process.
+func (o *office) noteDial(server string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.admitted, server)
+}
+
+func (o *office) isAdmitted(voter string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.admitted[voter]
 }
 
 // silence returns how long a server has not answered on the log's streams, and how long not at all.

@@ -131,6 +131,7 @@ type logStore struct {
 	guard *guard
 	// onConfiguration is called with each configuration before it is stored.
 	onConfiguration func(raft.Configuration)
+	disk            *disk
 }
 
 func (s *logStore) FirstIndex() (i uint64, err error) {
@@ -154,6 +155,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		if l.Type == raft.LogConfiguration {
 			s.onConfiguration(raft.DecodeConfiguration(l.Data))
 		}
+	}
+	if s.disk.stamp != nil {
+		s.disk.stamp(logs)
 	}
 	return s.guard.do("write log entries", never, func() error { return s.LogStore.StoreLogs(logs) })
 }
@@ -180,6 +184,7 @@ type stableStore struct {
 	raft.StableStore
 	guard *guard
 	note  func(term uint64)
+	voted func(term uint64) // nil while no server runs on the store
 
 	begun atomic.Uint64 // the highest term that is written or being written
 
@@ -325,6 +330,9 @@ func (s *stableStore) Set(key, value []byte) error {
 		return err
 	}
 	s.candidate = append([]byte(nil), value...)
+	if s.voted != nil {
+		s.voted(s.voteTerm)
+	}
 	return nil
 }
 

@@ -1,12 +1,14 @@
 package consensus
 
 import (
+	"crypto/rand"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -18,6 +20,9 @@ type ConfirmRequest struct {
 	Round     uint64 `json:"round"`  // echoed in the answer, so that an answer to an earlier round does not count in a later one
 	// Probe is sent with Term 0, which confirms nothing. Leader then names the sender, whether or not it is the leader.
 	Probe *stall.Probe `json:"probe,omitempty"`
+	// Eras says that the leader admits voters (package era), which older daemons do not. Admits is for this voter.
+	Eras   bool           `json:"eras,omitempty"`
+	Admits *era.Admission `json:"admits,omitempty"`
 }
 
 // ConfirmReply is a voter's answer. It counts if its cluster, server and round match the request and Term is the
@@ -34,6 +39,12 @@ type ConfirmReply struct {
 	Age time.Duration `json:"age"`
 	// Probe is the answer to a probe. Older daemons omit it.
 	Probe *stall.Result `json:"probe,omitempty"`
+	// Newcomer names the voter's process until it is admitted. Its answer then counts only if it is Hosted: that of a
+	// repository voter on the leader's own machine.
+	Newcomer string `json:"newcomer,omitempty"`
+	Hosted   bool   `json:"hosted,omitempty"`
+	// Restored is the result of Config.Restored.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // terms holds a voter's knowledge of terms under one lock: the highest term that it has taken part in, its
@@ -52,12 +63,34 @@ type terms struct {
 	mu        sync.Mutex
 	top       uint64
 	confirmed *lease.Confirmations
+	voter     *era.Voter
 	lead      *Lead
 	closed    bool
 }
 
 func newTerms(server, cluster string, clock lease.Clock) *terms {
-	return &terms{server: server, cluster: cluster, clock: clock, confirmed: lease.NewConfirmations(clock.Now())}
+	return &terms{server: server, cluster: cluster, clock: clock, confirmed: lease.NewConfirmations(clock.Now()),
+		voter: era.NewVoter(rand.Text(), false)}
+}
+
+// begin says whether the store that has been opened is unused.
+func (t *terms) begin(unused bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.voter = era.NewVoter(rand.Text(), unused)
+}
+
+// voted records a vote that has been written.
+func (t *terms) voted(term uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.voter.Voted(term)
+}
+
+func (t *terms) mayVote(term uint64, end era.Position) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.voter.MayVote(term, end)
 }
 
 // note records a term that has been written, and ends any lead from an older term.
@@ -65,6 +98,7 @@ func (t *terms) note(term uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.top = max(t.top, term)
+	t.voter.Entered(term)
 	t.endLeadBefore(t.top)
 }
 
@@ -135,6 +169,16 @@ func (t *terms) confirm(req ConfirmRequest, stalled bool) ConfirmReply {
 		return reply
 	}
 	now := t.clock.Now()
+	switch {
+	case req.Term == 0 || req.Term < t.top:
+	case !req.Eras:
+		t.voter.Follow(req.Term)
+	case req.Admits != nil:
+		t.voter.Take(*req.Admits)
+	}
+	if req.Eras {
+		reply.Newcomer = t.voter.Newcomer(req.Term)
+	}
 	if stalled && t.top > 0 && req.Term > t.top {
 		t.confirmed.Confirm(req.Term, now)
 		reply.Term = req.Term

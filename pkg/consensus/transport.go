@@ -194,6 +194,7 @@ type transport struct {
 	// are nil on a node.
 	mayStand func() bool
 	asked    func(raft.RPC)
+	node     *Node                  // nil in tests of the transport alone
 	office   atomic.Pointer[office] // nil unless this server leads
 
 	mu    sync.Mutex
@@ -216,9 +217,16 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 		o := t.office.Load()
 		return o != nil && o.overdue(id) && o.expects(id)
 	}
+	dial := func(ctx context.Context, id string) (net.Conn, error) {
+		c, err := cfg.Dial(ctx, id)
+		if o := t.office.Load(); o != nil && err == nil {
+			o.noteDial(id)
+		}
+		return c, err
+	}
 	over := func(l net.Listener) *raft.NetworkTransport {
 		return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  &streams{Listener: l, id: cfg.ID, dial: cfg.Dial, allow: cfg.allow, overdue: overdue, open: map[*stream]struct{}{}},
+			Stream:  &streams{Listener: l, id: cfg.ID, dial: dial, allow: cfg.allow, overdue: overdue, open: map[*stream]struct{}{}},
 			MaxPool: transportPool, Timeout: transportTimeout, Logger: newRaftLogger(cfg.Logger),
 		})
 	}
@@ -227,9 +235,11 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 		rpcs: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, voter: voter, gate: gate,
 		peers: map[string]Follower{}, away: map[string]chan struct{}{}, pipes: map[*pipeline]struct{}{},
 	}
-	t.wg.Go(t.forward)
 	return t
 }
+
+// start begins to pass messages on.
+func (t *transport) start() { t.wg.Go(t.forward) }
 
 // Consumer returns the channel from which raft reads its messages.
 func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
@@ -250,7 +260,9 @@ func (t *transport) forward() {
 			if t.asked != nil {
 				t.asked(rpc)
 			}
-			t.offer(rpc)
+			if t.node == nil || !t.node.screen(rpc) {
+				t.offer(rpc)
+			}
 		case <-t.done:
 			return
 		}

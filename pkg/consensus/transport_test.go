@@ -17,6 +17,7 @@ func TestA11NewTermHeartbeatGoesThroughMainLoop(t *testing.T) {
 		yes := func() bool { return true }
 		from := newTransport(c.config("a"), func(uint64) bool { return true }, yes, nil)
 		to := newTransport(c.config("b"), func(term uint64) bool { return term == 5 }, yes, nil)
+		to.start()
 		answer := func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) }
 		to.SetHeartbeatHandler(func(rpc raft.RPC) { fast.Add(1); answer(rpc) })
 		stop := make(chan struct{})

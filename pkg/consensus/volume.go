@@ -98,7 +98,7 @@ func openVolume(cfg Config, store VoterStore, g *guard, t *terms) (*disk, error)
 			return nil, err
 		}
 	}
-	d := &disk{volume: store, tight: r.tight}
+	d := &disk{volume: store, records: r, tight: r.tight, unused: len(all) == 0}
 	note := t.note
 	if s, ok := store.(interface{ NoteTerm(uint64) }); ok {
 		note = func(term uint64) { t.note(term); s.NoteTerm(term) }
@@ -107,7 +107,7 @@ func openVolume(cfg Config, store VoterStore, g *guard, t *terms) (*disk, error)
 		return nil, fmt.Errorf("the repository volume is damaged: %w; replace it (clmgr replace repository)", err)
 	}
 	voter := t.onConfiguration(cfg.ID)
-	d.logs = &logStore{LogStore: r, guard: g, onConfiguration: voter}
+	d.logs = &logStore{LogStore: r, guard: g, onConfiguration: voter, disk: d}
 	d.snapshots = newSnapshotStore(r, g, voter)
 	return d, nil
 }
@@ -295,6 +295,16 @@ func (r *records) rewrite(recs [][]byte) error {
 	r.identity, r.values, r.entries, r.first, r.last, r.snap, r.partial = fresh.identity, fresh.values, fresh.entries, fresh.first, fresh.last, fresh.snap, nil
 	r.total, r.live = fresh.total, fresh.live
 	return nil
+}
+
+// forgetLog drops the entries and the snapshot, and keeps the term and the vote.
+func (r *records) forgetLog() error {
+	r.write <- struct{}{}
+	defer func() { <-r.write }()
+	r.mu.Lock()
+	bare := r.dump(nil, r.last)
+	r.mu.Unlock()
+	return r.rewrite(bare)
 }
 
 func size(recs [][]byte) int {

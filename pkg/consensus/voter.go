@@ -64,11 +64,17 @@ func OpenVoter(cfg Config, store VoterStore) (*Voter, error) {
 // Confirm is the voter's side of a round of term confirmation. Like every answer, it passes through the gate.
 func (v *Voter) Confirm(req ConfirmRequest) ConfirmReply { return v.n.Confirm(req) }
 
-// Unapplied calls Node.Unapplied.
-func (v *Voter) Unapplied(f func(data []byte)) error { return v.n.Unapplied(f) }
-
 // LastEntry calls Node.LastEntry.
 func (v *Voter) LastEntry() (index, term uint64, err error) { return v.n.LastEntry() }
+
+// Tail calls Node.Tail.
+func (v *Voter) Tail(f func(index, term uint64, data []byte)) error { return v.n.Tail(f) }
+
+// Committed calls Node.Committed.
+func (v *Voter) Committed() uint64 { return v.n.Committed() }
+
+// Voter calls Node.Voter.
+func (v *Voter) Voter() bool { return v.n.Voter() }
 
 // Leader calls Node.Leader.
 func (v *Voter) Leader() (id string, term uint64) { return v.n.Leader() }
@@ -79,7 +85,7 @@ func (v *Voter) Configuration() []Server { return v.n.Configuration() }
 // Stats is Node.Stats.
 func (v *Voter) Stats() Stats { return v.n.Stats() }
 
-// Close stops the voter and releases the claim.
+// Close stops the voter and releases the claim. A voter that has parted from the log empties it first.
 func (v *Voter) Close() error { return v.n.Close() }
 
 // watchClaim detects a takeover of the claim while the voter is idle.

@@ -331,6 +331,7 @@ func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 					d.propose(lead, "one")
 					time.Sleep(time.Second)
 					peer := newTransport(d.peerConfig("c"), func(uint64) bool { return false }, func() bool { return true }, nil)
+					peer.start()
 					defer peer.Close()
 					d.lan.Cut("a", "b")
 					d.stop("a") // only this caller speaks to the voter now

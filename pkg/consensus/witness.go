@@ -119,7 +119,10 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req 
 		*resp = raft.RequestPreVoteResponse{Term: req.Term}
 		return nil
 	}
-	return t.NetworkTransport.RequestPreVote(id, to, req, resp)
+	err := t.NetworkTransport.RequestPreVote(id, to, req, resp)
+	// A server that may not stand asks all the same, because that tells a witness with a longer log to stand.
+	resp.Granted = resp.Granted && !t.node.parted.Load() && !t.node.lags(req.LastLogTerm, req.LastLogIndex)
+	return err
 }
 
 // passLeadOn transfers a witness's leadership to a node, once that has the whole log. Unlike the repository voter, a

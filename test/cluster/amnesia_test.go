@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,10 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 )
 
-// A10: an older copy of a node's store is restored in the same place while the node is down, so that only the other
-// nodes' memory distinguishes it from the right one. With that store the node does not participate: it votes for nobody
-// and acknowledges nothing. It rejoins under a new server id.
-func TestA10RestoredStoreDoesNotParticipate(t *testing.T) {
+// A10: an older copy of a node's store is put back while the node is down. The node catches up by itself, and the others
+// notice nothing.
+func TestA10RestoredStoreCatchesUp(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		alone bool // no peer is reachable when it starts
@@ -40,35 +38,15 @@ func TestA10RestoredStoreDoesNotParticipate(t *testing.T) {
 				m.boot()
 				if c.alone {
 					time.Sleep(3 * time.Second)
-					if m.agent() == nil || r.exits.Load() != exits {
-						t.Errorf("alone it has not even started")
-					}
 					r.lan.Heal(v)
 				}
-				r.await(5*time.Second, v+" refuses to go on", func() bool { return r.exits.Load() > exits && m.agent() == nil })
-				for range 5 { // as the service manager does
-					before := r.exits.Load()
-					m.startAgent()
-					r.await(5*time.Second, v+" refuses again", func() bool { return r.exits.Load() > before || m.agent() == nil })
-				}
-				time.Sleep(8 * time.Second) // longer than the tolerance
-				if s := r.status(); s.Node(v).State == api.NodeNormal || s.Cluster.Term != old {
-					t.Errorf("%s is %s, the term was %d and is %d", v, s.Node(v).State, old, s.Cluster.Term)
-				}
-
-				// Do what its message asks for.
-				must(t, os.RemoveAll(store))
-				m.startAgent()
-				ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-				defer cancel()
-				token, err := ask(ctx, r.anyAgent(), api.CallNewToken, operator, api.NewToken{Node: v})
-				must(t, err)
-				_, err = m.agent().Join(ctx, operator, api.Join{Token: token.Token})
-				must(t, err)
 				r.recover(40 * time.Second)
-				m.kill9() // its next start is accepted as genuine
+				m.kill9()
 				time.Sleep(time.Second)
 				r.recover(20 * time.Second)
+				if term := r.status().Cluster.Term; r.exits.Load() != exits || term != old {
+					t.Errorf("%d daemons have ended, and the term was %d and is %d", r.exits.Load()-exits, old, term)
+				}
 			})
 		})
 	}
@@ -142,7 +120,6 @@ func TestA10RestoredStoreAfterPowerCut(t *testing.T) {
 				v.crash()
 				knows.crash()
 				writeStore(t, store, saved)
-				exits := r.exits.Load()
 				if late < 0 {
 					knows.boot()
 					time.Sleep(-late)
@@ -153,21 +130,12 @@ func TestA10RestoredStoreAfterPowerCut(t *testing.T) {
 					time.Sleep(late)
 					knows.boot()
 				}
-				r.await(10*time.Second, "n1 refuses to go on", func() bool { return r.exits.Load() > exits && v.agent() == nil })
-				r.await(30*time.Second, "the others go on", func() bool { l := r.leader(); return l == "n2" || l == "n3" })
+				r.await(30*time.Second, "somebody leads", func() bool { return r.leader() != "" })
 				r.await(10*time.Second, "the acknowledged command is there", func() bool {
 					s := r.status()
 					g := s.Group("g1")
 					return r.leader() != "" && g != nil && g.Suspended
 				})
-				must(t, os.RemoveAll(store))
-				v.startAgent()
-				ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-				defer cancel()
-				token, err := ask(ctx, r.anyAgent(), api.CallNewToken, operator, api.NewToken{Node: "n1"})
-				must(t, err)
-				_, err = v.agent().Join(ctx, operator, api.Join{Token: token.Token})
-				must(t, err)
 				r.do(api.Request{Op: api.OpResume, Groups: []string{"g1"}})
 				r.recover(time.Minute)
 			})

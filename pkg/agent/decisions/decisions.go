@@ -27,6 +27,7 @@ type Decisions struct {
 type Needs struct {
 	Metrics    *metrics.Metrics
 	Heartbeats Heartbeats
+	Log        Servers
 	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
 	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
 }
@@ -75,6 +76,9 @@ func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence
 	batch, shots := ds.findings(led, view, now)
 	for _, s := range shots {
 		fence(s)
+	}
+	if view.NeedsCold(led.Number) { // the last older daemon has been upgraded in this term
+		batch = append(batch, leader.Proposal{Command: ds.cold(nil)})
 	}
 	if len(batch) == 0 {
 		batch = ds.plan(led, view, now)

@@ -49,12 +49,13 @@ func (defs *Definitions) KeepOld(d *cluster.Definition, version uint64) {
 			return
 		}
 	}
-	if err := defs.keepSnapshot(name, "before the definition was changed", "the cluster", d, version); err != nil {
+	if err := defs.KeepSnapshot(name, "before the definition was changed", "the cluster", d, version); err != nil {
 		defs.Log().Warn("the old definition was not kept as a snapshot", "version", version, "error", err)
 	}
 }
 
-func (defs *Definitions) keepSnapshot(name, description, by string, d *cluster.Definition, version uint64) error {
+// KeepSnapshot saves a definition under a name, on this node only.
+func (defs *Definitions) KeepSnapshot(name, description, by string, d *cluster.Definition, version uint64) error {
 	b, err := config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by, Definition: d})
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 				return api.Reply{}, err
 			}
 		}
-		if err := defs.keepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
+		if err := defs.KeepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
 			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
 		}
 	}

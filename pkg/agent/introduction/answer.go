@@ -28,6 +28,8 @@ type bootRequest struct {
 	Replaces   uint64 `json:"replaces"`
 	AllStopped bool   `json:"all_stopped"`
 	Version    string `json:"version"`
+	// Anew is as in state.NodeBoot.
+	Anew bool `json:"anew,omitempty"`
 	FormerEnd
 	// Format is the newest format that this daemon understands. Daemons that omit it send 0, which means the first
 	// format.
@@ -103,7 +105,8 @@ func (i *Introduction) boot(ctx context.Context, from string, req bootRequest) b
 	// A boot message is as good a sign of life as a lease request: the new incarnation must not inherit the old one's
 	// silence.
 	i.Heard(from, detector.PathLease)
-	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life,
+	anew := req.Anew && len(i.View().BehindFormat((&state.Command{NodeBoot: &state.NodeBoot{Anew: true}}).Needs())) == 0
+	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life, Anew: anew,
 		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(i.View().Node(from), req), Format: max(req.Format, 1),
 		Version: req.Version}})
 	switch {

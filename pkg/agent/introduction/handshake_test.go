@@ -25,6 +25,8 @@ type newcomer struct {
 	meet    func()
 }
 
+func (n *newcomer) Anew() bool { return false }
+
 func (n *newcomer) Known() { n.known++ }
 
 func (n *newcomer) ComesBack(*member.Term, *state.State, string, string, string) bool { return n.wait }

@@ -34,6 +34,8 @@ type Newcomer interface {
 	// StopAll returns a function that runs off the loop, stops everything that the definition could give this node, and
 	// reports whether all of it was seen stopped.
 	StopAll() func(context.Context, *Cluster) bool
+	// Anew reports whether this life began in a history that the log has forgotten.
+	Anew() bool
 	// Known is called when the log knows this boot.
 	Known()
 }
@@ -95,11 +97,11 @@ func (i *Introduction) Begin() {
 		return
 	}
 	i.underWay = true
-	stop := i.needs.Newcomer.StopAll()
+	stop, anew := i.needs.Newcomer.StopAll(), i.needs.Newcomer.Anew()
 	i.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
-		err := i.introduce(ctx, former, stop)
+		err := i.introduce(ctx, former, anew, stop)
 		i.OnLoop(func() { i.end(err) })
 	})
 }
@@ -116,7 +118,7 @@ func (i *Introduction) end(err error) {
 
 // introduce registers this boot in the log. It is repeated until it succeeds. stopAll stops everything that the
 // definition could give this node, and reports whether all of it was seen stopped.
-func (i *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll func(context.Context, *Cluster) bool) error {
+func (i *Introduction) introduce(ctx context.Context, former FormerEnd, anew bool, stopAll func(context.Context, *Cluster) bool) error {
 	leader, h, answer, err := i.greet(ctx)
 	if err != nil {
 		return err
@@ -127,7 +129,7 @@ func (i *Introduction) introduce(ctx context.Context, former FormerEnd, stopAll 
 	if h.Definition == nil {
 		return errors.New("the cluster has no definition yet")
 	}
-	answer.AllStopped, answer.FormerEnd = stopAll(ctx, &h.Cluster), former
+	answer.AllStopped, answer.FormerEnd, answer.Anew = stopAll(ctx, &h.Cluster), former, anew
 	return i.answer(ctx, leader, answer)
 }
 

@@ -174,6 +174,10 @@ func subjectOf(c *state.Command) string {
 		return c.CertInUse.Node
 	case c.CA != nil && c.CA.Step == state.CAHold:
 		return c.CA.Node
+	case c.Account != nil:
+		return c.Account.Node
+	case c.Forgotten != nil:
+		return c.Forgotten.Node
 	case c.Concerns != nil:
 		return c.Concerns.Node
 	case c.Copy != nil && !c.Copy.ByOperator():

@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
@@ -21,6 +22,8 @@ type Term struct {
 	Grants *lease.Grantor
 
 	Lead Lead
+
+	restored []string // under Mu
 }
 
 // A Lead is the log's side of a term. *consensus.Lead implements it.
@@ -67,6 +70,16 @@ func (t *Term) Confirm(ctx context.Context) error {
 	t.Grants.SetVoters(c.Voters)
 	for _, a := range c.Answers {
 		t.Grants.HeardVoter(a.Voter, a.Receipt, a.Age)
+		if node := NodeOf(a.Voter); a.Restored && !slices.Contains(t.restored, node) {
+			t.restored = append(t.restored, node)
+		}
 	}
 	return nil
+}
+
+// Restored lists the voters that have confirmed this term with a store that they found to be older than it should be.
+func (t *Term) Restored() []string {
+	t.Mu.Lock()
+	defer t.Mu.Unlock()
+	return slices.Sorted(slices.Values(t.restored))
 }

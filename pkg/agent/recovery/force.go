@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -52,23 +53,7 @@ func (rec *Recovery) standing() (Standing, error) {
 // wholeView returns the state that this node's whole log leads to, including entries that no leader has declared
 // committed. A node that started without a majority knows nothing else, and a forced configuration commits all of them.
 func (rec *Recovery) wholeView() (*state.State, error) {
-	view := rec.View()
-	var bad error
-	err := (*rec.log.Load()).Tail(func(index, term uint64, data []byte) {
-		if len(data) == 0 || bad != nil {
-			return
-		}
-		c, err := state.DecodeCommand(data)
-		if err != nil {
-			bad = fmt.Errorf("cannot read entry %d of the log: %w", index, err)
-			return
-		}
-		view, _ = state.Apply(view, state.Entry{Index: index, Term: term, Command: c})
-	})
-	if err = errors.Join(err, bad); err != nil {
-		return nil, fmt.Errorf("read what this node's log leads to: %w", err)
-	}
-	return view, nil
+	return viewUpTo(rec.View(), *rec.log.Load(), math.MaxUint64)
 }
 
 // A Forcing is one attempt to force a configuration.

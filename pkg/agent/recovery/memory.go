@@ -13,31 +13,23 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// No voter with amnesia (attack A10). A store that was put back from an image has forgotten votes and acknowledgements.
-// Each start draws a new value, which goes into the store's record first and then into the log; so a store whose value
-// is older than the log's is a copy, and its server must not take part. Every other member, and the repository voter,
-// is asked what its log says of this server. There are three answers:
+// Any start may be that of a restored snapshot (attack A10). Package era keeps that safe, but decisions are lost if such
+// members elect a leader among themselves. So a starting member asks every other one, and the repository voter, how far
+// its log goes (ahead.go), and what that log says of this server's starts. Each start draws a new value, which goes
+// into the store's record first and then into the log, so a store whose value is older than the log's was restored.
 //
-//   - a value: the newest in its state, or in the part of its log that it has not applied, committed or not;
-//   - none: it has read its log to the end, and there is none;
-//   - not yet: it has not opened its log. That is no answer; it is asked again.
-//
-// No message of the log is read or sent, and no round confirmed, before each other member has answered with one of the
-// first two, or could not be reached for as long as an election takes to begin, or did not answer within rememberOne;
-// one that leads knows all that is committed, and is enough. So a copy is not taken in because it met the one member
-// first that knows as little as itself. Nobody waits for another's log to be up to date: what counts is what lies in
-// it, so after a power cut of all nodes each can answer as soon as its log is open.
-//
-// What this does not find: a copy that was made and put back within one and the same start, which for this purpose
-// lasts until the next start's value is in the log; a copy whose newer values lie with no member that can be reached.
-// The record's place (consensus.Identity) finds most of those, and a copy of a whole machine remains an assumption.
+// No message of the log is read or sent, and no round confirmed, before each other member has answered, or could not be
+// reached for as long as an election takes to begin, or did not answer within rememberOne; one that leads knows all
+// that is committed, and is enough. A member whose log is not open yet is asked again. Nobody waits for another's log to
+// be up to date, so after a power cut of all nodes each can answer as soon as its log is open.
 
-// isLost reports whether the store is known to be a copy.
+// isLost reports whether this node no longer belongs to the cluster.
 func (y *memory) isLost() bool {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -51,9 +43,19 @@ type memory struct {
 	boot     consensus.Boot      // of this start
 	accepted bool                // it was seen in the log
 	asked    map[string]bool     // members that have answered
-	lost     error               // the store is a copy
+	ahead    map[string]lead     // those of them that have more of the log
+	restored bool                // the store was found to be older than it should be
+	proven   bool                // by a fact, and not only by the length of its log
+	lost     error               // this node no longer belongs to the cluster
 	cleared  chan struct{}       // closed once all reachable members have been asked
+
+	// Accessed only from the loop goroutine:
+	seen   string // the start that the log had in the last pass
+	rivals int    // how often another start of this server has replaced this one there
 }
+
+// maxRivals is more than the late messages of earlier daemons explain.
+const maxRivals = 3
 
 // Timings of the query.
 const (
@@ -71,6 +73,8 @@ type rememberReply struct {
 	Leading bool   `json:"leading,omitempty"`
 	// NotYet means that the log is not open yet. An older daemon never sets it.
 	NotYet bool `json:"not_yet,omitempty"`
+	// Log is nil from an older daemon.
+	Log *logEnd `json:"log,omitempty"`
 }
 
 var errNotYet = errors.New("its log is not open yet")
@@ -99,7 +103,7 @@ func loggedBoot(server, value string) (consensus.Boot, error) {
 
 // loadMemory reads the store's record before the store is opened.
 func (rec *Recovery) loadMemory() error {
-	rec.memory.asked, rec.memory.cleared = map[string]bool{}, make(chan struct{})
+	rec.memory.asked, rec.memory.ahead, rec.memory.cleared = map[string]bool{}, map[string]lead{}, make(chan struct{})
 	id, err := consensus.LoadIdentity(rec.raftDir())
 	switch {
 	case errors.Is(err, consensus.ErrNoIdentity):
@@ -178,7 +182,12 @@ func (rec *Recovery) Begin(log Log) error {
 	if !fresh {
 		rec.memory.id = id
 	}
+	rec.endAtStart = log.EndAtOpen()
+	if err := id.Restored(); err != nil {
+		rec.noteRestored(err, true)
+	}
 	rec.log.Store(&log)
+	close(rec.opened)
 	return nil
 }
 
@@ -191,12 +200,7 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 	if lost != nil || done {
 		return false, lost
 	}
-	body, err := json.Marshal(rememberRequest{Server: rec.needs.RaftID})
-	if err != nil {
-		return false, err
-	}
-	var r rememberReply
-	out, err := rec.needs.Links.Call(ctx, node, rpcRemember, body)
+	r, err := rec.remember(ctx, node)
 	if other, ok := errors.AsType[*peer.EpochError](err); ok && other.Epoch < other.Own {
 		return false, nil // left behind by a forced configuration, so it has no say and no connection to this node
 	} else if ok {
@@ -206,11 +210,6 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 		rec.Log().Warn("a member cannot answer what the log knows about this store", "member", node, "error", err)
 	} else if err != nil {
 		return false, fmt.Errorf("cannot ask node %s what the log knows about this store: %w", node, err)
-	} else if err := json.Unmarshal(out, &r); err != nil {
-		return false, fmt.Errorf("cannot read the answer of node %s about this store", node)
-	}
-	if r.NotYet {
-		return false, fmt.Errorf("node %s: %w", node, errNotYet)
 	}
 	logged, err := loggedBoot(rec.needs.RaftID, r.Boot)
 	if err != nil {
@@ -218,13 +217,41 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 	}
 	rec.memory.mu.Lock()
 	defer rec.memory.mu.Unlock()
+	if rec.memory.asked[node] || rec.memory.accepted {
+		rec.memory.asked[node] = true
+		return r.Leading, nil
+	}
 	if err := rec.memory.id.Matches(logged); err != nil {
-		rec.memory.lost = fmt.Errorf("node %s has newer data of this node than the disk of this node: %w", node, err)
-		rec.needs.Daemon.Fail(rec.memory.lost)
-		return false, rec.memory.lost
+		rec.noteRestored(fmt.Errorf("node %s has newer data of this node than the disk of this node: %w", node, err), true)
 	}
 	rec.memory.asked[node] = true
+	if r.Log != nil {
+		rec.follow(node, *r.Log)
+	}
 	return r.Leading, nil
+}
+
+// remember sends the question to one member.
+func (rec *Recovery) remember(ctx context.Context, node string) (r rememberReply, err error) {
+	body, err := json.Marshal(rememberRequest{Server: rec.needs.RaftID})
+	if err != nil {
+		return r, err
+	}
+	out, err := rec.needs.Links.Call(ctx, node, rpcRemember, body)
+	switch {
+	case err != nil:
+		return r, err
+	case json.Unmarshal(out, &r) != nil:
+		return r, errors.New("cannot read its answer")
+	case r.NotYet:
+		return r, errNotYet
+	case r.Log == nil: // an older daemon tells how far it is only to a node that is about to force its configuration
+		var s Standing
+		if out, err := rec.needs.Links.Call(ctx, node, rpcStanding, nil); err == nil && json.Unmarshal(out, &s) == nil {
+			r.Log = &logEnd{Position: era.Position{Term: s.Term, Index: s.Index}}
+		}
+	}
+	return r, nil
 }
 
 // MayTalk is called before any log message is exchanged with a member.
@@ -259,20 +286,20 @@ func (rec *Recovery) ServeRemember(_ context.Context, from string, body []byte) 
 		return AnswerMemory(from, body, nil, nil, false)
 	}
 	led := rec.Term()
-	return AnswerMemory(from, body, rec.View(), (*log).Unapplied, led != nil && led.Ready())
+	return AnswerMemory(from, body, rec.View(), *log, led != nil && led.Ready())
 }
 
-// AnswerMemory reports what a log knows of a server's starts, from both its state and its unapplied entries. unapplied
-// is nil while the log is not open.
-func AnswerMemory(from string, body []byte, view *state.State, unapplied func(func([]byte)) error, leads bool) ([]byte, error) {
+// AnswerMemory reports what a log knows of a server's starts, from both its state and its unapplied entries. log is nil
+// while it is not open.
+func AnswerMemory(from string, body []byte, view *state.State, log Entries, leads bool) ([]byte, error) {
 	var req rememberRequest
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, errors.New("cannot read the question")
 	}
-	if unapplied == nil {
+	if log == nil {
 		return json.Marshal(rememberReply{NotYet: true})
 	}
-	r := rememberReply{Leading: leads}
+	r := rememberReply{Leading: leads, Log: &logEnd{Votes: log.Voter(), Present: view.Node(from).Alive()}}
 	if n := view.Node(from); n != nil {
 		r.Boot = n.Random
 	}
@@ -280,15 +307,21 @@ func AnswerMemory(from string, body []byte, view *state.State, unapplied func(fu
 	if err != nil {
 		return nil, err
 	}
-	err = unapplied(func(data []byte) {
+	err = log.Tail(func(_, _ uint64, data []byte) {
 		c, err := state.DecodeCommand(data)
-		if err != nil || c.BootRandom == nil || c.BootRandom.Node != from {
+		if err != nil {
+			return
+		}
+		if r.Log.Present = presentAfter(c, from, r.Log.Present); c.BootRandom == nil || c.BootRandom.Node != from {
 			return
 		}
 		if b, err := loggedBoot(req.Server, c.BootRandom.Value); err == nil && b.Number > newest.Number {
 			newest, r.Boot = b, c.BootRandom.Value
 		}
 	})
+	if err == nil {
+		r.Log.Index, r.Log.Term, err = log.LastEntry()
+	}
 	if err != nil { // the log was truncated while it was being read
 		r = rememberReply{NotYet: true}
 	}
@@ -306,7 +339,14 @@ func (rec *Recovery) reconcileMemory(view *state.State, introduced bool) {
 	value := bootValue(rec.needs.RaftID, boot)
 	rec.memory.accepted = accepted || n.Random == value
 	rec.memory.mu.Unlock()
+	if n.Random != rec.memory.seen && rec.memory.seen == value {
+		rec.memory.rivals++
+	}
+	rec.memory.seen = n.Random
 	switch {
+	case rec.memory.rivals >= maxRivals:
+		rec.needs.Daemon.Fail(fmt.Errorf("a copy of this machine takes part in the cluster under the same name. Switch one of them off, and then "+
+			"start the daemon of the other: %w", consensus.ErrAmnesia))
 	case n.Random != value:
 		rec.Once("random", &state.Command{BootRandom: &state.BootRandom{Node: rec.Name(), Value: value}})
 	case !accepted:

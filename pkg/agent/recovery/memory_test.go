@@ -34,6 +34,24 @@ func TestA10NoLogTrafficBeforeAllMembersAreAsked(t *testing.T) {
 	})
 }
 
+// entries is a log of which nothing is applied.
+type entries struct {
+	list [][]byte
+	fail error
+}
+
+func (e entries) Voter() bool       { return true }
+func (e entries) Committed() uint64 { return 0 }
+
+func (e entries) LastEntry() (index, term uint64, err error) { return uint64(len(e.list)), 1, nil }
+
+func (e entries) Tail(f func(index, term uint64, data []byte)) error {
+	for i, b := range e.list {
+		f(uint64(i+1), 1, b)
+	}
+	return e.fail
+}
+
 // Unapplied entries of a log count too. A log that cannot be read to its end gives no answer yet.
 func TestA10AnswersIncludeUnappliedEntries(t *testing.T) {
 	value := func(n uint64) string { return bootValue("n1-aa", consensus.Boot{Number: n, Random: "r"}) }
@@ -60,14 +78,10 @@ func TestA10AnswersIncludeUnappliedEntries(t *testing.T) {
 		"no commands":                {[][]byte{nil, []byte("x")}, nil, rememberReply{}},
 		"cut meanwhile":              {[][]byte{entry("n1", value(3))}, errors.New("gone"), rememberReply{NotYet: true}},
 	} {
-		out, err := AnswerMemory("n1", body, state.New(), func(f func([]byte)) error {
-			for _, b := range c.log {
-				f(b)
-			}
-			return c.fail
-		}, false)
+		out, err := AnswerMemory("n1", body, state.New(), entries{c.log, c.fail}, false)
 		var got rememberReply
-		if err != nil || json.Unmarshal(out, &got) != nil || got != c.want {
+		if err != nil || json.Unmarshal(out, &got) != nil || got.Boot != c.want.Boot || got.NotYet != c.want.NotYet ||
+			!got.NotYet && got.Log.Index != uint64(len(c.log)) {
 			t.Errorf("%s: %+v %v, want %+v", name, got, err, c.want)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package recovery protects what a cluster must not forget. It keeps a store that was restored from a copy from voting,
-// shuts out nodes that a forced configuration has left behind, and forces a configuration when the majority is lost for
+// Package recovery protects what a cluster must not forget. It lets a member that was restored from a snapshot
+// catch up, reports the decisions that such members have lost, shuts out nodes that a forced configuration has left behind, and forces a configuration when the majority is lost for
 // good.
 package recovery
 
@@ -27,7 +27,11 @@ type Recovery struct {
 	needs Needs
 
 	log    atomic.Pointer[Log] // nil until the log is open
-	memory memory
+	opened chan struct{}       // closed then
+	// endAtStart is the log's last index before it has received anything.
+	endAtStart uint64
+	memory     memory
+	parted     parting
 
 	epoch     uint64    // the cluster's, as the links use it
 	newer     sync.Once // a newer epoch was heard of
@@ -37,7 +41,14 @@ type Recovery struct {
 // Log is the replicated log. *consensus.Node implements it.
 type Log interface {
 	Identity() *consensus.Identity
-	Unapplied(f func(data []byte)) error
+	EndAtOpen() uint64
+	Entries
+}
+
+// Entries is a member's copy of the log. *consensus.Voter implements it too.
+type Entries interface {
+	Voter() bool
+	Committed() uint64
 	LastEntry() (index, term uint64, err error)
 	Tail(f func(index, term uint64, data []byte)) error
 }
@@ -62,6 +73,10 @@ type Daemon interface {
 	Fail(error)
 	// LeftBehind ends this node's part in a cluster that went on without it. Call it only from the loop.
 	LeftBehind(error)
+	// Renew replaces this node's log by an empty one, and takes part again with that. It does not block.
+	Renew()
+	// KeepDefinition saves a definition as a snapshot on this node.
+	KeepDefinition(name, description string, d *cluster.Definition, version uint64) error
 	// Others lists the members that can tell what the log knows of this store, including the repository voter.
 	Others() []string
 }
@@ -87,7 +102,8 @@ type Fencing interface {
 
 // New returns a Recovery, reading this node's records before its log is opened.
 func New(own *member.Member, needs Needs) (*Recovery, error) {
-	m := &Recovery{Member: own, needs: needs}
+	m := &Recovery{Member: own, needs: needs, opened: make(chan struct{})}
+	m.parted.own = loadLost(lostFile(needs.StateDir, false), own.Log())
 	var err error
 	if m.epoch, err = loadEpoch(needs.StateDir, m.raftDir()); err != nil {
 		return nil, err
@@ -106,4 +122,5 @@ func (rec *Recovery) Epoch() uint64 { return rec.epoch }
 func (rec *Recovery) Pass(view *state.State, introduced bool) {
 	rec.reconcileEpoch(view)
 	rec.reconcileMemory(view, introduced)
+	rec.reportLost(view)
 }

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -59,6 +60,9 @@ func copyOn(set *copies.Set, node string) api.Copy {
 	}
 	c.Partial = set.IsPartial(node)
 	left := set.Left[node]
+	if set.IsCurrent(node) && len(set.Unheard) > 0 {
+		left.Sentence = "it may be old, because a member was restored and " + strings.Join(set.Unheard, " and ") + " has not answered since"
+	}
 	c.Since, c.Reason, c.Ends = unset.TimeOrNil(left.At), left.Sentence, left.Cause == copies.Behind || left.Cause == copies.Unmanaged
 	return c
 }

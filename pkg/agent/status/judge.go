@@ -101,6 +101,10 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 			}
 			continue
 		}
+		if why := scheduler.Awaited(view, g.Name); why != "" && quorum && slices.ContainsFunc(outlook.Verdicts(g.Name), canTake) {
+			g.Why, g.Forecast = why, g.Name+" starts by itself when that wait ends"
+			continue
+		}
 		if next, ok := queued()[g.Name]; ok {
 			g.Queued = &api.PendingStep{Op: "acquire", Group: g.Name, Node: next.Node, Reason: next.Reason,
 				Since: bd.history.times.ofNewest()}
@@ -120,6 +124,8 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 		g.Why = strings.Join(why, "; ")
 	}
 }
+
+func canTake(n scheduler.NodeVerdict) bool { return n.Can }
 
 // failedOn lists the nodes that a recovering group has had to leave.
 func failedOn(view *state.State, g *api.Group) []string {

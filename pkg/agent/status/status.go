@@ -55,7 +55,7 @@ func (bd *Board) Status() api.Status {
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
 		broken, concerns := paths.Separate(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
-		s.Concerns = problems(append(broken.Merged(), concerns...), bd.Name())
+		s.Concerns = problems(slices.Concat(lostDecisions(view), broken.Merged(), concerns), bd.Name())
 		unwatched(&s)
 		handedOver(&s, view)
 		bd.takeovers(&s, view, concerns)

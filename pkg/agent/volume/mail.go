@@ -115,16 +115,20 @@ func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
 
 // Detour sends a report by mail if no network can carry it to the leader.
 func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error) {
-	if c.Report == nil || !vo.sendsByMail() {
+	switch {
+	case c.Report == nil && c.Account == nil, !vo.sendsByMail():
 		return r, false, nil
+	case c.Account != nil:
+		r, err = vo.reportByMail(ctx, c, "", member.NewID())
+	default:
+		r, err = vo.reportByMail(ctx, vo.cut.withEvidence(c), c.Report.Group, fmt.Sprintf("%s/%d/%s", c.Report.Group, c.Report.Generation, c.Report.Outcome))
 	}
-	r, err = vo.reportByMail(ctx, vo.cut.withEvidence(c))
 	return r, true, err
 }
 
 // reportByMail sends a report by mail and waits for the leader's answer until ctx is done. The tombstone that backs a
-// report of a release is on this node's disk before the report is made.
-func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Result, error) {
+// report of a release is on this node's disk before the report is made. group is empty for an account.
+func (vo *Volume) reportByMail(ctx context.Context, c *state.Command, group, id string) (state.Result, error) {
 	to := vo.mailLeader()
 	if to == "" {
 		return state.Result{}, member.ErrNoLeader
@@ -133,7 +137,6 @@ func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Res
 	if err != nil {
 		return state.Result{}, err
 	}
-	id := fmt.Sprintf("%s/%d/%s", c.Report.Group, c.Report.Generation, c.Report.Outcome)
 	body, err := json.Marshal(mailReport{ID: id, Command: b})
 	if err != nil {
 		return state.Result{}, err
@@ -142,14 +145,14 @@ func (vo *Volume) reportByMail(ctx context.Context, c *state.Command) (state.Res
 	vo.disk.mu.Lock()
 	vo.disk.waiting[id] = answer
 	vo.disk.mu.Unlock()
-	vo.disk.out.put(to, subjectReport+c.Report.Group, repository.Letter{Kind: repository.LetterReport, Body: body})
+	vo.disk.out.put(to, subjectReport+group, repository.Letter{Kind: repository.LetterReport, Body: body})
 	defer func() {
 		vo.disk.mu.Lock()
 		if vo.disk.waiting[id] == answer {
 			delete(vo.disk.waiting, id)
 		}
 		vo.disk.mu.Unlock()
-		vo.disk.out.drop(to, subjectReport+c.Report.Group)
+		vo.disk.out.drop(to, subjectReport+group)
 	}()
 	select {
 	case a := <-answer:
@@ -273,19 +276,19 @@ func (vo *Volume) serveMailRequest(ctx context.Context, from string, body []byte
 // mailReportLimit bounds the commit of one report.
 const mailReportLimit = 2 * time.Second
 
-// serveMailReport commits a report only if it is a node's report about its own group.
+// serveMailReport commits a report only if it is a node's report about its own group, or its account.
 func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte) {
 	var r mailReport
 	if json.Unmarshal(body, &r) != nil || vo.Term() == nil {
 		return
 	}
 	c, err := state.DecodeCommand(r.Command)
-	if err != nil || c.Report == nil || c.Report.Node != from {
+	if err != nil || (c.Report == nil || c.Report.Node != from) && (c.Account == nil || c.Account.Node != from) {
 		vo.Log().Warn("a report by mail is left alone", "node", from, "error", err)
 		return
 	}
 	reply := member.ReportReply{}
-	if i := vo.View().Instance(c.Report.Group, from); i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation {
+	if isNews(vo.View(), c) {
 		vo.awaitSilence(ctx, from)
 		ctx, cancel := context.WithTimeout(ctx, mailReportLimit)
 		defer cancel()
@@ -302,6 +305,15 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 	if err == nil {
 		vo.disk.out.put(from, subjectAnswer, repository.Letter{Kind: repository.LetterAnswer, Body: out})
 	}
+}
+
+// isNews reports whether a report or an account can still change the log.
+func isNews(view *state.State, c *state.Command) bool {
+	if c.Account != nil {
+		return view.Learns(c.Account)
+	}
+	i := view.Instance(c.Report.Group, c.Report.Node)
+	return i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation
 }
 
 // awaitSilence waits briefly until the log shows the sender of a report as silent. If only the path towards a node is
@@ -373,6 +385,9 @@ func (vo *Volume) ForMail(view *state.State, g *lease.Grant) bool {
 		return false
 	}
 	g.Isolated, g.Next = true, 0
+	if view.Node(g.Node).Unaccounted != nil {
+		g.Account = view.Era
+	}
 	for i := range g.Hold {
 		g.Hold[i].Releasing = true
 	}

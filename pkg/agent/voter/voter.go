@@ -66,8 +66,12 @@ type Needs struct {
 	Friends func(dir string) (map[string][]string, error)
 	// Source returns the address from which a node calls another.
 	Source func(d *cluster.Definition, node, address string) netip.Addr
-	// Remember reports what a log knows of a server's starts; unapplied is nil while the log is not open.
-	Remember func(from string, question []byte, view *state.State, unapplied func(func([]byte)) error) ([]byte, error)
+	// Remember reports what a log knows of a server's starts; log is nil while it is not open.
+	Remember func(from string, question []byte, view *state.State, log *consensus.Voter) ([]byte, error)
+	// Continues reports whether a leader's snapshot follows from what is committed in the voter's log. KeepLost leaves
+	// that for the daemon to report, if it does not.
+	Continues func(view *state.State, log *consensus.Voter, snapshot []byte) bool
+	KeepLost  func(dir string, view *state.State, log *consensus.Voter) error
 	// Standing builds the answer to a node that is about to force its configuration, from the last entry of the voter's
 	// log.
 	Standing func(index, term uint64) any
@@ -235,12 +239,9 @@ func (p *voterProcess) run(ctx context.Context) error {
 	defer links.Close()
 	var open atomic.Pointer[consensus.Voter]
 	links.Handle("remember", func(_ context.Context, from string, body []byte) ([]byte, error) {
-		v := open.Load()
-		if v == nil {
-			return p.needs.Remember(from, body, fsm.View(), nil)
-		}
-		return p.needs.Remember(from, body, fsm.View(), v.Unapplied)
+		return p.needs.Remember(from, body, fsm.View(), open.Load())
 	})
+	parted := make(chan struct{})
 	cfg := consensus.Config{ID: p.vol.ServerID(), ClusterID: p.id.ClusterUUID, Params: p.Params, FSM: fsm, Clock: p.Clock, Logger: p.log,
 		Exit: p.Exit, StoreTimeout: p.vol.Timings().IO + 500*time.Millisecond,
 		Limits: limits, RoundTrip: func(server string) time.Duration { return links.RoundTrip(member.NodeOf(server)) },
@@ -248,6 +249,12 @@ func (p *voterProcess) run(ctx context.Context) error {
 			return links.Dial(ctx, member.NodeOf(server), peer.ProtoRaft)
 		},
 		Listener: links.Listener(peer.ProtoRaft),
+		IsHost:   func(server string) bool { return member.NodeOf(server) == p.id.Node },
+		Continues: func(snapshot []byte) bool {
+			v := open.Load()
+			return v == nil || p.needs.Continues(fsm.View(), v, snapshot)
+		},
+		OnParted: func() { close(parted) },
 		Ask: func(context.Context, string, consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
 			return consensus.ConfirmReply{}, errors.New("the repository voter asks nobody")
 		},
@@ -276,6 +283,12 @@ func (p *voterProcess) run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		p.log.Info("the repository voter ends", "why", context.Cause(ctx))
+		return voter.Close()
+	case <-parted:
+		if err := p.needs.KeepLost(p.Node.StateDir, fsm.View(), voter); err != nil {
+			p.log.Error("cannot keep the decisions that only the repository volume knows", "error", err)
+		}
+		p.log.Warn("the repository voter empties its log, and takes the cluster's")
 		return voter.Close()
 	case <-claim.Done():
 		// The claim is lost, so requests in progress must not be answered, and there is nothing left to give up.

@@ -1,0 +1,119 @@
+package consensus
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/pkg/era"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+// This file applies two rules to every vote, because any store may have been restored from a snapshot. A process that is
+// not admitted votes only to open an era (package era). And no server votes or stands with a log that is behind that of
+// a member which still answers (Config.Ahead). Both only withhold votes, so raft's own rules hold as before.
+
+// admittedVotes is how long a candidate gets to win with admitted voters, before it is sent to a new era.
+const admittedVotes = 100 * time.Millisecond
+
+// lags reports whether a log that ends there is behind that of a member which still answers.
+func (n *Node) lags(term, index uint64) bool {
+	return era.Position{Term: term, Index: index}.Before(n.cfg.Ahead())
+}
+
+// mayVote reports whether this server may vote in a candidate's term. The repository voter is a new process after each
+// move, so it counts when its host does: that daemon would have noticed a restored volume.
+func (n *Node) mayVote(other string, req *raft.RequestVoteRequest) bool {
+	return n.cfg.IsHost(other) || n.terms.mayVote(req.Term, era.Position{Term: req.LastLogTerm, Index: req.LastLogIndex})
+}
+
+// screenPreVote answers a pre-vote that raft must not grant, and reports whether it did.
+func (n *Node) screenPreVote(rpc raft.RPC, req *raft.RequestPreVoteRequest) bool {
+	if !n.parted.Load() && !n.lags(req.LastLogTerm, req.LastLogIndex) {
+		return false
+	}
+	rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: n.header(), Term: req.Term}, nil)
+	return true
+}
+
+// screenVote answers a request for a vote that raft must not grant, and reports whether it did. A candidate that needs
+// a new era is told the term before it, which is also what an older daemon understands.
+func (n *Node) screenVote(rpc raft.RPC, req *raft.RequestVoteRequest) bool {
+	answer := func(term uint64) { rpc.Respond(&raft.RequestVoteResponse{RPCHeader: n.header(), Term: term}, nil) }
+	switch {
+	case n.parted.Load(), n.lags(req.LastLogTerm, req.LastLogIndex):
+		answer(req.Term)
+	case n.mayVote(string(req.ID), req):
+		return false
+	default:
+		n.spawn(func() {
+			index, term, err := n.LastEntry()
+			own := n.terms.highest()
+			switch candidate := (era.Position{Term: req.LastLogTerm, Index: req.LastLogIndex}); {
+			case err != nil, req.Term < own, candidate.Before(era.Position{Term: term, Index: index}):
+				answer(max(req.Term, own))
+			case sleep.For(n.ctx, n.cfg.allow(admittedVotes, 1, string(req.ID))) == nil:
+				answer(era.Next(req.Term, rand.Uint64()) - 1)
+			}
+		})
+	}
+	return true
+}
+
+func (n *Node) header() raft.RPCHeader {
+	self := []byte(n.cfg.ID)
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self}
+}
+
+// RequestVote asks for a vote, if this server's own may count.
+func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	n := t.node
+	if n == nil {
+		return t.NetworkTransport.RequestVote(id, to, req, resp)
+	}
+	*resp = raft.RequestVoteResponse{Term: req.Term}
+	switch {
+	case n.parted.Load(), n.lags(req.LastLogTerm, req.LastLogIndex):
+		return nil
+	case !n.mayVote(string(id), req):
+		if n.gate == nil || sleep.For(n.ctx, admittedVotes) == nil { // its host's vote may be enough
+			n.openEra(req.Term)
+		}
+		return nil
+	}
+	err := t.NetworkTransport.RequestVote(id, to, req, resp)
+	if err == nil && resp.Term > req.Term && era.Opens(resp.Term+1) && n.raft.Load().State() == raft.Candidate {
+		resp.Term = req.Term
+		n.openEra(req.Term)
+	}
+	return err
+}
+
+// openEra stands for election in a new era, if this server is still in the term and follows nobody.
+func (n *Node) openEra(term uint64) {
+	r := n.raft.Load()
+	if r == nil || r.CurrentTerm() != term || n.leftTerm.Swap(term+1) == term+1 {
+		return
+	}
+	if _, leader := r.LeaderWithID(); leader != "" && string(leader) != n.cfg.ID {
+		return
+	}
+	next := era.Next(term, rand.Uint64())
+	n.log.Info("the voters that were there before are no majority; standing for election in a new era", "term", next)
+	// Raft has no call that sets its term. It takes that of any candidate, and refuses this one for its empty log.
+	before := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: next - 1, LeadershipTransfer: true}
+	n.spawn(func() {
+		if n.trans.put(raft.RPC{Command: before, RespChan: make(chan raft.RPCResponse, 1)}, nil) {
+			_ = n.trans.hurry(enqueueTimeout) // otherwise raft's own timer starts the election
+		}
+	})
+}
+
+// standAlone opens an era for a sole voter, which asks nobody for a vote.
+func (n *Node) standAlone() {
+	r := n.raft.Load()
+	if all := voters(n.Configuration()); len(all) == 1 && all[0] == n.cfg.ID && !n.terms.mayVote(r.CurrentTerm()+1, era.Position{}) {
+		n.openEra(r.CurrentTerm())
+	}
+}
