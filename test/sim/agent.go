@@ -39,6 +39,7 @@ type agent struct {
 
 	params lease.Params
 	life   string
+	memory memory
 
 	// The loop.
 	loopAt     lease.Instant
@@ -118,6 +119,7 @@ func (m *machine) startAgent() {
 	}
 	a.params = state.Timings(n.disk.raft.snapOf, n.name)
 	a.det = detector.New(detector.ParamsFor(a.params), m.clock())
+	a.askMemories()
 	a.s = newServer(a)
 	a.loopAt = m.clock()
 	w.note("agent starts", n.name, "state at %d", a.s.commit)
@@ -199,7 +201,7 @@ func (a *agent) mail(f func()) {
 func (a *agent) viewChanged() { a.wake() }
 
 func (a *agent) wake() {
-	if a.passDue || !a.p.alive {
+	if a.passDue || !a.p.alive || a.n == a.w.volume {
 		return
 	}
 	a.passDue = true
@@ -288,13 +290,18 @@ func (a *agent) leads(term uint64, first lease.Instant) {
 	l.duties = leader.New(a.name, l.book)
 	l.book.SetVoters(a.s.voters)
 	l.book.Committed(first)
-	a.s.lead, a.lead = l, l
+	a.s.lead = l
+	a.open(l, func() { a.takeLead(l) })
+}
+
+func (a *agent) takeLead(l *leadership) {
+	a.lead, l.since = l, a.now()
 	a.w.stats.Leads++
 	if pair := a.view().Definition.ServingNodes(); len(pair) == 2 { // of two nodes one leads
 		a.lastLeader = pair[1-min(a.n.index, 1)]
 	}
 	a.det.Lead(a.lastLeader, l.since)
-	a.w.note("leads", a.name, "term %d", term)
+	a.w.note("leads", a.name, "term %d", l.term)
 	a.wake()
 	l.confirm(func(bool) {})
 }
@@ -417,10 +424,13 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 		if a.incarnation = inc; v.Node(a.name).Format != a.n.format {
 			a.once("version", &state.Command{NodeBoot: &state.NodeBoot{Node: a.name, BootID: a.m.bootID, Life: a.life, Format: a.n.format}})
 		}
-	} else if a.incarnation == 0 || a.unknown {
+	} else if (a.incarnation == 0 || a.unknown) && a.s.parted == 0 {
 		a.beginIntroduction()
 	}
+	a.reconcileMemory(v)
+	a.reportLost(v)
 	if a.n.witness {
+		a.leave(true)
 		if a.knownIncarnation(v) != 0 && v.Node(a.name).Dead != nil && !a.introducing {
 			a.doLocal(v, nodeplan.LocalAction{Kind: nodeplan.DoNewLife})
 		}
@@ -437,11 +447,12 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 		a.w.checkActions(a, string(x.Kind))
 		a.doLocal(v, x)
 	}
+	a.account(v, local)
 	a.reportNetworks(v)
 }
 
 func (a *agent) localView(now lease.Instant) nodeplan.LocalView {
-	v := nodeplan.LocalView{BootID: a.m.bootID, Incarnation: a.incarnation, Armed: a.armed, Soft: a.softExpired(now), CaughtUp: a.caughtUp,
+	v := nodeplan.LocalView{BootID: a.m.bootID, Incarnation: a.incarnation, Armed: a.armed, Soft: a.softExpired(now) || a.s.parted != 0, CaughtUp: a.caughtUp,
 		ToldDead: a.toldDead != 0 && a.toldDead == a.incarnation, Now: now,
 		Groups: make(map[string]nodeplan.LocalGroup, len(a.groups))}
 	if a.armed {

@@ -37,6 +37,8 @@ type Bug struct {
 	// AtRest means that the bug shows only when the cluster has come to rest, so its runs are short and go on until then.
 	AtRest bool
 	Check  string // the check that must catch it; if empty, any may
+	// Besides names a check that the bug breaks as well. Runs that end with it are passed over.
+	Besides string
 }
 
 // The names under which the model checks for a bug.
@@ -64,7 +66,25 @@ const (
 	BugWitnessLeads   = "a witness keeps the lead"
 	BugWitnessNeeded  = "a witness has a node's vote"
 	BugReportOnce     = "a condition is reported once"
+
+	BugNoAhead         = "no member defers to a longer log"
+	BugWaitsForLostLog = "a member waits for a log that is gone"
+	BugAnyVote         = "newcomers vote"
+	BugAnyConfirmation = "newcomers confirm"
+	BugFixedEra        = "eras are not random"
+	BugBlindHost       = "any host vouches for the volume"
+	BugNoMarks         = "a new era marks no node"
+	BugNoWaits         = "decided starts do not wait"
+	BugMerges          = "histories are merged"
+	BugPlainRaft       = "no rule for restored members"
 )
+
+// lacks reports whether a rule for restored members is removed, alone or with all the others.
+func (b *Bug) lacks(name string) bool { return b.is(name) || b.is(BugPlainRaft) }
+
+func (b *Bug) reverts() bool {
+	return b != nil && slices.ContainsFunc(b.Faults, func(name string) bool { return slices.Contains(revertFaults, name) })
+}
 
 func (b *Bug) is(name string) bool { return b != nil && b.Name == name }
 
@@ -84,9 +104,9 @@ func (b *Bug) view(v *state.State) *state.State {
 	return &copied
 }
 
-// suppressed reports whether a check is disabled for the planted bug.
+// suppressed reports whether a check is disabled for the planted bug, or because decisions were lost.
 func (w *world) suppressed(check string) bool {
-	return w.bug != nil && slices.Contains(w.bug.Quiet, check)
+	return w.bug != nil && slices.Contains(w.bug.Quiet, check) || len(w.histories) > 1 && slices.Contains(afterParting, check)
 }
 
 // Bugs lists all planted bugs.
@@ -94,13 +114,16 @@ var Bugs = []*Bug{
 	{Name: BugNoProof, Attack: "P2", Faults: []string{"cut node", "isolate and stop"}, Quiet: []string{"proof", "held"}, Entry: plant.LostIsDead},
 	{Name: BugGrantAfterDoom, Attack: "A9", Faults: []string{"cut at armed", "operator moves", "operator moves"}, Only: true, Quiet: []string{"doom"}, Nodes: 3,
 		Class: lease.Independent},
-	{Name: BugNoKillTimer, Attack: "A3", Faults: []string{"stop in the pet"}, Quiet: []string{"pet"}},
+	{Name: BugNoKillTimer, Attack: "A3", Faults: []string{"stop in the pet"}, Only: true, Nodes: 3, Define: roaming(), Class: lease.Independent,
+		Quiet: []string{"pet"}},
 	{Name: BugFullTimeout, Attack: "A3", Faults: []string{"hang under late grants"}, Only: true, Quiet: []string{"pet", "armed"}, Nodes: 3, Class: lease.Independent},
 	{Name: BugNoHardLimit, Attack: "P7", Faults: []string{"cut node"}},
 	{Name: BugElectionT0, Attack: "A11", Faults: []string{"vote, then cut"}, Only: true, Quiet: []string{"progress"}, Nodes: 3, Class: lease.Independent},
 	{Name: BugTrustLocal, Attack: "A1", Faults: []string{"crash and lag"}, Quiet: []string{"list", "start"}, Local: trustLocal},
-	{Name: BugStaleNonce, Attack: "A6", Faults: []string{"boot repeated"}, Quiet: []string{"boot", "held"}, Entry: plant.AnyBoot},
-	{Name: BugNoSubject, Attack: "A9", Faults: []string{"report repeated"}, Quiet: []string{"proof", "subject"}, Entry: plant.AnyReport},
+	{Name: BugStaleNonce, Attack: "A6", Faults: []string{"boot repeated", "operator moves"}, Only: true, Nodes: 3, Define: roaming(),
+		Quiet: []string{"boot", "held"}, Entry: plant.AnyBoot},
+	{Name: BugNoSubject, Attack: "A9", Faults: []string{"report repeated", "operator moves"}, Only: true, Nodes: 3, Define: roaming(),
+		Quiet: []string{"proof", "subject"}, Entry: plant.AnyReport},
 	{Name: BugNoTombstone, Attack: "A7", Faults: []string{"report held back", "operator moves"}, Quiet: []string{"tombstone"}},
 	{Name: BugLateArming, Attack: "A5", Faults: []string{"stop at an unarmed start", "operator moves"}, Quiet: []string{"start", "calm"}, Local: pretendArmed, Class: lease.Independent},
 	{Name: BugClassProcess, Attack: "A4", Faults: []string{"isolate and stop"}, Quiet: []string{"class"}, Class: lease.Process},
@@ -127,6 +150,21 @@ var Bugs = []*Bug{
 		Overlook: func(d *cluster.Definition) { d.Conditions[0].Required = false }, Check: rest.Required},
 	{Name: "apart is overlooked", Faults: []string{"crash of a holder"}, Only: true, Nodes: 2, Define: witnessed(false), AtRest: true,
 		Overlook: func(d *cluster.Definition) { d.Dependencies = nil }, Check: rest.Apart},
+
+	{Name: BugPlainRaft, Faults: []string{"forget a takeover"}, Only: true, Nodes: 2, Define: roaming(draw.Witness), Quiet: []string{"leaders"},
+		Check: checkTwice, Besides: checkFork},
+	{Name: BugPlainRaft, Faults: []string{"forget a move"}, Only: true, Nodes: 2, Define: roaming(draw.Witness), Quiet: []string{"leaders"},
+		Check: checkFork, Besides: checkTwice},
+	{Name: BugNoAhead, Faults: []string{"revert"}, Only: true, Nodes: 3, Define: roaming(), Check: checkKept},
+	{Name: BugWaitsForLostLog, Faults: []string{"revert one by one"}, Only: true, Nodes: 3, Define: roaming(), AtRest: true, Check: checkLive},
+	{Name: BugAnyVote, Faults: []string{"forget a takeover", "revert and cut"}, Only: true, Nodes: 3, Define: roaming(), Check: checkLeaders},
+	{Name: BugAnyConfirmation, Faults: []string{"revert behind a leader"}, Only: true, Nodes: 3, Define: roaming(), Check: checkTwice},
+	{Name: BugFixedEra, Faults: []string{"revert and cut"}, Only: true, Nodes: 3, Define: roaming(), Quiet: []string{"leaders"}, Check: checkFork,
+		Besides: checkTwice},
+	{Name: BugBlindHost, Faults: []string{"revert behind a pause"}, Only: true, Nodes: 2, Define: roaming()},
+	{Name: BugNoMarks, Faults: []string{"forget a move, and cut"}, Only: true, Nodes: 2, Define: roaming(), Check: checkTwice},
+	{Name: BugNoWaits, Faults: []string{"revert behind a start"}, Only: true, Nodes: 2, Define: roaming(draw.Witness), Check: checkTwice},
+	{Name: BugMerges, Faults: []string{"forget a move"}, Only: true, Nodes: 2, Define: roaming(draw.Witness), Check: checkFork},
 }
 
 // apply applies an entry as a replica does. Only here can a planted bug change the meaning of the log.
@@ -198,6 +236,18 @@ func switched(d *cluster.Definition) {
 
 func witnessed(required bool) func(*cluster.Definition) {
 	return func(d *cluster.Definition) { unswitched(d); draw.Witness(d); draw.Pair(d, required) }
+}
+
+// roaming gives a cluster two groups that can run on every node, and stay where they are.
+func roaming(more ...func(*cluster.Definition)) func(*cluster.Definition) {
+	return func(d *cluster.Definition) {
+		unswitched(d)
+		for _, change := range more {
+			change(d)
+		}
+		draw.Pair(d, false)
+		d.Conditions, d.ResourceGroups[0].Conditions, d.Dependencies = nil, nil, nil
+	}
 }
 
 func withoutMigrations(v *state.State) *state.State {

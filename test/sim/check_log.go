@@ -413,7 +413,7 @@ func (w *world) checkGrant(l *leadership, g *lease.Grant, arrived time.Duration)
 		w.fail(checkWitness, "%s grants a lease to %s", l.a.name, g.Node)
 	}
 	for _, h := range g.Hold {
-		x, ok := w.book.at(h.Group, g.Applied)[g.Node]
+		x, ok := l.a.s.applied.history.book.at(h.Group, g.Applied)[g.Node]
 		switch {
 		case w.suppressed("list"):
 		case !ok || x.gen != h.Generation || x.inc != g.Incarnation || x.unmanaged:

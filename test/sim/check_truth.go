@@ -48,8 +48,8 @@ func (t *truth) begin(m *machine, group string, gen uint64, how string) {
 	}
 	w.note("takes", m.n.name, "%s gen %d (%s)", group, gen&0xffffff, how)
 	for _, h := range list {
-		if w.exclusive(group) {
-			w.fail("P1 never twice", "%s: %s takes %s (generation %d) on %s while %s still has it (generation %d)", how, m.n.name, group,
+		if g := m.agent.view().Definition.Group(group); g == nil || !g.Concurrent() {
+			w.fail(checkTwice, "%s: %s takes %s (generation %d) on %s while %s still has it (generation %d)", how, m.n.name, group,
 				gen&0xffffff, m.bootID, h.m.bootID, h.gen&0xffffff)
 		}
 	}

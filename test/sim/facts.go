@@ -100,7 +100,4 @@ func (a *agent) ownMeasures() {
 	}
 	cpu, mem := float64(a.w.r.IntN(100)), float64(a.w.r.IntN(4096))
 	a.once("measure", &state.Command{Measure: &state.Measure{Node: a.name, Incarnation: a.incarnation, Measures: state.Measures{CPU: &cpu, Memory: &mem}}})
-	if a.tick%291 == 5 {
-		a.once("random", &state.Command{BootRandom: &state.BootRandom{Node: a.name, Value: a.m.bootID}})
-	}
 }

@@ -77,6 +77,7 @@ func (w *world) inject() {
 		f := w.choose()
 		if f.do(w) {
 			w.faults++
+			w.disturbed = w.disturbed || f.name != "revert"
 			w.stats.Faults[f.name]++
 			w.note("FAULT", "", "%s", f.name)
 			break
@@ -89,6 +90,9 @@ func (w *world) inject() {
 var extraFaults = []string{"crash of the witness", "cut witness", "newest entry on the witness", "condition fails", "condition flaps", "common cause",
 	"stray report of a condition"}
 
+// voterFaults are drawn only in clusters with a repository voter.
+var voterFaults = []string{"kill voter", "stop voter", "crash of the voter's host"}
+
 func (w *world) choose() *fault {
 	named := func(list []string) *fault {
 		name := draw.Pick(w.fr, list...)
@@ -97,6 +101,12 @@ func (w *world) choose() *fault {
 	switch {
 	case w.bug != nil && (w.bug.Only || w.fr.IntN(3) > 0):
 		return named(w.bug.Faults)
+	case w.onlyReverts:
+		return named(revertFaults[:1])
+	case w.reverts && w.fr.IntN(3) == 0:
+		return named(revertFaults)
+	case w.volume != nil && w.fr.IntN(6) == 0:
+		return named(voterFaults)
 	case len(w.def0.Conditions) > 0 && w.fr.IntN(3) == 0:
 		return named(extraFaults)
 	}
@@ -463,6 +473,21 @@ func allFaults() []fault {
 		{"common cause", 0, conditionFault(1, func(w *world) []*node { return w.nodes })},
 		{"stray report of a condition", 0, conditionFault(1, withStrayReport)},
 
+		{"kill voter", 0, voterFault((*machine).killVoter)},
+		{"stop voter", 0, voterFault(func(m *machine) { m.w.stop(m.w.longer(), m.voter.p) })},
+		{"crash of the voter's host", 0, voterFault(func(m *machine) { crash(m.n) })},
+
+		// Restored snapshots.
+		{"revert", 0, revertSome},
+		{"revert and cut", 0, revertAndCut},
+		{"revert one by one", 0, revertOneByOne},
+		{"forget a takeover", 0, forgetTakeover},
+		{"forget a move", 0, forgetMove(pauseAgent)},
+		{"forget a move, and cut", 0, forgetMove(cutOff)},
+		{"revert behind a leader", 0, revertBehindLeader},
+		{"revert behind a start", 0, revertBehindStart},
+		{"revert behind a pause", 0, revertBehindPause},
+
 		// The attacks, as they were designed.
 		{"cut at armed", 2, cutAtArmed},
 		{"vote, then cut", 3, voteThenCut},
@@ -519,6 +544,7 @@ func secondCopy(w *world) bool {
 	}
 	old := n.m
 	old.cutOff = true
+	old.killVoter()
 	n.old = append(n.old, old)
 	old.agent.ended()
 	n.m = &machine{w: w, n: n, kernel: &proc{}, agentP: &proc{}} // off, until it boots
@@ -618,7 +644,7 @@ func cutAtArmed(w *world) bool {
 // leaderOfThree returns the leader and the two other voters, or nil. A leader that has given up its own vote leads
 // until that is committed, and is then not one of the three.
 func (w *world) leaderOfThree() (l *node, pair []*node) {
-	if l = w.leaderNode(); l == nil || len(l.m.agent.s.voters) != 3 {
+	if l = w.leaderNode(); l == nil || len(l.m.agent.s.voters) != 3 || w.volume != nil {
 		return nil, nil
 	}
 	for _, name := range l.m.agent.s.voters {

@@ -22,7 +22,7 @@ type helloReply struct {
 type bootRequest struct {
 	nonce, bootID, life, reset string
 	replaces                   uint64
-	allStopped                 bool
+	allStopped, anew           bool
 }
 
 type bootReply struct{ leader, refused string }
@@ -55,7 +55,7 @@ func (a *agent) introduce(done func(bool)) {
 		a.w.post(a.p, a.w.soon(), "no leader", func() { done(false) })
 		return
 	}
-	boot, life := a.m.bootID, a.life
+	boot, life, anew := a.m.bootID, a.life, a.knowsBetter()
 	reset := ""
 	if a.n.remembers {
 		reset = a.n.resetWhy
@@ -71,7 +71,7 @@ func (a *agent) introduce(done func(bool)) {
 				return
 			}
 			a.stopEverything(h.def, h.gens, func(stopped bool) {
-				req := bootRequest{nonce: h.nonce, bootID: boot, life: life, reset: reset, replaces: h.replaces, allStopped: stopped}
+				req := bootRequest{nonce: h.nonce, bootID: boot, life: life, reset: reset, replaces: h.replaces, allStopped: stopped, anew: anew}
 				a.w.trap(a.n, "boot")
 				call(a, to, "boot", 5*time.Second, func(dst *agent, reply func(bootReply)) { dst.boot(a.name, req, reply) },
 					func(b bootReply, ok bool) { done(ok && b.leader == "" && b.refused == "") })
@@ -112,7 +112,7 @@ func (a *agent) boot(from string, req bootRequest, reply func(bootReply)) {
 		return
 	}
 	a.commit(&state.Command{By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.bootID, Life: req.life, Replaces: req.replaces,
-		AllStopped: req.allStopped, Reset: req.reset, Format: a.w.byName[from].format, Version: "sim"}}, func(r state.Result, err error) {
+		AllStopped: req.allStopped, Anew: req.anew, Reset: req.reset, Format: a.w.byName[from].format, Version: "sim"}}, func(r state.Result, err error) {
 		switch {
 		case err != nil:
 			reply(bootReply{leader: "?"})

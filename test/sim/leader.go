@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -31,6 +32,8 @@ type leadership struct {
 	waiting []func(bool) // for the next round
 	running int
 	begun   lease.Instant
+	rounds  uint64 // the number of the newest
+	roll    era.Roll
 
 	doomedHere map[lease.Subject]bool // for the grant checker
 }
@@ -86,9 +89,10 @@ func (l *leadership) beginRound() {
 
 func (l *leadership) round(batch []func(bool)) {
 	a, s := l.a, l.a.s
-	asked := s.voters
-	over := false
-	left := len(asked)
+	l.rounds++
+	asked, number := s.voters, l.rounds
+	over, overdue := false, false
+	missing, newcomers := slices.Clone(asked), 0
 	type heard struct {
 		voter   string
 		receipt lease.Instant
@@ -111,6 +115,12 @@ func (l *leadership) round(batch []func(bool)) {
 			for _, h := range answers {
 				l.book.HeardVoter(h.voter, h.receipt, h.age)
 			}
+			if l.roll.Confirmed(number, era.Position{Term: l.term, Index: uint64(len(s.disk.log))}) {
+				l.confirm(func(bool) {})
+			}
+		} else if overdue && !l.over { // only newcomers complete the majority
+			l.end("the admitted voters are no majority")
+			s.openEra(l.term)
 		}
 		l.running--
 		l.beginRound()
@@ -119,11 +129,27 @@ func (l *leadership) round(batch []func(bool)) {
 		}
 	}
 	for _, v := range asked {
-		call(a, v, "confirm", a.params.Limits().Answer, func(dst *agent, reply func(confirmReply)) { reply(dst.s.confirm(l.term)) },
+		admits := l.roll.Admission(v)
+		serve := func(dst *agent, reply func(confirmReply)) {
+			if !dst.mayTalk(a.name) {
+				reply(confirmReply{})
+				return
+			}
+			reply(dst.s.confirm(s, l.term, admits))
+		}
+		call(a, v, "confirm", a.params.Limits().Answer, serve,
 			func(r confirmReply, ok bool) {
-				left--
-				if ok && r.server == v && r.term == l.term {
+				missing = slices.DeleteFunc(missing, func(voter string) bool { return voter == v })
+				switch {
+				case !ok || r.server != v || r.term != l.term:
+				case l.counts(v, r.newcomer) || r.hosted || a.w.bug.lacks(BugAnyConfirmation):
 					answers = append(answers, heard{v, a.now(), r.age})
+				default:
+					newcomers++
+				}
+				if !overdue && newcomers > 0 && len(answers)+newcomers > len(asked)/2 {
+					overdue = true
+					a.w.post(a.p, l.patience(missing), "round overdue", func() { end(false) })
 				}
 				latest := answers[:0:0]
 				for _, h := range answers {
@@ -135,11 +161,28 @@ func (l *leadership) round(batch []func(bool)) {
 				case len(latest) >= s.majority() && len(answers) > len(asked)/2:
 					answers = latest
 					end(true)
-				case left == 0:
+				case len(missing) == 0:
 					end(false)
 				}
 			})
 	}
+}
+
+// counts notes a voter's process, and reports whether it is admitted. A new one gets a round at once.
+func (l *leadership) counts(voter, newcomer string) bool {
+	if l.roll.Heard(voter, newcomer, l.rounds) {
+		l.confirm(func(bool) {})
+	}
+	return l.roll.Counts(voter, newcomer)
+}
+
+// patience returns how long the voters that have not answered a round may take. Those that were silent before get no time.
+func (l *leadership) patience(missing []string) time.Duration {
+	a, limit := l.a, l.a.params.RaftHeartbeat
+	if slices.ContainsFunc(missing, func(v string) bool { return v == a.name || a.s.heardOf[v] != 0 && a.now().Sub(a.s.heardOf[v]) < limit }) {
+		return limit
+	}
+	return 0
 }
 
 // Requesting and granting leases (pkg/agent/grants).
@@ -271,6 +314,11 @@ func (a *agent) giveGrant(l *leadership, req lease.Request, arrived time.Duratio
 	l.book.Granted(s, now)
 	g := &lease.Grant{Nonce: req.Nonce, Node: req.Node, Incarnation: req.Incarnation, Leader: a.name, Term: l.term, Applied: v.Index,
 		LeaderBoot: a.m.bootID, LeaderTime: now, Hold: v.Holds(req.Node, req.Incarnation), Next: a.nextSlot(now)}
+	if a.w.bug.lacks(BugNoWaits) {
+		for i := range g.Hold {
+			g.Hold[i].Waits = false
+		}
+	}
 	a.w.checkGrant(l, g, arrived)
 	reply(leaseAnswer{grant: g})
 }
@@ -328,6 +376,9 @@ func (a *agent) leadPass(l *leadership, v *state.State, now lease.Instant) {
 		return
 	}
 	batch := a.findings(l, v, now)
+	if v.NeedsCold(l.term) { // the last older daemon has been upgraded in this term
+		batch = append(batch, leader.Proposal{Command: a.cold(l)})
+	}
 	if len(batch) == 0 {
 		batch = a.plan(l, v, now)
 	}
@@ -497,6 +548,10 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 		fresh := c != 0 && now.Sub(c) < time.Second
 		list = append(list, voting.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank, Witness: v.Definition.IsWitness(name),
 			Dead: n.Dead != nil && !fresh, Alive: self || n.Alive() || fresh, CaughtUp: self || fresh && a.s.match[name]+16 >= last})
+	}
+	if a.w.volume != nil {
+		fresh := a.s.heardOf[volumeName] != 0 && now.Sub(a.s.heardOf[volumeName]) < time.Second
+		list = append(list, voting.Member{ID: volumeName, Voter: slices.Contains(a.s.voters, volumeName), Repository: true, Alive: fresh, CaughtUp: fresh})
 	}
 	changes := voting.PlanVoters(list, len(v.Definition.ServingNodes()))
 	if len(changes) == 0 {

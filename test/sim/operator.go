@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -42,6 +43,10 @@ func (o *operators) live() {
 
 // give runs a command from a node (operate). The command is forwarded to the leader, and retried while there is none.
 func (o *operators) give(a *agent, c *state.Command, done func(refused string)) {
+	if o.w.reverts && !o.w.calm && o.w.beyondLimits(c) {
+		done("members may be reverted")
+		return
+	}
 	o.ids++
 	c.ID, c.By = fmt.Sprint("op", o.ids), "operator"
 	id, limit := c.ID, o.w.now+forwardLimit
@@ -113,12 +118,15 @@ func (a *agent) operateHere(c *state.Command, reply func(operateReply)) {
 	})
 }
 
-// check verifies that every acknowledged command is in the log, and stays there.
+// check verifies that every acknowledged command is in the log, and stays there unless a new history begins.
 func (o *operators) check() {
 	w := o.w
 	for _, k := range o.acked {
-		if k.index > uint64(len(w.canon)) || w.canon[k.index-1].cmd == nil || w.canon[k.index-1].cmd.ID != k.id {
-			w.fail("P3 no lost decision", "the command %s was acknowledged at %d and is not there", k.id, k.index)
+		has := func(h *history) bool {
+			return k.index <= uint64(len(h.canon)) && h.canon[k.index-1].cmd != nil && h.canon[k.index-1].cmd.ID == k.id
+		}
+		if !slices.ContainsFunc(w.histories, has) {
+			w.fail(checkKept, "the command %s was acknowledged at %d and is not there", k.id, k.index)
 			return
 		}
 	}

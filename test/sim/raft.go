@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
@@ -14,12 +15,15 @@ import (
 // yet, lagging followers and hung stores. A restart begins with the newest snapshot, because the commit index is not on
 // the disk (attack A1).
 
-// entry is one log entry. The servers share entries, so the same index and term always mean the same entry.
+// entry is one log entry. Servers compare entries by index and term, as raft does. Only the checkers look at the pointers.
 type entry struct {
 	index, term uint64
 	cmd         *state.Command // nil if the entry is not for the state
 	voters      []string       // a configuration
 	at          time.Duration  // when it was proposed
+	stamp       uint64         // in an empty entry: how far its leader had committed
+	prev        *entry         // in its leader's log
+	history     *history       // in which it was first committed
 	after       *state.State   // once committed
 	res         state.Result
 }
@@ -38,6 +42,29 @@ func (d *raftDisk) last() (index, term uint64) {
 		return uint64(n), d.log[n-1].term
 	}
 	return 0, 0
+}
+
+func (d *raftDisk) end() era.Position {
+	index, term := d.last()
+	return era.Position{Term: term, Index: index}
+}
+
+// at returns nil for the index 0.
+func (d *raftDisk) at(i uint64) *entry {
+	if i == 0 {
+		return nil
+	}
+	return d.log[i-1]
+}
+
+// configuration returns the newest entry that names the voters, committed or not, or nil.
+func (d *raftDisk) configuration() *entry {
+	for _, e := range slices.Backward(d.log) {
+		if e.voters != nil {
+			return e
+		}
+	}
+	return nil
 }
 
 func (d *raftDisk) termAt(i uint64) uint64 {
@@ -63,6 +90,7 @@ type server struct {
 	role role
 
 	commit  uint64
+	applied *entry // the one at commit
 	view    *state.State
 	voters  []string
 	leader  string        // as far as it knows
@@ -89,6 +117,11 @@ type server struct {
 	top       uint64
 	shown     uint64 // raft's in-memory term; only a planted fault reads it
 	confirmed *lease.Confirmations
+	voter     *era.Voter
+	older     bool // its daemon knows no eras
+
+	stampAtOpen uint64
+	parted      lease.Instant // when a leader contradicted what is committed here
 }
 
 type raftError string
@@ -103,7 +136,8 @@ const (
 func newServer(a *agent) *server {
 	d := &a.n.disk.raft
 	s := &server{a: a, w: a.w, disk: d, top: d.term, shown: d.term, commit: d.snap, view: d.snapOf, started: a.m.clock(),
-		confirmed: lease.NewConfirmations(a.m.clock())}
+		confirmed: lease.NewConfirmations(a.m.clock()), applied: d.at(d.snap), stampAtOpen: d.stamped(),
+		voter: era.NewVoter(a.memory.start, false), older: a.n.format < state.Format && a.n != a.w.volume}
 	if a.w.bug.is(BugVoterAge) {
 		s.confirmed = lease.NewConfirmations(a.m.origin) // anything this process cannot know counts as old as the boot
 	}
@@ -115,11 +149,8 @@ func newServer(a *agent) *server {
 // findVoters takes the newest configuration in the log, committed or not.
 func (s *server) findVoters() {
 	was := s.votesHere()
-	for _, e := range slices.Backward(s.disk.log) {
-		if v := e.voters; v != nil {
-			s.voters = v
-			break
-		}
+	if e := s.disk.configuration(); e != nil {
+		s.voters = e.voters
 	}
 	if s.votesHere() && !was && s.confirmed != nil && !s.w.bug.is(BugVoterAge) {
 		s.confirmed.Restart(s.now())
@@ -222,20 +253,24 @@ func (s *server) campaign(pre bool) {
 	if !pre {
 		s.note(term)
 		s.disk.term, s.disk.vote, s.shown = term, s.a.name, term
+		s.voter.Voted(term)
 		s.w.stats.Elections++
 	}
 	if len(s.votes) >= s.majority() {
-		s.won(pre, term)
+		if pre || s.mayAsk(s.a.name, term) { // standAlone
+			s.won(pre, term)
+		}
 		return
 	}
-	lastIndex, lastTerm := s.disk.last()
-	from := s.a
+	from, end := s.a, s.disk.end()
 	for _, v := range s.voters {
-		if v == s.a.name {
+		if v == s.a.name || !s.a.mayTalk(v) || !pre && !s.mayAsk(v, term) {
 			continue
 		}
 		s.a.send(v, "vote?", func(dst *agent) {
-			dst.s.unlessHung(func() { dst.s.votedFor(from, pre, term, lastIndex, lastTerm) })
+			if dst.mayTalk(from.name) {
+				dst.s.unlessHung(func() { dst.s.votedFor(from, pre, term, end) })
+			}
 		})
 	}
 }
@@ -249,11 +284,16 @@ func (s *server) unlessHung(f func()) {
 	f()
 }
 
-func (s *server) votedFor(from *agent, pre bool, term, lastIndex, lastTerm uint64) {
-	myIndex, myTerm := s.disk.last()
-	complete := lastTerm > myTerm || lastTerm == myTerm && lastIndex >= myIndex
+func (s *server) votedFor(from *agent, pre bool, term uint64, end era.Position) {
+	complete := !end.Before(s.disk.end())
 	if !complete {
 		s.refused = s.now()
+	}
+	answer := func(ok bool, mine uint64) {
+		s.a.answer(from, from.p.epoch, "vote", func() { from.s.countVote(s.a.name, pre, ok, term, mine) })
+	}
+	if s.screenVote(from, pre, term, end, func(mine uint64) { answer(false, mine) }) {
+		return
 	}
 	ok := term >= s.disk.term && complete
 	switch {
@@ -269,29 +309,35 @@ func (s *server) votedFor(from *agent, pre bool, term, lastIndex, lastTerm uint6
 		if ok {
 			s.note(term)
 			s.disk.vote = from.name
+			s.voter.Voted(term)
 			s.contact = s.now()
 			s.w.trap(s.a.n, "voted")
 		}
 	}
-	me, mine, epoch := s.a.name, s.disk.term, from.p.epoch
-	s.a.answer(from, epoch, "vote", func() {
-		c := from.s
-		switch {
-		case mine > c.disk.term:
-			c.setTerm(mine)
-		case c.role == candidate && c.pre == pre && ok && (pre && term == c.disk.term+1 || !pre && term == c.disk.term):
-			c.votes[me] = true
-			n := 0
-			for _, v := range c.voters {
-				if c.votes[v] {
-					n++
-				}
-			}
-			if n >= c.majority() {
-				c.won(pre, term)
+	answer(ok, s.disk.term)
+}
+
+// countVote takes a voter's answer to a candidacy in the term. theirs is the term that the voter names.
+func (s *server) countVote(voter string, pre, ok bool, term, theirs uint64) {
+	stands := s.role == candidate && s.pre == pre && (pre && term == s.disk.term+1 || !pre && term == s.disk.term)
+	switch newEra := !pre && theirs > term && era.Opens(theirs+1); {
+	case newEra && !stands: // raft no longer reads the answers
+	case newEra && !s.older:
+		s.openEra(term)
+	case theirs > s.disk.term:
+		s.setTerm(theirs)
+	case stands && ok && !(pre && (s.parted != 0 || s.lags(s.disk.end()))):
+		s.votes[voter] = true
+		n := 0
+		for _, v := range s.voters {
+			if s.votes[v] {
+				n++
 			}
 		}
-	})
+		if n >= s.majority() {
+			s.won(pre, term)
+		}
+	}
 }
 
 func (s *server) won(pre bool, term uint64) {
@@ -299,11 +345,12 @@ func (s *server) won(pre bool, term uint64) {
 		s.campaign(false)
 		return
 	}
+	s.w.checkElected(s.a.name, term)
 	s.role, s.leader, s.since = leading, s.a.name, s.now()
 	s.next, s.match, s.heardOf = map[string]uint64{}, map[string]uint64{}, map[string]lease.Instant{}
 	s.waiting = map[uint64]func(state.Result, uint64, error){}
 	last, _ := s.disk.last()
-	for _, n := range s.w.names {
+	for _, n := range s.w.servers {
 		s.next[n] = last + 1
 	}
 	s.w.note("elected", s.a.name, "term %d", term)
@@ -338,9 +385,11 @@ func (s *server) append(e *entry, done func(state.Result, uint64, error)) {
 	}
 	last, _ := s.disk.last()
 	e.index, e.term, e.at = last+1, s.disk.term, s.w.now
+	e.prev = s.disk.at(last)
 	s.disk.log = append(s.disk.log, e)
 	s.waiting[e.index] = done
 	if e.voters != nil {
+		s.w.configuration, s.w.images = e, nil
 		s.findVoters()
 	}
 	s.advance()
@@ -389,7 +438,7 @@ func (s *server) beat(term uint64) {
 	s.standDown()
 	// lead.go: keepCommitting writes an empty entry whenever nothing else was committed for a while.
 	if l := s.lead; l != nil && s.now().Sub(l.lastCommit) >= time.Second && len(s.waiting) == 0 && !s.hung {
-		s.append(&entry{}, func(state.Result, uint64, error) {})
+		s.append(&entry{stamp: s.commit}, func(state.Result, uint64, error) {})
 	}
 	s.w.post(s.a.p, min(beatEvery, s.a.params.RaftHeartbeat/3), "heartbeat", func() { s.beat(term) })
 }
@@ -435,8 +484,8 @@ func (s *server) unansweredFor(d time.Duration) bool {
 // replicate sends the entries that followers lack, or a heartbeat.
 func (s *server) replicate(only string) {
 	from, term, commit := s.a, s.disk.term, s.commit
-	for _, to := range s.w.names {
-		if to == s.a.name || only != "" && to != only {
+	for _, to := range s.w.servers {
+		if to == s.a.name || only != "" && to != only || !s.a.mayTalk(to) {
 			continue
 		}
 		prev := s.next[to] - 1
@@ -464,6 +513,19 @@ func (s *server) replicate(only string) {
 // appended models AppendEntries.
 func (s *server) appended(from *agent, term, prev, prevTerm uint64, list []*entry, commit uint64) {
 	epoch, me := from.p.epoch, s.a.name
+	if !s.a.mayTalk(from.name) {
+		return
+	}
+	if term >= s.disk.term && !s.hung && (s.parted != 0 || !s.fits(term, era.Position{Term: prevTerm, Index: prev}, list)) {
+		s.learn(term) // from the heartbeats, which are not screened
+		s.contact = s.now()
+		s.a.answer(from, epoch, "appended", func() {
+			if from.s.role == leading {
+				from.s.heardOf[me] = from.now()
+			}
+		})
+		return
+	}
 	if s.hung && term >= s.disk.term { // it answers the heartbeat but enters no term; the entries are sent again
 		if s.contact = s.now(); s.lead != nil && s.lead.term < term {
 			s.lead.end("another server leads")
@@ -502,7 +564,7 @@ func (s *server) appended(from *agent, term, prev, prevTerm uint64, list []*entr
 	ok := prev == 0 || prev <= uint64(len(s.disk.log)) && s.disk.termAt(prev) == prevTerm
 	if ok {
 		s.store(prev, list)
-		if c := min(commit, prev+uint64(len(list))); c > s.commit {
+		if c := min(commit, prev+uint64(len(list))); c > s.commit && s.w.failed == nil {
 			s.commitTo(c)
 		}
 	}
@@ -543,8 +605,12 @@ func (s *server) store(prev uint64, list []*entry) {
 	for i, e := range list {
 		at := prev + uint64(i) + 1
 		if at <= uint64(len(s.disk.log)) {
-			if s.disk.log[at-1] == e {
+			if s.disk.log[at-1].term == e.term {
 				continue
+			}
+			if at <= s.commit {
+				s.w.fail(checkFork, "%s deletes entry %d, which it has applied, and goes on with another history", s.a.name, at)
+				return
 			}
 			s.disk.log = s.disk.log[: at-1 : at-1]
 		}
@@ -585,9 +651,13 @@ func (s *server) advance() {
 func (s *server) commitTo(c uint64) {
 	for s.commit < c {
 		e := s.disk.log[s.commit]
+		if e.prev != s.applied {
+			s.w.fail(checkFork, "%s applies entry %d of term %d on top of another history", s.a.name, e.index, e.term)
+			return
+		}
 		s.w.committed(e)
 		s.commit++
-		s.view = e.after
+		s.applied, s.view = e, e.after
 		if s.lead != nil && s.lead.term == e.term {
 			s.lead.lastCommit = s.now()
 		}
@@ -610,21 +680,14 @@ func (s *server) snapshot() {
 	}
 }
 
-// committed is called whenever a server learns that an entry is committed, and applies it the first time. It also
-// checks raft's promise that there is only one log.
+// committed is called whenever a server learns that an entry is committed, and applies it the first time.
 func (w *world) committed(e *entry) {
-	if e.index <= uint64(len(w.canon)) {
-		if w.canon[e.index-1] != e {
-			w.fail("one log", "entry %d of term %d was committed where another one had been", e.index, e.term)
-		}
+	if e.history != nil {
 		return
 	}
-	if e.index != uint64(len(w.canon))+1 {
-		w.fail("one log", "entry %d is committed after entry %d", e.index, len(w.canon))
-		return
-	}
+	w.turnTo(e)
 	before := w.newest
-	e.after = before
+	e.history, e.after = w.history, before
 	if e.cmd != nil {
 		e.after, e.res = w.apply(before, e)
 	}
@@ -661,20 +724,35 @@ type confirmReply struct {
 	server string
 	term   uint64
 	age    time.Duration
+	// newcomer names the process until it is admitted. Its answer then counts only if it is hosted.
+	newcomer string
+	hosted   bool
 }
 
-func (s *server) confirm(term uint64) confirmReply {
+func (s *server) confirm(leader *server, term uint64, admits *era.Admission) confirmReply {
 	now := s.now()
 	top := s.top
 	if s.w.bug.is(BugElectionT0) {
 		top = s.shown
 	}
+	switch {
+	case term < top:
+	case leader.older:
+		s.voter.Follow(term)
+	case admits != nil:
+		s.voter.Take(*admits)
+	}
+	reply := confirmReply{server: s.a.name, term: term, hosted: s.isHost(leader.a.name)}
+	if !leader.older && !s.older {
+		reply.newcomer = s.voter.Newcomer(term)
+	}
 	if s.hung && term > top {
 		s.confirmed.Confirm(term, now)
-		return confirmReply{server: s.a.name, term: term}
+		return reply
 	}
 	if term == top && !s.w.bug.is(BugNoConfirm) {
 		s.confirmed.Confirm(term, now)
 	}
-	return confirmReply{server: s.a.name, term: top, age: s.confirmed.Age(term, now)}
+	reply.term, reply.age = top, s.confirmed.Age(term, now)
+	return reply
 }

@@ -24,6 +24,7 @@ type Stats struct {
 	Messages, Lost, Repeated                              int
 	Elections, Leads, StoodDown, HandedOver, VoterChanges int
 	Grants, NotCarried, Plans, Failovers, Acknowledged    int
+	Reverts, Eras, Histories, Partings, Claims            int
 	Refused, Snapshots, Entries                           int
 	Faults, Commands, Proofs, Local, Resets, Unexplored   map[string]int
 	Events                                                map[string]int // steps by kind
@@ -76,8 +77,8 @@ func Shrink(o Options, v *Violation) (Options, *Violation) {
 
 func newWorld(o Options, stats *Stats) *world {
 	w := &world{opt: o, bug: o.Bug, stats: stats, r: rand.New(rand.NewPCG(o.Seed, 1)), fr: rand.New(rand.NewPCG(o.Seed, 2)),
-		byName: map[string]*node{}, stops: map[string]trace.Window{}, wall0: time.Date(2026, 3, 2, 8, 59, 20, 0, time.UTC)}
-	count := draw.Pick(w.fr, 1, 3, 3, 3, 3, 4, 5, 5, 6, 7)
+		byName: map[string]*node{}, stops: map[string]trace.Window{}, elected: map[uint64]string{}, wall0: time.Date(2026, 3, 2, 8, 59, 20, 0, time.UTC)}
+	count := draw.Pick(w.fr, 1, 2, 2, 3, 3, 3, 3, 4, 5, 5, 6, 7)
 	if o.Bug != nil {
 		count = draw.Pick(w.fr, 3, 3, 4, 5)
 		if o.Bug.Nodes > 0 {
@@ -96,9 +97,13 @@ func newWorld(o Options, stats *Stats) *world {
 			o.Bug.Define(w.def0)
 		}
 	}
-	w.book, w.truth, w.ops = newLedger(w), newTruth(w), &operators{w: w}
-	w.newest = state.New()
-	old := w.fr.IntN(5) == 0 && o.Bug == nil && formats.OfDefinition(w.def0) <= 9 || o.Bug != nil && slices.Contains(o.Bug.Faults, "upgrade")
+	if w.reverts = o.Bug == nil && (o.Reverts || w.fr.IntN(3) == 0) || o.Bug.reverts(); w.reverts {
+		withinLimits(w.def0)
+		w.onlyReverts = o.Bug == nil && w.fr.IntN(8) == 0
+	}
+	w.history, w.truth, w.ops = &history{newest: state.New(), book: newLedger(w)}, newTruth(w), &operators{w: w}
+	w.histories = []*history{w.history}
+	old := w.fr.IntN(5) == 0 && o.Bug == nil && !w.reverts && formats.OfDefinition(w.def0) <= 9 || o.Bug != nil && slices.Contains(o.Bug.Faults, "upgrade")
 	for i := range w.def0.Nodes {
 		n := &node{w: w, name: w.def0.Nodes[i].Name, index: i, class: lease.Independent, netDown: map[string]bool{}, late: map[string]time.Duration{}, again: map[string]time.Duration{},
 			witness: w.def0.Nodes[i].Witness, failing: map[string]bool{},
@@ -116,13 +121,22 @@ func newWorld(o Options, stats *Stats) *world {
 		if o.Bug != nil && o.Bug.Class != "" {
 			n.class = o.Bug.Class
 		}
+		if w.reverts { // its watchdog ends a lease when the definition says so
+			n.class, n.unheld, n.grain = lease.Independent, false, time.Second
+		}
 		n.disk.tombstones = map[string]uint64{}
 		w.nodes = append(w.nodes, n)
 		w.names = append(w.names, n.name)
 		w.byName[n.name] = n
 		w.cut = append(w.cut, make([]int, len(w.def0.Nodes)))
 	}
+	if w.servers = slices.Clone(w.names); len(w.nodes) == 2 && !w.nodes[1].witness {
+		w.addVolume()
+	}
 	w.found()
+	if w.reverts {
+		w.after(0, "image", w.takeImages)
+	}
 	for _, n := range w.nodes {
 		w.after(w.fbetween(0, 500*time.Millisecond), "boot", func() { w.boot(n) })
 	}
@@ -139,8 +153,8 @@ func newWorld(o Options, stats *Stats) *world {
 // found creates the cluster (the daemon's found and admit): the first entries, and the voters.
 func (w *world) found() {
 	voters := w.names[:1]
-	if len(w.names) >= 3 {
-		voters = w.names[:3]
+	if len(w.servers) >= 3 {
+		voters = w.servers[:3]
 	}
 	if len(w.names) >= 5 {
 		voters = w.names[:5]
@@ -157,13 +171,16 @@ func (w *world) found() {
 		list = append(list, &entry{cmd: &state.Command{SetMember: &state.SetMember{Node: n, RaftID: n + "-1"}}})
 	}
 	for i, e := range list {
-		e.index, e.term = uint64(i+1), 1
+		if e.index, e.term = uint64(i+1), 1; i > 0 {
+			e.prev = list[i-1]
+		}
 		if e.cmd != nil {
 			e.cmd.At = w.wall0
 		}
 		w.committed(e)
 	}
-	for _, n := range w.nodes {
+	w.configuration = list[0]
+	for _, n := range w.members() {
 		d := &n.disk.raft
 		d.term, d.log = 1, append([]*entry(nil), list...)
 		d.snap, d.snapOf = uint64(len(list)), w.newest
@@ -200,6 +217,7 @@ func (w *world) heal() {
 		}
 		for _, m := range append([]*machine{n.m}, n.old...) {
 			w.resume(m.agentP)
+			w.resume(m.voterProc())
 			if m.dead != nil {
 				w.resume(m.dead.p)
 			}
@@ -245,7 +263,7 @@ func (w *world) heal() {
 		}
 		quiet = 0
 		if w.now > limit {
-			w.fail("liveness", "%v after the last fault: %s", w.now-w.healed, why)
+			w.fail(checkLive, "%v after the last fault: %s", w.now-w.healed, why)
 		}
 	}
 }
@@ -345,7 +363,7 @@ func (w *world) repair() {
 	give := func(c *state.Command) { w.ops.give(a, c, func(string) {}) }
 	for _, name := range v.NodeNames() {
 		x := v.Node(name)
-		if x.Quarantined != "" {
+		if x.Quarantined != "" || x.Forgotten != nil {
 			give(&state.Command{ClearNode: &state.ClearNode{Node: name}})
 		}
 		if x.Alive() && !w.byName[name].witness && x.Services != state.ServicesOn && x.Services != state.ServicesStopping {
@@ -407,10 +425,15 @@ func (w *world) unsettled() string {
 	if w.now < w.ops.arrives {
 		return "a command is still on its way"
 	}
+	if why := w.withoutTheLog(l.m.agent.s); why != "" {
+		return why
+	}
 	v := w.bug.view(w.newest)
 	for _, name := range v.NodeNames() {
 		if n := v.Node(name); !n.Up() && !(n.Alive() && w.byName[name].witness) {
 			return fmt.Sprintf("node %s is not up: %s (%s), dead %v, lost %v, holds %s", name, n.Services, n.StopMode, n.Dead, n.Lost != nil, heldBy(v, name))
+		} else if n.Unaccounted != nil {
+			return fmt.Sprintf("node %s is not accounted for, and may run %v", name, n.Unaccounted.Groups)
 		}
 	}
 	wall := w.wall(l)

@@ -19,10 +19,11 @@ import (
 )
 
 var (
-	flagSteps = flag.Int("sim.steps", 40000, "how many events to simulate, over all runs")
-	flagSeed  = flag.Uint64("sim.seed", 1, "the first run's seed")
-	flagBug   = flag.String("sim.bug", "", "plant this fault")
-	flagTrace = flag.Bool("sim.trace", false, "print what happens, as it happens")
+	flagSteps   = flag.Int("sim.steps", 40000, "how many events to simulate, over all runs")
+	flagSeed    = flag.Uint64("sim.seed", 1, "the first run's seed")
+	flagBug     = flag.String("sim.bug", "", "plant this fault")
+	flagReverts = flag.Bool("sim.reverts", false, "revert members in every run")
+	flagTrace   = flag.Bool("sim.trace", false, "print what happens, as it happens")
 )
 
 // runSteps is the number of events in the disturbed part of one run.
@@ -42,7 +43,7 @@ func TestSim(t *testing.T) {
 		}
 	}
 	run := func() bool {
-		o := Options{Seed: seed, Steps: min(runSteps, *flagSteps), Bug: planted}
+		o := Options{Seed: seed, Steps: min(runSteps, *flagSteps), Bug: planted, Reverts: *flagReverts}
 		if v := Run(o, stats); v != nil {
 			report(t, o, v)
 			return false
@@ -99,6 +100,7 @@ func TestEachCommandIsModelledOrListed(t *testing.T) {
 	for f := range reflect.TypeFor[state.Command]().Fields() {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if f.Type.Kind() == reflect.Pointer && !slices.Contains(notModelled, name) &&
+			!strings.Contains(source.String(), "state.Command{"+f.Name+":") &&
 			!strings.Contains(source.String(), f.Type.Elem().String()+"{") && !strings.Contains(source.String(), "state."+f.Name+"{") {
 			t.Errorf("the model never gives the command %s: add it there, or to notModelled", name)
 		}
@@ -119,9 +121,12 @@ func (s *Stats) missing() []string {
 		}
 	}
 	for _, f := range faults {
-		if (f.weight > 0 || slices.Contains(extraFaults, f.name)) && s.Faults[f.name] == 0 {
+		if (f.weight > 0 || slices.Contains(slices.Concat(extraFaults, voterFaults, revertFaults), f.name)) && s.Faults[f.name] == 0 {
 			out = append(out, "fault "+f.name)
 		}
+	}
+	if s.Partings == 0 {
+		out = append(out, "a member that parts from the log")
 	}
 	if s.HandedOver == 0 {
 		out = append(out, "a witness that hands over")
@@ -142,7 +147,7 @@ func report(t *testing.T, o Options, v *Violation) {
 	}
 	t.Errorf("seed %d: %s", o.Seed, v)
 	t.Errorf("with the first %d faults only: %s\n%s", small.MaxFaults, shrunk, strings.Join(shrunk.Trace, "\n"))
-	t.Errorf("again: go test ./test/sim -run 'TestSim$' -v -sim.seed=%d -sim.steps=%d", o.Seed, o.Steps)
+	t.Errorf("again: go test ./test/sim -run 'TestSim$' -v -sim.seed=%d -sim.steps=%d -sim.reverts=%v", o.Seed, o.Steps, o.Reverts)
 }
 
 // text formats all counters for a reader.
@@ -152,6 +157,7 @@ func (s *Stats) text() string {
 	fmt.Fprintf(&b, "steps: %s\n", counts(s.Events))
 	fmt.Fprintf(&b, "boots %d, watchdogs fired %d, kill timers %d, fenced %d, orphans %d\n", s.Boots, s.Fired, s.KillTimer, s.Fenced, s.Orphans)
 	fmt.Fprintf(&b, "elections %d, terms with a leader %d, stood down %d, hand-overs by witnesses %d, changes of voters %d\n", s.Elections, s.Leads, s.StoodDown, s.HandedOver, s.VoterChanges)
+	fmt.Fprintf(&b, "reverts %d, eras %d, new histories %d, partings %d, starts of the repository voter %d\n", s.Reverts, s.Eras, s.Histories, s.Partings, s.Claims)
 	fmt.Fprintf(&b, "messages %d, lost %d, repeated %d; grants taken %d, requests not carried %d\n", s.Messages, s.Lost, s.Repeated, s.Grants, s.NotCarried)
 	fmt.Fprintf(&b, "starts %d, failovers by proof %d, plans %d, commands acknowledged %d\n", s.Starts, s.Failovers, s.Plans, s.Acknowledged)
 	fmt.Fprintf(&b, "longest time from the last fault to rest %v, groups that nothing could take %d\n", s.Settled.Round(time.Second), s.Unplaceable)
@@ -181,14 +187,16 @@ func TestSimCatchesPlantedBugs(t *testing.T) {
 	for _, b := range Bugs {
 		t.Run(b.Name, func(t *testing.T) {
 			began, stats, steps := time.Now(), NewStats(), runSteps
-			if b.AtRest || b.Check != "" { // a few faults are enough for these
+			if b.AtRest || b.Check != "" && !b.reverts() { // a few faults are enough for these
 				steps = runSteps / 5
+			} else if b.reverts() {
+				steps = runSteps / 3
 			}
 			for seed := uint64(1); ; seed++ {
 				if seed > plantedSeeds {
 					t.Fatalf("%s (%s): not caught by %d seeds, %d steps", b.Name, b.Attack, plantedSeeds, stats.Steps)
 				}
-				if v := Run(Options{Seed: seed, Steps: steps, Bug: b}, stats); v != nil {
+				if v := Run(Options{Seed: seed, Steps: steps, Bug: b}, stats); v != nil && v.Check != b.Besides {
 					if b.Check != "" && v.Check != b.Check {
 						t.Errorf("%s: seed %d breaks another promise than %q: %s", b.Name, seed, b.Check, v)
 					}

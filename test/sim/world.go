@@ -25,6 +25,8 @@ type Options struct {
 	MaxFaults int
 	// Quiet disables faults and operators, and uses a cluster with default settings. The caller injects the faults.
 	Quiet bool
+	// Reverts gives every run reverts. Otherwise a third of them have some.
+	Reverts bool
 }
 
 // A world is one run: true time, the event queue, and all simulated state.
@@ -41,21 +43,21 @@ type world struct {
 	failed *Violation
 
 	names         []string
+	servers       []string // the names, and that of the repository voter
+	volume        *node    // the repository voter; nil if there is none
+	host          *machine // which runs it
 	nodes         []*node
 	byName        map[string]*node
 	def0          *cluster.Definition
 	wall0         time.Time
 	cut           [][]int // from, to: how many faults cut the path
 	net           netQuality
-	book          *ledger
 	truth         *truth
 	ops           *operators
 	traps         []*trap
-	canon         []*entry     // committed, by index
 	entries       trace.Window // for the storm checker
 	refused       trace.Window
 	stops         map[string]trace.Window
-	newest        *state.State
 	sticky        bool // leaders do not notice that they have lost their followers
 	calm          bool // no more faults
 	minds         bool // operators have changed their minds, and start nothing more
@@ -67,6 +69,18 @@ type world struct {
 	healed        time.Duration // when the faults ended
 	at            trapped       // the subject of the trap that is springing
 	faults        int
+
+	*history  // the one with the last commit
+	histories []*history
+	elected   map[uint64]string // by term
+
+	reverts       bool // members may be reverted, so the run stays within the limits of that promise
+	onlyReverts   bool
+	reverted      int
+	images        []*image // since the voters last changed
+	configuration *entry   // that change
+	disturbed     bool     // there has been a fault other than a plain revert
+	spared        []*agent // by the last of those
 
 	shadow    *state.State // a replica restored from a snapshot
 	shadowFor int
@@ -240,6 +254,7 @@ type machine struct {
 	agentP  *proc
 	agent   *agent
 	dead    *deadmanProcess
+	voter   *voterProcess
 	dog     watchdog
 	units   map[string]*unit
 	why     string // how it ended
@@ -291,6 +306,12 @@ type disk struct {
 	life       string
 	full       bool
 	given      deadman.Settings // the settings last given to the deadman
+
+	starts            int          // of the daemon
+	replaced          bool         // the daemon can see that its files are copies
+	lost, lostByVoter *state.State // of a history that the log has yet to hear of
+	beats             beats        // on the volume; on a node's disk, the newest that it has seen there
+	host              int          // on the volume: the node with the claim
 }
 
 func (n *node) current() *agent {
@@ -337,6 +358,9 @@ func (w *world) boot(n *node) {
 		w.post(m.kernel, w.between(10*time.Millisecond, 80*time.Millisecond), "start deadman", func() { m.startDeadman(false) })
 	}
 	w.post(m.kernel, w.between(20*time.Millisecond, 300*time.Millisecond), "start agent", m.startAgent)
+	if w.volume != nil {
+		w.post(m.kernel, w.between(20*time.Millisecond, 300*time.Millisecond), "start voter", m.startVoter)
+	}
 }
 
 // end stops the machine. It stops at once, except that side effects continue for the residue when a watchdog fires.
@@ -354,6 +378,7 @@ func (m *machine) end(why string, residue time.Duration) {
 	if m.dead != nil {
 		m.dead.p.kill()
 	}
+	m.killVoter()
 	m.kernel.kill()
 	m.dog.epoch++
 	if why == "watchdog" || why == "reset" {

@@ -1,0 +1,71 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/era"
+)
+
+// This file models the rules that withhold votes (pkg/consensus ballot.go). The standing of a process is the product's
+// era.Voter.
+
+const admittedVotes = 100 * time.Millisecond
+
+// lags reports whether a log that ends there is behind that of a member which still answers.
+func (s *server) lags(end era.Position) bool { return end.Before(s.a.ahead()) }
+
+func (s *server) mayVote(other string, term uint64, end era.Position) bool {
+	return s.older || s.w.bug.lacks(BugAnyVote) || s.isHost(other) || s.voter.MayVote(term, end)
+}
+
+// screenVote answers a request for a vote that raft must not grant, and reports whether it did.
+func (s *server) screenVote(from *agent, pre bool, term uint64, end era.Position, answer func(term uint64)) bool {
+	switch {
+	case s.parted != 0, s.lags(end):
+		answer(0)
+	case pre, s.mayVote(from.name, term, end):
+		return false
+	case term < s.top, end.Before(s.disk.end()):
+		answer(s.top)
+	default:
+		s.w.post(s.a.p, admittedVotes, "vote", func() { answer(s.nextEra(term) - 1) })
+	}
+	return true
+}
+
+// mayAsk reports whether this server's own vote may count with that of the other (transport.RequestVote).
+func (s *server) mayAsk(other string, term uint64) bool {
+	switch end := s.disk.end(); {
+	case s.parted != 0, s.lags(end):
+		return false
+	case s.mayVote(other, term, end):
+		return true
+	}
+	wait := s.w.soon()
+	if s.a.n == s.w.volume { // its host's vote may be enough
+		wait = admittedVotes
+	}
+	s.w.post(s.a.p, wait, "open era", func() { s.openEra(term) })
+	return false
+}
+
+func (s *server) nextEra(term uint64) uint64 {
+	if s.w.bug.is(BugFixedEra) {
+		return era.Next(term, 0)
+	}
+	return era.Next(term, s.w.r.Uint64())
+}
+
+// openEra stands for election in a new era, if this server is still in the term and follows nobody.
+func (s *server) openEra(term uint64) {
+	s.unlessHung(func() {
+		if s.disk.term != term || s.leader != "" && s.leader != s.a.name {
+			return
+		}
+		next := s.nextEra(term)
+		s.w.note("opens an era", s.a.name, "term %d", next)
+		s.setTerm(next - 1)
+		s.asked = next
+		s.campaign(false)
+	})
+}
