@@ -2,7 +2,7 @@ package executor
 
 import "context"
 
-// A DiskTester is an Executor that can find out whether the disks beneath a resource answer. It writes nothing, and may
+// A DiskTester is an Executor that can find out whether the disks beneath a resource answer. It changes nothing, and may
 // be called at any time, also for a resource that another node holds.
 type DiskTester interface {
 	// TestDisks returns when all disks have answered, or soon after the context has ended. A request that hangs is not
@@ -48,4 +48,11 @@ type DiskTest struct {
 type Queuer interface {
 	// EndlessQueues names the disks beneath the resource that keep their requests for ever when they have no path.
 	EndlessQueues(ctx context.Context, r Resource) []string
+}
+
+// A DirectoryTester does the work of a DiskTester and a Queuer for an executor whose data lies on file systems that the
+// cluster does not mount. The paths contain no symbolic links, and need not exist.
+type DirectoryTester interface {
+	TestDirectories(ctx context.Context, paths []string) []DiskTest
+	EndlessQueuesBelow(ctx context.Context, r Resource, paths []string) []string
 }

@@ -5,11 +5,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // The nodes test their disks and keep the time themselves (package agent/disks). A holder whose disk has failed names the
-// standbys on which it answers, and withdraws that when either changes.
+// standbys on which it answers, and withdraws that when either changes. For replicated data those are the standbys' own
+// disks, which help only if the copy on them can take the group.
 
 // silentDisk describes a disk of the group that does not answer on the node, or returns "".
 func silentDisk(m *model, g *group, k int) string {
@@ -25,13 +27,16 @@ func silentDisk(m *model, g *group, k int) string {
 // against the operator's placement, which would otherwise bring the group straight back.
 func diskObstacle(m *model, g *group, k int) obstacle {
 	why := silentDisk(m, g, k)
-	if why == "" || !slices.ContainsFunc(g.list, func(other int) bool {
-		n := &m.nodes[other]
-		return n.bar == barNone && silentDisk(m, g, other) == "" && !contains(g.st.Tried, n.name)
-	}) {
+	if why == "" || !slices.ContainsFunc(g.list, func(other int) bool { return couldStart(m, g, other) && silentDisk(m, g, other) == "" }) {
 		return obstacle{}
 	}
 	return obstacle{bar: barUnready, other: why}
+}
+
+// couldStart reports whether the node is available, has not failed to start the group, and has the group's data.
+func couldStart(m *model, g *group, k int) bool {
+	n := &m.nodes[k]
+	return n.bar == barNone && !contains(g.st.Tried, n.name) && replicas.Of(g.st, n.name) == replicas.Fit
 }
 
 // refuges returns the nodes on which the group's disks answer, if they have failed on this one.
@@ -71,7 +76,7 @@ func escapeDisk(m *model, members []int, lead *group, at int) (c choice, why, si
 func abandonStart(m *model, g *group) leaving {
 	ready := func(node string) bool {
 		k, ok := m.nodeIdx[node]
-		return ok && m.nodes[k].bar == barNone && !contains(g.st.Tried, node) && unreadyFor(m, []int{g.index}, k) == ""
+		return ok && couldStart(m, g, k) && unreadyFor(m, []int{g.index}, k) == ""
 	}
 	why := silentDisk(m, g, g.holder)
 	if why == "" || g.def.Fallover == cluster.FalloverBringOffline || !slices.ContainsFunc(refuges(m, g, g.holder), ready) {

@@ -11,13 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// TestDisks finds the disk of a file system silent while a snag for the operation "disk" lasts. One for "mount"
-// stands in for a freeze, which only a test of the mount sees.
+// TestDisks finds the disk of a file system, a raw disk or a database silent while a snag for the operation "disk"
+// lasts. One for "mount" stands in for a freeze, which only a test of the mount sees.
 func (h *hand) TestDisks(ctx context.Context, r executor.Resource, use executor.DiskUse) []executor.DiskTest {
-	if r.FileSystem == nil {
+	res := executor.DiskTest{Answer: executor.DiskAnswers, Look: "dmesg"}
+	switch {
+	case r.FileSystem != nil:
+		res.Disk = r.FileSystem.Device
+	case r.Disk != nil:
+		res.Disk = r.Disk.Device
+	case r.App != nil:
+		res.Disk = "/dev/" + r.Name
+	default:
 		return nil
 	}
-	res := executor.DiskTest{Disk: r.FileSystem.Device, Answer: executor.DiskAnswers, Look: "dmesg"}
 	s := h.p.m.r.snagFor(h.p.m.name, "disk", r.Name)
 	if s == nil && use != executor.DiskIdle {
 		s = h.p.m.r.snagFor(h.p.m.name, "mount", r.Name)
@@ -37,10 +44,14 @@ func (h *hand) TestDisks(ctx context.Context, r executor.Resource, use executor.
 // hangDisk stands in for a disk of g1 that queues on a node. If busy, the application's stop waits for it too, for as
 // long as it is allowed to.
 func (r *rig) hangDisk(node string, busy bool) (heal func()) {
+	return r.hangDiskOf("g1_fs", "g1_app", node, busy)
+}
+
+func (r *rig) hangDiskOf(storage, user, node string, busy bool) (heal func()) {
 	gate := make(chan struct{})
-	ends := []func(){r.snag(&snag{node: node, op: "disk", resource: "g1_fs", gate: gate}, 0)}
+	ends := []func(){r.snag(&snag{node: node, op: "disk", resource: storage, gate: gate}, 0)}
 	if busy {
-		ends = append(ends, r.snag(&snag{node: node, op: "stop", resource: "g1_app", delay: time.Hour}, 0))
+		ends = append(ends, r.snag(&snag{node: node, op: "stop", resource: user, delay: time.Hour}, 0))
 	}
 	return func() {
 		for _, end := range ends {

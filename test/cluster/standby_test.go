@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,11 +11,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
 // These tests run real daemons with the stand-in of database_test.go. Its checks hold in all of them: no primary lacks a
@@ -372,15 +369,7 @@ func TestHolderOfFrozenMirrorResetsItself(t *testing.T) {
 	var members sync.Map
 	features := append([]feature.Feature{spy{realFeatures[0], &members}}, realFeatures[1:]...)
 	withRouter(t, options{nodes: 2, groups: []string{}, database: true, features: func(string) []feature.Feature { return features }}, func(r *rig) {
-		r.addDatabase(func(d *cluster.Definition, g *cluster.ResourceGroup) {
-			d.MirroredDisks, g.MirroredDisks = []cluster.MirroredDisk{{Name: "db_data", Disk: "/dev/vg0/db"}}, []string{"db_data"}
-		})
-		leader, _ := members.Load(r.awaitLeader(time.Minute)) // these machines have no disk that could be formatted
-		res, err := leader.(*member.Member).Commit(context.Background(), &state.Command{Copy: &copies.Command{Group: "db", Source: &copies.Source{Node: "n1", Formatted: true}}})
-		if err != nil || res.Refused != "" {
-			r.fatal("name the source: %v %s", err, res.Refused)
-		}
-		r.awaitDatabase("n1", "n1", "n2")
+		r.addMirror(&members)
 		if r.host() == "n1" { // with the volume's vote it would be a majority, and record the loss
 			voters := r.machines["n1"].process().voters
 			voters[len(voters)-1].HandOver("n2")

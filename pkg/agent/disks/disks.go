@@ -95,7 +95,7 @@ func (ds *Disks) follow(d *cluster.Definition) {
 	ds.mu.Lock()
 	defer ds.mu.Unlock()
 	for i := range d.ResourceGroups {
-		if g := &d.ResourceGroups[i]; ds.groups[g.Name] == nil && ds.concernsThisNode(g) {
+		if g := &d.ResourceGroups[i]; ds.groups[g.Name] == nil && ds.concernsThisNode(d, g) {
 			ds.groups[g.Name] = &record{}
 			ds.Go(func(ctx context.Context) { ds.watch(ctx, g.Name) })
 		}
@@ -103,14 +103,14 @@ func (ds *Disks) follow(d *cluster.Definition) {
 	ds.raise()
 }
 
-func (ds *Disks) concernsThisNode(g *cluster.ResourceGroup) bool {
-	return g != nil && g.Has(ds.Name()) && len(g.FileSystems)+len(g.VolumeGroups)+len(g.RawDisks)+len(g.MirroredDisks) > 0
+func (ds *Disks) concernsThisNode(d *cluster.Definition, g *cluster.ResourceGroup) bool {
+	return g != nil && g.Has(ds.Name()) && (len(g.FileSystems)+len(g.VolumeGroups)+len(g.RawDisks) > 0 || d.Replicated(g) != nil)
 }
 
 // watch tests a group's disks for as long as it may run here.
 func (ds *Disks) watch(ctx context.Context, group string) {
 	for ctx.Err() == nil {
-		if d := ds.View().Definition; d == nil || !ds.concernsThisNode(d.Group(group)) {
+		if d := ds.View().Definition; d == nil || !ds.concernsThisNode(d, d.Group(group)) {
 			ds.mu.Lock()
 			delete(ds.groups, group)
 			ds.raise()

@@ -23,7 +23,7 @@ type findings struct {
 }
 
 // storage lists the group's resources that have a tester, those that create devices first. A mirrored disk is tested by
-// its local disk.
+// its local disk, and a replicated database by the disks of this node's copy.
 func (ds *Disks) storage(d *cluster.Definition, g *cluster.ResourceGroup) (out []executor.Resource) {
 	add := func(r executor.Resource) {
 		if _, ok := ds.needs.Executors[r.Kind].(executor.DiskTester); ok {
@@ -52,6 +52,11 @@ func (ds *Disks) storage(d *cluster.Definition, g *cluster.ResourceGroup) (out [
 	for _, name := range g.FileSystems {
 		if f := d.FileSystem(name); f != nil {
 			add(executor.Resource{Kind: executor.KindFileSystem, Name: name, FileSystem: f, Definition: d})
+		}
+	}
+	for _, name := range g.Applications {
+		if a := d.ApplicationController(name); a != nil && a.Promotable {
+			add(executor.Resource{Kind: executor.KindPromotable, Name: name, App: a})
 		}
 	}
 	return out
@@ -142,7 +147,7 @@ func (ds *Disks) EndlessQueues(ctx context.Context, d *cluster.Definition) map[s
 	out := map[string][]string{}
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		if !ds.concernsThisNode(g) {
+		if !ds.concernsThisNode(d, g) {
 			continue
 		}
 		for _, r := range ds.storage(d, g) {

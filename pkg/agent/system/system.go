@@ -149,7 +149,7 @@ func linuxExecutors(run *executor.Runner, replicas replica.Arbiter, scripts scri
 		script.New(scripts),
 		ocf.NewAgents(ocf.AgentOptions{Runner: run, Logger: log}),
 		ocf.NewTypes(ocf.TypeOptions{Runner: run, Decode: config.DecodeResourceType, Logger: log}),
-		promotable.New(promotable.Options{Runner: run, Cluster: replicas, Logger: log}),
+		promotable.New(promotable.Options{Runner: run, Cluster: replicas, Disks: linux.Directories{Runner: run}, Logger: log}),
 		drbd.New(drbd.Options{Runner: run, Cluster: replicas, Logger: log}),
 		systemd.New(systemd.Options{Runner: run, Logger: log, Opens: &opens.Watcher{}}),
 	)

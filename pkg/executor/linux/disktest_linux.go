@@ -87,15 +87,11 @@ func (x *AllFileSystems) TestDisks(ctx context.Context, r executor.Resource, use
 	}
 	devices, _ := x.devices(r.All.VolumeGroup) // the volume group's test reports any error
 	mounts, _, _ := mountsOf(devices)
-	found := make([][]executor.DiskTest, len(mounts))
-	var tests sync.WaitGroup
-	for i, m := range mounts {
-		tests.Go(func() {
-			found[i] = diskprobe.Node.Test(ctx, diskprobe.Target{Devices: []uint64{m.device.number()}, MountPoint: m.Point})
-		})
+	var targets []diskprobe.Target
+	for _, m := range mounts {
+		targets = append(targets, diskprobe.Target{Devices: []uint64{m.device.number()}, MountPoint: m.Point})
 	}
-	tests.Wait()
-	return slices.Concat(found...)
+	return testAll(ctx, targets)
 }
 
 // TestDisks implements executor.DiskTester.

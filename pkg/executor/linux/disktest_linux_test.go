@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 )
 
 func TestOnlyACountdownLimitsAQueue(t *testing.T) {
@@ -96,5 +97,39 @@ func TestRawDiskIsNotReleasedWhileWritesWait(t *testing.T) {
 	expect(t, "second stop", x.Stop(t.Context(), r), executor.Stopped)
 	if got := must(os.ReadFile(dir + "/a/mnt/lun")); !strings.HasPrefix(string(got), "queued") {
 		t.Error("the disk was released before the write had reached it")
+	}
+}
+
+func TestDiskBeneathADirectory(t *testing.T) {
+	needLoop(t)
+	dir := scratch(t)
+	r, _ := linkedFileSystem(t, dir, "disk")
+	started(t, r)
+	paths := []string{dir + "/a/mnt/data", dir + "/a/mnt/data/wal"}
+	found := Directories{}.TestDirectories(t.Context(), paths)
+	if expectDisk(t, "before", found, executor.DiskAnswers, ""); len(found) != 1 || !strings.HasPrefix(found[0].Disk, "/dev/loop") {
+		t.Errorf("two directories on one disk: %+v", found)
+	}
+	thaw := freeze(t, dir+"/a/mnt")
+	expectDisk(t, "frozen", Directories{}.TestDirectories(briefly(t), paths), executor.DiskSilent, "fsfreeze -u "+dir+"/a/mnt ")
+	thaw()
+	expectDisk(t, "thawed", Directories{}.TestDirectories(t.Context(), paths), executor.DiskAnswers, "")
+}
+
+func TestDirectoryIsOnTheMountThatItsPathLeadsInto(t *testing.T) {
+	mounts := must(mtab.Parse(`1 1 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:16 / /srv/pg/wal rw - ext4 /dev/sdb rw
+3 1 8:32 / /srv/pg rw - ext4 /dev/sdc rw
+4 3 8:48 / /srv/pg rw - xfs /dev/sdd rw
+5 4 0:40 / /srv/pg/old rw - nfs server:/old rw
+`))
+	for path, want := range map[string]string{"/srv/pgsql": "/dev/sda1", "/srv/pg/wal/x": "/dev/sdd", "/srv/pg": "/dev/sdd", "/srv/pg/old/x": ""} {
+		got := ""
+		for _, target := range targetsOf([]string{path}, mounts) {
+			got += target.Names[0]
+		}
+		if got != want {
+			t.Errorf("%s is on %q, want %q", path, got, want)
+		}
 	}
 }

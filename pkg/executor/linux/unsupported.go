@@ -100,3 +100,11 @@ func NewExport(ExportOptions) *Exports { return &Exports{refusing{executor.KindN
 
 // WatchLinks is not supported on this system.
 func WatchLinks(context.Context) (<-chan LinkEvent, error) { return nil, errLinux }
+
+// TestDirectories finds no disks on this system.
+func (Directories) TestDirectories(context.Context, []string) []executor.DiskTest { return nil }
+
+// EndlessQueuesBelow finds no disks on this system.
+func (Directories) EndlessQueuesBelow(context.Context, executor.Resource, []string) []string {
+	return nil
+}

@@ -146,7 +146,8 @@ func (a app) halt(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fileLimit)
 	defer cancel()
-	if err := a.server().Secure(ctx); err != nil { // a failed disk must not hold the group here; the standby's start tries again
+	_, err = unlessHung(ctx, func() (none struct{}, _ error) { return none, a.server().Secure(ctx) })
+	if err != nil { // a failed disk must not hold the group here; the standby's start tries again
 		a.log.Warn("the stopped server cannot be marked as a standby", "application", a.r.Name, "cause", err.Error())
 	}
 	return a.records.Save(a.r, executor.AppRecord{})

@@ -206,11 +206,12 @@ func (l *leader) fitStandbys(ctx context.Context, v replica.View, s postgres.Ser
 	}
 	for _, node := range others(v) {
 		var why string
-		var unreached bool
+		var waits, unreached bool
 		l.watch.with(func(g *ledger) {
-			why, unreached = g.leaving(v, node), len(g.seen.SendersOf(node)) == 0 && (!g.synchronous || g.seen.Names == postgres.NamesFor(node))
+			waits = !g.synchronous || g.seen.Names == postgres.NamesFor(node)
+			why, unreached = g.leaving(v, node), len(g.seen.SendersOf(node)) == 0
 		})
-		if why == "" || unreached && v.Isolated && !v.HandsOff { // the group is about to move to that copy
+		if why == "" || waits && l.isSuccessor(ctx, v, node, unreached) {
 			continue
 		}
 		done, err := l.o.Cluster.Stale(ctx, l.r.Group, node, why)
@@ -231,6 +232,12 @@ func (l *leader) fitStandbys(ctx context.Context, v replica.View, s postgres.Ser
 	})
 	l.enforce(ctx, s, awaited, blind)
 	return nil
+}
+
+// isSuccessor reports whether the group may be about to move to a copy that the primary has lost. Going on alone would
+// then help no client, because the fault lies in this node's network or disk, and it would leave no copy to move to.
+func (l *leader) isSuccessor(ctx context.Context, v replica.View, node string, unreached bool) bool {
+	return !v.HandsOff && (unreached && v.Isolated || runs(v, node) && v.Copies.IsCurrent(node) && l.cannotCommit(ctx))
 }
 
 // candidate returns a node that the primary can begin to wait for without a long pause, or "".

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/internal/flight"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
@@ -29,6 +30,7 @@ import (
 type Options struct {
 	Runner  *executor.Runner
 	Cluster replica.Arbiter
+	Disks   executor.DirectoryTester // without it, no disk is tested
 	Logger  *slog.Logger
 	Root    string // of the agents; default ocf.DefaultRoot
 }
@@ -46,12 +48,14 @@ type Applications struct {
 }
 
 var (
-	_ replica.Replicator = (*Applications)(nil)
-	_ replica.Warner     = (*Applications)(nil)
-	_ replica.Describer  = (*Applications)(nil)
-	_ executor.Watcher   = (*Applications)(nil)
-	_ executor.Timed     = (*Applications)(nil)
-	_ executor.Fitter    = (*Applications)(nil)
+	_ replica.Replicator  = (*Applications)(nil)
+	_ replica.Warner      = (*Applications)(nil)
+	_ replica.Describer   = (*Applications)(nil)
+	_ executor.Watcher    = (*Applications)(nil)
+	_ executor.Timed      = (*Applications)(nil)
+	_ executor.Fitter     = (*Applications)(nil)
+	_ executor.DiskTester = (*Applications)(nil)
+	_ executor.Queuer     = (*Applications)(nil)
 )
 
 // New returns the executor.
@@ -82,6 +86,9 @@ type instance struct {
 	audited atomic.Pointer[audited]          // likewise
 	welcome atomic.Pointer[postgres.Welcome] // of the server in either role
 	watch   watch
+
+	looks      flight.Group
+	lastPlaces atomic.Pointer[postgres.Places]
 
 	primaryRisks, standbyRisks findings
 	suspected                  suspicions

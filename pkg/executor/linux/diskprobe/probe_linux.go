@@ -47,6 +47,8 @@ type Target struct {
 	Names   []string // known paths of the devices, for a node whose /dev lacks the kernel's names
 	// MountPoint, if set, is where the only device is mounted. Its file system is then tested too.
 	MountPoint string
+	// Stays means that no release unmounts it, so a disk that cannot be opened may be tested through the mount.
+	Stays bool
 }
 
 // Test tests all disks beneath the target side by side, as executor.DiskTester describes it.
@@ -54,7 +56,7 @@ func (p *Prober) Test(ctx context.Context, t Target) []executor.DiskTest {
 	s := p.stackOf(t.Devices)
 	var tests []func() executor.DiskTest
 	for _, n := range s.disks {
-		tests = append(tests, func() executor.DiskTest { return p.testDisk(ctx, n, t.Names) })
+		tests = append(tests, func() executor.DiskTest { return p.testDisk(ctx, n, t) })
 	}
 	for _, n := range s.maps {
 		tests = append(tests, func() executor.DiskTest { return p.testMap(ctx, n) })
@@ -149,13 +151,26 @@ func (p *Prober) Sync(ctx context.Context, point string) error {
 	return err
 }
 
-func (p *Prober) testDisk(ctx context.Context, number uint64, names []string) executor.DiskTest {
+func (p *Prober) testDisk(ctx context.Context, number uint64, t Target) executor.DiskTest {
 	l := p.layerOf(number)
 	res := executor.DiskTest{Disk: l.name(), Look: "dmesg"}
 	l = l.whole()
 	reads, writes := l.completed()
-	res.Answer, res.Why = p.read(ctx, number, names)
+	if res.Answer, res.Why = p.read(ctx, number, t.Names); res.Answer == executor.DiskUntested && t.Stays {
+		res.Answer, res.Why = p.touch(ctx, t.MountPoint)
+	}
 	return judge(ctx, res, l, reads, writes)
+}
+
+// touch reaches a disk through its file system. A container cannot open the disks of its volumes.
+func (p *Prober) touch(ctx context.Context, point string) (executor.DiskAnswer, string) {
+	switch err := p.do(ctx, opTouch, point); {
+	case errors.Is(err, flight.ErrPending):
+		return executor.DiskSilent, "a write to " + point + " does not return"
+	case err != nil:
+		return executor.DiskUntested, err.Error()
+	}
+	return executor.DiskAnswers, ""
 }
 
 // judge corrects the result of a read by the device's counters, given those from before the read.
@@ -176,7 +191,7 @@ func judge(ctx context.Context, res executor.DiskTest, l layer, reads, writes st
 func (p *Prober) read(ctx context.Context, number uint64, names []string) (executor.DiskAnswer, string) {
 	path := p.pathOf(number, names...)
 	if path == "" {
-		if !p.layerOf(number).has("dev") {
+		if !p.layerOf(number).has("dev") && layer(p.sys).has("dev/block") {
 			return executor.DiskFails, "the kernel no longer has it"
 		}
 		return executor.DiskUntested, "it has no file in /dev"

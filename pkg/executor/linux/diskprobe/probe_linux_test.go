@@ -250,3 +250,17 @@ func TestFileSystemsAreTouchedAndFlushedByTheHelper(t *testing.T) {
 		t.Errorf("a release depends on the helper: %v", err)
 	}
 }
+
+func TestDiskWithoutAFileInDevIsTestedThroughItsMount(t *testing.T) {
+	withKernel(t, func(k *kernel) {
+		k.pathOf = func(uint64, ...string) string { return "" }
+		target := Target{Devices: []uint64{plainDisk}, MountPoint: "/data", Stays: true}
+		if got := k.Test(k.tenSeconds(), target); len(got) != 1 || got[0].Answer != executor.DiskAnswers {
+			t.Errorf("healthy: %+v", got)
+		}
+		k.answers["touch /data"] = errHang
+		if got := k.Test(k.tenSeconds(), target); len(got) != 1 || got[0].Answer != executor.DiskSilent {
+			t.Errorf("hanging: %+v", got)
+		}
+	})
+}
