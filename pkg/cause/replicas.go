@@ -128,6 +128,8 @@ var (
 		What:    "cannot load its configuration ({fault})",
 		Why:     "that server could not start again, and as the primary it may hold all writes when its standby fails",
 		Advice:  "Correct that file"})
+	ConfigurationUnread = ConfigurationInvalid.variant(Kind{What: "has a configuration that cannot be read as the user {user}",
+		Advice: "Correct that on this node. Until then the cluster uses the settings that it read last"})
 
 	LimitRaised = declare(Kind{Code: "limit_raised", Severity: Warning,
 		Meaning: "PostgreSQL runs with a higher limit than is configured, because it cannot start with less than the last primary had.",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
@@ -33,7 +34,9 @@ func (f *follower) archive(ctx context.Context, s postgres.Server) bool {
 	defer f.archiving.Unlock()
 	round, cancel := context.WithTimeout(ctx, archiveLimit)
 	defer cancel()
-	slow := time.AfterFunc(archivePause, func() { f.standbyRisks.set(ofArchive, owedRisk(s.Layout, "archive_command is slow, or hangs")) })
+	slow := time.AfterFunc(archivePause, panics.Guard(ctx, func() {
+		f.standbyRisks.set(ofArchive, owedRisk(s.Layout, "archive_command is slow, or hangs"))
+	}))
 	defer slow.Stop()
 	err := s.Archive(round)
 	if err != nil && round.Err() == nil {

@@ -29,10 +29,14 @@ const (
 
 // Stop demotes a primary, and leaves a standby alone. If the shutdown fails, it ends the server's processes.
 func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.Result {
-	a := x.app(r)
+	ctx, a := x.enter(ctx, r)
+	return a.act(ctx, a.stop)
+}
+
+func (a app) stop(ctx context.Context) executor.Result {
 	began := time.Now()
-	rec, err := x.records.Load(r)
-	if res := x.Probe(ctx, r); res.Status == executor.Stopped && rec.State == "" && err == nil {
+	rec, err := a.records.Load(a.r)
+	if res := a.Probe(ctx, a.r); res.Status == executor.Stopped && rec.State == "" && err == nil {
 		return res // without the turn, which a long copy may have
 	}
 	defer a.watch.interrupt()()
@@ -41,19 +45,19 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 		return a.unknown(err)
 	}
 	defer release()
-	if x.Probe(ctx, r).Status == executor.Running {
-		a.demote(ctx)
+	if a.Probe(ctx, a.r).Status == executor.Running {
+		_ = unlessPanics(ctx, func() error { a.demote(ctx); return nil }) // halt ends what is left
 	}
-	if s, err := a.sight(ctx); err != nil || s.Role != postgres.Standby || x.Probe(ctx, r).Status != executor.Stopped {
+	if s, err := a.sight(ctx); err != nil || s.Role != postgres.Standby || a.Probe(ctx, a.r).Status != executor.Stopped {
 		err = a.halt(ctx)
 		if err != nil {
 			return a.unknown(err)
 		}
 	}
-	if err := x.records.Save(r, executor.AppRecord{}); err != nil {
+	if err := a.records.Save(a.r, executor.AppRecord{}); err != nil {
 		return a.unknown(err)
 	}
-	res := x.Probe(context.WithoutCancel(ctx), r)
+	res := a.Probe(context.WithoutCancel(ctx), a.r)
 	if res.Status != executor.Stopped {
 		res.Err = fmt.Errorf("after its demotion, %s", res.Detail)
 		return res
@@ -146,7 +150,9 @@ func (a app) halt(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fileLimit)
 	defer cancel()
-	_, err = unlessHung(ctx, func() (none struct{}, _ error) { return none, a.server().Secure(ctx) })
+	_, err = unlessHung(ctx, func() (none struct{}, _ error) {
+		return none, unlessPanics(ctx, func() error { return a.server().Secure(ctx) })
+	})
 	if err != nil { // a failed disk must not hold the group here; the standby's start tries again
 		a.log.Warn("the stopped server cannot be marked as a standby", "application", a.r.Name, "cause", err.Error())
 	}
@@ -155,13 +161,15 @@ func (a app) halt(ctx context.Context) error {
 
 // Rest stops the standby, and returns nil once none of its processes is left.
 func (x *Applications) Rest(ctx context.Context, r executor.Resource) error {
-	a := x.app(r)
-	release, err := a.take(ctx)
-	if err != nil {
-		return err
-	}
-	defer release()
-	return a.stopStandby(ctx)
+	ctx, a := x.enter(ctx, r)
+	return a.act(ctx, func(ctx context.Context) executor.Result {
+		release, err := a.take(ctx)
+		if err != nil {
+			return executor.Result{Err: err}
+		}
+		defer release()
+		return executor.Result{Err: a.stopStandby(ctx)}
+	}).Err
 }
 
 // stopStandby is Rest for a caller that has the turn.

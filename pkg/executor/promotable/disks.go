@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 )
 
@@ -18,19 +19,25 @@ const (
 )
 
 // TestDisks implements executor.DiskTester for the disks of this node's copy, in either role.
-func (x *Applications) TestDisks(ctx context.Context, r executor.Resource, _ executor.DiskUse) []executor.DiskTest {
+func (x *Applications) TestDisks(ctx context.Context, r executor.Resource, _ executor.DiskUse) (found []executor.DiskTest) {
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, func(err error) {
+		found = []executor.DiskTest{{Disk: "of " + string(a.dir), Answer: executor.DiskUntested, Why: err.Error()}}
+	})
 	if x.o.Disks == nil {
 		return nil
 	}
-	return x.o.Disks.TestDirectories(ctx, x.app(r).places(ctx).All())
+	return x.o.Disks.TestDirectories(ctx, a.places(ctx).All())
 }
 
 // EndlessQueues implements executor.Queuer.
 func (x *Applications) EndlessQueues(ctx context.Context, r executor.Resource) []string {
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, nil)
 	if x.o.Disks == nil {
 		return nil
 	}
-	return x.o.Disks.EndlessQueuesBelow(ctx, r, x.app(r).places(ctx).All())
+	return x.o.Disks.EndlessQueuesBelow(ctx, r, a.places(ctx).All())
 }
 
 // places returns where the copy lies. The links are on the very disk that may hang, so the last answer stands meanwhile.
@@ -38,6 +45,7 @@ func (a app) places(ctx context.Context) postgres.Places {
 	ctx, cancel := context.WithTimeout(ctx, linksLimit)
 	defer cancel()
 	_ = a.looks.Do(ctx, "places", func() error {
+		defer panics.Catch(ctx, nil)
 		found := a.dir.Places()
 		a.lastPlaces.Store(&found)
 		return nil

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
@@ -72,4 +74,18 @@ func TestPrimaryWithASilentDiskLeavesNoStandbyBehind(t *testing.T) {
 			t.Errorf("%s: left behind are %q, %v", name, h.stale, err)
 		}
 	}
+}
+
+func TestActionThatHangsIsGivenUp(t *testing.T) {
+	a := newApp(t, &holder{})
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		disk := make(chan struct{})
+		defer close(disk)
+		res := a.act(ctx, func(context.Context) executor.Result { <-disk; return executor.Result{Status: executor.Stopped} })
+		if res.Status != executor.Unknown || res.Err == nil {
+			t.Errorf("%+v", res)
+		}
+	})
 }

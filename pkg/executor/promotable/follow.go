@@ -10,8 +10,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
@@ -22,6 +24,8 @@ const (
 	// firstRetry doubles with each failure in a row, up to longestRetry.
 	firstRetry = time.Second
 	maxStretch = 6
+	// afterPanic is how long a standby counts as failed before it is looked at again.
+	afterPanic = 10 * time.Second
 
 	comparedLater = "its copy is compared once the group is online on another node"
 )
@@ -64,19 +68,29 @@ type follower struct {
 	surplus    string // why the copy may have the only instance of a confirmed write
 }
 
-// Follow keeps the standby up until ctx ends.
+// Follow keeps the standby up until ctx ends. After a panic it returns early, and is called again.
 func (x *Applications) Follow(ctx context.Context, r executor.Resource, report func(copies.Standby)) {
-	f := &follower{app: x.app(r), send: report, answered: time.Now()}
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, nil)
+	a.fault.Store(nil)
+	defer a.fault.Store(nil) // a standby's fault must not fail the primary that follows it
+	f := &follower{app: a, send: report, answered: time.Now()}
 	defer f.standbyRisks.clear()
 	defer f.profile.Store(nil)
-	var archiver sync.WaitGroup
-	defer archiver.Wait()
-	archiver.Go(func() { f.foresee(ctx, postgres.Standby, &f.standbyRisks) })
-	archiver.Go(func() { f.keepArchiving(ctx) })
-	archiver.Go(func() { f.auditStandby(ctx) })
+	foresee := func(ctx context.Context) { f.foresee(ctx, postgres.Standby, &f.standbyRisks) }
+	if err := together(ctx, foresee, f.keepArchiving, f.auditStandby, f.keepPassing); err != nil {
+		report(copies.Standby{State: copies.Failed, Sentence: err.Error(), Partial: f.files().HalfCopied()})
+		_ = sleep.For(ctx, afterPanic)
+	}
+}
+
+func (f *follower) keepPassing(ctx context.Context) {
 	ticker := time.NewTicker(followTick)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
+		if err := f.failure(); err != nil { // of a call or a timer beside the tasks
+			panic(err)
+		}
 		v := f.view()
 		f.pass(ctx, v)
 		select {
@@ -167,6 +181,10 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight postgres.Sigh
 		return f.Rest(ctx, f.r)
 	}
 	s := f.server()
+	if s.Incomplete && sight.Ready { // it could take over, but could be neither judged nor started again
+		f.report(copies.Running, "")
+		return nil
+	}
 	now, err := postgres.Reception{}, errors.New("it does not accept connections")
 	if sight.Ready {
 		now, err = f.inspect(ctx, v, s)
@@ -264,6 +282,9 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 		f.report(copies.Starting, "")
 	}
 	s := f.server()
+	if err := s.CheckSettings(); err != nil {
+		return err
+	}
 	bare := f.dir.Empty() || s.HalfCopied()
 	switch {
 	case bare && !behind(v) && !v.Copies.IsCurrent(v.Self):

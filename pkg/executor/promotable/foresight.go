@@ -53,6 +53,7 @@ func (a app) foresee(ctx context.Context, role postgres.Role, risks *findings) {
 		}
 		_, _ = unlessHung(ctx, func() (none struct{}, _ error) { // it gives up only when ctx has ended
 			s := a.server()
+			a.storeSettings()
 			f.lookAtNext(ctx, s, time.Now())
 			if found := f.nextStartRisks(s); ctx.Err() == nil {
 				risks.set(ofNextStart, found...)
@@ -134,9 +135,16 @@ func (f *foresight) lackRisks() (out []replica.Risk) {
 }
 
 func (f *foresight) nextStartRisks(s postgres.Server) []replica.Risk {
-	h, before := s.NextStart(), f.hindered
-	if f.hindered = h != nil; h == nil || !before {
+	var h *postgres.Hindrance
+	if !errors.Is(s.Unread, postgres.ErrNoAnswer) { // it might wait for the same file
+		h = s.NextStart()
+	}
+	before := f.hindered
+	if f.hindered = h != nil || s.Unread != nil; !f.hindered || !before {
 		return nil
+	}
+	if h == nil {
+		return []replica.Risk{unreadRisk(s.Layout)}
 	}
 	kind := cause.StartHindered
 	if h.Command != "" {

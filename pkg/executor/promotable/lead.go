@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
@@ -53,40 +53,46 @@ type stall struct {
 }
 
 // Lead watches the primary and its standbys until ctx ends. Each of its tasks can hang without holding up the others:
-// on the server, on the log, on another node, or on the disk.
+// on the server, on the log, on another node, or on the disk. After a panic it returns early, and is called again.
 func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
-	l := &leader{app: x.app(r)}
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, nil)
+	l := &leader{app: a}
 	l.watch.restart(l.synchronous())
 	defer l.primaryRisks.clear()
 	if l.readServer(ctx) != nil {
 		return
 	}
-	var tasks sync.WaitGroup
-	defer tasks.Wait()
-	repeat := func(pause time.Duration, task func()) {
-		tasks.Go(func() {
-			for task(); sleep.For(ctx, pause) == nil; task() {
-			}
-		})
-	}
-	tasks.Go(func() { l.foresee(ctx, postgres.Primary, &l.primaryRisks) })
 	answers := make(chan struct{}, 1)
-	repeat(tick, func() {
-		if l.observe(ctx, *l.current.Load()) == nil && len(answers) == 0 {
-			answers <- struct{}{}
-		}
-	})
-	repeat(surveyEvery, func() {
-		if l.serves(ctx) && l.readServer(ctx) == nil {
-			l.survey(ctx, *l.current.Load())
-			l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
-			l.forgetApart(l.view())
-		}
-	})
-	repeat(tick, func() { l.alertStandbys(ctx) })
-	tasks.Go(func() { l.auditPrimary(ctx) })
 	var synced postgres.Tail
-	repeat(time.Second, func() { synced = l.syncTail(ctx, synced) })
+	_ = together(ctx, // the monitor reports a panic
+		func(ctx context.Context) { l.foresee(ctx, postgres.Primary, &l.primaryRisks) },
+		repeated(tick, func(ctx context.Context) {
+			if l.observe(ctx, *l.current.Load()) == nil && len(answers) == 0 {
+				answers <- struct{}{}
+			}
+		}),
+		repeated(surveyEvery, func(ctx context.Context) {
+			if l.serves(ctx) && l.readServer(ctx) == nil {
+				l.survey(ctx, *l.current.Load())
+				l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
+				l.forgetApart(l.view())
+			}
+		}),
+		repeated(tick, l.alertStandbys),
+		l.auditPrimary,
+		repeated(time.Second, func(ctx context.Context) { synced = l.syncTail(ctx, synced) }),
+		func(ctx context.Context) { l.keepStepping(ctx, answers) })
+}
+
+func repeated(pause time.Duration, task func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		for task(ctx); sleep.For(ctx, pause) == nil; task(ctx) {
+		}
+	}
+}
+
+func (l *leader) keepStepping(ctx context.Context, answers <-chan struct{}) {
 	for {
 		select {
 		case <-ctx.Done():

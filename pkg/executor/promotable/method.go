@@ -49,6 +49,8 @@ func (a app) recoverPrimary(ctx context.Context, s postgres.Server) error {
 func (a app) startStandby(ctx context.Context, stretch int) error {
 	s, v := a.server(), a.view()
 	switch {
+	case s.Incomplete:
+		return s.CheckSettings()
 	case s.HalfCopied():
 		return fmt.Errorf("%s is half copied", s.Data)
 	case a.dir.Empty():
@@ -75,6 +77,7 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	if err := s.Start(ctx, a.limitOf(ctx, "start")<<stretch); err != nil {
 		return err
 	}
+	a.storeSettings()
 	sight, err := a.sight(ctx)
 	a.started.Store(int64(sight.PID))
 	_ = s.FitSlots(ctx, a.view().Nodes) // the holder names a slot that is left

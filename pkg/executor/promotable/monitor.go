@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
@@ -15,9 +16,14 @@ const faultsToFail = 3
 
 // Monitor logs in as a new client would. A server that turns the cluster away has not failed: a restart would not change
 // its rules, and would end the clients that it serves.
-func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) executor.Result {
-	a := x.app(r)
-	res := x.Probe(ctx, r)
+func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) (res executor.Result) {
+	ctx, a := x.enter(ctx, r)
+	failed := func(err error) { res = a.result(executor.Degraded, "has failed: %v", err) }
+	defer panics.Catch(ctx, failed)
+	res = x.Probe(ctx, r)
+	if err := a.failure(); err != nil && res.Status != executor.Stopped {
+		failed(err)
+	}
 	if res.Status != executor.Running {
 		return res
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
@@ -31,8 +32,12 @@ type description struct {
 }
 
 // Describe asks this node's standby for its positions.
-func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind bool) (json.RawMessage, error) {
-	a := x.app(r)
+func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind bool) (_ json.RawMessage, err error) {
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, func(e error) { err = e })
+	if err := a.failure(); err != nil {
+		return nil, err
+	}
 	a.standbyRisks.set(ofHolder, behindRisk(behind)...)
 	sight, err := a.sight(ctx)
 	if err != nil {
@@ -100,7 +105,9 @@ func (d description) contradiction(primary postgres.Layout, sender postgres.Send
 // Peer calls a copy current if both the primary and the copy's own node report that it has replayed a mark, and, in
 // synchronous mode, the primary has waited for it since.
 func (x *Applications) Peer(ctx context.Context, r executor.Resource, node string) replica.Progress {
-	if err := x.app(r).prove(ctx, node); err != nil {
+	ctx, a := x.enter(ctx, r)
+	err := unlessPanics(ctx, func() error { return a.prove(ctx, node) })
+	if err = cmp.Or(a.failure(), err); err != nil {
 		return replica.Progress{Sentence: err.Error()}
 	}
 	return replica.Progress{Current: true}

@@ -22,8 +22,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/internal/flight"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // Options configure the executor. Runner and Cluster are required.
@@ -41,7 +43,8 @@ type Applications struct {
 	log    *slog.Logger
 	agents *ocf.Applications
 	// records say whether a promotion has begun in this boot, and has not been undone.
-	records executor.AppRecords
+	records  executor.AppRecords
+	settings *executor.Holdings[postgres.Configuration]
 
 	mu        sync.Mutex
 	instances map[place]*instance
@@ -64,8 +67,9 @@ func New(o Options) *Applications {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &Applications{o: o, log: o.Logger.With("component", string(executor.KindPromotable)), instances: map[place]*instance{},
-		agents:  ocf.NewAgents(ocf.AgentOptions{Runner: o.Runner, Root: o.Root, Logger: o.Logger}),
-		records: executor.NewAppRecords(o.Runner, "agents", string(executor.KindPromotable)+".")}
+		agents:   ocf.NewAgents(ocf.AgentOptions{Runner: o.Runner, Root: o.Root, Logger: o.Logger}),
+		settings: executor.NewHoldings[postgres.Configuration](o.Runner, executor.KindPromotable, o.Logger),
+		records:  executor.NewAppRecords(o.Runner, "agents", string(executor.KindPromotable)+".")}
 }
 
 // Kind is executor.KindPromotable.
@@ -89,6 +93,11 @@ type instance struct {
 
 	looks      flight.Group
 	lastPlaces atomic.Pointer[postgres.Places]
+
+	good   atomic.Pointer[postgres.Configuration] // the last that was read whole
+	stored *postgres.Configuration                // guarded by the lock of its record
+
+	fault, logged atomic.Pointer[panics.Error]
 
 	primaryRisks, standbyRisks findings
 	suspected                  suspicions
@@ -121,12 +130,6 @@ func (a app) files() postgres.Layout { return postgres.Layout{Data: string(a.dir
 
 func (a app) synchronous() bool { return a.r.App.RepMode() == "sync" }
 
-// server reads the server's configuration, which a new copy or an administrator may have changed since the last call.
-func (a app) server() postgres.Server {
-	here := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
-	return postgres.Server{Layout: postgres.Find(a.r.App, here), Runner: a.o.Runner, Scope: executor.ScopeOf(a.r), Session: a.session}
-}
-
 // take waits for the application's turn. It fails while an action of this or an earlier daemon cannot be killed.
 func (a app) take(ctx context.Context) (release func(), err error) {
 	select {
@@ -147,17 +150,19 @@ func (a app) take(ctx context.Context) (release func(), err error) {
 }
 
 // Fit checks that the agent is installed and knows the parameters.
-func (x *Applications) Fit(ctx context.Context, r executor.Resource) error {
-	_, err := x.agents.Command(ctx, r, "start")
+func (x *Applications) Fit(ctx context.Context, r executor.Resource) (err error) {
+	defer panics.Catch(panics.With(ctx, x.app(r).logPanic), func(e error) { err = e })
+	_, err = x.agents.Command(ctx, r, "start")
 	return err
 }
 
 // Validate checks the agent, PostgreSQL's programs, the copy method, and what a first start would cost.
-func (x *Applications) Validate(ctx context.Context, r executor.Resource) error {
+func (x *Applications) Validate(ctx context.Context, r executor.Resource) (err error) {
+	a := x.app(r)
+	defer panics.Catch(panics.With(ctx, a.logPanic), func(e error) { err = e }) // the definition may only be a proposal
 	if err := x.Fit(ctx, r); err != nil {
 		return err
 	}
-	a := x.app(r)
 	errs := []error{a.server().Check(), a.checkFirstStart()}
 	if a.ownMethod() {
 		errs = append(errs, executor.CheckScript(r.App.CopyMethod))
@@ -178,6 +183,8 @@ func (a app) checkFirstStart() error {
 
 // Limit returns the time that an operation may take, across all its actions.
 func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, nil)
 	actions := map[string][]string{
 		executor.OpStart: {"start", "start", "promote", "promote", "monitor"}, // for the recovery, the start, the replay and the promotion
 		executor.OpStop:  {"demote", "monitor"},
@@ -185,7 +192,7 @@ func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string
 	}
 	var sum time.Duration
 	for _, name := range actions[op] {
-		sum += x.app(r).limitOf(ctx, name)
+		sum += a.limitOf(ctx, name)
 	}
 	return sum
 }
@@ -207,26 +214,35 @@ func (a app) sight(ctx context.Context) (postgres.Sight, error) {
 }
 
 // unlessHung returns the result of read, or gives up when ctx ends, because the data's disk may hang.
-func unlessHung[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
-	var value T
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		value, err = read()
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return value, err
-	case <-ctx.Done():
-		return none, context.Cause(ctx)
+func unlessHung[T any](ctx context.Context, read func() (T, error)) (T, error) {
+	return panics.Await(ctx, read)
+}
+
+// windUp is how long an action may go on after its time, to end the server's processes.
+const windUp = 20 * time.Second
+
+// act runs an action, and gives it up if it hangs past its time. It then keeps its turn, so no other action succeeds
+// until it has ended.
+func (a app) act(ctx context.Context, action func(context.Context) executor.Result) (res executor.Result) {
+	defer panics.Catch(ctx, func(err error) { res = a.unknown(err) })
+	patience, giveUp := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer giveUp(nil)
+	defer context.AfterFunc(ctx, panics.Guard(ctx, func() {
+		_ = sleep.For(patience, windUp)
+		giveUp(fmt.Errorf("%s does not answer", a.dir))
+	}))()
+	res, err := unlessHung(patience, func() (executor.Result, error) { return action(ctx), nil })
+	if err != nil {
+		return a.unknown(err)
 	}
+	return res
 }
 
 // Probe calls a primary running and a standby stopped. After a promotion that did not complete, only a server without
 // processes is stopped, because a standby may still act on the order.
-func (x *Applications) Probe(ctx context.Context, r executor.Resource) executor.Result {
-	a := x.app(r)
+func (x *Applications) Probe(ctx context.Context, r executor.Resource) (res executor.Result) {
+	ctx, a := x.enter(ctx, r)
+	defer panics.Catch(ctx, func(err error) { res = a.unknown(err) })
 	if err := x.o.Runner.Blocked(executor.ScopeOf(r)); err != nil {
 		return a.unknown(err)
 	}

@@ -8,12 +8,17 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 )
 
 // Start promotes this node's standby, and starts it first if it is down.
 func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.Result {
-	a := x.app(r)
+	ctx, a := x.enter(ctx, r)
+	return a.act(ctx, a.start)
+}
+
+func (a app) start(ctx context.Context) executor.Result {
 	began := time.Now()
 	defer a.limitRestores(ctx)() // before the turn, which a standby's start may have
 	release, err := a.take(ctx)
@@ -21,7 +26,7 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 		return a.unknown(err)
 	}
 	defer release()
-	switch res := x.Probe(ctx, r); res.Status {
+	switch res := a.Probe(ctx, a.r); res.Status {
 	case executor.Running, executor.Unknown:
 		return res
 	case executor.Degraded:
@@ -29,12 +34,13 @@ func (x *Applications) Start(ctx context.Context, r executor.Resource) executor.
 			return a.unknown(err)
 		}
 	}
+	a.fault.Store(nil)
 	if err := a.promote(ctx); err != nil {
 		// The record of a failed start stays when the copy has caught up. The standby's report has the advice until then.
 		if short, ok := errors.AsType[*shortfall](err); ok {
 			err = errors.New("its copy lacked confirmed writes at that time: " + short.positions)
 		}
-		err = fmt.Errorf("promote application %s (%s): %w", r.Name, r.App.Agent, err)
+		err = fmt.Errorf("promote application %s (%s): %w", a.r.Name, a.r.App.Agent, err)
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
 	return a.result(executor.Running, "was promoted in %s", time.Since(began).Round(time.Millisecond))
@@ -52,11 +58,11 @@ func (a app) limitRestores(ctx context.Context) (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var done sync.WaitGroup
-	done.Go(func() {
+	done.Go(panics.Guard(ctx, func() {
 		if a.dir.LimitRestores(ctx, limit) > 0 {
 			a.log.Warn("the server did not wait for restore_command", "application", a.r.Name, "limit", limit)
 		}
-	})
+	}))
 	return func() { cancel(); done.Wait() }
 }
 
@@ -94,6 +100,7 @@ func (a app) promote(ctx context.Context) error {
 	if err := a.records.Save(a.r, executor.AppRecord{State: executor.AppStarting}); err != nil {
 		return err
 	}
+	a.storeSettings()
 	a.watch.restart(a.synchronous())
 	if resumes {
 		err = a.resume(ctx, v, s)

@@ -52,7 +52,7 @@ func (a app) mayResume(v replica.View) bool {
 // need not have more if this start fails. The caller has the turn.
 func (a app) prepareResume(ctx context.Context) (postgres.Point, error) {
 	v, s := a.view(), a.server()
-	if err := errors.Join(s.Check(), a.halt(ctx), s.Prepare(ctx)); err != nil {
+	if err := errors.Join(s.Check(), s.CheckSettings(), a.halt(ctx), s.Prepare(ctx)); err != nil {
 		return postgres.Point{}, err
 	}
 	return a.promise(v), a.holdsPromise(v, a.dir.LastCheckpoint())

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
@@ -65,12 +66,15 @@ func (f *findings) all() []replica.Risk {
 
 // StandbyRisks names what would go wrong if this node's standby took over, and what its copy still holds.
 func (x *Applications) StandbyRisks(r executor.Resource) []replica.Risk {
-	return explained(x.app(r).standbyRisks.all())
+	ctx, a := x.enter(context.Background(), r)
+	defer panics.Catch(ctx, nil)
+	return explained(a.standbyRisks.all())
 }
 
 // Risks names what is wrong with a primary that runs.
 func (x *Applications) Risks(r executor.Resource) []replica.Risk {
-	a := x.app(r)
+	ctx, a := x.enter(context.Background(), r)
+	defer panics.Catch(ctx, nil)
 	out := a.primaryRisks.all()
 	a.watch.with(func(l *ledger) {
 		if out = append(out, commitRisks(l)...); l.seen.Waiting != 0 && a.watch.answered.Sub(a.watch.waitingFrom) >= hangLimit {

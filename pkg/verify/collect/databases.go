@@ -37,7 +37,7 @@ func databaseOf(a *cluster.ApplicationController, node string) verify.Database {
 	if on, known := layout.Dir().Checksums(); known {
 		db.Checksums = &on
 	}
-	if len(layout.Settings) == 0 || !FileAt(layout.Config).Exists {
+	if layout.Unread != nil || len(layout.Settings) == 0 || !FileAt(layout.Config).Exists {
 		return db
 	}
 	db.Config, db.Overridden, db.Overruled = layout.Config, layout.Overridden(), layout.Overruled()

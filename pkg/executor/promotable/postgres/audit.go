@@ -110,7 +110,7 @@ func (s Server) lostIn(ctx context.Context, db database, dirs []string) (lost []
 	if lost = s.Dir().absent([]string{db.Home + "/PG_VERSION", db.Home + "/pg_filenode.map"}); len(lost) > 0 || !db.Open {
 		return lost, nil
 	}
-	out, err := s.queryDatabase(db.Name, missingQuery)
+	out, err := s.queryDatabase(ctx, db.Name, missingQuery)
 	if err != nil { // the catalog's own files may be the ones
 		out = err.Error()
 	}
@@ -122,10 +122,10 @@ func (s Server) lostIn(ctx context.Context, db database, dirs []string) (lost []
 }
 
 // queryDatabase asks one of the server's databases, over a connection of its own.
-func (l Layout) queryDatabase(name, statements string) (_ string, first error) {
+func (l Layout) queryDatabase(ctx context.Context, name, statements string) (_ string, first error) {
 	sight, _ := l.Dir().Look()
 	for _, route := range l.routes(sight) {
-		k, err := l.startLink(append(route, "PGDATABASE="+name))
+		k, err := l.startLink(ctx, append(route, "PGDATABASE="+name))
 		if err != nil {
 			return "", err
 		}

@@ -47,7 +47,7 @@ func (c Certificate) Unlike(other Certificate) string {
 // readCertificate returns nil for a file that it cannot read, and judges only a key that it can.
 func (l Layout) readCertificate(ctx context.Context, file, keyFile string, nodes []string) (_ *Certificate, wrongKey bool) {
 	var chain []*x509.Certificate
-	for _, block := range readBlocks(file) {
+	for _, block := range l.readBlocks(file) {
 		if c, err := x509.ParseCertificate(block); err == nil {
 			chain = append(chain, c)
 		}
@@ -72,7 +72,7 @@ func (l Layout) readCertificate(ctx context.Context, file, keyFile string, nodes
 			c.Shared = append(c.Shared, name)
 		}
 	}
-	for _, block := range readBlocks(keyFile) {
+	for _, block := range l.readBlocks(keyFile) {
 		if public := publicOf(block); public != nil {
 			return c, !public.Equal(leaf.PublicKey)
 		}
@@ -80,8 +80,8 @@ func (l Layout) readCertificate(ctx context.Context, file, keyFile string, nodes
 	return c, false
 }
 
-func readBlocks(path string) (blocks [][]byte) {
-	text, _ := readConfig(path)
+func (l Layout) readBlocks(path string) (blocks [][]byte) {
+	text, _ := newReader(l.rights).read(path)
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block.Bytes)
 	}

@@ -191,7 +191,7 @@ func (d Directory) LastCommit(from LSN) (Point, error) {
 		}
 		return true
 	})
-	if err == nil && end < checkpoint {
+	if err == nil && from != 0 && end < checkpoint {
 		return d.LastCommit(0)
 	}
 	return Point{wal.Timeline(), last}, err

@@ -5,8 +5,6 @@ package postgres
 import (
 	"errors"
 	"net"
-
-	"github.com/holdfast-ha/holdfast/pkg/host/users"
 )
 
-func dialAs(users.Account, string, int) (*net.UnixConn, error) { return nil, errors.ErrUnsupported }
+func dialAs(rights, string, int) (*net.UnixConn, error) { return nil, errors.ErrUnsupported }

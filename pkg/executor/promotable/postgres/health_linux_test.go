@@ -226,7 +226,7 @@ func TestHindrancesOfTheNextStartAreForeseen(t *testing.T) {
 		harm := exec.Command("sh", "-c", c.harm)
 		harm.Dir = s.Data
 		must(t, harm.Run())
-		s.Settings = readSettings(s.Config, s.Data, s.Options)
+		s.Settings = s.settingsNow(t)
 		h, err := s.NextStart(), s.Start(ctx, time.Minute)
 		if (h != nil) != (err != nil) || (h != nil) != (c.says != "") || h != nil && !strings.Contains(h.Why, c.says) {
 			t.Errorf("after %s: the forecast is %+v, and the start says %v", c.harm, h, err)

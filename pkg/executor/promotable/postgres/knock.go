@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 )
 
 // A complaint is the server's answer to a login that has failed. psql shows only its message, which is translated.
@@ -75,14 +76,14 @@ func (l Layout) knock(ctx context.Context, database string) error {
 	if err != nil {
 		return err
 	}
-	conn, err := dialAs(u, filepath.Join(sight.Socket, ".s.PGSQL."+sight.Port), sight.PID)
+	conn, err := dialAs(rightsOf(u), filepath.Join(sight.Socket, ".s.PGSQL."+sight.Port), sight.PID)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	defer context.AfterFunc(ctx, panics.Guard(ctx, func() { conn.Close() }))()
 	fields := strings.Join([]string{"user", l.User, "database", database, "application_name", "holdfast", "client_min_messages", "error",
 		"session_preload_libraries", "", "local_preload_libraries", "", "", ""}, "\x00")
 	head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(8+len(fields))), protocol) //nolint:gosec // names are short

@@ -91,7 +91,7 @@ const (
 // because an old one keeps the locales that it has loaded.
 func (s Server) ServerLacks(ctx context.Context) ([]Database, []Lack, error) {
 	s.Session = NewSession()
-	defer func() { go s.Session.Close() }()
+	defer s.Session.closeSoon(ctx)
 	found, err := queryObject[stock](ctx, s, serverStockQuery)
 	if err != nil {
 		return nil, nil, err
@@ -107,7 +107,7 @@ func (s Server) ServerLacks(ctx context.Context) ([]Database, []Lack, error) {
 func (s Server) LacksIn(ctx context.Context, db Database) ([]Lack, error) {
 	lasting := s
 	s.Session, s.database = NewSession(), db.Name
-	defer func() { go s.Session.Close() }()
+	defer s.Session.closeSoon(ctx)
 	found, err := queryObject[stock](ctx, s, databaseStockQuery)
 	if errors.Is(err, ErrNoLogin) {
 		if damage := s.damageIn(ctx, db); damage != nil && !damage.InMemory {

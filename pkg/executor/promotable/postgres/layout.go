@@ -1,17 +1,20 @@
 // Package postgres knows a PostgreSQL server on this machine: where its files are, how to start, stop and promote it,
 // how far its copy has come, and how to repair that.
 //
-// The database's user controls the server's files and all that they name. So every program runs as that user, and root
-// reads only regular files, through package safepath.
+// The database's user controls the server's files and all that they name. So every program runs as that user, and a file
+// whose name comes from the configuration is read with that user's rights and within a budget. Root reads only regular
+// files of fixed names, through package safepath.
 package postgres
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -49,6 +52,11 @@ type Layout struct {
 	Params map[string]string
 	// Defined are those that stand in the definition. Root can trust only these.
 	Defined map[string]string
+	// Files is the configuration that all this follows from. If Unread says why it cannot be read now, it is the last
+	// good one. Without one it is Incomplete.
+	Files      Configuration
+	Unread     error
+	Incomplete bool
 
 	database string // of new sessions, if it is not the cluster's usual one
 }
@@ -70,14 +78,19 @@ func (l Layout) Work() string { return l.Data + ".holdfast" }
 
 // Find works out the layout of a promotable application. What is missing on this machine keeps the agent's default.
 func Find(a *cluster.ApplicationController, p Place) Layout {
+	return FindOr(a, p, func() *Configuration { return nil })
+}
+
+// FindOr is like Find, but asks for the last good configuration if the files cannot be read. That may be nil.
+func FindOr(a *cluster.ApplicationController, p Place, last func() *Configuration) Layout {
 	l := Layout{Data: DataOf(a), Params: map[string]string{}, Defined: a.Params, Self: p.Self,
 		Pgsql: a.Agent != cluster.AgentPgsqlms, Synchronous: a.RepMode() == "sync"}
 	maps.Copy(l.Params, a.Params)
 	if !l.Pgsql {
-		l.findPgsqlms(p)
+		l.findPgsqlms(p, last)
 	} else {
 		l.Params["rep_mode"] = a.RepMode()
-		l.findPgsql(p)
+		l.findPgsql(p, last)
 	}
 	return l
 }
@@ -90,11 +103,11 @@ func (l *Layout) fill(name, value string) string {
 	return l.Params[name]
 }
 
-func (l *Layout) findPgsql(p Place) {
+func (l *Layout) findPgsql(p Place, last func() *Configuration) {
 	l.User = cmp.Or(l.Params["pgdba"], "postgres")
-	l.Config = l.fill("config", configOf(l.Data))
-	l.Options = l.Params["start_opt"]
-	l.Settings = readSettings(l.Config, l.Data, l.Options)
+	l.configure(l.Params["config"], l.Data, last)
+	l.Params["config"], l.Options = l.Config, l.Params["start_opt"]
+	l.Settings = l.Files.Settings.withOptions(l.Options)
 	l.Bin = filepath.Dir(l.fill("pgctl", filepath.Join(l.programs(), "pg_ctl")))
 	if pgctl, err := filepath.EvalSymlinks(l.Params["pgctl"]); err == nil {
 		l.Bin = filepath.Dir(pgctl)
@@ -102,12 +115,7 @@ func (l *Layout) findPgsql(p Place) {
 	l.fill("psql", filepath.Join(l.Bin, "psql"))
 	l.Port = l.fill("pgport", cmp.Or(l.Settings["port"], "5432"))
 	l.Host = cmp.Or(l.Params["pghost"], l.fill("socketdir", l.socketDirectory()))
-	text, _ := readFile(l.Config)
-	for _, tmp := range []string{l.Params["tmpdir"], agentTmp, filepath.Join(l.Work(), "agent")} {
-		if l.Tmp == "" && tmp != "" && strings.Contains(text, "include '"+tmp+"/") {
-			l.Tmp = tmp
-		}
-	}
+	l.Tmp = l.Files.AgentDirectory
 	l.fill("tmpdir", cmp.Or(l.Tmp, filepath.Join(l.Work(), "agent")))
 	l.Log = l.fill("logfile", l.defaultLog())
 	l.Params["node_list"] = strings.Join(p.Nodes, " ")
@@ -115,17 +123,15 @@ func (l *Layout) findPgsql(p Place) {
 		l.Params["primary_conninfo_opt"])
 }
 
-func (l *Layout) findPgsqlms(p Place) {
+func (l *Layout) findPgsqlms(p Place, last func() *Configuration) {
 	l.User = cmp.Or(l.Params["system_user"], "postgres")
 	l.Options = l.Params["start_opts"]
 	pgdata := filepath.Clean(cmp.Or(l.Params["pgdata"], agentData))
-	l.Config = optionSettings(l.Options)["config_file"]
-	if l.Config == "" {
-		if l.Config = configOf(pgdata); filepath.Dir(l.Config) != pgdata {
-			l.Options += " -c config_file=" + executor.ShellWord(l.Config)
-		}
+	named := optionSettings(l.Options)["config_file"]
+	if l.configure(named, pgdata, last); named == "" && filepath.Dir(l.Config) != pgdata {
+		l.Options += " -c config_file=" + executor.ShellWord(l.Config)
 	}
-	l.Settings = readSettings(l.Config, l.Data, l.Options)
+	l.Settings = l.Files.Settings.withOptions(l.Options)
 	l.Bin = l.fill("bindir", l.programs())
 	l.Port = l.fill("pgport", cmp.Or(l.Settings["port"], "5432"))
 	l.Host = l.fill("pghost", cmp.Or(l.socketDirectory(), "/var/run/postgresql"))
@@ -170,20 +176,73 @@ func (l Layout) ParamsForRoot() map[string]string {
 	return out
 }
 
-// configOf returns the configuration file of a data directory.
-func configOf(data string) string {
-	inside := filepath.Join(data, "postgresql.conf")
-	if exists(inside) {
-		return inside
+// configure reads the named configuration, or else that of the data directory.
+func (l *Layout) configure(named, data string, last func() *Configuration) {
+	file, unsure := named, error(nil)
+	if file == "" {
+		file, unsure = l.configOf(data, last)
 	}
-	files, _ := filepath.Glob(debianConfigs)
-	for _, f := range files {
-		s := Settings{}
-		if s.read(f); filepath.Clean(s["data_directory"]) == data {
-			return f
+	l.Files, l.Unread = l.readConfiguration(file)
+	if l.Unread = cmp.Or(l.Unread, unsure); l.Unread != nil {
+		if good := last(); good != nil && good.File == file {
+			l.Files = *good
+		} else {
+			l.Incomplete = true
 		}
 	}
-	return inside
+	l.Config = file
+}
+
+// CheckSettings returns an error if a start or a repair would rest on a part of the configuration.
+func (l Layout) CheckSettings() error {
+	if l.Incomplete {
+		return fmt.Errorf("its configuration cannot be read as the user %s: %w", l.User, l.Unread)
+	}
+	return nil
+}
+
+// configOf returns the configuration file of a data directory. The error means that it may be one that does not answer.
+// The files of the machine's other servers cannot keep it from being found.
+func (l Layout) configOf(data string, last func() *Configuration) (_ string, unsure error) {
+	inside := filepath.Join(data, "postgresql.conf")
+	if exists(inside) {
+		return inside, nil
+	}
+	files, _ := filepath.Glob(debianConfigs)
+	var others, unread []string
+	for _, f := range files {
+		text, err := newReader(l.rights).read(f)
+		switch dir, named := maps.Collect(settingsIn(text))["data_directory"]; {
+		case err != nil:
+			if unread = append(unread, f); errors.Is(err, ErrNoAnswer) {
+				unsure = err
+			}
+		case named && filepath.Clean(dir) == data && !l.leadsElsewhere(f, data):
+			return f, nil
+		default:
+			others = append(others, f)
+		}
+	}
+	for _, f := range others { // an included file may name the directory
+		p := newParser(l.rights)
+		if err := p.parseFile(f, 0); filepath.Clean(p.Settings["data_directory"]) == data {
+			return f, nil
+		} else if err != nil {
+			unread = append(unread, f)
+		}
+	}
+	if len(unread) > 0 {
+		if good := last(); good != nil && slices.Contains(unread, good.File) {
+			return good.File, nil
+		}
+	}
+	return inside, unsure
+}
+
+// leadsElsewhere reports whether a file includes one that names another data directory.
+func (l Layout) leadsElsewhere(file, data string) bool {
+	p := newParser(l.rights)
+	return p.parseFile(file, 0) == nil && filepath.Clean(p.Settings["data_directory"]) != data
 }
 
 // debianNames returns the version and the name of a database cluster in Debian's layout.

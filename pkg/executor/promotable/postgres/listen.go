@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -147,7 +148,7 @@ func (l Layout) allowAbsentAddresses(ctx context.Context) (done func()) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, bindLimit)
 	ended := make(chan struct{})
-	context.AfterFunc(ctx, func() {
+	context.AfterFunc(ctx, panics.Guard(ctx, func() {
 		defer close(ended)
 		binding.Lock()
 		defer binding.Unlock()
@@ -157,14 +158,14 @@ func (l Layout) allowAbsentAddresses(ctx context.Context) (done func()) {
 			}
 			binding.switches = nil
 		}
-	})
-	go func() { // it may hang on the data's disk
+	}))
+	go panics.Guard(ctx, func() { // it may hang on the data's disk
 		defer cancel()
 		for sleep.For(ctx, poll) == nil {
 			if s, _ := l.Dir().Look(); s.bound {
 				return
 			}
 		}
-	}()
+	})()
 	return func() { cancel(); <-ended }
 }

@@ -27,7 +27,7 @@ func TestServerListensOnAListedAddressThatTheNodeLacks(t *testing.T) {
 	s, ctx := realServer(t), t.Context()
 	s.Options, s.Primary = "-k "+s.Work(), "host=192.0.2.100"
 	write(t, s.Dir().file(AlteredFile), "listen_addresses = '192.0.2.100'\n")
-	s.Settings = readSettings(s.Config, s.Data, s.Options)
+	s.Settings = s.settingsNow(t)
 	must(t, s.Start(ctx, time.Minute))
 	sight, _ := s.Dir().Look()
 	if value, _ := os.ReadFile(absentIPv4); s.DeafAddress() != "" || string(value) != "0\n" || s.ownAddress(sight) != "" {

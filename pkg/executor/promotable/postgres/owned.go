@@ -149,9 +149,12 @@ func NamesFor(node string) string {
 
 // FileNames returns the synchronous_standby_names of the file that the server reads last.
 func (d Directory) FileNames() (names string, set bool) {
-	s := Settings{}
-	s.read(d.file(AlteredFile))
-	names, set = s[namesSetting]
+	p := newParser(d.rights)
+	text, _ := readFile(d.file(AlteredFile))
+	if p.parse(d.file(AlteredFile), text, 0) != nil { // what it includes may overrule the rest
+		return "", false
+	}
+	names, set = p.Settings[namesSetting]
 	return names, set
 }
 

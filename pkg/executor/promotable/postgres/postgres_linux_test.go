@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,9 +23,24 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
+// openDir returns a directory that the database's user can read.
+func openDir(t testing.TB) string {
+	dir := t.TempDir()
+	if err := errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func (l Layout) settingsNow(t *testing.T) Settings {
+	c, err := l.readConfiguration(l.Config)
+	must(t, err)
+	return c.Settings.withOptions(l.Options)
+}
+
 // debian makes a configuration in Debian's layout, for a data directory that does not exist yet.
 func debian(t *testing.T) (data, config string) {
-	root, old := t.TempDir(), debianConfigs
+	root, old := openDir(t), debianConfigs
 	debianConfigs = root + "/etc/*/*/postgresql.conf"
 	t.Cleanup(func() { debianConfigs = old })
 	data, config = root+"/lib/main", root+"/etc/15/main/postgresql.conf"
@@ -52,7 +68,7 @@ func TestParametersFollowFromTheMachineAndTheGroup(t *testing.T) {
 }
 
 func TestAgentsOwnDirectoryIsKeptAfterAMoveFromPacemaker(t *testing.T) {
-	data := t.TempDir()
+	data := openDir(t)
 	write(t, data+"/postgresql.conf", "include '/var/lib/pgsql/tmp/rep_mode.conf' # added by pgsql RA\n")
 	if l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data}}, here); l.Tmp != agentTmp {
 		t.Errorf("tmpdir is %s", l.Tmp)
@@ -205,7 +221,7 @@ func TestListsAreReadAsTheServerDoes(t *testing.T) {
 }
 
 func TestRootGetsOnlyPlainValuesFromTheServersFiles(t *testing.T) {
-	data := t.TempDir()
+	data := openDir(t)
 	write(t, data+"/postgresql.conf", "port = '1; id'\nunix_socket_directories = '/etc'\n")
 	write(t, data+"/PG_VERSION", "../../../tmp")
 	l := Find(&cluster.ApplicationController{Agent: cluster.AgentPgsql, Params: map[string]string{"pgdata": data, "start_opt": "-i -E"}}, here)

@@ -91,7 +91,7 @@ var profileQuery = `select count(*) from pg_file_settings;
 func (s Server) Profile(ctx context.Context) (Profile, error) {
 	p, err := queryObject[Profile](ctx, s, profileQuery)
 	if p.InTheWay {
-		go s.Session.Close()
+		s.Session.closeSoon(ctx)
 	}
 	return p, err
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
@@ -76,34 +77,34 @@ func (s Server) query(ctx context.Context, limit time.Duration, statements strin
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
 	}
-	var out string
-	done := make(chan error, 1)
-	go func() {
+	return panics.Await(ctx, func() (string, error) {
+		ended := false
 		defer func() { <-c.turn }()
+		defer func() {
+			if !ended && c.link != nil { // after a panic, the next query could get this one's answer
+				c.link.close()
+			}
+		}()
 		if c.idle != nil {
 			c.idle.Stop()
 		}
-		var err error
-		out, err = c.exchange(s.Layout, limit, statements)
-		c.idle = time.AfterFunc(idleLimit, c.Close)
-		done <- err
-	}()
-	select {
-	case err := <-done:
+		out, err := c.exchange(ctx, s.Layout, limit, statements)
+		c.idle, ended = time.AfterFunc(idleLimit, panics.Guard(ctx, c.Close)), true
 		return out, err
-	case <-ctx.Done():
-		return "", context.Cause(ctx)
-	}
+	})
 }
+
+// closeSoon is Close without the wait.
+func (c *Session) closeSoon(ctx context.Context) { go panics.Guard(ctx, c.Close)() }
 
 // queryAside uses a connection of its own, so that it neither holds up the lasting one nor profits from it.
 func (s Server) queryAside(ctx context.Context, limit time.Duration, statements string) (string, error) {
 	s.Session = NewSession()
-	defer func() { go s.Session.Close() }()
+	defer s.Session.closeSoon(ctx)
 	return s.query(ctx, limit, statements)
 }
 
-func (c *Session) exchange(l Layout, limit time.Duration, statements string) (string, error) {
+func (c *Session) exchange(ctx context.Context, l Layout, limit time.Duration, statements string) (string, error) {
 	if c.link != nil && !c.link.closed {
 		if out, err := c.link.exchange(limit, statements); !c.link.closed || errors.Is(err, executor.ErrTimeout) {
 			return out, err
@@ -111,7 +112,7 @@ func (c *Session) exchange(l Layout, limit time.Duration, statements string) (st
 	}
 	sight, _ := l.Dir().Look()
 	if c.refusal == nil || sight.PID != c.refusedBy || time.Since(c.refusedAt) >= loginPause {
-		c.link, c.refusal = l.connect(sight)
+		c.link, c.refusal = l.connect(ctx, sight)
 		c.refusedAt, c.refusedBy = time.Now(), sight.PID
 	}
 	if c.refusal != nil {
@@ -140,9 +141,9 @@ func (l Layout) routes(s Sight) [][]string {
 }
 
 // connect returns the error of the first route if none works.
-func (l Layout) connect(s Sight) (_ *link, first error) {
+func (l Layout) connect(ctx context.Context, s Sight) (_ *link, first error) {
 	for _, route := range l.routes(s) {
-		k, err := l.startLink(route)
+		k, err := l.startLink(ctx, route)
 		if err != nil {
 			return nil, err
 		}
@@ -163,9 +164,10 @@ type link struct {
 	out    io.Closer
 	lines  *bufio.Scanner
 	closed bool
+	guard  func(func()) func()
 }
 
-func (l Layout) startLink(route []string) (*link, error) {
+func (l Layout) startLink(ctx context.Context, route []string) (*link, error) {
 	c, err := l.asUser(executor.Command{Path: "/bin/sh", Args: []string{"-c", `exec "$0" -XAtqw 2>&1`, l.psqlProgram()}, Env: route})
 	if err != nil {
 		return nil, err
@@ -176,7 +178,7 @@ func (l Layout) startLink(route []string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &link{cmd: cmd, in: in, out: out, lines: bufio.NewScanner(out)}
+	k := &link{cmd: cmd, in: in, out: out, lines: bufio.NewScanner(out), guard: func(f func()) func() { return panics.Guard(ctx, f) }}
 	k.lines.Buffer(nil, maxFileSize)
 	return k, nil
 }
@@ -185,7 +187,7 @@ func (l Layout) psqlProgram() string { return cmp.Or(l.Params["psql"], filepath.
 
 // exchange fails if the last of the statements does.
 func (k *link) exchange(limit time.Duration, statements string) (string, error) {
-	overdue := time.AfterFunc(limit, func() { k.in.Close(); k.out.Close() })
+	overdue := time.AfterFunc(limit, k.guard(func() { k.in.Close(); k.out.Close() }))
 	defer overdue.Stop()
 	fmt.Fprintf(k.in, "%s;\n\\echo %s:SQLSTATE\n", statements, endMark) // if psql has exited, its output says why
 	var text strings.Builder
@@ -210,11 +212,11 @@ func (k *link) close() {
 	}
 	k.closed = true
 	k.in.Close()
-	kill := time.AfterFunc(time.Second, func() { _ = k.cmd.Process.Kill() })
-	go func() {
+	kill := time.AfterFunc(time.Second, k.guard(func() { _ = k.cmd.Process.Kill() }))
+	go k.guard(func() {
 		_ = k.cmd.Wait()
 		kill.Stop()
-	}()
+	})()
 }
 
 // Login returns nil if a new connection works.

@@ -1,0 +1,50 @@
+package promotable
+
+import (
+	"reflect"
+
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/postgres"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
+)
+
+// A server goes on with the settings that it has when its files can no longer be read, and so does the cluster. Above
+// all, such a server can still be stopped and promoted, also by the next daemon.
+
+// server reads the server's configuration, which a new copy or an administrator may have changed since the last call.
+func (a app) server() postgres.Server {
+	here := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
+	l := postgres.FindOr(a.r.App, here, a.lastGood)
+	if l.Unread == nil {
+		good := l.Files
+		a.good.Store(&good)
+	}
+	return postgres.Server{Layout: l, Runner: a.o.Runner, Scope: executor.ScopeOf(a.r), Session: a.session}
+}
+
+func (a app) settingsKey() string { return executor.ScopeOf(a.r).String() + " " + string(a.dir) }
+
+// lastGood returns the last configuration that was read whole in this boot, or nil.
+func (a app) lastGood() *postgres.Configuration {
+	if a.good.Load() == nil {
+		if stored, found, _ := a.settings.Load(a.settingsKey()); found { // a stop works without it too
+			a.good.CompareAndSwap(nil, &stored)
+		}
+	}
+	return a.good.Load()
+}
+
+// storeSettings keeps the last good configuration for the next daemon. It is not a part of server, whose callers must
+// not wait for the daemon's disk.
+func (a app) storeSettings() {
+	defer a.settings.Lock(a.settingsKey())()
+	if good := a.good.Load(); good != nil && !reflect.DeepEqual(good, a.stored) {
+		a.settings.Save(a.settingsKey(), *good)
+		a.stored = good
+	}
+}
+
+func unreadRisk(l postgres.Layout) replica.Risk {
+	return replica.RiskOf(cause.ConfigurationUnread.New().With("user", l.User).From(l.Unread))
+}
