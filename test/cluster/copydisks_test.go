@@ -96,6 +96,7 @@ func TestOnlyCurrentCopyIsStartedAlthoughItsDiskIsSilent(t *testing.T) {
 		r.awaitDatabase("n1", "n1")
 		r.do(api.Request{Op: api.OpOffline, Groups: []string{"db"}})
 		r.await(time.Minute, "db is offline", func() bool { return r.holder("db") == "" })
+		r.mustRedefine(func(d *cluster.Definition) { d.ApplicationController("db_data").StartTimeout = 10 * time.Minute })
 		defer r.hangCopy("n1", false)()
 		r.await(30*time.Second, "n2 names the disk", func() bool { return r.problem("n2", "disk_silent") != nil })
 		r.snag(&snag{node: "n1", op: "start", resource: "db_data", delay: 3 * time.Minute}, 0)

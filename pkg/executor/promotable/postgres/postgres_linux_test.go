@@ -34,7 +34,9 @@ func openDir(t testing.TB) string {
 
 func (l Layout) settingsNow(t *testing.T) Settings {
 	c, err := l.readConfiguration(l.Config)
-	must(t, err)
+	if !errors.Is(err, os.ErrPermission) { // some tests take the user's rights away
+		must(t, err)
+	}
 	return c.Settings.withOptions(l.Options)
 }
 
