@@ -80,7 +80,8 @@ func TestOnlyOneThreadChangesItsUserAndGetsItBack(t *testing.T) {
 	ids := func(task string) string {
 		status, _ := os.ReadFile("/proc/self/task/" + task + "/status")
 		return strings.Join(slices.DeleteFunc(strings.Split(string(status), "\n"), func(line string) bool {
-			return !strings.HasPrefix(line, "Uid:") && !strings.HasPrefix(line, "Gid:") && !strings.HasPrefix(line, "Groups:")
+			return !strings.HasPrefix(line, "Uid:") && !strings.HasPrefix(line, "Gid:") && !strings.HasPrefix(line, "Groups:") &&
+				!strings.HasPrefix(line, "CapEff:")
 		}), " ")
 	}
 	before := ids(fmt.Sprint(os.Getpid()))
@@ -102,6 +103,26 @@ func TestOnlyOneThreadChangesItsUserAndGetsItBack(t *testing.T) {
 	if after := changed(); during != 1 || after != 0 {
 		t.Errorf("%d threads had other IDs during the call, and %d after it", during, after)
 	}
+}
+
+// In a daemon that is locked in memory, all of the runtime's requests for memory are like this one.
+func TestThreadOfAUserStillGetsLockedMemory(t *testing.T) {
+	needRoot(t)
+	var limit unix.Rlimit
+	must(t, unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit))
+	must(t, unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: min(4096, limit.Max), Max: limit.Max}))
+	defer unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit)
+	lock := func() error {
+		memory, err := unix.Mmap(-1, 0, 1<<20, unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_LOCKED)
+		if err != nil {
+			return err
+		}
+		return unix.Munmap(memory)
+	}
+	if lock() != nil {
+		t.Skip("needs CAP_IPC_LOCK")
+	}
+	must(t, asThreadOf(rights{user: owner, group: owner}, lock))
 }
 
 func TestConfigurationBeyondTheBudgetFallsBackToTheLastGoodOne(t *testing.T) {
