@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/internal/panics"
@@ -74,19 +74,19 @@ func TestPanicIsNeverTakenForAnAnswer(t *testing.T) {
 
 func TestPanicOfAReadThatWasGivenUpIsAFault(t *testing.T) {
 	a := newApp(t, &holder{})
-	ctx, _ := a.enter(t.Context(), a.r)
-	ctx, cancel := context.WithCancel(ctx)
-	cancel()
-	answers := make(chan struct{})
-	if _, err := panics.Await(ctx, func() (int, error) { <-answers; panic("planted") }); err == nil {
-		t.Fatal("it has not given up")
-	}
-	close(answers)
-	for deadline := time.Now().Add(time.Minute); a.failure() == nil; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the application has no fault")
+	synctest.Test(t, func(t *testing.T) {
+		ctx, _ := a.enter(t.Context(), a.r)
+		ctx, cancel := context.WithCancel(ctx)
+		cancel()
+		answers := make(chan struct{})
+		if _, err := panics.Await(ctx, func() (int, error) { <-answers; panic("planted") }); err == nil {
+			t.Error("it has not given up")
 		}
-	}
+		close(answers)
+		if synctest.Wait(); a.failure() == nil {
+			t.Error("the application has no fault")
+		}
+	})
 }
 
 // realPrimary promotes a new database.
