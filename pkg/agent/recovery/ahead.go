@@ -96,8 +96,10 @@ func (rec *Recovery) follow(node string, theirs logEnd) {
 		until := time.Now().Add(aheadElections * lease.Allow(rec.Params().RaftElection, 1, rec.RoundTrip(node)))
 		for heard := time.Now(); rec.stillBehind(node, theirs, heard, until) && sleep.For(ctx, askAheadAgain) == nil; {
 			ask, cancel := context.WithTimeout(ctx, lease.Allow(rememberOne, 2, rec.RoundTrip(node)))
-			if r, err := rec.remember(ask, node); err == nil && r.Log != nil && !r.Log.Before(theirs.Position) {
-				heard = time.Now()
+			if r, err := rec.remember(ask, node); err == nil && r.Log != nil {
+				if heard = time.Now(); r.Log.Before(theirs.Position) { // it has been restored too
+					theirs = *r.Log
+				}
 			}
 			cancel()
 		}
