@@ -59,7 +59,8 @@ type Config struct {
 	// IsWitness reports whether a server is known to be a witness; by default none is.
 	IsWitness func(serverID string) bool
 
-	// IsHost reports whether this repository voter runs on the server's machine; by default it does not.
+	// IsHost reports whether this repository voter runs on the server's machine, and that would have noticed a restored
+	// volume; by default it does not.
 	IsHost func(serverID string) bool
 
 	// Ahead returns the end of the longest log among the members that were ahead of this server at its start, and still

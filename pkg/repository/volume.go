@@ -54,6 +54,7 @@ type Volume struct {
 	// process did not shut down cleanly.
 	notBefore time.Time
 	hurried   atomic.Pointer[time.Time] // when Hurry was last called
+	watch     watch
 
 	frontLane, ballotLane, hostLane, areaLane, beatLane, mailLane, headerLane *lane
 

@@ -249,7 +249,7 @@ func (p *voterProcess) run(ctx context.Context) error {
 			return links.Dial(ctx, member.NodeOf(server), peer.ProtoRaft)
 		},
 		Listener: links.Listener(peer.ProtoRaft),
-		IsHost:   func(server string) bool { return member.NodeOf(server) == p.id.Node },
+		IsHost:   func(server string) bool { return claim.Watched() && member.NodeOf(server) == p.id.Node },
 		Continues: func(snapshot []byte) bool {
 			v := open.Load()
 			return v == nil || p.needs.Continues(fsm.View(), v, snapshot)
