@@ -103,6 +103,8 @@ func (w *world) choose() *fault {
 		return named(w.bug.Faults)
 	case w.onlyReverts:
 		return named(revertFaults[:1])
+	case w.reverts && w.volume != nil && w.fr.IntN(6) == 0:
+		return named([]string{"revert behind a pause"})
 	case w.reverts && w.fr.IntN(3) == 0:
 		return named(revertFaults)
 	case w.volume != nil && w.fr.IntN(6) == 0:

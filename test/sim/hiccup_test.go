@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
 // suspend stops a whole machine, as a hypervisor does. Its clock may stop too.
@@ -65,5 +66,31 @@ func TestHiccupsAreTolerated(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The survivors of one failure are admitted, so a takeover never waits for the marks of a new era.
+func TestTakeoverOpensNoEra(t *testing.T) {
+	for name, kind := range map[string]*Bug{
+		"three nodes": {Nodes: 3, Define: roaming()},
+		"witness":     {Nodes: 2, Define: roaming(draw.Witness)},
+		"repository":  {Nodes: 2, Define: roaming()},
+	} {
+		kind.Class = lease.Independent
+		for seed := range uint64(2) {
+			stats := NewStats()
+			w := newWorld(Options{Seed: seed, Quiet: true, Bug: kind}, stats)
+			w.runFor(5 * time.Second)
+			eras, leads := stats.Eras, stats.Leads
+			for range 3 {
+				l := w.leaderNode()
+				l.offUntil = w.now + 5*time.Second
+				crash(l)
+				w.runFor(15 * time.Second)
+			}
+			if w.failed != nil || stats.Eras != eras || stats.Leads < leads+3 {
+				t.Errorf("%s, seed %d: %d eras in %d terms, %v\n%s", name, seed, stats.Eras-eras, stats.Leads-leads, w.failed, strings.Join(w.trace.Lines(), "\n"))
+			}
+		}
 	}
 }

@@ -483,7 +483,8 @@ func (a *agent) fence(l *leadership, aim leader.Shot) {
 // askSwitch queries the switch. The answer may come late, when the machine is running again.
 func (a *agent) askSwitch(l *leadership, aim leader.Shot) {
 	target := a.w.byName[aim.Subject.Node]
-	off, took := !target.fence.fails && (!target.m.up || target.moved()), a.w.between(5*time.Millisecond, 100*time.Millisecond)
+	dark := !target.m.up && target.m.quiet <= a.w.now // a machine whose reset is under way still has power
+	off, took := !target.fence.fails && (dark || target.moved()), a.w.between(5*time.Millisecond, 100*time.Millisecond)
 	if target.fence.slow {
 		took += a.w.between(0, 6*time.Second)
 	}

@@ -244,7 +244,7 @@ func (s *server) armElectionAfter(d time.Duration) {
 
 // campaign asks for votes or, in a pre-vote, whether it would get them.
 func (s *server) campaign(pre bool) {
-	if !s.votesHere() || s.hung || pre && !s.mayStand() {
+	if !s.votesHere() || s.hung || s.a.m.cutOff || pre && !s.mayStand() {
 		return
 	}
 	s.role, s.pre, s.votes = candidate, pre, map[string]bool{s.a.name: true}
