@@ -17,6 +17,9 @@ type Copies struct {
 	Until   *time.Time `json:"until,omitempty"`
 	// Nodes has one entry for each node of the group, in that order.
 	Nodes []Copy `json:"nodes"`
+	// Unheard lists the nodes that may have newer data than the cluster knows of, because a member was restored from a
+	// snapshot and they have not answered since. No copy counts as current meanwhile.
+	Unheard []string `json:"unheard,omitempty"`
 	// Dispute is set while a copy that was made a primary outside the cluster keeps the group from starting.
 	Dispute *Dispute `json:"dispute,omitempty"`
 }

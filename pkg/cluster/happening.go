@@ -21,5 +21,8 @@ type Happening = happening.Happening
 // NeedsFormat10 reports whether only daemons of that format know the event.
 func NeedsFormat10(event string) bool { return happening.NeedsFormat10(event) }
 
+// NeedsFormat12 reports whether only daemons of that format know the event.
+func NeedsFormat12(event string) bool { return happening.NeedsFormat12(event) }
+
 // FindHappening finds an event of the history by name. It returns nil if there is none.
 func FindHappening(name string) *Happening { return happening.Find(name) }

@@ -15,6 +15,9 @@
 // already in the new term can have confirmed an older one (Grantor.T0). Two clocks whose rates differ by at most Rho
 // measure these two intervals, which gives Expiry.
 //
+// The quorums intersect in voters that have not forgotten, because a restarted one counts only once it is admitted (package
+// era).
+//
 // Why a driver's habits change nothing of this. A device whose pets wait in the kernel, or whose clock is slow, fires up
 // to its Slack after W. The node adds that to R in its Armed fact, which is all that a leader of any release goes by.
 //

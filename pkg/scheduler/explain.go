@@ -158,6 +158,8 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 	}
 	v.Can = true
 	switch {
+	case slices.Contains(m.v.Awaited(""), n.name):
+		v.Reason = "only once it answers, which it has not done since the cluster's start"
 	case g.status == online && m.votes.Without(m.nodes[g.holder].name) != "":
 		v.Reason = "only if an operator moves it there, because the cluster could not decide anything after a failure of " + m.nodes[g.holder].name
 	case g.def.Fallover == cluster.FalloverBringOffline:

@@ -14,9 +14,10 @@ import (
 // needed a lease from a majority, so it has ended one lease after the first term of the era began, unless its node is
 // granted again. A node that is granted says itself what it runs.
 
-// EventColdStart says that starts wait for nodes, and EventNodeAbsent that one wait has ended without the node's word.
+// EventRestored says that an era has begun with a restored voter, and EventNodeAbsent that a node's mark has ended
+// without its word.
 const (
-	EventColdStart  = "cold_start"
+	EventRestored   = "state_restored"
 	EventNodeAbsent = "node_absent"
 )
 
@@ -120,7 +121,7 @@ func (t *tx) cold(c *Cold) {
 		return
 	}
 	restored := strings.Join(c.Restored, " and ")
-	t.event(EventColdStart, "", "", "the cluster has started with an older state of %s, so it may lack decisions", restored)
+	t.event(EventRestored, "", "", "the cluster has started with an older state of %s, so it may lack decisions", restored)
 	for _, name := range nodes {
 		t.each(name, func(d *cluster.ResourceGroup, g *Group) {
 			if g.Copies != nil {

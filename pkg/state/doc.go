@@ -28,6 +28,9 @@
 //   - After a death Apply refuses every later fact of that incarnation, Armed above all, and an Acquire for it. A node
 //     acts only under a committed Armed and a grant that lists (group, generation); grants are made from State.Holds.
 //
+// All of this is about one history. The log of a new era may lack decisions, so Acquire also refuses while a node is
+// unaccounted for (cold.go).
+//
 // The argument assumes what the state cannot see: that a node keeps to the deadman timings that it committed in Armed,
 // that it writes tombstones before it reports, and that clocks run at rates that differ by less than lease.Rho. It
 // promises nothing about availability: a planner that decides badly can leave a group down, but nothing worse.

@@ -105,6 +105,8 @@ func Loss(g *api.Group, node string) string {
 	c, all := g.Copies.On(node), g.Copies
 	text := "the copy on " + node + " has never been current"
 	switch {
+	case len(all.Unheard) > 0:
+		text = "the copy on " + node + " may lack what " + join(all.Unheard) + " " + have(all.Unheard) + " written"
 	case c.Ends:
 		text = "the copy on " + node + " ends at " + stamp(c.Since)
 	case c.Since != nil:
@@ -135,6 +137,15 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 		return lacksSource(g)
 	}
 	current, best := g.Copies.Where(api.CopyCurrent), bestStale(st, g)
+	if absent := join(g.Copies.Unheard); absent != "" {
+		p := &api.Problem{What: absent + " may have newer data than the cluster knows of",
+			Why:    "a member was restored from a snapshot, and " + absent + " " + have(g.Copies.Unheard) + " not answered since",
+			Advice: "Start " + absent + ", or repair the network; the group then starts by itself", Command: "clmgr explain " + g.Name}
+		if best != "" {
+			p.Advice, p.Command, p.Risky = p.Advice+". Only if that data is lost for good, give up what "+best+" lacks", lossCommand(g, best), true
+		}
+		return p
+	}
 	if len(current) == 0 {
 		p := &api.Problem{What: "no copy of its data is known to be current", Why: copiesAre(st, g, g.Nodes),
 			Advice: "Start a node that has a whole copy. To see the copies", Command: "clmgr explain " + g.Name}

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -26,7 +25,7 @@ func putCopies(view *state.State, def *cluster.ResourceGroup, shared *member.Sha
 		set = &copies.Set{}
 	}
 	g.Copies = &api.Copies{Class: r.Class, Resource: r.Name, Synchronous: r.Synchronous, Version: set.Version, New: set.IsNew(),
-		Primary: set.Primary, Until: unset.TimeOrNil(set.Until)}
+		Primary: set.Primary, Until: unset.TimeOrNil(set.Until), Unheard: set.Unheard}
 	g.Copies.Dispute = (*api.Dispute)(replicas.Disputed(view.Group(def.Name)))
 	for i, node := range def.Nodes {
 		c := copyOn(set, node)
@@ -60,9 +59,6 @@ func copyOn(set *copies.Set, node string) api.Copy {
 	}
 	c.Partial = set.IsPartial(node)
 	left := set.Left[node]
-	if set.IsCurrent(node) && len(set.Unheard) > 0 {
-		left.Sentence = "it may be old, because a member was restored and " + strings.Join(set.Unheard, " and ") + " has not answered since"
-	}
 	c.Since, c.Reason, c.Ends = unset.TimeOrNil(left.At), left.Sentence, left.Cause == copies.Behind || left.Cause == copies.Unmanaged
 	return c
 }

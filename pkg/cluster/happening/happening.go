@@ -46,7 +46,7 @@ type Happening struct {
 }
 
 // happenings lists all events that the history can contain, apart from user-defined ones.
-var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10)
+var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10, happeningsOfFormat12)
 
 // happeningsOfFormat9 must not grow: a daemon of that format refuses a definition that names any other event.
 var happeningsOfFormat9 = []Happening{
@@ -139,6 +139,17 @@ var happeningsOfFormat10 = []Happening{
 	{"copy_current", SeverityInfo, ""}, {"copy_overwrite", SeverityInfo, ""}, {"copy_discard", SeverityInfo, ""},
 	{"copy_source", SeverityWarning, "The other copies of GROUP are kept until they follow. clmgr explain GROUP shows what each needs."},
 	{"standby_failed", SeverityError, "NODE cannot take GROUP. Repair there what the reason names."},
+}
+
+var happeningsOfFormat12 = []Happening{
+	{"state_restored", SeverityWarning, "If nobody has restored a snapshot, look at the disks of those members."},
+	{"node_absent", SeverityInfo, ""},
+	{"decisions_lost", SeverityError, "Repeat the decisions that you still want, then run: clmgr clear node NODE"},
+}
+
+// NeedsFormat12 reports whether only daemons of that format know the event.
+func NeedsFormat12(event string) bool {
+	return slices.ContainsFunc(happeningsOfFormat12, func(h Happening) bool { return h.Name == event })
 }
 
 // NeedsFormat10 reports whether only daemons of that format know the event.

@@ -138,7 +138,7 @@ func Stands(v *state.State, name string) *Standstill {
 	case len(s.Unheard) > 0:
 		out.Newest, out.Next = nil, ""
 		absent := strings.Join(s.Unheard, " and ")
-		out.Sentence = absent + " may have newer data. Start " + absent + ", or repair its network. If it is lost, name the best copy"
+		out.Sentence = "there may be newer data on " + absent + ". Start " + absent + ", or repair its network. If it is lost, name the best copy"
 		out.Command = "clmgr confirm data_loss " + name + " NODE=NAME"
 	case len(out.Newest) == 0:
 		out.Sentence = "it is not known which copy has the newest data. Look at the copies, and name the best one"

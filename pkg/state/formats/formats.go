@@ -13,6 +13,9 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
+	if slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return slices.ContainsFunc(m.Events, cluster.NeedsFormat12) }) {
+		return 12 // an older daemon would call the definition invalid, and refuse every change
+	}
 	if d.Settings.TakeDisks {
 		return 11 // an older daemon would clear the reservations that keep a lost node from the disks
 	}
