@@ -97,6 +97,8 @@ func (w *world) want(want ...string) []Proposal {
 			got = append(got, "lost "+c.NodeLost.Node)
 		case c.NodeFound != nil:
 			got = append(got, "found "+c.NodeFound.Node)
+		case c.Absent != nil:
+			got = append(got, "absent "+c.Absent.Node)
 		case c.LocksEnd != nil:
 			got = append(got, fmt.Sprintf("locks-end %s %d", c.LocksEnd.Node, c.LocksEnd.Incarnation))
 		case c.Proof != nil:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -60,7 +61,7 @@ func TestStories(t *testing.T) {
 
 // story plays commands, each built from the preceding state.
 func story(commands []func(*State) Command, used map[string]bool) string {
-	s := New()
+	s, term := New(), uint64(3)
 	var b strings.Builder
 	for i, f := range commands {
 		c := f(s)
@@ -68,9 +69,12 @@ func story(commands []func(*State) Command, used map[string]bool) string {
 		if c.At.IsZero() {
 			c.At = t0.Add(time.Duration(i) * time.Minute)
 		}
+		if c.Cold != nil {
+			term = era.Next(term, 0)
+		}
 		before := s
 		var r Result
-		s, r = Apply(s, Entry{Index: uint64(i + 1), Term: 3, Command: &c})
+		s, r = Apply(s, Entry{Index: uint64(i + 1), Term: term, Command: &c})
 		body, _ := json.Marshal(c)
 		text, _ := strings.CutPrefix(string(body), fmt.Sprintf(`{"at":%q,`, c.At.Format(time.RFC3339)))
 		if c.SetDefinition != nil || c.Create != nil || c.Stage != nil && c.Stage.Definition != nil {
@@ -173,6 +177,10 @@ func boot(node, id string, replaces uint64, stopped bool) func(*State) Command {
 
 func arm(node string, inc uint64) func(*State) Command {
 	return do(Command{Armed: &Armed{Fact: armedFact(node, inc), Arming: fmt.Sprintf("%s-%d", node, inc)}})
+}
+
+func accounts(node string, runs ...string) func(*State) Command {
+	return func(s *State) Command { return Command{Account: &Account{Node: node, Era: s.Era, Runs: runs}} }
 }
 
 func start(group, node string) func(*State) Command {
@@ -346,6 +354,14 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{FenceCheck: &FenceCheck{Device: "ilo", Failed: "timed out"}}), do(Command{FenceCheck: &FenceCheck{Device: "ilo"}}),
 			arm("n1", 1), start("a", "n1"), do(Command{SetDefinition: &SetDefinition{Base: 2, Definition: withFences(d, true)}}),
 			do(Command{SetDefinition: &SetDefinition{Base: 2, Definition: d}}),
+		),
+		"cold-start": with(
+			do(Command{Cold: &Cold{Nodes: []string{"n1", "n2", "n3"}, Restored: []string{"n3"}}}),
+			accounts("n1"), accounts("n2", "a"), start("a", "n1"),
+			do(Command{Absent: &Absent{Node: "n3", Sentence: "it is off"}}), start("a", "n1"), accounts("n2"), start("a", "n1"),
+			do(Command{Forgotten: &Forgotten{Node: "n2", Generation: first + 5,
+				Lost: LostDecisions{Newest: []Event{{At: t0, Name: EventGroupAcquire, Node: "n2", Group: "a", Sentence: "acquire a on n2"}}}}}),
+			do(Command{Forgotten: &Forgotten{Node: "none"}}),
 		),
 		"power-on": with(
 			do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1, Device: "ilo"}}),

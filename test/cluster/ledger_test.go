@@ -53,6 +53,14 @@ func (l *ledger) say(format string, args ...any) {
 	l.note(format, args...)
 }
 
+// rewind notes that a log may now count its generations from an older one. A machine still never starts one again.
+func (l *ledger) rewind() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.newest)
+	clear(l.taker)
+}
+
 func (l *ledger) breach(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	l.note("BROKEN: %s", text)
