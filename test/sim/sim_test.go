@@ -57,7 +57,8 @@ func TestSim(t *testing.T) {
 		}
 	}
 	// A run proves nothing about cases that it misses, so a full run continues until it has covered everything.
-	if *flagSteps >= fullSteps {
+	// Runs with reverts alone never can, because they stay within the limits of that promise.
+	if *flagSteps >= fullSteps && !*flagReverts {
 		for limit := 20 * stats.Steps; len(stats.missing()) > 0 && stats.Steps < limit; {
 			if !run() {
 				return
