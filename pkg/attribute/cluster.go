@@ -115,7 +115,7 @@ func clusterClass() Class {
 			Doc: "what a node does when it returns after a failure: start its cluster services (reboot), start them without groups, or not start them"},
 			func(d *cluster.Definition) *string { return &d.Settings.ActionPlan }, nil),
 		boolean(Attribute{Name: "REPOSITORY_AUTO_REPLACE", Aliases: []string{"AUTO_REPOSITORY_REPLACEMENT"}, Default: "true",
-			Doc: "a backup repository replaces one that no node can use any more"},
+			Doc: "a backup repository replaces one that no node can use any more, and one that was restored from a copy is formatted anew"},
 			func(d *cluster.Definition) bool { return !d.Settings.NoRepositoryReplacement }, func(d *cluster.Definition, v bool) { d.Settings.NoRepositoryReplacement = !v }),
 		seconds(Attribute{Name: "REPOSITORY_LOSS_TIME", Default: "60", Doc: "how long the repository must be unusable for all nodes before it counts as lost; 5 s or more"},
 			settings(func(s *cluster.Settings) *time.Duration { return &s.RepositoryLossTime })),

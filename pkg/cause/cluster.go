@@ -108,6 +108,15 @@ var (
 		What:    "{object} cannot use the repository volume {volume}",
 		Advice:  "Let {object} read and write {device}. Then run there", Command: "clmgr query repository {volume}"})
 
+	VolumeRestored = declare(Kind{Code: "volume_restored", Severity: Warning, Class: "repository",
+		Meaning: "The repository volume was put back to an earlier copy, or loses writes. Its vote cannot be relied on until it is formatted anew.",
+		What:    "the repository volume {object} ({device}) has gone back to an older state: if a node fails now, the cluster may stop",
+		Advice:  "The cluster formats it anew by itself, and no group stops for that. Wait, then check again", Command: "clmgr check"})
+	VolumeRestoredStays = VolumeRestored.variant(Kind{
+		Advice: "The cluster does not format it anew yet ({obstacle}). Change that, or put another device in its place: clmgr add repository, " +
+			"clmgr format repository, clmgr replace repository",
+		Command: "clmgr query repository {object}"})
+
 	VoteAwaited = declare(Kind{Code: "vote_awaited", Severity: Info, Class: "node", Quiet: true,
 		Meaning: "A node has not shown yet that it reaches another vote itself. That is normal for some seconds after a start.",
 		What:    "waiting for {object} to reach {vote}",

@@ -331,6 +331,9 @@ func (v *Volume) inherit(bs []ballot, beats []hostBeat) ([][]byte, error) {
 		atLeast = max(atLeast, h.tail)
 	}
 	records, _, err := v.readArea(source, b.area, b.pub, atLeast)
+	if errors.Is(err, errDamaged) { // acknowledged records are missing, which may be all that shows of a restore
+		err = fmt.Errorf("%w (%w)", ErrFailed, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the records of %s: %w", v.nameOf(source), err)
 	}

@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,6 +29,8 @@ type FormatOptions struct {
 	Conceal bool
 	// Force overwrites any existing content. Without it, a device with a known signature is refused.
 	Force bool
+	// Renew, if set, takes the place of Force.
+	Renew *Renewal
 	// Lab is for tests only. It allows a small volume (MinLabSize) and a file system without direct I/O.
 	Lab bool
 
@@ -41,9 +42,9 @@ type FormatOptions struct {
 // ErrInUse means that the device holds something that Format would destroy.
 var ErrInUse = errors.New("the device holds data")
 
-// Format creates the volume, destroying the device's content. It never runs automatically, only on an administrator's
-// confirmation, and nobody may have the volume open meanwhile. It returns the volume's new UUID, which is part of the
-// repository voter's server id, so a reformatted volume is a different voter.
+// Format creates the volume, destroying the device's content. Except for a Renewal it runs only on an
+// administrator's confirmation. Nobody may have the volume open meanwhile. It returns the volume's new UUID, which is
+// part of the repository voter's server id, so a reformatted volume is a different voter.
 //
 // Format does not zero the device. Remains of an earlier format are ignored, because they carry another UUID.
 func Format(o FormatOptions) (UUID, error) {
@@ -144,7 +145,14 @@ func prepareFormat(o *FormatOptions) (*header, *codec, layout, Device, error) {
 		dev.Close()
 		return fail(fmt.Errorf("format the volume: %w", err))
 	}
-	if !o.Force {
+	c := &codec{cluster: cluster, volume: newUUID()}
+	if o.Renew != nil {
+		if err := o.Renew.check(dev, size, cluster); err != nil {
+			dev.Close()
+			return fail(fmt.Errorf("format the volume: %w", err))
+		}
+		c.volume = o.Renew.InUse.renewed()
+	} else if !o.Force {
 		found, err := findSignature(dev, size)
 		if err == nil && found.Kind != ondisk.Unknown {
 			err = fmt.Errorf("%w: %s on %s; formatting would destroy it. Use another device; if nothing needs what is on it, add OVERWRITE=yes", ErrInUse, found.Name, o.Path)
@@ -154,9 +162,6 @@ func prepareFormat(o *FormatOptions) (*header, *codec, layout, Device, error) {
 			return fail(fmt.Errorf("format the volume: %w", err))
 		}
 	}
-	c := &codec{cluster: cluster}
-	rand.Read(c.volume[:])
-	c.volume[6], c.volume[8] = c.volume[6]&0x0f|0x40, c.volume[8]&0x3f|0x80
 	return h, c, l, dev, nil
 }
 

@@ -19,8 +19,8 @@ import (
 var ErrLocked error = cause.VolumeLocked
 
 // ErrFailed means that the volume shows an older state than this node has seen: it was restored from a copy, was
-// swapped, or loses writes. It cannot be trusted and must be replaced.
-var ErrFailed = errors.New("the repository volume has failed: it shows an older state than this node has seen on it; replace it")
+// swapped, or loses writes. It cannot be trusted until it is formatted anew (renew.go).
+var ErrFailed = errors.New("the repository volume shows an older state than this node has seen on it")
 
 // A mark holds the highest values seen from one writer.
 type mark struct {
@@ -63,9 +63,8 @@ type memory struct {
 
 const maxMemory = 64 << 10
 
-// openMemory takes the role's lock for the volume and loads its saved marks. Each volume has its own files, because a
-// node uses two volumes during a replacement, and a reformatted volume starts afresh.
-func openMemory(dir, role string, volume UUID) (*memory, error) {
+// takeLock takes the role's lock for the volume, until the file is closed.
+func takeLock(dir, role string, volume UUID) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make the directory of the volume's marks: %w", err)
 	}
@@ -76,6 +75,16 @@ func openMemory(dir, role string, volume UUID) (*memory, error) {
 	if err := machineLock(lock); err != nil {
 		lock.Close()
 		return nil, fmt.Errorf("take the lock of the volume: %w", err)
+	}
+	return lock, nil
+}
+
+// openMemory takes the role's lock for the volume and loads its saved marks. Each volume has its own files, because a
+// node uses two volumes during a replacement, and a reformatted volume starts afresh.
+func openMemory(dir, role string, volume UUID) (*memory, error) {
+	lock, err := takeLock(dir, role, volume)
+	if err != nil {
+		return nil, err
 	}
 	y := &memory{lock: lock, path: filepath.Join(dir, "volume-"+role+"-"+volume.String()+".json")}
 	if err := y.load(volume); err != nil {

@@ -32,6 +32,7 @@ type Voter struct {
 
 	done   chan struct{} // closed by the first error, and by Close
 	halted chan struct{} // closed when the heartbeat has ended
+	older  chan error    // see Older
 }
 
 // A look is one read of all ballots, shared by all callers that were waiting when it began.
@@ -42,7 +43,7 @@ type look struct {
 
 func newVoter(v *Volume, own ballot, tail, key uint32, beat uint64) *Voter {
 	w := &Voter{v: v, turn: make(chan struct{}, 1), own: own, before: own, limit: own.mbal, tail: tail, key: key,
-		done: make(chan struct{}), halted: make(chan struct{})}
+		done: make(chan struct{}), halted: make(chan struct{}), older: make(chan error, 1)}
 	w.turn <- struct{}{}
 	go w.beat(beat)
 	return w
@@ -254,6 +255,10 @@ func (w *Voter) NoteTerm(term uint64) {
 // Done is closed when the claim ends, either on the first error, which Err returns, or on Close.
 func (w *Voter) Done() <-chan struct{} { return w.done }
 
+// Older delivers an ErrFailed if the volume has lost records of this claim. The claim holds, because its owner still
+// knows all its promises, but nobody can take it over.
+func (w *Voter) Older() <-chan error { return w.older }
+
 // Err returns the reason why the claim ended, or nil while it holds.
 func (w *Voter) Err() error {
 	w.mu.Lock()
@@ -308,7 +313,7 @@ func (w *Voter) release(successor uint16) error {
 // beat writes the host heartbeat until the claim ends. Safety does not depend on it.
 func (w *Voter) beat(seq uint64) {
 	defer close(w.halted)
-	looked := time.Now()
+	looked, checked := time.Now(), recheck{at: time.Now()}
 	for {
 		w.mu.Lock()
 		h := hostBeat{ballot: w.limit, tail: w.tail, term: w.term}
@@ -318,6 +323,9 @@ func (w *Voter) beat(seq uint64) {
 		err := w.v.writeHostBeat(h, seq)
 		if err == nil {
 			err = w.v.memory.see(w.v.index, mark{Host: seq}, mark{})
+		}
+		if err == nil && time.Since(checked.at) >= recheckEvery {
+			err = w.lookBack(&checked)
 		}
 		if err != nil {
 			// A host that cannot show that it is alive will lose the voter. It stops first, so that nobody has to wait.
@@ -340,6 +348,47 @@ func (w *Voter) beat(seq uint64) {
 		case <-t.C:
 		}
 	}
+}
+
+// recheckEvery is how often the host makes sure that its newest records are still there.
+const recheckEvery = 2 * time.Second
+
+// A recheck is how far the area of a ballot was read again.
+type recheck struct {
+	ballot uint64
+	end    uint32
+	at     time.Time
+}
+
+// lookBack reads the last two blocks of the previous look, and those acknowledged since. A restore within one claim
+// leaves the ballots as they are, but takes the newest batches away, and a batch has two blocks or more. Nothing else
+// would show that before the next claim, which is when the vote is needed.
+func (w *Voter) lookBack(last *recheck) error {
+	w.mu.Lock()
+	own, ballot, tail := w.own, w.limit, w.tail
+	w.mu.Unlock()
+	if last.ballot != ballot {
+		last.ballot, last.end = ballot, 0
+	}
+	if own.pub != ballot || tail == 0 { // a compaction is under way, or there is nothing to lose
+		return nil
+	}
+	v, from := w.v, max(last.end, 2)-2
+	n := min(tail-from, chunk)
+	first, buf := v.layout.areaAt(v.index, int(own.area))+int64(from), alignedBlocks(int(n))
+	if err := v.hostLane.do(v.timings().IO, func() error { return readBlocks(v.dev, buf, first) }); err != nil {
+		return err
+	}
+	last.end, last.at = from+n, time.Now()
+	missing := 0
+	for i := range int64(n) {
+		if f, err := v.codec.decode(buf[i*BlockSize:(i+1)*BlockSize], kindArea, uint16(v.index), first+i); err == nil && f.seq == ballot {
+			missing = 0
+		} else if missing++; missing == 2 && w.Ballot() == ballot && len(w.older) == 0 {
+			w.older <- fmt.Errorf("%w (records that its voter has acknowledged are missing)", ErrFailed)
+		}
+	}
+	return nil
 }
 
 func (v *Volume) writeHostBeat(h hostBeat, seq uint64) error {

@@ -3,7 +3,6 @@ package volume
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -355,9 +354,17 @@ func (vo *Volume) keepDisk(ctx context.Context) {
 			}
 			continue
 		}
-		if vol, err := vo.openDisk(ctx, want.Device, want.UUID); err != nil {
+		failed := func(err error) {
+			if errors.Is(err, repository.ErrFailed) {
+				vo.renewal.note(want.UUID, err.Error())
+			}
 			trouble(err)
 			pause = diskRetry
+		}
+		if vo.renewal.hasLeft(want.UUID) {
+			trouble(errLeft)
+		} else if vol, err := vo.openDisk(ctx, want.Device, want.UUID); err != nil {
+			failed(err)
 		} else {
 			vo.Log().Info("the repository volume is open for heartbeats and messages", "device", want.Device, "volume", want.UUID)
 			vo.disk.contact.opened(want.UUID)
@@ -371,8 +378,7 @@ func (vo *Volume) keepDisk(ctx context.Context) {
 				vo.Spares.noteAccess(false)
 				vo.disk.trouble.Store(nil)
 			}); err != nil {
-				trouble(err)
-				pause = diskRetry
+				failed(err)
 			}
 			vo.disk.named.Store(0)
 			vo.closeDisk(vol)
@@ -402,7 +408,7 @@ func (vo *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(e
 		case <-vo.disk.out.wake:
 		case <-time.After(d.hooks.pace(d.vol.Timings()).poll):
 		}
-		if want := vo.Used(); want == nil || want.UUID != uuid {
+		if want := vo.Used(); want == nil || want.UUID != uuid || vo.renewal.hasLeft(uuid) {
 			return nil
 		}
 	}
@@ -419,9 +425,10 @@ func (vo *Volume) openDisk(ctx context.Context, device, uuid string) (*repositor
 	go func() {
 		vol, err := vo.needs.Open(repository.Options{Path: device, Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Authority: vo.needs.Identity,
 			Dir: filepath.Join(vo.needs.Node.StateDir, "repository"), Role: repository.RoleAgent, Lab: vo.needs.Node.Deadman.Backend == config.BackendLab})
-		if err == nil && vol.UUID().String() != uuid {
-			err = fmt.Errorf("the volume %s has the id %s, but the definition has %s: it was formatted again, or it is another volume", device, vol.UUID(), uuid)
-			vol.Close()
+		if err == nil {
+			if err = vol.Is(uuid); err != nil {
+				vol.Close()
+			}
 		}
 		if err == nil && vol.Public() != "" {
 			vo.Log().Warn(vol.Public())

@@ -42,6 +42,7 @@ const (
 type Members struct {
 	*member.Member
 	needs   *Needs
+	renewal *renewal
 	keeping sync.Map // by volume id: a change of its list is in progress
 }
 
@@ -226,6 +227,9 @@ func (m *Members) keepMembers(ctx context.Context, order memberOrder) error {
 }
 
 func (m *Members) keepMembersNow(order memberOrder) error {
+	if m.renewal.hasLeft(order.UUID) {
+		return errLeft
+	}
 	vol, err := m.needs.Open(repository.Options{Path: order.Device, Cluster: m.needs.Identity.ClusterUUID, Node: m.Name(), Authority: m.needs.Identity,
 		Dir: filepath.Join(m.needs.Node.StateDir, "repository"), Role: repository.RoleKeeper, Lab: m.needs.Node.Deadman.Backend == config.BackendLab})
 	if err != nil {

@@ -118,7 +118,9 @@ func (vo *Volume) keepVoter(ctx context.Context) {
 		}
 		want, running := vo.wantedVolumes(), vo.repo.running()
 		if len(running) == 0 && len(want) == 0 {
-			tick.Stop() // no wake-ups in a cluster without a volume
+			if vo.Used() == nil {
+				tick.Stop() // no wake-ups in a cluster without a volume
+			}
 			continue
 		}
 		if moves.noteLoss(); moves.downAt == 0 && len(running) == len(want) {
@@ -185,7 +187,7 @@ func (vo *Volume) wantedVolumes() []cluster.Repository {
 			out = append(out, v)
 		}
 	}
-	return out
+	return slices.DeleteFunc(out, func(v cluster.Repository) bool { return vo.renewal.hasLeft(v.UUID) })
 }
 
 // Used returns the volume in use according to the definition or, until the log has reached the newest definition that
@@ -291,6 +293,9 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 			vo.Log().Info("repository voter", "volume", r.Name, "state", rep.State, "host", rep.Host, "text", rep.Text)
 			run.report.Store(&rep)
 			vo.repo.keepEnd(r.UUID, rep)
+			if used := vo.Used(); rep.Older != "" && used != nil && used.UUID == r.UUID {
+				vo.renewal.note(r.UUID, rep.Older)
+			}
 			if rep.State == voter.Running && vo.cut.apart.Load() && vo.Term() == nil {
 				// This node has a majority from now on, and need not wait for the log's next attempt to find it.
 				if err := vo.needs.Log.Hurry(); err != nil {
@@ -337,7 +342,7 @@ func (vo *Volume) Hosts(server string) bool {
 	return rep != nil && rep.State == voter.Running
 }
 
-// Formatting is a separate step that never happens automatically. It destroys the data on the device.
+// Formatting is a separate step, because it destroys the data on the device. Only a renewal is automatic (renew.go).
 
 // serveMemberCert returns this node's certificate, to which the volume's key is sealed.
 func (vo *Volume) serveMemberCert(context.Context, string, []byte) ([]byte, error) {
@@ -424,20 +429,18 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 	if err := led.Confirm(ctx); err != nil { // a leader that was deposed without noticing must destroy nothing
 		return api.Reply{}, fmt.Errorf("format the repository: this node could not confirm that it leads, so nothing was changed: %w", err)
 	}
-	encoded, err := view.Encode()
+	o, err := vo.formatOptions(view, repo.Device, members)
 	if err != nil {
 		return api.Reply{}, err
 	}
-	lab := vo.needs.Node.Deadman.Backend == config.BackendLab
+	o.Force = r.Overwrite
 	created := false
 	if r.Create > 0 {
-		if created, err = repository.CreateFile(repo.Device, r.Create, lab); err != nil {
+		if created, err = repository.CreateFile(repo.Device, r.Create, o.Lab); err != nil {
 			return api.Reply{Refused: fmt.Sprintf("node %s: %v", vo.Name(), err)}, nil
 		}
 	}
-	uuid, err := vo.needs.Format(repository.FormatOptions{Path: repo.Device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(), Members: members,
-		Authority: vo.needs.Identity, Timings: repository.TimingsFor(vo.Params().HostTimeout), Force: r.Overwrite, Lab: lab,
-		Conceal: conceals(view)})
+	uuid, err := vo.needs.Format(o)
 	if err != nil && created { // the file system cannot hold a volume, or the cluster's state needs more space
 		_ = os.Remove(repo.Device)
 	}
@@ -464,6 +467,13 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 		vo.formatted = &lastFormat{r.ID, reply}
 	}
 	return reply, nil
+}
+
+func (vo *Volume) formatOptions(view *state.State, device string, members []repository.Member) (repository.FormatOptions, error) {
+	encoded, err := view.Encode()
+	return repository.FormatOptions{Path: device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(),
+		Members: members, Authority: vo.needs.Identity, Timings: repository.TimingsFor(vo.Params().HostTimeout),
+		Lab: vo.needs.Node.Deadman.Backend == config.BackendLab, Conceal: conceals(view)}, err
 }
 
 func repositoryOf(d *cluster.Definition, name string) *cluster.Repository {

@@ -1,6 +1,6 @@
 // Package volume manages the repository volume. It keeps this node's voter process running, and exchanges heartbeats
-// and mail with the other nodes over the volume. On the leader it also maintains the volume's list of members, and puts
-// a spare volume to use when the one in use is lost.
+// and mail with the other nodes over the volume. On the leader it also maintains the volume's list of members, puts
+// a spare volume to use when the one in use is lost, and renews one that has gone back to an older state.
 package volume
 
 import (
@@ -50,7 +50,8 @@ type Volume struct {
 
 	formatting chan struct{} // semaphore, held while a volume is being formatted
 	formatted  *lastFormat   // guarded by formatting
-
+	renewal    renewal
+	checking   atomic.Bool // ownVolume is reading a device
 }
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -135,7 +136,7 @@ func New(own *member.Member, needs Needs) *Volume {
 	m.repo.changed, m.repo.runs, m.repo.ends = make(chan struct{}, 1), map[string]*voterRun{}, map[string]voter.Report{}
 	m.disk.init(m.Now())
 	m.cut.Volume, m.Hearsay.Member = m, own
-	m.Members, m.Spares = &Members{Member: own, needs: &m.needs}, &Spares{Member: own, needs: &m.needs, volume: m}
+	m.Members, m.Spares = &Members{Member: own, needs: &m.needs, renewal: &m.renewal}, &Spares{Member: own, needs: &m.needs, volume: m}
 	m.loadVolume()
 	member.Serve(own, rpcMemberCert, m.serveMemberCert)
 	member.Serve(own, rpcIntroduce, m.Members.serveIntroduce)
@@ -144,6 +145,8 @@ func New(own *member.Member, needs Needs) *Volume {
 	member.Serve(own, rpcStatus, func(context.Context, string, []byte) (*api.Repository, error) { return m.Status(m.View(), true), nil })
 	member.Serve(own, rpcLook, m.serveLook)
 	member.Serve(own, rpcVolumes, m.Spares.serveVolumes)
+	member.Serve(own, rpcRenew, m.serveRenew)
+	member.Serve(own, rpcLeave, m.serveLeave)
 	return m
 }
 
@@ -152,6 +155,7 @@ func (vo *Volume) Start(ctx context.Context) {
 	vo.Go(func(context.Context) { vo.keepVoter(ctx) })
 	vo.Go(func(context.Context) { vo.keepDisk(ctx) })
 	vo.Go(func(context.Context) { vo.watchReach(ctx) })
+	vo.Go(func(context.Context) { vo.watchOlder(ctx) })
 }
 
 // Close gives the voter to another node. No heartbeat is written after it.

@@ -83,6 +83,17 @@ type Report struct {
 	Host  string `json:"host,omitempty"` // the voter's host according to the volume; "" if none
 	Text  string `json:"text,omitempty"`
 	Cause string `json:"cause,omitempty"` // the code of Text, if it has one
+	// Older says how the volume has shown an older state than this node has seen, if it has. A voter may still run.
+	Older string `json:"older,omitempty"`
+}
+
+// because returns the report with an error as its text.
+func (r Report) because(err error) Report {
+	r.Text, r.Cause = err.Error(), cause.CodeOf(err)
+	if errors.Is(err, repository.ErrFailed) {
+		r.Older = r.Text
+	}
+	return r
 }
 
 // The values of Report.State.
@@ -101,18 +112,19 @@ const (
 // Run runs until the context is done, the claim ends, the voter is handed over, or the agent is gone.
 func Run(ctx context.Context, o Options, needs Needs) (err error) {
 	// The agent that restarts the process must be able to report why it exits.
-	reportEnd := func(code, why string) {
-		if b, err := json.Marshal(Report{State: Ended, Text: why, Cause: code}); err == nil && o.Report != nil {
+	reportEnd := func(r Report) {
+		r.State = Ended
+		if b, err := json.Marshal(r); err == nil && o.Report != nil {
 			_, _ = o.Report.Write(append(b, '\n'))
 		}
 	}
 	defer func() {
 		if err != nil {
-			reportEnd(cause.CodeOf(err), err.Error())
+			reportEnd(Report{}.because(err))
 		}
 	}()
 	if exit := o.Exit; exit != nil {
-		o.Exit = func(why string) { reportEnd("", why); exit(why) }
+		o.Exit = func(why string) { reportEnd(Report{Text: why}); exit(why) }
 	}
 	if o.Open == nil {
 		o.Open = repository.Open
@@ -130,8 +142,8 @@ func Run(ctx context.Context, o Options, needs Needs) (err error) {
 		return err
 	}
 	defer vol.Close()
-	if got := vol.UUID().String(); got != o.UUID {
-		return fmt.Errorf("the volume %s has the id %s, but the definition has %s: it was formatted again, or it is another volume", o.Device, got, o.UUID)
+	if err := vol.Is(o.UUID); err != nil {
+		return err
 	}
 	pid := filepath.Join(o.Node.RunDir, "voter.pid")
 	if err := durable.Write(pid, fmt.Appendln(nil, os.Getpid()), 0o644); err != nil {
@@ -281,6 +293,13 @@ func (p *voterProcess) run(ctx context.Context) error {
 	p.log.Info("the repository voter runs here", "ballot", claim.Ballot())
 	p.report(Report{State: Running, Host: p.id.Node})
 	select {
+	case err := <-claim.Older():
+		p.report(Report{State: Running, Host: p.id.Node, Older: err.Error()})
+	case <-ctx.Done():
+	case <-parted:
+	case <-claim.Done():
+	}
+	select {
 	case <-ctx.Done():
 		p.log.Info("the repository voter ends", "why", context.Cause(ctx))
 		return voter.Close()
@@ -332,7 +351,7 @@ func (p *voterProcess) watchHost(ctx context.Context) {
 		h, err := p.vol.Host()
 		switch {
 		case err != nil:
-			r.Text, r.Cause = err.Error(), cause.CodeOf(err)
+			r = r.because(err)
 		case h.Beat != beat:
 			beat, since = h.Beat, time.Now()
 			r.Host = h.Node

@@ -96,6 +96,7 @@ var happeningsOfFormat9 = []Happening{
 	{"quorum_at_risk", SeverityError, "Repair the cause that the reason names before the next failure."},
 	{"quorum_restored", SeverityInfo, ""},
 	{"repository_replaced", SeverityError, "Repair or replace the lost volume, then use it as a backup again: clmgr format repository"},
+	{"repository_renewed", SeverityWarning, "If nobody has put the repository disk back to an earlier copy, it loses writes: replace it."},
 	{"repository_backup_down", SeverityWarning, "Check that device on the nodes that cannot use it."},
 	{"repository_backup_up", SeverityInfo, ""},
 	{"verification", SeverityWarning, "clmgr verify cluster shows the finding and what to do."},
