@@ -253,6 +253,7 @@ func (t *tx) retire(name string) {
 	}
 	t.revoke(name)
 	t.caAnew(name)
+	t.mark(name, nil)
 	delete(t.s.Nodes, name)
 }
 

@@ -117,6 +117,25 @@ func TestLocksWaitForUnaccountedNodes(t *testing.T) {
 	}
 }
 
+func TestLocksDoNotWaitForARemovedNode(t *testing.T) {
+	l := newLog(t, three())
+	l.up("n1", "n2")
+	l.cold()
+	l.account("n1")
+	l.account("n2")
+	l.open("n1", 1)
+	l.ok(acquire("n1", 1, "x", LockExclusive, true))
+	d := three()
+	d.Nodes = d.Nodes[:2]
+	for i := range d.ResourceGroups {
+		d.ResourceGroups[i].Nodes = slices.DeleteFunc(d.ResourceGroups[i].Nodes, func(n string) bool { return n == "n3" })
+	}
+	l.ok(l.define(d))
+	if l.s.Lock("x").Holder(sid(1)) == nil {
+		t.Error("the lock was not granted")
+	}
+}
+
 func TestArmedLifeEndsOnlyIfItsNodeHasLeftItAndStoppedEverything(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
