@@ -23,15 +23,38 @@ type Change struct {
 	Conceal bool // encrypt payloads from now on, for good; see FormatOptions
 	Timings *Timings
 	// Term orders the changes of different leaders. Once a change with a higher term is on the volume, one with a lower
-	// term never takes effect, however late it lands. 0 means that nothing else changes the header.
+	// term never takes effect, unless it begins after a leap of the terms. 0 means that nothing else changes the header.
 	Term uint64
 }
 
 // ErrNewerTerm means that a leader of a higher term has changed the header.
 var ErrNewerTerm = errors.New("a newer leader has changed the volume's header")
 
-// termShift is the bit position of the term in a generation. The lower bits count the changes within a term.
-const termShift = 24
+const (
+	// termShift is the bit position of the term's rank in a generation. The lower bits count the changes within a term.
+	termShift = 24
+	// plainTerms are their own ranks. The rest of a generation's bits are left for the terms beyond them.
+	plainTerms = 1 << (63 - termShift)
+	// rankCycle is the distance between the ranks that can stand for one term.
+	rankCycle = 1 << 25
+	// nearTerms is how many elections a deposed leader may have missed. It is small, so that the terms of two eras
+	// (package era) hardly ever look that near.
+	nearTerms = 256
+)
+
+// rank returns the number that stands for a term, given that of the header. It is lower than that only if the header's
+// leader has followed this one closely. A term that is far below must still get its turn, because the header's
+// leader may belong to a history that restored snapshots have lost. And terms leap, so they outgrow a generation.
+func rank(term, header uint64) uint64 {
+	if term >= header && term < plainTerms {
+		return term
+	}
+	behind := (header - term) % rankCycle
+	if behind <= min(nearTerms, header) {
+		return header - behind
+	}
+	return header + rankCycle - behind
+}
 
 // Change writes a new header as this node, with a generation above all others. The header is complete on the volume and
 // read back before this process uses it.
@@ -69,8 +92,10 @@ func (v *Volume) change(c Change) error {
 	if err != nil {
 		return err
 	}
-	if now.Generation>>termShift > c.Term {
-		return fmt.Errorf("%w (term %d; ours is %d)", ErrNewerTerm, now.Generation>>termShift, c.Term)
+	theirs := now.Generation >> termShift
+	ours := rank(c.Term, theirs)
+	if ours < theirs {
+		return fmt.Errorf("%w (term %d; ours is %d)", ErrNewerTerm, c.Term+theirs-ours, c.Term)
 	}
 	next := &header{Format: now.Format, Writer: v.name, Timings: now.Timings, Newest: now.Newest}
 	if c.Conceal {
@@ -98,7 +123,7 @@ func (v *Volume) change(c Change) error {
 		if len(ring.keys) > maxKeys {
 			return ErrKeyInUse
 		}
-		next.Generation = v.nextGeneration(all, c.Term)
+		next.Generation = v.nextGeneration(all, ours)
 		if err := next.seal(ring, v.opts.Authority); err != nil {
 			return err
 		}
@@ -137,9 +162,9 @@ func (v *Volume) lookAtMembers() (*frontRead, []ballot, []placedHeader, error) {
 	return r, bs, all, err
 }
 
-// nextGeneration returns the lowest generation of this node that is above all others and not below the term's first.
-func (v *Volume) nextGeneration(all []placedHeader, term uint64) uint64 {
-	top := term << termShift
+// nextGeneration returns the lowest generation of this node that is above all others and not below the rank's first.
+func (v *Volume) nextGeneration(all []placedHeader, rank uint64) uint64 {
+	top := rank << termShift
 	for _, h := range all {
 		top = max(top, h.Generation+1)
 	}

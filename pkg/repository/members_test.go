@@ -280,6 +280,22 @@ func TestDeposedLeaderChangeNeverTakesEffect(t *testing.T) {
 	}
 }
 
+// Terms leap with each era, and go back when the nodes are restored and the volume is not.
+func TestHeaderTakesTheTermsOfAnyEra(t *testing.T) {
+	unhurried(t)
+	v := openDisk(t, memoryDisk(t, "a", "b"), t.TempDir(), "a", RoleKeeper)
+	for _, term := range []uint64{7, 9_000_000_000, 30_000, 2_000_000_000_000, 900_000_000_000_000, 8_000_000_000} {
+		for _, step := range []struct {
+			term uint64
+			want error
+		}{{term, nil}, {term + 2, nil}, {term + 2, nil}, {term + 1, ErrNewerTerm}} {
+			if err := v.Change(Change{NewKey: step.want != nil, Term: step.term}); !errors.Is(err, step.want) {
+				t.Errorf("term %d: %v, want %v", step.term, err, step.want)
+			}
+		}
+	}
+}
+
 // If a header lands and is used between another leader's read and write, that leader adopts its key.
 func TestConcurrentlyUsedKeyIsKept(t *testing.T) {
 	unhurried(t)
