@@ -11,7 +11,8 @@ import (
 // leaders lists the commands about one node that the leader decides or an operator requests. No node may report them
 // about itself.
 var leaders = []string{"Migrate", "SetMember", "NodeBoot", "NodeServices", "NodeLost", "NodeFound", "Proof", "Fence", "Acquire", "Release", "GiveUp", "ResetNode", "TimerFired",
-	"MoveGroup", "OnlineGroup", "OfflineGroup", "ClearNode", "TokenAdd", "TokenUse", "LocksEnd", "FenceCheck", "Rebuild", "RebuildNews", "PowerOn"}
+	"MoveGroup", "OnlineGroup", "OfflineGroup", "ClearNode", "TokenAdd", "TokenUse", "LocksEnd", "FenceCheck", "Rebuild", "RebuildNews", "PowerOn",
+	"Absent"}
 
 // Every fact that a node reports about itself is accepted by a remote leader: a command about a node is either reserved
 // for the leader or known to subjectOf.
