@@ -19,8 +19,8 @@ import (
 
 var (
 	faultCount = flag.Int("faults", len(standbyFaults), "TestStandbyFaults: how many faults; each lab gets each kind once")
-	faultSeed  = flag.Uint64("seed", 1, "TestStandbyFaults: the seed of the first lab")
-	faultKind  = flag.String("fault", "", "TestStandbyFaults: only the kinds whose name has this text")
+	faultSeed  = flag.Uint64("seed", 1, "TestStandbyFaults and the tests of reverts: the seed of the first lab")
+	faultKind  = flag.String("fault", "", "TestStandbyFaults, TestStandbyReverts: only the kinds whose name has this text")
 )
 
 // insertRows begins the order for a pgclient, which ends with an address and a name.
@@ -75,10 +75,7 @@ var standbyFaults = []standbyFault{
 func TestStandbyFaults(t *testing.T) {
 	t.Parallel()
 	long(t)
-	kinds := slices.DeleteFunc(slices.Clone(standbyFaults), func(f standbyFault) bool { return !strings.Contains(f.name, *faultKind) })
-	if len(kinds) == 0 {
-		t.Fatalf("no fault has %q in its name", *faultKind)
-	}
+	kinds := chosenFaults(t, standbyFaults)
 	for done, seed := 0, *faultSeed; done < *faultCount; done, seed = done+len(standbyFaults), seed+1 {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
@@ -100,6 +97,15 @@ func TestStandbyFaults(t *testing.T) {
 			t.Logf("%d rows were confirmed", len(r.record.Confirmed("")))
 		})
 	}
+}
+
+// chosenFaults returns the faults that -fault asks for.
+func chosenFaults(t *testing.T, all []standbyFault) []standbyFault {
+	kinds := slices.DeleteFunc(slices.Clone(all), func(f standbyFault) bool { return !strings.Contains(f.name, *faultKind) })
+	if len(kinds) == 0 {
+		t.Fatalf("no fault has %q in its name", *faultKind)
+	}
+	return kinds
 }
 
 // beginFaults starts no clients on the nodes if clientBoots is nil.

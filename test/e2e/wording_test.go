@@ -42,13 +42,8 @@ func garbledPrograms(t *testing.T) string {
 
 // useReleasedDaemon makes one node run the daemon of a release.
 func useReleasedDaemon(t *testing.T, r compat.Release, programs, node string) {
-	if why := r.Missing(t); why != "" {
-		t.Skip(why)
-	}
-	old, daemon := t.TempDir(), filepath.Join(programs, "clstrmgrd")
-	check(t, os.WriteFile(filepath.Join(old, "source.tar"), r.Archive(t), 0o600))
-	must(t, "tar", "-x", "-f", filepath.Join(old, "source.tar"), "-C", old)
-	must(t, "go", "build", "-C", old, "-trimpath", "-o", programs+"/released/", "./cmd/clstrmgrd", "./cmd/clworker")
+	must(t, "cp", "-a", releasedDaemons(t, r), programs+"/released")
+	daemon := filepath.Join(programs, "clstrmgrd")
 	check(t, os.Rename(daemon, daemon+".garbled"))
 	script := fmt.Sprintf("#!/bin/sh\n[ $(hostname) = %s ] && exec %s/released/clstrmgrd \"$@\"\nexec %s.garbled \"$@\"\n", node, programs, daemon)
 	check(t, os.WriteFile(daemon, []byte(script), 0o755))
