@@ -32,6 +32,7 @@ type Node struct {
 	raft   atomic.Pointer[raft.Raft] // nil until Open finishes; the transport may read it before then
 
 	resumed bool
+	booted  bool
 	backoff *backoff
 
 	endAtOpen   uint64        // the log's last index
@@ -93,6 +94,7 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	n.endAtOpen, _, _ = n.disk.end() // raft reports a store that cannot be read
 	n.fsm = &machine{fsm: cfg.FSM, fail: n.guard.stop, onApply: n.applied, advanced: make(chan struct{}, 1)}
 	mark := loadBookmark(cfg)
+	n.booted = mark.Index == 0
 	committed, all := n.disk.commandsUpTo(mark) // before raft can change the log
 	n.trans = newTransport(cfg, n.steady, n.Voter, n.gate)
 	n.trans.node = n

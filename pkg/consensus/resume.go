@@ -104,3 +104,6 @@ func (n *Node) keepBookmark(b bookmark) {
 // Resumed reports whether Open has applied every command in this server's log. The state is then at least as new as any
 // that an earlier process has seen here, although no leader may have been heard.
 func (n *Node) Resumed() bool { return n.resumed }
+
+// Booted reports whether no earlier process has applied this server's log since the machine's boot.
+func (n *Node) Booted() bool { return n.booted }

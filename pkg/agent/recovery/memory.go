@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -147,10 +148,21 @@ func (rec *Recovery) AskMemories() error {
 	return rec.memory.lost
 }
 
-// askUntilKnown asks one member until it has an answer or cannot be asked. An unreachable member is retried for as long
-// as no election could start anyway, because after a power cut of all nodes it is back a moment later.
+// patience returns for how long an unreachable member is asked again. That is as long as no election could start anyway,
+// because after a power cut of all nodes it is back a moment later. After a boot the repository voter also gets the time
+// to find a host, because only it knows more if all nodes were restored. A daemon that has only restarted may have a
+// lease to renew, and does not wait for a volume that may have failed.
+func (rec *Recovery) patience(node string) time.Duration {
+	patience := rememberAtStart + rec.Params().RaftHeartbeat
+	if log := rec.log.Load(); member.IsRepository(node) && (log == nil || (*log).Booted()) {
+		patience += 2 * rec.Params().HostTimeout
+	}
+	return patience
+}
+
+// askUntilKnown asks one member until it has an answer or cannot be asked.
 func (rec *Recovery) askUntilKnown(node string) (leads bool) {
-	begun, patience := time.Now(), rememberAtStart+rec.Params().RaftHeartbeat
+	begun := time.Now()
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), lease.Allow(rememberOne, 2, rec.RoundTrip(node)))
 		leads, err := rec.askMemory(ctx, node)
@@ -160,7 +172,7 @@ func (rec *Recovery) askUntilKnown(node string) (leads bool) {
 			return leads
 		case errors.Is(err, peer.ErrClosed) || rec.memory.isLost():
 			return false
-		case !errors.Is(err, errNotYet) && time.Since(begun) >= patience:
+		case !errors.Is(err, errNotYet) && time.Since(begun) >= rec.patience(node):
 			rec.Log().Debug("cannot ask a member what the log knows about this store; asking again before this node talks to it", "member", node, "error", err)
 			return false
 		}

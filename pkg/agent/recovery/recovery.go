@@ -42,6 +42,7 @@ type Recovery struct {
 type Log interface {
 	Identity() *consensus.Identity
 	EndAtOpen() uint64
+	Booted() bool
 	Entries
 }
 
