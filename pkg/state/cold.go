@@ -28,6 +28,8 @@ type Unaccounted struct {
 	Lease time.Duration `json:"lease"`
 	// Groups are those that the node itself has named. While there are none, it may be any.
 	Groups []string `json:"groups,omitempty"`
+	// Restored means that it is the only node that was found to be restored. Its first account ends that.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // Cold is a leader's first command in a new era. It marks the nodes.
@@ -114,8 +116,9 @@ func (t *tx) cold(c *Cold) {
 	nodes := slices.DeleteFunc(t.s.NodeNames(), func(name string) bool {
 		return !slices.Contains(c.Nodes, name) || t.s.Definition.IsWitness(name)
 	})
+	older := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !slices.Contains(c.Restored, name) })
 	for _, name := range nodes {
-		t.node(name).Unaccounted = &Unaccounted{Since: t.at(), Lease: longestLease(t.s, name)}
+		t.node(name).Unaccounted = &Unaccounted{Since: t.at(), Lease: longestLease(t.s, name), Restored: slices.Equal(older, []string{name})}
 	}
 	if len(c.Restored) == 0 {
 		return
@@ -179,6 +182,9 @@ func (t *tx) account(c *Account) {
 			t.group(d.Name).Copies = g.Copies.Heard(d.Nodes...) // it has served all along, so no other node has
 		default:
 			t.group(d.Name).Copies = g.Copies.Heard(c.Node)
+		}
+		if u := t.s.Nodes[c.Node].Unaccounted; u != nil && u.Restored && !slices.Contains(c.Runs, d.Name) {
+			changeCopies(t, d.Name, t.s.Groups[d.Name].Copies.Restore(c.Node, copyFacts(t, d)))
 		}
 	})
 	if u := t.s.Nodes[c.Node].Unaccounted; u != nil {

@@ -93,6 +93,7 @@ const (
 	Replaced  Cause = "replaced"  // its node has joined anew or is rebuilt, so its disks may be others
 	Forced    Cause = "forced"    // the configuration was forced, so the log may be old
 	Forgotten Cause = "forgotten" // it was not current in a history that the log has forgotten
+	Restored  Cause = "restored"  // its node was restored from a snapshot, perhaps with the data
 	Overruled Cause = "overruled" // an operator has named another source
 )
 

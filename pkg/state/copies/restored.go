@@ -27,6 +27,18 @@ func (s *Set) Heard(nodes ...string) *Set {
 	return w
 }
 
+// Restore notes that a node which does not run the group was restored from a snapshot. Its copy may have gone back too,
+// by too little for its mark to show it. So it is left behind if another one is known to be at least as new.
+func (s *Set) Restore(node string, f Facts) Outcome {
+	if s == nil || !s.IsCurrent(node) || len(s.Current) < 2 || f.Resource == nil || !f.Resource.Synchronous && node == s.Primary {
+		return Outcome{Set: s}
+	}
+	o := Outcome{Set: s.edit()}
+	o.Set.Version++
+	o.leave(f.Group.Name, node, Departure{At: f.At, Cause: Restored, Sentence: "its node was restored from a snapshot"})
+	return o
+}
+
 // Reconcile takes into account the copies that were current in a history that the log has forgotten. A copy that is
 // current in both has the confirmed writes of both. If there is none, or the holder's is not one of them, every copy
 // that may have writes of its own is kept.
