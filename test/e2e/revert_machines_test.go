@@ -41,10 +41,7 @@ func isThere(path string) bool {
 // copyDisks copies the disks of a node, which stands still for that moment, and returns the directory of the copies.
 func (w *world) copyDisks(node string) string {
 	dir := w.t.TempDir()
-	if slices.Contains(w.up(), node) {
-		check(w.t, w.Pause(w.ctx(), node))
-		defer func() { _ = w.Resume(w.ctx(), node) }() // its watchdog may have reset it
-	}
+	defer w.standStill(node)()
 	must(w.t, "cp", slices.Concat([]string{"-a", "--sparse=always"}, w.disksOf(node), []string{dir})...)
 	return dir
 }
@@ -74,5 +71,32 @@ func (w *world) putBack(node, dir string, how manner) {
 	}
 	if slices.Contains(w.up(), node) {
 		w.t.Fatalf("%s has booted while its snapshot was put back", node)
+	}
+}
+
+// copyVolume copies the repository volume, and returns the copy's path.
+func (w *world) copyVolume() string {
+	copied := filepath.Join(w.t.TempDir(), "volume")
+	defer w.standStill(w.nodes...)()
+	must(w.t, "cp", "--sparse=always", w.SharedPath(filepath.Base(volume)), copied)
+	return copied
+}
+
+// putVolumeBack restores the volume below the nodes that run, in one moment as a disk array does.
+func (w *world) putVolumeBack(copied string) {
+	defer w.standStill(w.nodes...)()
+	must(w.t, "dd", "if="+copied, "of="+w.SharedPath(filepath.Base(volume)), "bs=1M", "conv=notrunc,fsync")
+}
+
+// standStill pauses those of the nodes that run.
+func (w *world) standStill(nodes ...string) (resume func()) {
+	paused := slices.DeleteFunc(w.up(), func(n string) bool { return !slices.Contains(nodes, n) })
+	for _, n := range paused {
+		check(w.t, w.Pause(w.ctx(), n))
+	}
+	return func() {
+		for _, n := range paused {
+			_ = w.Resume(w.ctx(), n) // its watchdog may have reset it
+		}
 	}
 }

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -15,21 +16,28 @@ var standbyReverts = []standbyFault{
 	{"the witness is reverted", func(r *faultRun) { r.revertAfterWrites(standbyWitness) }},
 	{"the standby is reverted", func(r *faultRun) { r.revertAfterWrites(r.standby) }},
 	{"the primary is reverted", func(r *faultRun) { r.revertAfterWrites(r.primary) }},
+	{"the reverted standby starts first", func(r *faultRun) { r.startRevertedFirst(r.standby) }},
+	{"the witness forgets a takeover", (*faultRun).witnessForgetsTakeover},
+	{"all lose power, and the primary stays off", func(r *faultRun) { r.coldStartWithout(r.primary) }},
+}
+
+var rarerStandbyReverts = []standbyFault{
 	{"the primary is reverted while all are off", func(r *faultRun) { r.revertAfterWrites(r.primary, r.standby, standbyWitness) }},
 	{"the standby is reverted while all are off", func(r *faultRun) { r.revertAfterWrites(r.standby, r.primary, standbyWitness) }},
 	{"the reverted primary starts first", func(r *faultRun) { r.startRevertedFirst(r.primary) }},
-	{"the reverted standby starts first", func(r *faultRun) { r.startRevertedFirst(r.standby) }},
-	{"the witness forgets a takeover", (*faultRun).witnessForgetsTakeover},
 	{"all lose power, and the standby stays off", func(r *faultRun) { r.coldStartWithout(r.standby) }},
-	{"all lose power, and the primary stays off", func(r *faultRun) { r.coldStartWithout(r.primary) }},
 }
 
 // The revert of any one member loses no confirmed row, and needs no operator.
 func TestStandbyReverts(t *testing.T) {
 	t.Parallel()
 	long(t)
+	kinds := standbyReverts
+	if *revertCount > usualReverts {
+		kinds = slices.Concat(kinds, rarerStandbyReverts)
+	}
 	r := beginFaults(t, *faultSeed, setup{profile: "default"}, map[string]int{})
-	for _, f := range chosenFaults(t, standbyReverts) {
+	for _, f := range chosenFaults(t, kinds) {
 		r.suffer(f)
 	}
 	t.Logf("%d rows were confirmed, and none is missing", len(r.record.Confirmed("")))

@@ -19,7 +19,10 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-var revertCount = flag.Int("reverts", 2, "TestReverts, TestRevertsDuringUpgrade: how many reverts in each lab")
+var revertCount = flag.Int("reverts", usualReverts, "TestReverts: how many in each lab; TestRevertsDuringUpgrade makes half as many, "+
+	"and with more TestStandbyReverts adds its rarer cases")
+
+const usualReverts = 2
 
 // revertLabs are the three kinds of clusters.
 var revertLabs = map[string]setup{
@@ -46,7 +49,7 @@ type change = time.Duration
 
 // A machineSnapshot is the copy of a member's disks, and the newest change in it.
 type machineSnapshot struct {
-	dir   string
+	path  string
 	knows change
 }
 
@@ -58,10 +61,16 @@ type revertRun struct {
 	snapshots map[string]machineSnapshot
 	released  string    // the member that runs the daemon of the newest release, if any
 	reverted  time.Time // when members were last reverted
+
+	volumeWentBack bool // with them
+	volumeReverts  int
 }
 
 // repositoryDisk is the name of the third member of two nodes.
 const repositoryDisk = "repo"
+
+// maxRenewals is how often in a day the cluster formats a restored volume anew.
+const maxRenewals = 3
 
 func beginReverts(t *testing.T, seed uint64, s setup) *revertRun {
 	s.profile = "default" // a short lease, so that the reverted members have the time to start the group
@@ -71,6 +80,13 @@ func beginReverts(t *testing.T, seed uint64, s setup) *revertRun {
 	r.online(group)
 	r.ask()
 	return r
+}
+
+func (r *revertRun) members() []string {
+	if len(r.nodes) == 2 {
+		return append(slices.Clone(r.nodes), repositoryDisk)
+	}
+	return r.nodes
 }
 
 // node1 fails, and node2 takes over. The witness is reverted, and boots with node1 while node2 is cut off. Both believe
@@ -103,7 +119,7 @@ func TestReverts(t *testing.T) {
 	eachRevertLab(t, func(t *testing.T, seed uint64, s setup) {
 		r := beginReverts(t, seed, s)
 		for range *revertCount {
-			r.revertAtRandom(r.nodes, fates)
+			r.revertAtRandom(r.members(), fates)
 		}
 	})
 }
@@ -115,7 +131,7 @@ func TestRevertsDuringUpgrade(t *testing.T) {
 	long(t)
 	eachRevertLab(t, func(t *testing.T, seed uint64, s setup) {
 		r := beginMixed(t, seed, s, "")
-		for range *revertCount {
+		for range (*revertCount + 1) / 2 {
 			r.revertAtRandom(r.upgraded(), []fate{staysUp})
 		}
 		r.storesOnly(compat.Newest().Format)
@@ -135,6 +151,9 @@ func eachRevertLab(t *testing.T, run func(t *testing.T, seed uint64, s setup)) {
 
 // revertAtRandom reverts some of the candidates, and chooses the fates of the others.
 func (r *revertRun) revertAtRandom(candidates []string, possible []fate) {
+	if r.volumeReverts == maxRenewals {
+		candidates = r.upgraded()
+	}
 	back := map[string]manner{}
 	for _, n := range r.shuffled(candidates...)[:min(len(candidates), []int{1, 1, 2, 2, 2, 3}[r.dice.IntN(6)])] {
 		back[n] = manners[r.dice.IntN(len(manners))]
@@ -145,9 +164,9 @@ func (r *revertRun) revertAtRandom(candidates []string, possible []fate) {
 			r.change(n)
 		}
 	}
-	r.decideAtRandom(candidates)
+	r.decideAtRandom(r.upgraded())
 
-	others, mustKeep := map[string]fate{}, len(r.nodes) == 2 // the disk is always there
+	others, mustKeep := map[string]fate{}, len(r.nodes) == 2 && back[repositoryDisk] == "" // the disk is always there
 	for _, n := range r.nodes {
 		if back[n] == "" {
 			others[n] = possible[r.dice.IntN(len(possible))]
@@ -158,6 +177,10 @@ func (r *revertRun) revertAtRandom(candidates []string, possible []fate) {
 	r.goOnAtRandom(back)
 	if r.comesBack() && mustKeep {
 		r.t.Fatal("a change is lost, although a member that knew it was up")
+	}
+	if back[repositoryDisk] != "" { // it has a new id, and nodes that go back to the old one need an operator
+		clear(r.snapshots)
+		r.volumeReverts++
 	}
 }
 
@@ -201,8 +224,12 @@ func (r *revertRun) serves(node string) bool {
 	return err == nil && !st.Cluster.Stale() && st.Cluster.Leader != "" && slices.Contains(servedOn(st), node) && r.appPID(node) != ""
 }
 
-func (r *revertRun) snapshot(node string) {
-	r.snapshots[node] = machineSnapshot{dir: r.copyDisks(node), knows: r.knows[node]}
+func (r *revertRun) snapshot(member string) {
+	if member == repositoryDisk {
+		r.snapshots[member] = machineSnapshot{path: r.copyVolume(), knows: r.knows[member]}
+	} else {
+		r.snapshots[member] = machineSnapshot{path: r.copyDisks(member), knows: r.knows[member]}
+	}
 }
 
 // stateOf returns the state that the member has applied, or nil if it has none yet.
@@ -269,7 +296,7 @@ func (r *revertRun) change(through string) {
 // down boots too, if its fate is to be up.
 func (r *revertRun) revert(back map[string]manner, others map[string]fate) {
 	r.t.Logf("%s: reverted are %v; the others are %v; up are %v", time.Now().Format("15:04:05.000"), back, others, r.up())
-	r.reverted = time.Now()
+	r.reverted, r.volumeWentBack = time.Now(), back[repositoryDisk] != ""
 	var boots []string
 	for _, n := range r.nodes {
 		up := slices.Contains(r.up(), n)
@@ -278,16 +305,22 @@ func (r *revertRun) revert(back map[string]manner, others map[string]fate) {
 			boots = append(boots, n)
 		case up && others[n] == isCutOff:
 			check(r.t, r.Cut(r.ctx(), n, "", ""))
-		case up && others[n] == isPaused:
-			check(r.t, r.Pause(r.ctx(), n, "agent"))
 		}
 		if up && (back[n] != "" || others[n] == isOff) {
 			r.crash(n)
 		}
 	}
 	for n, how := range back {
-		r.putBack(n, r.snapshots[n].dir, how)
-		r.knows[n] = r.snapshots[n].knows
+		if r.knows[n] = r.snapshots[n].knows; n == repositoryDisk {
+			r.putVolumeBack(r.snapshots[n].path)
+		} else {
+			r.putBack(n, r.snapshots[n].path, how)
+		}
+	}
+	for _, n := range r.up() {
+		if others[n] == isPaused {
+			check(r.t, r.Pause(r.ctx(), n, "agent"))
+		}
 	}
 	for _, n := range r.shuffled(boots...) {
 		r.boot(n)
@@ -330,12 +363,31 @@ func (r *revertRun) comesBack() (lost bool) {
 	if lost {
 		r.namesLoss()
 	}
+	if r.volumeWentBack {
+		r.awaitVolume()
+	}
 	r.whole()
 	holder := r.online(group)
 	r.answersFrom(holder)
 	r.takeNote()
 	r.t.Logf("back after %.0f s on %s, with change %v; the members knew %v; lost: %v", time.Since(r.reverted).Seconds(), holder, newest, knew, lost)
 	return lost
+}
+
+// awaitVolume waits until the volume has been in service for longer than the nodes need to notice an older state.
+func (r *revertRun) awaitVolume() {
+	since := time.Now()
+	r.await("the volume is in service", func() string {
+		for _, n := range r.nodes {
+			st, err := r.status(n)
+			if err != nil || st.Cluster.Repository == nil || !st.Cluster.Repository.Alive ||
+				slices.ContainsFunc(st.Problems, func(p api.Problem) bool { return p.Code == cause.VolumeRestored.Code }) {
+				since = time.Now()
+				return fmt.Sprintf("%s says %+v (%v)", n, st, err)
+			}
+		}
+		return lacks(time.Since(since) > 5*time.Second, "not for long enough")
+	})
 }
 
 // includes reports whether the history that ends with the newest change has the other one.
