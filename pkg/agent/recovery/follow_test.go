@@ -18,6 +18,7 @@ import (
 type emptyLog struct{ entries }
 
 func (emptyLog) Identity() *consensus.Identity { return nil }
+func (emptyLog) Booted() bool                  { return false }
 func (emptyLog) EndAtOpen() uint64             { return 0 }
 
 // sinkingLog is a voter that answers with the length of its log.

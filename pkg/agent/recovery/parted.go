@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -77,9 +78,10 @@ func Continues(view *state.State, log Entries, snapshot []byte) bool {
 	return err != nil || unreadable != nil || len(state.Parted(own, theirs)) == 0
 }
 
-// KeepLost stores the committed state of a log that has parted.
+// KeepLost stores the state to which a log that has parted leads. That includes its last entries, because after a boot
+// it is not known which of them were confirmed.
 func KeepLost(dir string, repository bool, view *state.State, log Entries) error {
-	own, err := viewUpTo(view, log, log.Committed())
+	own, err := viewUpTo(view, log, math.MaxUint64)
 	if err != nil {
 		return err
 	}
