@@ -91,7 +91,7 @@ func (r *faultRun) waitsFor(absent string) {
 		s := r.stateOf(present)
 		return lacks(s != nil && s.AwaitsWord(absent) && len(s.Awaited(group)) == 0, "it is not, or the copies do not wait")
 	})
-	r.explains(present, group, "a member was restored", "clmgr confirm data_loss "+group)
+	r.explains(present, group, "newer data", "Start "+absent, "clmgr confirm data_loss "+group)
 	r.linger(4 * time.Second)
 	if st, err := r.status(present); err != nil || st.Group(group).On(present).State != api.GroupOffline {
 		r.t.Fatalf(marks.Overlap+": the group is not offline on %s, which lacks confirmed rows (%v)", present, err)

@@ -288,7 +288,7 @@ func (r *revertRun) change(through string) {
 		return lacks(result.Code == 0, result.Stderr)
 	})
 	r.await("all members have the change", func() string { return lacks(r.agreeOn(r.up()) == next, "they have an older one") })
-	time.Sleep(2 * time.Second) // the log notes its commits in the next empty entry, which follows within a second
+	time.Sleep(3 * time.Second) // the log notes its commits only in an empty entry, after a second without commands
 	r.t.Logf("change %v is confirmed", next)
 }
 
