@@ -20,7 +20,10 @@ func TestRepositoryVoterLeavesElectionToNode(t *testing.T) {
 		d.end(h)
 		d.host("c")
 		for leader, round := "a", 0; round < 12; round++ {
-			time.Sleep(3300 * time.Millisecond)
+			time.Sleep(3 * time.Second)
+			_, err := lead.Confirm(d.timeout(time.Second)) // it admits those that have started, as any renewal would
+			must(t, err)
+			time.Sleep(300 * time.Millisecond)
 			other, old := others(leader, "a", "b")[0], lead.Term
 			d.stop(leader)
 			if lead = d.nextLead(other, 5*time.Second); lead.Term != old+1 {
