@@ -150,6 +150,9 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 			if p.Kind == state.ProofNeverArmed && borne {
 				continue // if declared dead, it would have to rejoin, and ACTION_PLAN may keep it out
 			}
+			if p.Kind == state.ProofNeverArmed && n.Unaccounted != nil {
+				continue // the log may have forgotten that it armed, and must not call it down
+			}
 			ready, shot := d.withoutDisks(s, &p, l)
 			if ready {
 				out = append(out, d.doom(s, p))

@@ -102,6 +102,9 @@ func TestRevertedWitnessStartsNothingBesideAHolderThatIsCutOff(t *testing.T) {
 		if p := r.awaitProblem("n1", "group_nowhere"); !strings.Contains(p.Why, "n2 has not answered since the cluster's start") {
 			t.Errorf("%+v", p)
 		}
+		if n := new(r.status()).Node("n2"); n.State == api.NodeDead {
+			t.Errorf("n2 still runs the group, and is called down: %s", n.Reason)
+		}
 		r.awaitAllOn("n1")
 		r.recover(2 * time.Minute)
 		if p := r.awaitProblem("n1", "decisions_lost"); !strings.Contains(p.Why, "acquire g1 on n2") || p.Command != "clmgr clear node n2" {

@@ -102,7 +102,8 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 			continue
 		}
 		if why := scheduler.Awaited(view, g.Name); why != "" && quorum && slices.ContainsFunc(outlook.Verdicts(g.Name), canTake) {
-			g.Why, g.Forecast = why, g.Name+" starts by itself when that wait ends"
+			g.Why = why
+			g.Forecast = g.Name + " starts by itself once it is certain that it does not run on " + strings.Join(view.Awaited(g.Name), " or ")
 			continue
 		}
 		if next, ok := queued()[g.Name]; ok {
