@@ -421,6 +421,25 @@ func TestIdleLeaderKeepsCommitting(t *testing.T) {
 	})
 }
 
+// Without a stamp, a member that boots would let a restored majority cut off its last entries without a word.
+func TestBusyLeaderKeepsStamping(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		lead := c.form("a", "b", "c")
+		var indexes []uint64
+		for range 20 {
+			time.Sleep(200 * time.Millisecond)
+			r, err := lead.Propose(c.timeout(time.Second), []byte("x"))
+			must(t, err)
+			indexes = append(indexes, r.Index)
+		}
+		if got := c.server("b").node.disk.stamped(); got < indexes[10] {
+			t.Errorf("the newest stamp is %d, after the entries %v", got, indexes)
+		}
+	})
+}
+
 func TestTransferAndMembership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -98,7 +98,7 @@ type Config struct {
 	// next. The default is 1 s, which the entries written for Progress compensate for. A small value costs CPU
 	// constantly.
 	CommitTimeout time.Duration
-	// Progress is the longest time that the leader goes without a commit before it writes an empty entry. Default 1 s.
+	// Progress is the time between the empty entries that a leader writes. Default 1 s.
 	Progress time.Duration
 	// SnapshotThreshold is the number of entries after which a snapshot is taken. TrailingLogs is the number of older
 	// entries kept after a snapshot. Both default to 2048, and to less on a witness.

@@ -34,7 +34,7 @@ type Lead struct {
 func (n *Node) Leads() <-chan *Lead { return n.leads }
 
 // LastCommit returns when an entry of this term was last seen committed and applied here. While the cluster works it is
-// never older than Config.Progress and a commit's time: the leader writes an empty entry when it has nothing else. A
+// never older than Config.Progress and a commit's time: the leader writes an empty entry that often. A
 // leader whose LastCommit is old decides nothing, but still grants.
 func (l *Lead) LastCommit() lease.Instant { return lease.Instant(l.lastCommit.Load()) }
 
@@ -130,17 +130,18 @@ func (n *Node) applied(index, term uint64) {
 	}
 }
 
-// keepCommitting writes an empty entry whenever nothing else has been committed for Config.Progress.
+// keepCommitting writes an empty entry every Config.Progress. Commands do not replace it, because it carries the stamp.
 func (l *Lead) keepCommitting() {
-	for {
-		idle := l.node.now().Sub(l.LastCommit())
-		if wait := l.node.cfg.Progress - idle; wait > 0 {
+	for last := l.LastCommit(); ; {
+		if wait := l.node.cfg.Progress - l.node.now().Sub(last); wait > 0 {
 			if sleep.For(l.Ctx, wait) != nil {
 				return
 			}
 			continue
 		}
-		if err := l.commitNothing(); err != nil && sleep.For(l.Ctx, openingPause) != nil {
+		if l.commitNothing() == nil {
+			last = l.node.now()
+		} else if sleep.For(l.Ctx, openingPause) != nil {
 			return
 		}
 	}

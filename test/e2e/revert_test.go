@@ -288,7 +288,7 @@ func (r *revertRun) change(through string) {
 		return lacks(result.Code == 0, result.Stderr)
 	})
 	r.await("all members have the change", func() string { return lacks(r.agreeOn(r.up()) == next, "they have an older one") })
-	time.Sleep(3 * time.Second) // the log notes its commits only in an empty entry, after a second without commands
+	time.Sleep(3 * time.Second) // the log notes its commits only in the next empty entry
 	r.t.Logf("change %v is confirmed", next)
 }
 

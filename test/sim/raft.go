@@ -436,7 +436,7 @@ func (s *server) beat(term uint64) {
 	}
 	s.replicate("")
 	s.standDown()
-	// lead.go: keepCommitting writes an empty entry whenever nothing else was committed for a while.
+	// lead.go: keepCommitting. The real leader writes its empty entries between commands too, which only adds stamps.
 	if l := s.lead; l != nil && s.now().Sub(l.lastCommit) >= time.Second && len(s.waiting) == 0 && !s.hung {
 		s.append(&entry{stamp: s.commit}, func(state.Result, uint64, error) {})
 	}
