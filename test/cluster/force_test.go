@@ -296,7 +296,9 @@ func TestA12KilledWhileForcing(t *testing.T) {
 		})
 		// All nodes were down, so this is a cold start: g2 and g3 start only on their home nodes until the operator
 		// says otherwise.
-		r.await(30*time.Second, "n1 serves what is at home there", func() bool { return r.holder("g1") == "n1" })
+		r.await(30*time.Second, "n1 leads, and serves what is at home there", func() bool {
+			return r.holder("g1") == "n1" && m.agent().Status().Cluster.Leader == "n1"
+		})
 		for _, g := range []string{"g2", "g3"} {
 			ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 			reply, err := ask(ctx, m.agent(), api.CallRequest, operator, api.Request{ID: "test-online-00000-" + g, Op: api.OpOnline, Groups: []string{g}, Node: "n1"})
