@@ -31,10 +31,11 @@ func (a app) logPanic(e *panics.Error) {
 
 // failure returns the fault that stands, or nil.
 func (a app) failure() error {
-	if e := a.fault.Load(); e != nil {
-		return e
+	e := a.fault.Load()
+	if e == nil {
+		return nil // a nil pointer would not be a nil error
 	}
-	return nil
+	return e
 }
 
 // unlessPanics returns the error of a step that the caller can do without.
