@@ -79,12 +79,11 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 		name string
 		save string // the directory that is restored
 		boot bool   // the node boots once more after the copy
-		out  bool   // the copy is recognised as one (A10), and the daemon refuses to participate
 	}{
-		{"restored store", "raft", false, false},
-		{"restored store of an earlier boot", "raft", true, true}, // only the other nodes' memory distinguishes it from the right one
-		{"restored state directory", "", false, true},
-		{"restored state directory of an earlier boot", "", true, true},
+		{"restored store", "raft", false},
+		{"restored store of an earlier boot", "raft", true},
+		{"restored state directory", "", false},
+		{"restored state directory of an earlier boot", "", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := begin(t, setup{profile: "fast", fence: true})
@@ -113,25 +112,10 @@ func TestA1OldLogStartsNothing(t *testing.T) {
 			server := w.serverOf("node1")
 			check(t, w.Heal(w.ctx(), "node1"))
 			w.quiet("node1", 3*time.Second)
-			if c.out {
-				said := ""
-				w.await("the daemon on a restored disk says what it is", func() string {
-					said = tail(w.NodePath("node1", "log", "clstrmgrd.out"), 1)
-					if !strings.Contains(said, "this is a copy or an older state") || !strings.Contains(said, "join the node to the cluster again") {
-						return "it says: " + said
-					}
-					return ""
-				})
-				t.Logf("the daemon says: %s", said)
-				w.rejoin("node1", next)
-				w.await("node1 has another server id", func() string {
-					if now := w.serverOf("node1"); now == server || now == "" {
-						return "it is " + now
-					}
-					return ""
-				})
-			}
 			w.whole()
+			if now := w.serverOf("node1"); now != server {
+				t.Errorf("node1 has not caught up as server %s, but is %s", server, now)
+			}
 			if on := w.online(group); on != next {
 				t.Errorf("the group is on %s, was on %s", on, next)
 			}
@@ -158,13 +142,6 @@ func (w *world) serverOf(node string) string {
 		w.t.Fatal(err)
 	}
 	return r.Server
-}
-
-// rejoin does what the daemon of a node with an untrusted store asks for.
-func (w *world) rejoin(node, member string) {
-	w.t.Helper()
-	check(w.t, os.RemoveAll(w.NodePath(node, "lib", "raft")))
-	w.join(node, member)
 }
 
 // join has a node that belongs to no cluster join, with a token from a member.
