@@ -288,7 +288,18 @@ func (r *revertRun) change(through string) {
 		return lacks(result.Code == 0, result.Stderr)
 	})
 	r.await("all members have the change", func() string { return lacks(r.agreeOn(r.up()) == next, "they have an older one") })
-	time.Sleep(3 * time.Second) // the log notes its commits only in the next empty entry
+	// The log notes its commits only in empty entries, and the first may have been written before the commit.
+	for _, n := range r.up() {
+		r.await(n+" has two empty entries after its last command", func() string {
+			entries := r.metric(n, "holdfast_raft_applied_index")
+			st, err := r.status(n)
+			if err != nil {
+				return err.Error()
+			}
+			last := st.Cluster.AppliedIndex
+			return lacks(entries >= float64(last+2), fmt.Sprintf("its log ends at %v, its last command is %d", entries, last))
+		})
+	}
 	r.t.Logf("change %v is confirmed", next)
 }
 
