@@ -15,7 +15,7 @@ func (m *member) openOperations() {
 	requests[api.OpTriggerEvent] = m.scripts.Trigger
 	requests[api.OpStartMigration], requests[api.OpStopMigration] = m.migrations.Begin, m.migrations.End
 	m.operations = operate.New(m.Member, operate.Needs{Board: m.shown, Guard: m.features, Fit: fit{m},
-		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker, Losses: m.evidence, Requests: requests})
+		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker, Look: m.evidence.LookBefore, Requests: requests})
 }
 
 // fit implements operate.Fit.

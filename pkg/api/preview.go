@@ -41,6 +41,8 @@ func (q *PreviewRequest) Check() error {
 type Preview struct {
 	// Refused is the reason why the operation would be refused.
 	Refused string `json:"refused,omitempty"`
+	// Warnings are open, and speak against its moves without refusing them.
+	Warnings []string `json:"warnings,omitempty"`
 	// Already means that nothing has to be changed.
 	Already bool `json:"already,omitempty"`
 	// Lacks is the role that the operation needs, if the caller does not have it.

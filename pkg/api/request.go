@@ -83,6 +83,8 @@ type Request struct {
 	Manage       string   `json:"manage,omitempty"`
 	Placement    string   `json:"placement,omitempty"` // with OpStart
 	Force        bool     `json:"force,omitempty"`
+	// Strict refuses the request if a warning speaks against a move that it causes. Otherwise the reply only has the warning.
+	Strict bool `json:"strict,omitempty"`
 	// Repository and Overwrite are for OpFormat, and Repository for OpReplace: the volume's name in the definition, and
 	// whether a device that holds something else is formatted too.
 	Repository string `json:"repository,omitempty"`
@@ -113,6 +115,8 @@ type Reply struct {
 	Index uint64 `json:"index"`
 	// Refused is the reason why the command was refused; then it changed nothing.
 	Refused string `json:"refused,omitempty"`
+	// Strict means that it was refused only because it is strict, and has Warnings.
+	Strict bool `json:"strict,omitempty"`
 	// Already means that nothing had to be changed.
 	Already bool `json:"already,omitempty"`
 	// Waits are the states to wait for before the command is done, where the cluster knows them better than the caller.
@@ -165,6 +169,7 @@ type DefinitionChange struct {
 	File        string `json:"file,omitempty"`
 	Comment     string `json:"comment,omitempty"` // for the history, as "modify resource_group app_rg"
 	Force       bool   `json:"force,omitempty"`   // accept warnings, and that a required condition takes a group offline
+	Strict      bool   `json:"strict,omitempty"`  // as in a Request
 	// Stage keeps the definition until a sync instead of making it active. StagedVersion is then the one that it was
 	// made from.
 	Stage         bool   `json:"stage,omitempty"`
@@ -175,7 +180,8 @@ type DefinitionChange struct {
 type StagedRequest struct {
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
-	Force   bool   `json:"force,omitempty"` // activate it even if a required condition takes a group offline
+	Force   bool   `json:"force,omitempty"`  // activate it even if a required condition takes a group offline
+	Strict  bool   `json:"strict,omitempty"` // as in a Request
 }
 
 // A TrialRequest asks for a Diff for which the nodes try the conditions that running groups would gain.

@@ -15,7 +15,7 @@ var (
 			"connections can still read, and then bring the standby back or restore a backup. Have a standby copied anew.",
 		What:   "can let no client in",
 		Advice: "It runs on for its open connections, because no standby could take over. Repair that, bring the standby back, or restore a backup"})
-	StandbyBroken = DatabaseBroken.variant(Kind{Severity: Warning, Blocks: true, What: "has a standby that can let no client in",
+	StandbyBroken = DatabaseBroken.variant(Kind{Severity: Warning, What: "has a standby that can let no client in",
 		Advice: "A restart has not helped. Repair that, or stop the server there and move its data directory away, so that it is copied anew"})
 	DatabaseFilesLost = DatabaseBroken.variant(Kind{What: "cannot read the {subject}", Why: "nobody can log in to that database",
 		Advice: "The server's log names the file. Put it back, or move the group to a standby that has it"})
@@ -29,7 +29,7 @@ var (
 		What:    "lacks the {subject}",
 		Why:     "a database or a role uses it, so logins or statements fail",
 		Advice:  "Install or mount it on that node, or drop what uses it"})
-	StandbyCannotServe = DatabaseLacks.variant(Kind{Blocks: true, What: "has a standby that lacks the {subject}",
+	StandbyCannotServe = DatabaseLacks.variant(Kind{What: "has a standby that lacks the {subject}",
 		Why: "a database or a role uses it, so logins or statements would fail after a takeover"})
 
 	CollationDiffers = declare(Kind{Code: "collation_differs", Severity: Warning,

@@ -10,7 +10,7 @@ var (
 			"reindex what is damaged. To see the copies",
 		Command: "clmgr explain {group}"})
 
-	StandbyLacksFiles = declare(Kind{Code: "standby_files_lost", Severity: Warning, Blocks: true,
+	StandbyLacksFiles = declare(Kind{Code: "standby_files_lost", Severity: Warning,
 		Meaning: "PostgreSQL's standby has lost files of its data or its WAL. The cluster repairs it if the primary can supply them.",
 		What:    "has a standby that has lost files of its database",
 		Why:     "in {directory}, these are missing or emptied: {files}",

@@ -2,7 +2,7 @@ package cause
 
 // The disks of groups, as the nodes' own tests find them.
 var (
-	DiskSilent = declare(Kind{Code: "disk_silent", Severity: Error, Class: "physical_volume", Blocks: true,
+	DiskSilent = declare(Kind{Code: "disk_silent", Severity: Error, Class: "physical_volume",
 		Meaning: "A disk of a group completes no reads or no writes on a node. It is a warning on a standby.",
 		Remedy: "Repair the disk or the paths to it. After two minutes the group moves to a node whose disks answer. If its release hangs, " +
 			"clmgr modify resource_group GROUP ON_RELEASE_FAILURE=reset resets the node and ends the wait.",

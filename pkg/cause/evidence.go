@@ -1,6 +1,6 @@
 package cause
 
-// What the nodes have seen of running services, and how standbys differ from their holders. None of these stops or moves anything.
+// What the nodes have seen of running services, and how standbys differ from their holders.
 var (
 	ServiceSilent = declare(Kind{Code: "service_silent", Severity: Error, Class: "resource_group",
 		Meaning: "A group's port is open, but its application accepts no connection. It probably hangs.",
@@ -27,7 +27,7 @@ var (
 		Advice:  "Check the firewall of {holder} and the network. If only members are locked out, on purpose",
 		Command: "clmgr clear resource_group {object}"})
 
-	PortBlocked = declare(Kind{Code: "port_blocked", Severity: Warning, Class: "resource_group", Doubts: MoveToNode,
+	PortBlocked = declare(Kind{Code: "port_blocked", Severity: Warning, Class: "resource_group",
 		Meaning: "A group's port can be reached on its holder, but a firewall closes it on a standby.",
 		Remedy:  "Open the port on the standby as on the holder. If a start opens it, add a waiver with the command that clmgr check -v shows.",
 		What:    "clients may not reach {subject} of {object} after a takeover by {node}",
@@ -39,12 +39,12 @@ var (
 		What:    "the firewall of {node} closes {subject} of {object}, which runs there",
 		Advice:  "Open the port in the firewall of {node}. If clients can reach it all the same, accept this", Command: "{waiver}"})
 
-	StandbyDiffers = declare(Kind{Code: "standby_differs", Severity: Warning, Class: "resource_group", Doubts: MoveToNode,
+	StandbyDiffers = declare(Kind{Code: "standby_differs", Severity: Warning, Class: "resource_group",
 		Meaning: "A standby lacks something that a group uses on its holder: a disk's size, an account, a program, a right or a free port.",
 		Remedy:  "Make the standby like the holder. If the group works without it, add a waiver with the command that clmgr check -v shows.",
 		What:    "{object} may not work on {node} as on {holder}, because of {subject}",
 		Advice:  "Repair this on {node}. If the group works there all the same, accept it", Command: "{waiver}"})
-	StandbyLacks = StandbyDiffers.variant(Kind{Blocks: true, What: "{object} would not start on {node}, because of {subject}"})
+	StandbyLacks = StandbyDiffers.variant(Kind{What: "{object} would probably not start on {node}, because of {subject}"})
 
 	ConfigDiffers = declare(Kind{Code: "config_differs", Severity: Warning, Class: "resource_group",
 		Meaning: "A group's configuration or scripts are not the same on a standby as on its holder. Comments and the nodes' own names do not count.",
@@ -54,26 +54,26 @@ var (
 	VariableDiffers = ConfigDiffers.variant(Kind{
 		Advice: "Make it equal with systemctl set-environment or unset-environment. If it differs on purpose, accept it", Command: "{waiver}"})
 
-	DataOutside = declare(Kind{Code: "data_outside", Severity: Warning, Class: "resource_group", Doubts: AnyMove,
+	DataOutside = declare(Kind{Code: "data_outside", Severity: Warning, Class: "resource_group",
 		Meaning: "A group with storage keeps data on a disk that does not move with it. After a takeover that data would be missing or old.",
 		Remedy:  "Put the data on a disk of the group, or add its disk to the group. A copy on the standby does not help. If a takeover may lose the files, add a waiver with the command that clmgr check -v shows.",
 		What:    "{object} keeps data in {subject} on {node}, which does not move with it",
 		Advice: "Put the data on a disk of the group, or add its disk to the group. A copy on another node would soon be old. " +
 			"If a takeover may lose these files, accept this", Command: "{waiver}"})
 
-	StartInDoubt = declare(Kind{Code: "start_in_doubt", Severity: Warning, Class: "resource_group", Doubts: AnyMove,
+	StartInDoubt = declare(Kind{Code: "start_in_doubt", Severity: Warning, Class: "resource_group",
 		Meaning: "Something that a start needs has changed on a group's own disk since the last start: an owner, a mode, or a library or huge pages in its configuration.",
 		Remedy:  "Undo the change while the group still runs. If the application starts with it, add a waiver with the command that clmgr check -v shows.",
 		What:    "{object} may not start again on any node, because of {subject}",
 		Advice:  "Undo the change on {node} while the group still runs. If the application starts with it, accept it", Command: "{waiver}"})
 
-	ProgramGone = declare(Kind{Code: "program_gone", Severity: Warning, Class: "resource_group", Doubts: MoveToNode,
+	ProgramGone = declare(Kind{Code: "program_gone", Severity: Warning, Class: "resource_group",
 		Meaning: "A program with which the application was started has been removed or renamed, and the start script still names it.",
 		Remedy:  "Put the program back, or correct the start script, on all nodes and while the group still runs.",
 		What:    "{object} may not start again on {node}, because {subject} is gone",
 		Advice:  "Put it back on {node}, or correct the start script there. If the application starts without it, accept this", Command: "{waiver}"})
 
-	ScriptSyntax = declare(Kind{Code: "script_syntax", Severity: Warning, Class: "resource_group", Doubts: MoveToNode,
+	ScriptSyntax = declare(Kind{Code: "script_syntax", Severity: Warning, Class: "resource_group",
 		Meaning: "The shell finds a syntax error in a script that starts, stops or monitors an application, or in a file that it reads or calls.",
 		Remedy:  "Correct the file while the group still runs. The shell's option -n shows the error, and runs nothing.",
 		What:    "{object} may fail on {node}, because of a syntax error in {subject}",

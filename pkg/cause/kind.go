@@ -16,17 +16,7 @@ const (
 	Unknown Severity = "UNKNOWN"
 )
 
-// A Doubt says which moves of a group a problem makes risky.
-type Doubt int
-
-// The doubts.
-const (
-	NoMove     Doubt = iota
-	MoveToNode       // to the node that reports it
-	AnyMove
-)
-
-// A Kind is an entry of the catalogue. It is also an error, for errors.Is.
+// A Kind is an entry of the catalogue. It is also an error, for errors.Is. Package objection says what it may do.
 type Kind struct {
 	// Code is for programs, and never changes once it is released. The variants of an entry share it.
 	Code string
@@ -34,12 +24,8 @@ type Kind struct {
 	Severity Severity
 	Class    string // the subject's class in clmgr, unless the cause names one
 
-	Blocks bool // the node could not take the group over
-	Quiet  bool // its source records its own events, so the history gets no second one
-	Risky  bool // the command can destroy data if the condition in the advice is not true
-
-	// Doubts holds back planned moves, although a start may work. Only an entry sets it, for all its variants.
-	Doubts Doubt
+	Quiet bool // its source records its own events, so the history gets no second one
+	Risky bool // the command can destroy data if the condition in the advice is not true
 
 	// These may refer to the subject as {object}, {group} and {node}, and to an argument by its name in braces.
 	What, Why, Advice, Command string
@@ -71,7 +57,7 @@ func declare(k Kind) *Kind {
 // variant declares another wording or severity for the same code. What it leaves empty stays as it is, except that a
 // new sentence drops the reason, and that advice, command and risk are replaced together.
 func (k *Kind) variant(v Kind) *Kind {
-	v.Code, v.Blocks, v.Quiet = k.Code, v.Blocks || k.Blocks, k.Quiet
+	v.Code, v.Quiet = k.Code, k.Quiet
 	v.Severity, v.Class = cmp.Or(v.Severity, k.Severity), cmp.Or(v.Class, k.Class)
 	if v.What == "" {
 		v.What, v.Why = k.What, cmp.Or(v.Why, k.Why)

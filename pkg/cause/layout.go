@@ -2,7 +2,7 @@ package cause
 
 // A standby's copy of a volume group, compared with the holder's.
 var (
-	VolumeGroupInUseTwice = declare(Kind{Code: "vg_in_use_twice", Severity: Error, Blocks: true,
+	VolumeGroupInUseTwice = declare(Kind{Code: "vg_in_use_twice", Severity: Error,
 		Meaning: "A volume group is varied on, or on Linux mounted, at a node that does not have its group. Two nodes that write to it destroy its data.",
 		Remedy: "Unmount its file systems on that node and vary it off, with the command that clmgr check -v shows. " +
 			"If one was mounted for writing, check it with fsck at the next stop.",
@@ -21,14 +21,14 @@ var (
 		What:    "{node} lacks disks of volume group {object}, so {group} may not start there",
 		Advice: "Map the disks to {node}. If lspv there shows them without a PVID, remove them with rmdev -d -l first. " +
 			"Then run there", Command: "cfgmgr"})
-	StandbyLacksDisks = StandbyLacksMirror.variant(Kind{Blocks: true})
+	StandbyLacksDisks = StandbyLacksMirror.variant(Kind{})
 
 	TableDiffers = declare(Kind{Code: "table_differs", Severity: Warning,
 		Meaning: "On AIX, a standby's /etc/filesystems has an entry that contradicts the holder's, or that mounts a shared file system at boot.",
 		What:    "/etc/filesystems of {node} has a wrong entry for volume group {object}",
 		Advice:  "Edit that file on {node}, because chfs needs the volume group. To see the entries there", Command: "lsfs"})
 
-	VolumeNameTaken = declare(Kind{Code: "volume_name_taken", Severity: Warning, Doubts: MoveToNode,
+	VolumeNameTaken = declare(Kind{Code: "volume_name_taken", Severity: Warning,
 		Meaning: "On AIX, a shared volume group has a new logical volume, whose name a standby uses in another volume group.",
 		Remedy:  "Unmount the standby's own logical volume, and rename it there with chlv -n.",
 		What:    "{node} cannot learn a logical volume of {object}, so {group} would not start there",

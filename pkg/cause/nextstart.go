@@ -2,7 +2,7 @@ package cause
 
 // How a stop or the next start would lose data that a running application has.
 var (
-	StartLosesData = declare(Kind{Code: "start_loses_data", Severity: Warning, Class: "resource_group", Doubts: AnyMove,
+	StartLosesData = declare(Kind{Code: "start_loses_data", Severity: Warning, Class: "resource_group",
 		Meaning: "The next start of a group, on any node, would not find the data that it has now: a file that it writes or needs for a recovery is deleted, its log is turned off, or its configuration makes it a copy of another server.",
 		Remedy:  "Do not stop the group. Save its data while it runs, and then remove the cause. If that data may be lost, add a waiver with the command that clmgr check -v shows.",
 		What:    "{object} would lose data if it stopped on {node}, because {subject} is deleted",

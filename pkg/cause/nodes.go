@@ -68,14 +68,14 @@ var (
 		Why:     "if the node crashes now, a takeover waits for {time} or more",
 		Advice:  "end it when the node has moved", Command: "clmgr stop migration {object}"})
 
-	DeadmanGone = declare(Kind{Code: "deadman_gone", Severity: Warning, Class: "node", Blocks: true, Quiet: true,
+	DeadmanGone = declare(Kind{Code: "deadman_gone", Severity: Warning, Class: "node", Quiet: true,
 		Meaning: "A daemon cannot reach its deadman, so the node gets no lease and starts no groups.",
 		Remedy:  "Check that the machine has a watchdog, and start the deadman with the command that clmgr check -v shows.",
 		What:    "{object} cannot start groups",
 		Why:     "its daemon cannot reach the deadman",
 		Advice:  "To start the deadman, run on {object}", Command: "{command}"})
 
-	StateDamaged = declare(Kind{Code: "state_damaged", Severity: Warning, Class: "node", Blocks: true,
+	StateDamaged = declare(Kind{Code: "state_damaged", Severity: Warning, Class: "node",
 		Meaning: "A daemon cannot use its state directory. The node has no vote and starts no groups. It hands its groups over when other nodes can take them all.",
 		Remedy: "When the node holds no groups, repair the disk and restart the daemon. If the daemon still refuses its files, remove raft from the " +
 			"state directory, restart the daemon, and let the node join again. Then start its cluster services.",
@@ -85,7 +85,7 @@ var (
 			"state directory, restart the daemon, and run clmgr join cluster there with a new token",
 		Command: "clmgr add token {object}"})
 
-	NotRegistered = declare(Kind{Code: "not_registered", Severity: Warning, Class: "node", Blocks: true, Quiet: true,
+	NotRegistered = declare(Kind{Code: "not_registered", Severity: Warning, Class: "node", Quiet: true,
 		Meaning: "A node could not register with the disks of a storage fence device, so it starts no groups.",
 		What:    "{object} cannot start groups",
 		Why:     "it is not registered with its disks",
@@ -134,7 +134,7 @@ var (
 		What:    "{bond} of {node} has lost a link to network {object}",
 		Advice:  "Check the cable, the switch port and the adapter. To see the links, run on {node}", Command: "ip link show master {bond}"})
 
-	NodeShutIn = declare(Kind{Code: "node_shut_in", Severity: Warning, Class: "node", Blocks: true,
+	NodeShutIn = declare(Kind{Code: "node_shut_in", Severity: Warning, Class: "node",
 		Meaning: "A node can connect to the others, but none of them can connect to it.",
 		What:    "no other node can open a connection to {object}",
 		Advice:  "Check its firewall, and the listen setting in its node.yaml. To see all paths that fail", Command: "clmgr verify cluster"})

@@ -19,7 +19,7 @@ var (
 		What:    "has a standby that could not connect to the primary again",
 		Advice:  "Correct the password in .pgpass on all nodes, or on the primary the role's LOGIN and VALID UNTIL, pg_hba.conf or max_wal_senders"})
 
-	ReplayLags = declare(Kind{Code: "replay_lags", Severity: Warning, Blocks: true,
+	ReplayLags = declare(Kind{Code: "replay_lags", Severity: Warning,
 		Meaning: "PostgreSQL's standby receives WAL but is late with its replay, so a takeover would take longer.",
 		What:    "has a standby that does not keep up with its replay",
 		Why:     "a query holds it up, or it is too slow, so a takeover would take longer",
@@ -29,7 +29,7 @@ var (
 	ReplayPaused = ReplayLags.variant(Kind{Why: "the replay is paused",
 		Advice: "Run there: SELECT pg_wal_replay_resume()"})
 
-	StandbyBehind = declare(Kind{Code: "standby_behind", Severity: Warning, Blocks: true,
+	StandbyBehind = declare(Kind{Code: "standby_behind", Severity: Warning,
 		Meaning: "An asynchronous standby is far behind, so a takeover would lose confirmed writes.",
 		What:    "has a standby that would lose confirmed writes in a takeover",
 		Why:     "it lacks more than the last {seconds} s of them",

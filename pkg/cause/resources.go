@@ -114,10 +114,10 @@ var (
 		Meaning: "A node lacks something that a group needs, such as a script, a unit or a device.",
 		What:    "{node} may fail to stop or restart application {object} of {group}",
 		Advice:  "Repair this on {node}, then check the cluster", Command: "clmgr verify cluster"})
-	StandbyNotReady = NotReady.variant(Kind{Blocks: true,
+	StandbyNotReady = NotReady.variant(Kind{
 		What: "{group} would not start on {node}"})
 
-	OtherDisk = declare(Kind{Code: "other_disk", Severity: Warning, Blocks: true,
+	OtherDisk = declare(Kind{Code: "other_disk", Severity: Warning,
 		Meaning: "A device name leads to another disk on a standby than on the node that has it mounted.",
 		What:    "{node} would mount the wrong disk for {group}",
 		Advice:  "Correct the device names on {node}, or name the device by its id. Then check the cluster", Command: "clmgr verify cluster"})

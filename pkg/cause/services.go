@@ -8,7 +8,7 @@ var (
 		What:    "{object} may not start again, because the reload of {subject} failed on {node}",
 		Advice:  "journalctl -u {subject} says why. Correct the configuration on all nodes, and then run there", Command: "systemctl reload {subject}"})
 
-	NotReloaded = declare(Kind{Code: "not_reloaded", Severity: Warning, Class: "resource_group", Doubts: MoveToNode,
+	NotReloaded = declare(Kind{Code: "not_reloaded", Severity: Warning, Class: "resource_group",
 		Meaning: "The process of a condition runs with an old configuration, certificate or address from /etc/hosts, although another node has loaded the new one.",
 		Remedy:  "Reload the program on that node. If the warning stays, restart it.",
 		What:    "{program} on {node} has not loaded the change of {subject}, which {object} uses",

@@ -107,6 +107,7 @@ func inherit(c *session.Command, from *session.Command) {
 	c.PlanOnly = c.PlanOnly || from.PlanOnly
 	c.Help = c.Help || from.Help
 	c.Yes = c.Yes || from.Yes
+	c.Strict = c.Strict || from.Strict
 	if c.Timeout == nil {
 		c.Timeout = from.Timeout
 	}

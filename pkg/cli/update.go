@@ -131,7 +131,7 @@ func followUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r 
 
 func askUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r api.Request) (api.Reply, error) {
 	r.Reason, r.Force = s.Trace, s.Force
-	reply, err := session.Send(ctx, s, said(t.What()), func(ctx context.Context) (api.Reply, error) { return s.Client.Do(ctx, r) })
+	reply, err := s.Request(ctx, said(t.What()), r)
 	if err != nil {
 		return reply, err
 	}

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/votes"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // An Explanation says why a group is where it is, why not elsewhere, what would move it, and which timers run.
@@ -173,8 +175,10 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 	case m.pairs.on(members, k) != nil:
 		v.Reason = "only if no other node can take it, because it stays apart from " + m.pairs.on(members, k).def.Name
 	}
-	if why := m.v.Concerns.Doubt(g.def.Name, n.name); why != "" && g.status == online {
-		v.Reason = cmp.Or(v.Reason, "it is up") + ", but a planned move needs clmgr -f, because a warning is open: " + why
+	if g.status == online {
+		if r := advised(m, objection.Operator, concern.Step{Group: g.def.Name, From: m.nodes[g.holder].name, To: n.name}); r != nil {
+			v.Reason = cmp.Or(v.Reason, "it is up") + ", but a warning is open: " + r.Sentence()
+		}
 	}
 	v.Reason = cmp.Or(v.Reason, "it is up and has everything that the group needs")
 	m.checks.judge(g, k, &v)

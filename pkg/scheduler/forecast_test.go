@@ -37,7 +37,9 @@ func TestForecast(t *testing.T) {
 	w.lost("n1")
 	want(0, "a will start on n2 in at most 3 s, when n1's lease has run out")
 	want(1500*time.Millisecond, "a will start on n2 in at most 1 s, when n1's lease has run out")
-	want(time.Minute, "a will start on n2 at once: n1's lease has run out")
+	want(4*time.Second, "a will start on n2 at once: n1's lease has run out")
+	want(time.Minute, "a will start on n2 as soon as it is certain that n1 is down; it has been silent for longer than its lease, "+
+		"but that has proven nothing so far; if you know that it is off, clmgr confirm node_down n1")
 	said := strings.Join(Explain(w.s, "a", start).Sentences, "\n")
 	if !strings.Contains(said, "a will start on n2 in at most 3 s") {
 		t.Errorf("explain says %s", said)

@@ -396,7 +396,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 	voluntary := cause != "" && cause != state.CauseMove
 	if voluntary { // do it now, before others are placed in the room that it frees
 		for _, i := range p.staying {
-			if cause != "" && (m.tooDear(&m.groups[i]) || contested(m, &m.groups[i], c.node) || onlyPreferred(cause) && losesData(m, &m.groups[i])) {
+			if cause != "" && (m.tooDear(&m.groups[i]) || contested(m, &m.groups[i], c.node)) {
 				cause = ""
 			}
 		}
@@ -430,7 +430,7 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 			o, of = obstacle{bar: barMarked}, m.markedMember(members, k)
 		}
 		if o.bar == barNone {
-			o, of = objection(m, members, override)
+			o, of = againstPlacement(m, members, override)
 		}
 		if o.bar == barNone {
 			return state.CauseMove, choice{node: k, members: members}, placedOn + override.Node, ""
@@ -468,6 +468,9 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 		return "", c, "", ""
 	}
 	if c, why = m.pairs.separate(members, lead, at); why != "" {
+		if preferenceWaits(m, members, at, c.node) {
+			return "", c, "", ""
+		}
 		return state.CauseApart, c, why, ""
 	}
 	if override != nil || failing {
@@ -518,7 +521,7 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 		if o.bar == barApart || o.bar == barPartnerMoves || o.bar == barUnready {
 			m.note(lead, "it does not fall back to "+m.nodes[k].name+", because "+m.sentence(of, &m.nodes[k], o))
 		}
-		if o.bar != barNone || m.anyMark(members, k) {
+		if o.bar != barNone || m.anyMark(members, k) || preferenceWaits(m, members, at, k) {
 			continue
 		}
 		timer = lead.def.FallbackAt

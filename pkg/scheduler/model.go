@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // model holds the state with its relations indexed, and the plan under construction. It is built once per plan.
@@ -33,6 +34,7 @@ type model struct {
 	lenient leniency
 	planner *Planner                        // nil in a prediction
 	unready func(group, node string) string // see unreadyFor
+	advice  concern.Board
 
 	checks checks
 	pairs  pairs
@@ -131,7 +133,7 @@ func newModel(v *state.State, now time.Time) *model {
 			m.sets++
 		}
 	}
-	m.old = len(v.BehindFormat(9)) > 0
+	m.old, m.advice = len(v.BehindFormat(9)) > 0, v.Concerns.Advice()
 	m.indexNodes()
 	m.indexGroups()
 	m.indexDependencies()

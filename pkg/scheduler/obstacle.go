@@ -195,9 +195,6 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		}
 	}
 	if s.fallback {
-		if why := doubtOf(m, members, k); why != "" {
-			return obstacle{bar: barUnready, other: why}, first
-		}
 		if o := m.pairs.obstacle(members, k); o.bar != barNone {
 			return o, first
 		}

@@ -341,7 +341,7 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 		}
 	}
 	if o := m.override(&m.units[lead.unit]); o != nil {
-		if against, _ := objection(m, wanted, o); against.bar == barNone {
+		if against, _ := againstPlacement(m, wanted, o); against.bar == barNone {
 			in.override = o.Node
 		}
 	}
@@ -374,8 +374,8 @@ func (m *model) purpose(wanted []int, lead *group) intent {
 	return in
 }
 
-// objection returns why the operator's placement does not count at present, although its node may be able.
-func objection(m *model, members []int, o *state.Override) (obstacle, *group) {
+// againstPlacement returns why the operator's placement does not count at present, although its node may be able.
+func againstPlacement(m *model, members []int, o *state.Override) (obstacle, *group) {
 	if first := m.pairs.overrules(members, o); first != nil {
 		return obstacle{bar: barApart, other: first.def.Name}, &m.groups[members[0]]
 	}
@@ -453,7 +453,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 			continue // it would have to move away at once
 		}
 		there := s
-		there.picky = s.picky && first != in.override // see objection
+		there.picky = s.picky && first != in.override // see againstPlacement
 		if o, _ := m.obstacle(members, k, there); o.bar == barNone {
 			why := placedOn + first
 			switch {
@@ -473,6 +473,10 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	if in.retry {
 		candidates = backoff.OldestFirst(m.v, members, candidates)
 	}
+	inOrder := candidates
+	if !s.startup && !s.request && !in.retry {
+		candidates = advisedLast(m, members, candidates)
+	}
 	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
 	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {
 		candidates = slices.Concat([]int{last}, candidates[:at], candidates[at+1:])
@@ -483,7 +487,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		c.why = m.nodes[last].name + " was its last primary"
 	}
 	if c.node >= 0 {
-		c.why += m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
+		c.why += passedOver(m, members, inOrder, c.node) + m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
 	}
 	return c
 }

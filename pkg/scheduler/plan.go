@@ -31,6 +31,8 @@ type Result struct {
 	Notes     []Note
 	// Preferred lists the stops that a warning would call off.
 	Preferred []Preference
+	// Waiting lists the moves for a preference that advice holds back.
+	Waiting []Wait
 	// Next is when a timer will change the plan for this same state, or zero if never.
 	Next time.Time
 }

@@ -149,6 +149,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/voter", parts + " pkg/config pkg/consensus pkg/deadman pkg/durable pkg/host pkg/identity pkg/peer pkg/repository"}, // a separate process, and the code that starts it
 	{"pkg/agent/disks", parts + " pkg/executor pkg/stall"},
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
+	{"pkg/agent/consent", "pkg/api pkg/state/concern"},
 	{"pkg/agent/evidence", parts + " pkg/agent/readiness pkg/agent/resources pkg/executor pkg/firewall pkg/footprint pkg/host pkg/monitor pkg/peer pkg/tcpconn pkg/verify"},
 	{"pkg/agent/inspect", parts + " pkg/executor/drbd pkg/executor/replica pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/deadman/wire pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
@@ -159,7 +160,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/adoption", parts + " pkg/agent/resources pkg/executor pkg/rival pkg/verify"},
 	{"pkg/agent/witness", parts + " pkg/deadman"},
 	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
-	{"pkg/agent/define", parts + " pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/cluster/endpoint pkg/config pkg/executor pkg/scenario"},
+	{"pkg/agent/define", parts + " pkg/agent/consent pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/cluster/endpoint pkg/config pkg/executor pkg/scenario"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
@@ -170,7 +171,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/timings", parts},
 	{"pkg/agent/migration", parts + " pkg/agent/watchdog pkg/deadman pkg/executor/fence"},
 	{"pkg/agent/connections", parts + " pkg/peer pkg/tcpconn"},
-	{"pkg/agent/operate", parts + " pkg/scenario"},
+	{"pkg/agent/operate", parts + " pkg/agent/consent pkg/scenario"},
 	{"pkg/agent/whatif", parts + " pkg/scenario"},
 	{"pkg/agent/drill", parts + " pkg/agent/cspoc pkg/deadman pkg/executor"}, // cspoc delivers its requests
 	{"pkg/agent/system", parts + " pkg/config pkg/executor/... pkg/tcpconn"},
@@ -192,7 +193,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/backup", parts + " pkg/agent/feature pkg/agent/ledger pkg/backup pkg/executor pkg/host pkg/peer pkg/agent/backup/ledger pkg/identity pkg/zone pkg/archive/answer pkg/archive/catalog pkg/archive/seal pkg/archive/wire pkg/worker pkg/worker/orders"},
 	{"pkg/agent/backup/ledger", "pkg/archive/seal pkg/durable"},
 	{"pkg/agent/rebuild", parts + " pkg/agent/feature pkg/executor pkg/identity pkg/peer pkg/rebuild pkg/crowd pkg/agent/rebuild/protocol pkg/archive/catalog pkg/archive/seal pkg/worker pkg/worker/orders"},
-	{"pkg/agent/update", parts + " pkg/verdict pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
+	{"pkg/agent/update", parts + " pkg/agent/consent pkg/verdict pkg/agent/feature pkg/agent/ledger pkg/config pkg/update pkg/executor pkg/host pkg/peer pkg/worker pkg/worker/orders"},
 	{"pkg/agent/notices", parts + " pkg/agent/feature pkg/agent/ledger pkg/notify pkg/executor"},
 	{"pkg/agent/rebuild/protocol", "pkg/identity pkg/state"},
 

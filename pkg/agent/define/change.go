@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -47,16 +48,17 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err := defs.feasible(ctx, view, d); err != nil {
 		return api.Reply{}, err
 	}
+	var advice consent.Answer
 	if !c.Force {
-		if err := cmp.Or(defs.keepsCopies(view, d), defs.keepsData(ctx, view, d), defs.keepsOnline(ctx, view, d)); err != nil {
-			return api.Reply{}, err
+		if advice, err = defs.harmless(ctx, view, d, c.Strict); err != nil || advice.Refused != "" {
+			return advice.Refusal(), err
 		}
 	}
 	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
 	}
-	return api.Reply{Index: res.Index, Refused: explainRefusal(view, d, res.Refused), DefinitionVersion: defs.versionAfter(res)}, nil
+	return advice.Told(api.Reply{Index: res.Index, Refused: explainRefusal(view, d, res.Refused), DefinitionVersion: defs.versionAfter(res)}), nil
 }
 
 // firstAnswer gets from the log the answer that it first gave to this command.

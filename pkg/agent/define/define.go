@@ -5,11 +5,11 @@ package define
 import (
 	"context"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/preflight"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // Calls between nodes.
@@ -35,10 +35,7 @@ type Needs struct {
 	// KeepVolumeIDs fills in the ids of the repository volumes that a new definition takes over from the old one, and
 	// refuses any other.
 	KeepVolumeIDs func(old, d *cluster.Definition) error
-	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
-	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
-	// OtherDataOf has the standbys of the groups look whether they would load other data. It may be nil.
-	OtherDataOf func(ctx context.Context, groups []string) concern.Board
+	Look          consent.Look // may be nil
 }
 
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.

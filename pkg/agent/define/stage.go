@@ -1,9 +1,9 @@
 package define
 
 import (
-	"cmp"
 	"context"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -44,6 +44,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 	if view.Staged == nil {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing is staged"}, nil
 	}
+	var advice consent.Answer
 	if view.StagedVersion == r.Version { // otherwise Apply refuses it anyway
 		// The staged definition lacks any volume formatted since it was staged, and still lists any that has been
 		// replaced.
@@ -61,8 +62,9 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 			return api.Reply{}, err
 		}
 		if !r.Force {
-			if err := cmp.Or(defs.keepsCopies(view, fresh), defs.keepsData(ctx, view, fresh), defs.keepsOnline(ctx, view, fresh)); err != nil {
-				return api.Reply{}, err
+			var err error
+			if advice, err = defs.harmless(ctx, view, fresh, r.Strict); err != nil || advice.Refused != "" {
+				return advice.Refusal(), err
 			}
 		}
 		if err := defs.KeepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
@@ -74,7 +76,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 	if view.Staged != nil {
 		res.Refused = explainRefusal(view, view.Staged.Definition, res.Refused)
 	}
-	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
+	return advice.Told(api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}), err
 }
 
 // Undo drops the staged definition.

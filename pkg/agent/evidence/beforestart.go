@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -17,45 +18,50 @@ import (
 // could have changed the other node too. So the node that is to get the group compares at once, and tells all it finds.
 
 const (
-	rpcOtherData = "evidence-other-data"
+	rpcDoubts = "evidence-doubts"
 	// An operator waits for the answer, and a holder describes a group only some seconds after its start.
 	moveWaitsAtMost = 2 * time.Second
 )
 
-// OtherDataOf has the standbys of these groups look now whether they would load other data than the holder, and returns
-// their warnings. Other new differences refuse nothing yet, because they may be the first half of a change on all nodes.
-func (e *Evidence) OtherDataOf(ctx context.Context, groups []string) (found concern.Board) {
-	view := e.View()
-	groups = slices.DeleteFunc(slices.Clone(groups), func(group string) bool { return !hasData(view.Definition, group) })
-	nodes := slices.DeleteFunc(e.alive(view), func(node string) bool {
-		return !slices.ContainsFunc(groups, func(group string) bool {
-			return view.Definition.Group(group).Has(node) && !view.Instance(group, node).Held
-		})
+// LookBefore has the nodes look now at what speaks against an operator's steps: the holders whether a stop would lose
+// data, and the next nodes how they differ.
+func (e *Evidence) LookBefore(ctx context.Context, steps []concern.Step) concern.Board {
+	stopping, view := map[string][]string{}, e.View()
+	var moving, targets []string
+	for _, s := range steps {
+		stopping[s.From] = append(stopping[s.From], s.Group)
+		if hasData(view.Definition, s.Group) && slices.Contains(e.alive(view), s.To) {
+			moving, targets = append(moving, s.Group), append(targets, s.To)
+		}
+	}
+	var losses concern.Board
+	var both sync.WaitGroup
+	both.Go(func() {
+		defer e.Recover()
+		losses = e.LossesOfStop(ctx, stopping)
 	})
-	ctx, cancel := context.WithTimeout(ctx, moveWaitsAtMost)
+	soon, cancel := context.WithTimeout(ctx, moveWaitsAtMost)
 	defer cancel()
-	answers, silent := member.AskAll[concern.Board](ctx, e.Member, nodes, rpcOtherData, groups)
-	for _, node := range nodes {
-		if found = append(found, answers[node]...); silent[node] != "" {
+	targets = slices.Compact(slices.Sorted(slices.Values(targets)))
+	answers, silent := member.AskAll[concern.Board](soon, e.Member, targets, rpcDoubts, moving)
+	both.Wait()
+	for _, node := range targets {
+		if losses = append(losses, answers[node]...); silent[node] != "" {
 			e.Log().Info("no new comparison before a move", "node", node, "cause", silent[node])
 		}
 	}
-	return found
+	return losses
 }
 
-func (e *Evidence) serveOtherData(ctx context.Context, _ string, groups []string) (concern.Board, error) {
+func (e *Evidence) serveDoubts(ctx context.Context, _ string, groups []string) (concern.Board, error) {
 	if e.needs.Machine == nil || e.needs.Processes == nil {
 		return nil, nil
 	}
-	return e.doubtsOfStart(ctx, groups, func(k *cause.Kind) bool { return k == cause.StandbyLoadsOtherData })
-}
-
-func holdsFallbackBack(k *cause.Kind) bool {
-	return k.Blocks || cause.Find(k.Code).Doubts == cause.MoveToNode || k.Code == cause.ConfigDiffers.Code
+	return e.doubtsOfStart(ctx, groups)
 }
 
 // doubtsOfStart returns why these groups, which run on other nodes, may not work here as they do there.
-func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string, counts func(*cause.Kind) bool) (doubts concern.Board, err error) {
+func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string) (doubts concern.Board, err error) {
 	if len(groups) == 0 {
 		return nil, nil
 	}
@@ -75,7 +81,7 @@ func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string, counts fu
 			continue
 		}
 		f := *seen
-		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool { return !x.alarms() || !counts(x.kind) })
+		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool { return !x.alarms() || objection.SortOf(x.kind.Code, false) != objection.Advice })
 		for i := range f.findings {
 			f.findings[i].lasted = true
 		}

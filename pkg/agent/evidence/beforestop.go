@@ -89,7 +89,7 @@ func (e *Evidence) serveLosses(ctx context.Context, _ string, groups map[string]
 	view := e.View()
 	doubts, err := e.doubtsOfStart(ctx, slices.DeleteFunc(slices.Clone(groups[e.Name()]), func(group string) bool {
 		return view.Instance(group, e.Name()).Held
-	}), holdsFallbackBack)
+	}))
 	if err != nil {
 		e.Log().Warn("no new comparison before a fallback", "error", err)
 	}

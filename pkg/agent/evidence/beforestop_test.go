@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 var shopOnN1 = map[string][]string{"n1": {"shop"}}
@@ -43,25 +44,18 @@ func TestNodeThatIsToGetTheGroupComparesAtOnce(t *testing.T) {
 			n2.write(redisConf, c.conf)
 			began := time.Now()
 			if found := n1.LossesOfStop(r.t.Context(), both); len(found) != c.doubts || time.Since(began) >= time.Second ||
-				c.doubts > 0 && found.Doubt("shop", "n2") == "" {
+				c.doubts > 0 && found[0].Node != "n2" {
 				r.t.Errorf("with %q, after %v: %+v", c.conf, time.Since(began), found)
 			}
 		}
 	})
 }
 
-func TestAnotherConfigurationCountsOnlyForAFallback(t *testing.T) {
+func TestNewDifferenceIsNamedBeforeAMove(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
 		n2.write(redisConf, durableRedis+"loglevel debug\n")
-		if found := n1.LossesOfStop(r.t.Context(), map[string][]string{"n2": {"shop"}}); len(found) != 1 || found[0].Code != "config_differs" {
-			r.t.Errorf("before a fallback: %+v", found)
-		}
-		if found := n1.OtherDataOf(r.t.Context(), []string{"shop"}); len(found) > 0 {
-			r.t.Errorf("before a move: %+v", found)
-		}
-		n2.write(redisConf, durableRedis+"appenddirname other\n")
-		if found := n1.OtherDataOf(r.t.Context(), []string{"shop"}); found.Doubt("shop", "n2") == "" {
-			r.t.Errorf("before a move to other data: %+v", found)
+		if found := n1.LookBefore(r.t.Context(), []concern.Step{{Group: "shop", From: "n1", To: "n2"}}); len(found) != 1 || found[0].Code != "config_differs" {
+			r.t.Errorf("found %+v", found)
 		}
 	})
 }

@@ -123,7 +123,7 @@ func New(own *member.Member, needs Needs) *Evidence {
 	member.Serve(e.Member, rpcKnock, e.serveKnock)
 	member.Serve(e.Member, rpcRules, e.serveRules)
 	member.Serve(e.Member, rpcLosses, e.serveLosses)
-	member.Serve(e.Member, rpcOtherData, e.serveOtherData)
+	member.Serve(e.Member, rpcDoubts, e.serveDoubts)
 	return e
 }
 

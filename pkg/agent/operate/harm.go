@@ -41,39 +41,6 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 	return ""
 }
 
-const repairOrForce = ". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"
-
-func mayMove(r api.Request) bool {
-	return r.Op == api.OpMove || r.Op == api.OpOnline || r.Op == api.OpStop && r.Manage == api.ManageMove
-}
-
-// doubtfulMove returns why a request would take a running group to a node on which it may not work, or "". The planner
-// says where the groups would go, so those that follow another count too. Force overrides this, as at a shutdown.
-func doubtfulMove(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
-	if !mayMove(r) || r.Force || view.Definition == nil || concerns.Doubt("", "") == "" || unknownNames(view, r) != nil {
-		return ""
-	}
-	r.Groups = inOrder(view, r)
-	commands, err := translate(r)
-	if err != nil {
-		return "" // the request itself reports it
-	}
-	p, err := scenario.Foresee(view, now, commands, r.Groups...)
-	if err != nil {
-		return ""
-	}
-	for _, name := range view.GroupNames() {
-		before, after := api.Online(places(view, name)), api.Online(places(p.After, name))
-		if len(before) != 1 || len(after) != 1 || before[0] == after[0] {
-			continue
-		}
-		if why := concerns.Doubt(name, after[0]); why != "" {
-			return "group " + name + " stays on " + before[0] + ", because a warning is open: " + why + repairOrForce
-		}
-	}
-	return ""
-}
-
 // othersRun reports whether cluster services run on one of the nodes that does not stop.
 func othersRun(view *state.State, nodes, stopping []string) bool {
 	return slices.ContainsFunc(nodes, func(n string) bool { return view.Node(n).Up() && !slices.Contains(stopping, n) })

@@ -49,24 +49,24 @@ func TestGroupIsNotStoppedForUnreadyTarget(t *testing.T) {
 	}
 }
 
-// check warned of a standby's key, but a move there stopped the database, and --plan had no objection.
-func TestOpenWarningRefusesPlannedMove(t *testing.T) {
+func TestAdviceIsToldAndRefusesOnlyAStrictMove(t *testing.T) {
 	differs := cause.StandbyDiffers.About("g1").In("g1").Because("the key is open")
 	move := api.Request{Op: api.OpMove, Groups: []string{"g1"}, Node: "n2"}
 	leave := api.Request{Op: api.OpStop, Manage: api.ManageMove, Nodes: []string{"n1"}}
 	forced := leave
 	forced.Force = true
 	for name, c := range map[string]struct {
-		on                  string
-		warning             cause.Cause
-		request             api.Request
-		unattended, refused bool
+		on               string
+		warning          cause.Cause
+		request          api.Request
+		unattended, told bool
 	}{
-		"move":             {on: "n2", warning: differs, request: move, refused: true},
-		"online":           {on: "n2", warning: differs, request: api.Request{Op: api.OpOnline, Groups: move.Groups, Node: "n2"}, refused: true},
-		"offline node":     {on: "n2", warning: differs, request: leave, refused: true},
-		"data left behind": {on: "n1", warning: cause.DataOutside.About("g1").In("g1").Because("the key is open"), request: move, refused: true},
-		"other settings":   {on: "n2", warning: cause.ConfigDiffers.About("g1").In("g1").Because("the key is open"), request: move},
+		"move":             {on: "n2", warning: differs, request: move, told: true},
+		"online":           {on: "n2", warning: differs, request: api.Request{Op: api.OpOnline, Groups: move.Groups, Node: "n2"}, told: true},
+		"offline node":     {on: "n1", warning: cause.DataOutside.About("g1").In("g1").Because("the key is open"), request: leave, told: true},
+		"a better standby": {on: "n2", warning: differs, request: leave},
+		"data left behind": {on: "n1", warning: cause.DataOutside.About("g1").In("g1").Because("the key is open"), request: move, told: true},
+		"other settings":   {on: "n2", warning: cause.ConfigDiffers.About("g1").In("g1").Because("the key is open"), request: move, told: true},
 		"another standby":  {on: "n3", warning: differs, request: leave},
 		"another group":    {on: "n2", warning: differs, request: api.Request{Op: api.OpMove, Groups: []string{"g2"}, Node: "n2"}},
 		"all nodes stop":   {on: "n2", warning: differs, request: api.Request{Op: api.OpStop, Manage: api.ManageMove}},
@@ -85,7 +85,7 @@ func TestOpenWarningRefusesPlannedMove(t *testing.T) {
 			who, r := api.Caller{Role: api.RoleAdmin}, c.request
 			if !r.Force && !c.unattended {
 				plan, err := all["n1"].Preview(t.Context(), who, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage})
-				if err != nil || strings.Contains(plan.Refused, "the key is open") != c.refused {
+				if err != nil || plan.Refused != "" || strings.Contains(strings.Join(plan.Warnings, ""), "the key is open") != c.told {
 					t.Errorf("the plan: %+v %v", plan, err)
 				}
 			}
@@ -93,8 +93,12 @@ func TestOpenWarningRefusesPlannedMove(t *testing.T) {
 			if c.unattended {
 				do = Unattended{all["n2"]}.Do
 			}
-			if reply, err := do(t.Context(), who, r); err != nil || strings.Contains(reply.Refused, "the key is open") != c.refused {
-				t.Errorf("%+v %v", reply, err)
+			for _, r.Strict = range []bool{true, false} {
+				reply, err := do(t.Context(), who, r)
+				if err != nil || reply.Strict != (c.told && r.Strict) || strings.Contains(reply.Refused, "warning") != reply.Strict ||
+					r.Strict && len(reply.Warnings) > 0 != c.told {
+					t.Errorf("strict %v: %+v %v", r.Strict, reply, err)
+				}
 			}
 		})
 	}

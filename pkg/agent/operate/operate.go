@@ -8,6 +8,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
@@ -64,7 +65,7 @@ type Needs struct {
 	Admission   Admission
 	Adoption    Adoption
 	Mounts      Mounts
-	Losses      Losses // may be nil
+	Look        consent.Look // may be nil
 }
 
 // Adoption takes over the groups that already run, before a start of cluster services goes to the leader.

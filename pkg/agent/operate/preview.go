@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -38,9 +39,10 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	}
 	concerns := o.Concerns.All(view) // so that nobody is asked to confirm what is then refused
 	if r.Op != api.OpOffline {
-		out.Refused = cmp.Or(needlessStop(view, concerns, r, o.Wall()), doubtfulMove(view, concerns, r, o.Wall()))
+		out.Refused = needlessStop(view, concerns, r, o.Wall())
 	}
-	if out.Refused = cmp.Or(out.Refused, losesData(concerns, unforcedStops(view, r, o.Wall()))); out.Refused != "" {
+	advice := consent.Ask(ctx, concerns, nil, unforcedSteps(view, r, o.Wall()), false)
+	if out.Refused, out.Warnings = cmp.Or(out.Refused, advice.Refused), advice.Warnings; out.Refused != "" {
 		return out, nil
 	}
 	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)

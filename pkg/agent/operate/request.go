@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -19,16 +20,15 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 	}
 	if r.Op == api.OpStart {
 		if view := o.View(); !unattended { // a warning holds back the fallback, so the start itself need not be refused
-			o.withNewLosses(ctx, view, unforcedStops(view, r, o.Wall()))
+			consent.Ask(ctx, nil, o.needs.Look, unforcedSteps(view, r, o.Wall()), false)
 		}
 		return o.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return o.commit(ctx, who, r) })
 	}
+	var advice consent.Answer
 	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // a retry already has its answer
 		why := cmp.Or(needlessStop(view, o.Concerns.All(view), r, o.Wall()), o.harmfulResume(ctx, r))
 		if why == "" && !unattended {
-			stopping := unforcedStops(view, r, o.Wall())
-			concerns := append(o.withNewLosses(ctx, view, stopping), o.otherData(ctx, r, stopping)...)
-			why = cmp.Or(doubtfulMove(view, concerns, r, o.Wall()), losesData(concerns, stopping))
+			advice = consent.Ask(ctx, o.Concerns.All(view), o.needs.Look, unforcedSteps(view, r, o.Wall()), r.Strict)
 		}
 		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
 			why = o.needs.Guard.GuardStop(r.Nodes)
@@ -37,7 +37,11 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 			return api.Reply{Refused: why}, nil
 		}
 	}
-	return o.commit(ctx, who, r)
+	if advice.Refused != "" {
+		return advice.Refusal(), nil
+	}
+	reply, err := o.commit(ctx, who, r)
+	return advice.Told(reply), err
 }
 
 // commit commits a request, group by group.

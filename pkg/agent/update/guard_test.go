@@ -99,21 +99,29 @@ func TestHangingProgramIsConcern(t *testing.T) {
 	}
 }
 
-// An update moves every group, so it must not begin while a standby is in doubt.
-func TestUpdateDoesNotBeginDespiteWarning(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		d := membertest.Definition("n1", "n2", "n3")
-		d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}}}
-		d.Defaults()
-		r := newRigOf(t, d)
-		time.Sleep(10 * time.Second)
-		r.Member("n1").Concerns.Raise("evidence", concern.Only(cause.DataOutside.About("db").In("db").On("n1").With("subject", "/srv/fast")))
-		if reply := r.begin("n1", "/patch"); !strings.Contains(reply.Refused, "/srv/fast") {
-			t.Errorf("%+v", reply)
-		}
-		reply, err := r.nodes["n1"].Begin(t.Context(), api.Caller{User: "root"}, api.Request{ID: "forced", Force: true, Update: &api.NewUpdate{Command: "/patch"}})
-		if err != nil || reply.Refused != "" {
-			t.Errorf("with force: %+v %v", reply, err)
-		}
-	})
+// An update moves every group.
+func TestUpdateHeedsTheTableOfAuthority(t *testing.T) {
+	for name, c := range map[string]struct {
+		open                   *cause.Kind
+		strict, force, refused bool
+	}{
+		"advice":            {open: cause.DataOutside},
+		"advice, if strict": {open: cause.DataOutside, strict: true, refused: true},
+		"a loss":            {open: cause.WALMissing, refused: true},
+		"a loss, by force":  {open: cause.WALMissing, force: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			d := membertest.Definition("n1", "n2", "n3")
+			d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}}}
+			d.Defaults()
+			r := newRigOf(t, d)
+			time.Sleep(10 * time.Second)
+			r.Member("n1").Concerns.Raise("evidence", concern.Only(c.open.About("db").In("db").On("n1").With("subject", "/srv/fast")))
+			reply, err := r.nodes["n1"].Begin(t.Context(), api.Caller{User: "root"},
+				api.Request{ID: "update", Force: c.force, Strict: c.strict, Update: &api.NewUpdate{Command: "/patch"}})
+			if said := reply.Refused + strings.Join(reply.Warnings, " "); err != nil || reply.Refused != "" != c.refused || !c.force && !strings.Contains(said, "/srv/fast") {
+				t.Errorf("%s: %+v %v", name, reply, err)
+			}
+		})
+	}
 }

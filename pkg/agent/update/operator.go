@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
@@ -55,11 +57,11 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 		return api.Reply{Refused: why}, nil
 	}
 	// Once it runs, the nodes differ on purpose, and the groups move back if they fail.
-	if why := concern.Board(u.Concerns.All(view)).Doubt("", ""); why != "" && !q.Force {
-		return api.Reply{Refused: "the update cannot begin, because it moves the groups, and a warning is open: " + why +
-			". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"}, nil
+	advice := consent.Ask(ctx, u.Concerns.All(view), nil, stepsOf(view.Definition), q.Strict)
+	if advice.Refused != "" && !q.Force {
+		return advice.Refusal(), nil
 	}
-	reply := api.Reply{Index: view.Index, Run: r.ID, Warnings: append(bare(&seen, view.Definition.ServingNodes()), byHand(view.Definition)...)}
+	reply := advice.Told(api.Reply{Index: view.Index, Run: r.ID, Warnings: append(bare(&seen, view.Definition.ServingNodes()), byHand(view.Definition)...)})
 	if r.Source != "" {
 		warnings, why := u.plan(ctx, r)
 		if why != "" {
@@ -81,6 +83,21 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 		return api.Reply{Refused: "the update did not begin: " + err.Error()}, nil
 	}
 	return reply, nil
+}
+
+// stepsOf lists the moves that an update may make: any group may go to any of its nodes.
+func stepsOf(d *cluster.Definition) (steps []concern.Step) {
+	for i := range d.ResourceGroups {
+		g := &d.ResourceGroups[i]
+		for _, from := range g.Nodes {
+			for _, to := range g.Nodes {
+				if from != to {
+					steps = append(steps, concern.Step{Group: g.Name, From: from, To: to})
+				}
+			}
+		}
+	}
+	return steps
 }
 
 func errNotPrepared() error {

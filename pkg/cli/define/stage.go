@@ -78,7 +78,10 @@ func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) 
 		r.Force = force
 		announceStops(ctx, s)
 	}
-	reply, err := session.Send(ctx, s, t.What(), func(ctx context.Context) (api.Reply, error) { return s.Client.Sync(ctx, r) })
+	reply, err := s.Heed(ctx, t.What(), func(ctx context.Context, strict bool) (api.Reply, error) {
+		r.Strict = strict
+		return s.Client.Sync(ctx, r)
+	})
 	if err != nil {
 		return err
 	}

@@ -43,6 +43,7 @@ type Command struct {
 	Stage    bool     // the change waits for a sync
 	Synced   bool     // an earlier operation of -M was a sync, so Stage holds back only changes of the definition
 	Yes      bool     // go on without asking
+	Strict   bool     // a warning against a move refuses it
 	PlanOnly bool     // show and do nothing
 	Newest   bool     // the output includes everything acknowledged before the call
 	Many     []string // -M: one operation per line
@@ -323,6 +324,8 @@ func (p *Parser) long(s string) error {
 		c.Stage = true
 	case "yes":
 		c.Yes = true
+	case "strict":
+		c.Strict = true
 	case "plan":
 		c.PlanOnly = true
 	case "confirmed":
@@ -337,10 +340,10 @@ func (p *Parser) long(s string) error {
 	return nil
 }
 
-var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "plan": true, "confirmed": true, BreakGlass[1:]: true}
+var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, BreakGlass[1:]: true}
 
 // LongOptions are the options with two dashes.
-var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "timeout", "socket", "connect", "access", "output", "file"}
+var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "timeout", "socket", "connect", "access", "output", "file", "strict"}
 
 // SetTimeout sets how long to wait.
 func (c *Command) SetTimeout(v, what string) error {

@@ -200,7 +200,10 @@ func ChangeLines(list []config.Change) string {
 // SendDefinition sends a change, retrying as needed.
 func (s *Session) SendDefinition(ctx context.Context, what string, c api.DefinitionChange) (api.Reply, error) {
 	c.ID = client.NewID()
-	return Send(ctx, s, what, func(ctx context.Context) (api.Reply, error) { return s.Client.SetDefinition(ctx, c) })
+	return s.Heed(ctx, what, func(ctx context.Context, strict bool) (api.Reply, error) {
+		c.Strict = strict && !c.Stage
+		return s.Client.SetDefinition(ctx, c)
+	})
 }
 
 // Problems validates a changed definition locally, before the cluster does, so that the messages refer to what was

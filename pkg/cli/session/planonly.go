@@ -47,8 +47,13 @@ func showRequest(ctx context.Context, s *Session, what string, r api.Request) er
 		return exit.Fail(exit.Failed, "%s: --plan cannot show what -f does. Without -f, this would be refused: %s", what, p.Refused)
 	case p.Refused != "":
 		return exit.Fail(exit.Failed, "%s: this would be refused: %s", what, p.Refused)
+	case len(p.Warnings) > 0 && s.Strict:
+		return exit.Fail(exit.Failed, "%s: this would be refused, because of --strict: %s", what, strings.Join(p.Warnings, "; "))
 	case s.Form == FormJSON:
 		return planShown(s, what, console.WriteJSON(s.Out, p))
+	}
+	for _, w := range p.Warnings {
+		s.Warn("%s", w)
 	}
 	fmt.Fprintln(s.Out, "Plan:")
 	if len(p.Steps)+len(p.Groups) == 0 {

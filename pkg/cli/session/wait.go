@@ -27,7 +27,7 @@ func (s *Session) Do(ctx context.Context, what string, r api.Request, g goal.Goa
 	r.ID = client.NewID() // one ID for all attempts, so the request runs only once
 	r.Force = r.Force || s.Force
 	r.Reason = s.Trace
-	reply, err := Send(ctx, s, what, func(ctx context.Context) (api.Reply, error) { return s.Client.Do(ctx, r) })
+	reply, err := s.Request(ctx, what, r)
 	if err != nil {
 		return err
 	}

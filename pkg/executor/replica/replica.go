@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
@@ -75,7 +76,7 @@ func (r Risk) Waivable(check, subject string) Risk {
 // RiskOf returns a cause in the form that executors report.
 func RiskOf(c cause.Cause) Risk {
 	return Risk{Code: c.Kind.Code, What: c.What(), Why: c.Why(), Advice: c.Advice(), Command: c.Command(),
-		Critical: c.Kind.Severity == cause.Error, Blocks: c.Kind.Blocks}
+		Critical: c.Kind.Severity == cause.Error, Blocks: objection.IsFact(c.Kind)}
 }
 
 // A Notice tells a standby about a promotion.

@@ -41,11 +41,18 @@ func When(v *state.State, n *state.Node, inst *state.Instance, now time.Time) (w
 	}
 	end := "when " + n.Name + "'s lease has run out"
 	left := n.Lost.At.Add(n.Armed.Expiry()).Sub(now)
+	if left < -proofIsLate {
+		return "it has been silent for longer than its lease, but that has proven nothing so far; " + confirm, false
+	}
 	if left <= 0 {
 		return "at once: " + n.Name + "'s lease has run out", true
 	}
 	return fmt.Sprintf("in at most %d s, %s", int(math.Ceil(left.Seconds())), end), true
 }
+
+// proofIsLate is how long after the end of a lease its proof is no longer promised. The node may still renew the lease on
+// another path, or a new leader may have begun to count anew.
+const proofIsLate = 3 * time.Second
 
 // freedByDisks reports whether taking the node's disks would free the instance, as far as is known.
 func freedByDisks(v *state.State, n *state.Node, inst *state.Instance) bool {

@@ -1,8 +1,7 @@
 // Package concern holds the known failures that nodes report through the log, so that every node can show them: a
 // standby that could not take over, an overdue backup, a certificate close to expiry. Concerns are for operators. The
-// leases and the votes never read them. They can make the leader refuse an operator's request, and they count when a
-// healthy group would be stopped (package gate). Those about missing disks also keep a volume group from being forced on
-// with the old half of a mirror. The package is pure.
+// leases and the votes never read them. Package objection says what they may do to a move. Those about missing disks
+// also keep a volume group from being forced on with the old half of a mirror. The package is pure.
 package concern
 
 import (
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/shorten"
 )
 
@@ -36,7 +36,7 @@ type Concern struct {
 // Of returns a cause in the form that the log stores.
 func Of(c cause.Cause) Concern {
 	k := c.Kind
-	return Concern{Code: k.Code, Class: cmp.Or(c.Class, k.Class), Object: c.Object, Group: c.Group, Blocks: k.Blocks,
+	return Concern{Code: k.Code, Class: cmp.Or(c.Class, k.Class), Object: c.Object, Group: c.Group, Blocks: objection.IsFact(k),
 		Critical: k.Severity == cause.Error, Quiet: k.Quiet, What: c.What(), Why: c.Why(), Advice: c.Advice(), Command: c.Command()}
 }
 
@@ -170,32 +170,4 @@ func (b Board) OfNodes(keep func(node string) bool) Board {
 		}
 	}
 	return out
-}
-
-// Unready returns a function that says why a node could not take a group over, or returns "" if no concern blocks it. A
-// concern without a group blocks all groups on its node.
-func (b Board) Unready() func(group, node string) string {
-	type place struct{ group, node string }
-	why := map[place]string{}
-	for _, r := range slices.Backward(b) { // the worst comes first, and wins
-		if r.Blocks {
-			why[place{r.Group, r.Node}] = r.Node + " is not ready: " + r.Sentence()
-		}
-	}
-	return func(group, node string) string { return cmp.Or(why[place{"", node}], why[place{group, node}]) }
-}
-
-// Doubt returns a warning that the group may not work on the node as it does where it runs, or "". Unlike a concern that
-// blocks, it counts only for what an operator plans. An empty group or node stands for any.
-func (b Board) Doubt(group, node string) string {
-	for i := range b {
-		r := &b[i]
-		if r.Group == "" || group != "" && r.Group != group {
-			continue
-		}
-		if k := cause.Find(r.Code); k != nil && (k.Doubts == cause.AnyMove || k.Doubts == cause.MoveToNode && (node == "" || r.Node == node)) {
-			return r.Sentence()
-		}
-	}
-	return ""
 }

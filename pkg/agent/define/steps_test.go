@@ -34,19 +34,18 @@ func TestChangeThatWouldLoseDataIsRefused(t *testing.T) {
 		next := view.Definition.Clone()
 		c.edit(next)
 		open := concern.Board{{Node: "n1", Concern: concern.Concern{Code: c.open.Code, Group: "db"}}}
-		logged, lookedAt := view, Needs{LossesOfStop: func(context.Context, map[string][]string) concern.Board { return open }}
+		logged, lookedAt := view, Needs{Look: func(context.Context, []concern.Step) concern.Board { return open }}
 		logged.Concerns = open
-		if err := (&Definitions{Member: own}).keepsData(t.Context(), &logged, next); (err != nil) != c.refused {
+		if _, err := (&Definitions{Member: own}).consent(t.Context(), &logged, next, false); (err != nil) != c.refused {
 			t.Errorf("%s, with an open warning: got %v", name, err)
 		}
-		if err := (&Definitions{Member: own, needs: lookedAt}).keepsData(t.Context(), &view, next); (err != nil) != c.refused {
+		if _, err := (&Definitions{Member: own, needs: lookedAt}).consent(t.Context(), &view, next, false); (err != nil) != c.refused {
 			t.Errorf("%s, with a warning that only a new look finds: got %v", name, err)
 		}
 	}
 }
 
-// A move to n2 was refused, because its Redis would load other data. A new dependency took the group there all the same.
-func TestChangeMovesNoGroupPastAWarning(t *testing.T) {
+func TestChangeTellsOfWarningsAgainstItsMoves(t *testing.T) {
 	c, d := membertest.New(t, "n1", "n2", "n3"), membertest.Definition("n1", "n2", "n3")
 	d.ResourceGroups = []cluster.ResourceGroup{{Name: "a", Nodes: d.NodeNames()}, {Name: "db", Nodes: d.NodeNames()}}
 	d.Defaults()
@@ -59,13 +58,16 @@ func TestChangeMovesNoGroupPastAWarning(t *testing.T) {
 		c.Commit(&state.Command{Report: &state.Report{Group: group, Node: node, Incarnation: incarnation,
 			Generation: own.View().Instance(group, node).Generation, Outcome: state.OutcomeOnline}})
 	}
-	for warns, refused := range map[string]bool{"n2": true, "n3": false} {
+	for warns, told := range map[string]bool{"n2": true, "n3": false} {
 		view := *own.View()
 		view.Concerns = concern.Board{{Node: warns, Concern: concern.Concern{Code: cause.StandbyDiffers.Code, Group: "db", What: "it differs"}}}
 		next := view.Definition.Clone()
 		next.Dependencies = []cluster.Dependency{{SameNode: []string{"a", "db"}}}
-		if err := (&Definitions{Member: own}).keepsData(t.Context(), &view, next); (err != nil) != refused {
-			t.Errorf("with a warning of %s: got %v", warns, err)
+		for _, strict := range []bool{false, true} {
+			a, err := (&Definitions{Member: own}).consent(t.Context(), &view, next, strict)
+			if err != nil || len(a.Warnings) > 0 != told || a.Refused != "" != (told && strict) {
+				t.Errorf("with a warning of %s, strict %v: got %+v, %v", warns, strict, a, err)
+			}
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
@@ -60,7 +61,7 @@ func TestStopThatWouldLoseDataIsRefused(t *testing.T) {
 		"another group moves": {cause.WALMissing, api.Request{Op: api.OpMove, Groups: []string{"web"}, Node: "n2"}, false},
 		"it is online":        {cause.WALMissing, api.Request{Op: api.OpOnline, Groups: []string{"db"}}, false},
 	} {
-		why := losesData(warningOnN1(c.open), unforcedStops(runningOnN1(), c.request, time.Now()))
+		why := consent.Ask(t.Context(), warningOnN1(c.open), nil, unforcedSteps(runningOnN1(), c.request, time.Now()), false).Refused
 		if strings.Contains(why, "a file is missing") != c.refused {
 			t.Errorf("%s: got %q", name, why)
 		}
@@ -84,28 +85,24 @@ func TestFallbackThatARequestCausesCountsAsItsStop(t *testing.T) {
 		view.Definition.Group("web").Nodes = []string{"n2", "n1"}
 		view.Groups["shop"].Instances, view.Groups["shop"].Offline = map[string]*state.Instance{}, true
 		c.before(view)
-		if got := unforcedStops(view, c.request, time.Now()); slices.Contains(got["n1"], "web") != c.stops {
+		if got := unforcedSteps(view, c.request, time.Now()); slices.Contains(got, concern.Step{Group: "web", From: "n1", To: "n2"}) != c.stops {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }
 
-type lossOfDB struct{}
-
-func (lossOfDB) LossesOfStop(_ context.Context, groups map[string][]string) concern.Board {
-	if slices.Contains(groups["n1"], "db") {
+func lossOfDB(_ context.Context, steps []concern.Step) concern.Board {
+	if slices.Contains(steps, concern.Step{Group: "db", From: "n1"}) {
 		return warningOnN1(cause.WALMissing)
 	}
 	return nil
 }
 
-func (lossOfDB) OtherDataOf(context.Context, []string) concern.Board { return nil }
-
 // A file was removed and the group restarted in one line, before any warning was open.
 func TestStopGetsANewLook(t *testing.T) {
 	c := membertest.New(t, "n1", "n2")
 	c.Show(runningOnN1())
-	o := New(c.Member("n1"), Needs{Board: fakeBoard{}, Losses: lossOfDB{}})
+	o := New(c.Member("n1"), Needs{Board: fakeBoard{}, Look: lossOfDB})
 	reply, err := o.request(t.Context(), api.Caller{}, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false)
 	if err != nil || !strings.Contains(reply.Refused, "a file is missing") {
 		t.Errorf("%+v %v", reply, err)

@@ -28,14 +28,15 @@ func TestFallbackWaitsWhileAStopWouldLoseData(t *testing.T) {
 	w.after(time.Hour, true)
 }
 
-// The home node's Redis had replicaof. An operator's move there was refused, but the fallback went and lost all rows.
-func TestFallbackHeedsEveryWarningThatRefusesAPlannedMove(t *testing.T) {
+func TestFallbackWaitsForAdviceButALostLinkDoesNot(t *testing.T) {
 	for node, code := range map[string]string{"n1": cause.StandbyDiffers.Code, "n2": cause.DataOutside.Code} {
 		w := newGateWorld(t, cluster.FallbackToHigherPriority)
-		w.raise(node, concern.Concern{Code: code, Group: "a", What: "it may lose rows"})
+		w.raise(node, concern.Concern{Code: code, Group: "a", What: "it may lose rows", Blocks: true})
 		w.after(0, false)
-		w.after(time.Hour, false)
-		if said := strings.Join(Explain(w.s, "a", w.wall).Sentences, " "); !strings.Contains(said, "does not fall back to n1, because a warning is open") {
+		if waiting := w.after(time.Hour, false).Waiting; len(waiting) != 1 || waiting[0].To != "n1" || waiting[0].For.Code != code {
+			t.Errorf("the plan says that this waits: %+v", waiting)
+		}
+		if said := strings.Join(Explain(w.s, "a", w.wall).Sentences, " "); !strings.Contains(said, "does not move to n1 by itself, because a warning is open") {
 			t.Errorf("explain says: %s", said)
 		}
 		w.link("n2", false)
@@ -44,15 +45,17 @@ func TestFallbackHeedsEveryWarningThatRefusesAPlannedMove(t *testing.T) {
 	}
 }
 
-// A drop-in on the home node gave PostgreSQL another data directory, in a form that no list of settings had.
-func TestAnotherConfigurationHoldsBackTheFallbackOfData(t *testing.T) {
-	for _, disks := range [][]string{nil, {"data"}} {
-		w := newGateWorld(t, cluster.FallbackToHigherPriority)
-		w.s.Definition.FileSystems = []cluster.FileSystem{{Name: "data", Device: "/dev/data", MountPoint: "/data"}}
-		w.s.Definition.ResourceGroups[0].FileSystems = disks
-		w.raise("n1", concern.Concern{Code: cause.ConfigDiffers.Code, Group: "a", What: "a file differs"})
-		w.after(0, false)
-		w.after(w.patience, disks == nil)
+func TestAdviceOnlyRanksTheNodesOfARecovery(t *testing.T) {
+	for want, warned := range map[string][]string{"n3": {"n2"}, "n2": {"n2", "n3"}} {
+		w := &gateWorld{planWorld: newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{member("a", cluster.NeverFallback, "n1", "n2", "n3")}})}
+		w.online("a", "n1")
+		for _, node := range warned {
+			w.raise(node, concern.Concern{Code: cause.ConfigDiffers.Code, Group: "a", What: "a file differs"})
+		}
+		w.report("a", "n1", state.OutcomeAppFailed)
+		if d := Plan(w.s, start).Decisions; len(d) != 1 || d[0].To != want {
+			t.Errorf("with warnings of %v the plan is %+v, want a move to %s", warned, d, want)
+		}
 	}
 }
 

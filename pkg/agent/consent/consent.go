@@ -1,0 +1,54 @@
+// Package consent weighs the advice against what an operator asks for: a request, a change or an update. Package
+// objection has the table.
+package consent
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// A Look has the nodes look now at what speaks against some steps, because an open warning may be half a minute old.
+type Look func(ctx context.Context, steps []concern.Step) concern.Board
+
+// An Answer is the result. Without Refused, the steps may go on.
+type Answer struct {
+	Refused  string
+	Warnings []string
+	// Strict means that only the operator's own wish to stop at any warning has refused them.
+	Strict bool
+}
+
+// Ask weighs the open concerns, and what a new look finds. look may be nil.
+func Ask(ctx context.Context, open concern.Board, look Look, steps []concern.Step, strict bool) (a Answer) {
+	if look != nil && len(steps) > 0 {
+		open = slices.Concat(look(ctx, steps), open) // of two reports of one fault, the first counts
+	}
+	for _, o := range open.Advice().Against(objection.Operator, steps...) {
+		if o.Effect == objection.Refuses {
+			return Answer{Refused: "group " + o.Group + " runs on, because a warning is open: " + o.Finding.Sentence() +
+				". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"}
+		}
+		a.Warnings = append(a.Warnings, o.Finding.Sentence())
+	}
+	if strict && len(a.Warnings) > 0 {
+		a.Refused, a.Strict = "nothing was done, because of --strict and these warnings. Repair or accept them as clmgr check -v shows", true
+	}
+	return a
+}
+
+// Refusal returns the reply if the steps are refused.
+func (a Answer) Refusal() api.Reply {
+	return api.Reply{Refused: a.Refused, Warnings: a.Warnings, Strict: a.Strict}
+}
+
+// Told adds the warnings to the reply to steps that have gone on.
+func (a Answer) Told(r api.Reply) api.Reply {
+	if r.Refused == "" {
+		r.Warnings = append(r.Warnings, a.Warnings...)
+	}
+	return r
+}
