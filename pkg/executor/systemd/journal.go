@@ -2,28 +2,31 @@ package systemd
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
 
-// boilerplate marks the lines that systemd writes for every failed start.
-var boilerplate = []string{"Starting ", "Failed to start ", "Failed with result", "process exited, code=", "Consumed "}
-
-// grave matches the marks that servers give the reason for their end. It only chooses which lines to show.
-var grave = regexp.MustCompile(`\b(FATAL|PANIC|Fatal|ALERT|ERROR)\b|\[(emerg|crit)\]`)
+const (
+	// errorPriority is "err" of syslog(3). Lower numbers are graver.
+	errorPriority = 3
+	// The first errors name the cause. What a program prints has no priority of its own, and a wrapper may add lines to it.
+	errorsShown, lastShown = 2, 4
+)
 
 // journalCause returns the journal's reason for a failed start, as the end of a sentence, or "" if there is none.
 // systemctl itself only reports that the job has failed.
 func (x *Units) journalCause(ctx context.Context, r executor.Resource, name string, since time.Time) string {
 	o := x.o.Runner.Run(context.WithoutCancel(ctx), executor.Command{Scope: executor.ScopeOf(r), Op: "journal",
 		Path: filepath.Join(filepath.Dir(x.o.Systemctl), "journalctl"), Timeout: time.Second, Trusted: true, Unrecorded: true,
-		Args: []string{"--no-pager", "--quiet", "--output=cat", "--lines=20", "--unit=" + name,
+		OutputLimit: 256 << 10,
+		Args: []string{"--no-pager", "--quiet", "--output=json", "--output-fields=MESSAGE,PRIORITY,_PID", "--lines=50", "--unit=" + name,
 			fmt.Sprintf("--since=@%d.%06d", since.Unix(), since.Nanosecond()/1000)}})
 	if o.Err != nil {
 		return ""
@@ -47,25 +50,42 @@ func (x *Units) logHint(u unit) string {
 	return "; its journal gives no reason, so look in " + strings.Join(logs[:min(len(logs), 2)], " and ")
 }
 
+// An entry is a line of journalctl's JSON. A message that is not text fails to decode, and is left out.
+type entry struct {
+	Message  string `json:"MESSAGE"`
+	Priority int    `json:"PRIORITY,string"`
+	PID      int    `json:"_PID,string"`
+}
+
+// causeIn quotes the service's first errors, or else its last lines. systemd's own lines count only if there are no others,
+// because it has the same ones for every failed start.
 func causeIn(journal string) string {
-	var lines []string
+	var grave, own, ofSystemd []string
 	for line := range strings.Lines(journal) {
-		line = executor.Outcome{Output: line}.LastLine() // LastLine masks secrets
-		if line != "" && !slices.ContainsFunc(boilerplate, func(words string) bool { return strings.Contains(line, words) }) {
-			lines = append(lines, line)
+		e := entry{Priority: errorPriority + 1}
+		if json.Unmarshal([]byte(line), &e) != nil {
+			continue
+		}
+		switch text := (executor.Outcome{Output: e.Message}).LastLine(); { // LastLine masks secrets
+		case text == "":
+		case e.PID == 1 && e.Priority <= errorPriority+1:
+			ofSystemd = append(ofSystemd, text)
+		case e.PID == 1:
+		case e.Priority <= errorPriority:
+			grave = append(grave, text)
+		default:
+			own = append(own, text)
 		}
 	}
-	if len(lines) == 0 {
-		return ""
+	shown := grave[:min(len(grave), errorsShown)]
+	if len(shown) == 0 {
+		shown = own[max(0, len(own)-lastShown):]
 	}
-	shown := lines[max(0, len(lines)-2):]
-	// A wrapper and systemd often add lines of their own after the application's reason.
-	if first := slices.IndexFunc(lines, grave.MatchString); first >= 0 && first < len(lines)-2 {
-		shown = []string{lines[first], lines[len(lines)-1]}
+	if len(shown) == 0 && len(ofSystemd) > ofEveryFailure {
+		shown = ofSystemd[:1]
 	}
-	// A long message keeps only its end, and the PID file is missing only because the application has failed.
-	if len(shown) == 2 && grave.MatchString(shown[0]) && strings.Contains(shown[1], "Can't open PID file") {
-		shown = shown[:1]
-	}
-	return "; its journal says: " + strings.Join(shown, "; ")
+	return phrase.If(len(shown) > 0, "; its journal says: "+strings.Join(shown, "; "))
 }
+
+// ofEveryFailure is how many warnings systemd writes for any failed start: its result, and that it has failed.
+const ofEveryFailure = 2

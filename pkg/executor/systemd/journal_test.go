@@ -1,46 +1,40 @@
 package systemd
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
 
-func TestFailureCauseIsReadFromJournal(t *testing.T) {
-	const journal = `Starting nginx.service - A high performance web server and a reverse proxy server...
-nginx: [emerg] unknown directive "htp" in /etc/nginx/nginx.conf:12
-nginx: configuration file /etc/nginx/nginx.conf test failed
-nginx.service: Control process exited, code=exited, status=1/FAILURE
-nginx.service: Failed with result 'exit-code'.
-Failed to start nginx.service - A high performance web server and a reverse proxy server.
-`
-	const want = `; its journal says: nginx: [emerg] unknown directive "htp" in /etc/nginx/nginx.conf:12; ` +
-		`nginx: configuration file /etc/nginx/nginx.conf test failed`
-	if got := causeIn(journal); got != want {
-		t.Errorf("got %q", got)
+// journalOf turns lines of the form "PID PRIORITY MESSAGE" into what journalctl prints, with systemd's lines around them.
+func journalOf(lines ...string) string {
+	var out strings.Builder
+	for _, line := range slices.Concat([]string{"1 6 Starting a.service..."}, lines, []string{"1 5 a.service: Control process exited, code=exited",
+		"1 4 a.service: Failed with result 'exit-code'.", "1 3 Failed to start a.service."}) {
+		f := strings.SplitN(line, " ", 3)
+		fmt.Fprintf(&out, "{\"_PID\":%q,\"PRIORITY\":%q,\"MESSAGE\":%q}\n", f[0], f[1], f[2])
 	}
-	if got := causeIn(""); got != "" {
-		t.Errorf("an empty journal gives %q", got)
-	}
+	return out.String()
 }
 
-// Debian's wrapper and systemd write after PostgreSQL's reason, and sent administrators looking for a pid file.
-func TestReasonIsShownAlthoughOtherLinesFollow(t *testing.T) {
-	const journal = `Error: /usr/lib/postgresql/15/bin/pg_ctl start exited with status 1:
-2026-12-29 11:49:01 UTC [812] FATAL:  could not access file "addon": No such file or directory
-2026-12-29 11:49:01 UTC [812] LOG:  database system is shut down
-pg_ctl: could not start server
-Examine the log output.
-postgresql@15-main.service: Can't open PID file /run/postgresql/15-main.pid (yet?) after start
-`
-	if got := causeIn(journal); !strings.Contains(got, `could not access file "addon"`) {
-		t.Errorf("got %q", got)
+func TestJournalIsQuotedByPriority(t *testing.T) {
+	for name, c := range map[string]struct {
+		lines []string
+		want  string
+	}{
+		"errors between a banner and the end": {[]string{"7 5 ERROR is a word of this banner", "7 3 open: update.key: permission denied",
+			"7 2 loading configuration: permission denied", "7 2 exiting", "7 6 bye"}, "open: update.key: permission denied; loading configuration: permission denied"},
+		"output without priorities": {[]string{"7 6 one", "7 6 the reason", "7 6 shut down", "8 6 could not start", "8 6 Examine the log.",
+			"1 4 a.service: Can't open PID file"}, "the reason; shut down; could not start; Examine the log."},
+		"only systemd knows":     {[]string{"1 4 a.service: Failed to load environment files"}, "a.service: Failed to load environment files"},
+		"nobody gives any cause": {},
+	} {
+		if got := strings.TrimPrefix(causeIn(journalOf(c.lines...)), "; its journal says: "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
-}
-
-// A message was cut to its end, which blamed the PID file.
-func TestCauseEndsWithTheApplicationsReason(t *testing.T) {
-	const reason = "FATAL:  could not map anonymous shared memory: Cannot allocate memory"
-	if got := causeIn(reason + "\ndb.service: Can't open PID file /run/db.pid (yet?) after start\n"); !strings.HasSuffix(got, reason) {
-		t.Error(got)
+	if got := causeIn(`{"MESSAGE":[1,2],"_PID":"7"}` + "\nno JSON"); got != "" {
+		t.Errorf("what cannot be read gives %q", got)
 	}
 }
