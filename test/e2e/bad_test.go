@@ -325,7 +325,9 @@ func TestBadMachine(t *testing.T) {
 		running(w)
 		w.must(node, "mount", "-o", "bind,ro", "/var/lib/holdfast", "/var/lib/holdfast")
 		restart(w)
-	}, func(w *world) { w.must(node, "umount", "/var/lib/holdfast") }, "/var/lib/holdfast", "cannot write to")
+	}, func(w *world) { // an unmount would fail while the daemon tries the directory
+		w.must(node, "mount", "-o", "remount,bind,rw", "/var/lib/holdfast")
+	}, "/var/lib/holdfast", "cannot write to")
 	w.loserFirst()
 	w.served(0)
 }
