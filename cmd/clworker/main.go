@@ -6,9 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/assistant"
+	"github.com/holdfast-ha/holdfast/pkg/assistant/shipped"
+	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/worker"
 	"github.com/holdfast-ha/holdfast/pkg/worker/backups"
 	"github.com/holdfast-ha/holdfast/pkg/worker/deliver"
@@ -18,7 +23,7 @@ import (
 
 var version = "unknown" // set by the build
 
-const usage = `clworker makes backups and rescue systems, updates AIX, and sends mail and webhooks.
+const usage = `clworker compares standbys, makes backups and rescue systems, updates AIX, and sends mail and webhooks.
 clstrmgrd starts it when there is work. To manage the cluster, use clmgr.
   clworker --version         print the version
   clworker --order-version   print the newest version of orders that it takes
@@ -46,6 +51,14 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 		return untilSignal(stderr, func(ctx context.Context) error { return install.Inspect(ctx, args[0], in, stdout) })
 	case "notify":
 		return untilSignal(stderr, func(ctx context.Context) error { return deliver.Work(ctx, in, stdout) })
+	case "look":
+		look.Confine()
+		if err := look.Serve(context.Background(), footprint.System(), in, stdout); err != nil {
+			fmt.Fprintln(stderr, "clworker:", err)
+			return 1
+		}
+	case "assist":
+		return assist(args[1:], in, stdout)
 	case "--version", "-version":
 		fmt.Fprintln(stdout, worker.Name, version)
 	case "--order-version":
@@ -57,6 +70,16 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 		return 2
 	}
 	return 0
+}
+
+// assist is a shipped assistant, or becomes the one that follows "--".
+func assist(args []string, in io.Reader, stdout io.Writer) int {
+	if len(args) > 0 && args[0] == "--" {
+		fmt.Fprintln(stdout, assistant.Exec(args[1:]))
+		return assistant.Unknown
+	}
+	look.Unconfine()
+	return shipped.Main(context.Background(), strings.Join(args, " "), in, stdout)
 }
 
 // untilSignal runs a command that SIGTERM cancels, and returns its exit status.

@@ -39,13 +39,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/echo"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
+	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/host/users"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
@@ -95,8 +96,9 @@ type Options struct {
 	Gateways func() map[string][]netip.Addr
 	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
 	Connections tcpconn.System
-	// Footprint reads what running groups use. It gets its default only if WatchLinks does.
-	Footprint *footprint.Machine
+	// Looker reads what running groups use. If it is nil, a child process does, but only if WatchLinks gets its default.
+	Looker    look.Looker
+	ownLooker bool
 	// Users is the directory of users that the daemon keeps asking. It gets its default only if WatchLinks does.
 	Users *users.Directory
 	// Root is the machine's files, in which other cluster managers are found.
@@ -200,7 +202,7 @@ func New(opt Options) (*Agent, error) {
 			cgroups = "none"
 		}
 		r, err := executor.NewRunner(executor.RunnerOptions{Dir: filepath.Join(opt.Node.StateDir, "runner"), OutputDir: diskspace.OutputDir(opt.Node),
-			CopyOf: origin, CgroupRoot: cgroups, Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
+			CopyOf: origin, Opens: &opens.Watcher{}, CgroupRoot: cgroups, Node: opt.Node.Name, BootID: opt.BootID, Logger: opt.Logger, TooLong: func(c executor.Command, elapsed time.Duration) {
 				if w, ok := a.worker(); ok {
 					w.TooLong(c, elapsed)
 				}
@@ -247,7 +249,7 @@ func New(opt Options) (*Agent, error) {
 	}
 	if opt.WatchLinks == nil {
 		opt.WatchLinks, opt.AskNeighbours, opt.SteerRoutes, opt.KeepSources = sys.WatchLinks, sys.AskNeighbours, sys.SteerRoutes, sys.KeepSources
-		opt.Connections, opt.Gateways, opt.Footprint = sys.Connections, host.Gateways, footprint.System()
+		opt.Connections, opt.Gateways, opt.ownLooker = sys.Connections, host.Gateways, opt.Looker == nil && !opt.Node.Witness
 		if !opt.Node.Witness { // it starts no programs
 			opt.Users = &users.System
 		}

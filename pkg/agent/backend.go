@@ -29,6 +29,7 @@ func (a *Agent) Answers() []api.Answer {
 		definitions = func(m *member) *define.Definitions { return m.definitions }
 		operations  = func(m *member) *operate.Operations { return m.operations }
 		remote      = func(m *member) *cspoc.Operations { return m.cspoc }
+		seen        = func(m *member) *evidence.Evidence { return m.evidence }
 		lock        = func(m *member) *locks.Locks { return m.locks }
 	)
 	simulator := whatif.New()
@@ -37,7 +38,9 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
 		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
 		api.CallLastVerification.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).LastVerification)),
-		api.CallEvidence.By(by(a, func(m *member) *evidence.Evidence { return m.evidence }, (*evidence.Evidence).Ask)),
+		api.CallEvidence.By(by(a, seen, (*evidence.Evidence).Ask)),
+		api.CallDifferences.By(by(a, seen, (*evidence.Evidence).Differences)),
+		api.CallAccept.By(by(a, seen, (*evidence.Evidence).Accept)),
 		api.CallWhatIf.Of(func(ctx context.Context, _ api.Nothing) (api.WhatIf, error) {
 			m, err := a.configured()
 			if err != nil {

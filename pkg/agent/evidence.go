@@ -5,23 +5,41 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/evidence"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/firewall"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
 // openEvidence wires up package evidence. again says that the node was a member before this daemon started.
 func (m *member) openEvidence(again bool) {
-	needs := evidence.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner, Machine: m.opt.Footprint, Ports: m.opt.Connections,
+	needs := evidence.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner, Looker: m.opt.Looker, CheckScript: executor.CheckScript,
+		Ports:  m.opt.Connections,
 		Volume: &m.volume, Holders: m.groups.Groups, Key: m.id.ClusterUUID, StateDir: m.opt.Node.StateDir, Member: again, Proofs: m.worker.Proofs}
 	if census, ok := m.opt.Processes.(evidence.Census); ok && !m.opt.Node.OnAIX() {
-		needs.Processes, needs.Census, needs.Firewall = footprint.Processes{}, census, firewall.Read
+		needs.Processes, needs.Census, needs.Firewall = processStates{}, census, true
 		needs.Addresses = evidence.OwnAddresses
 	} else if m.opt.Node.OnAIX() {
 		needs.CommandLines = host.Processes
 	}
+	if m.opt.ownLooker {
+		child := &look.Child{Limits: look.UsualLimits, Command: func() ([]string, error) {
+			path, err := worker.Path()
+			return []string{path, "look"}, err
+		}}
+		needs.Looker, needs.Trouble = child, child.Trouble
+		context.AfterFunc(m.Context(), child.Close)
+	}
 	m.evidence = evidence.New(m.Member, needs)
+}
+
+type processStates struct{}
+
+func (processStates) State(pid int) (alive, stopped bool) {
+	s := proc.System.Stat(pid)
+	return s.Alive, s.Stopped
 }
 
 // request answers api.CallRequest. What the nodes have learned is not in the log, so a clear must reach them too.

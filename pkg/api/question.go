@@ -330,6 +330,9 @@ func (r *RemoteRequest) Record() string {
 			s = "compare file_collection "
 		}
 		s += Printable(bounded(strings.Join(r.Collection.Names, ","), 200))
+		if r.Collection.Group != "" {
+			s = "sync differences " + Printable(bounded(r.Collection.Group+" "+strings.Join(r.Collection.Files, ","), 400))
+		}
 		if r.Collection.Source != "" {
 			s += " from " + Printable(bounded(r.Collection.Source, 64))
 		}

@@ -36,6 +36,9 @@ type CollectionSync struct {
 	// Source is the node whose files are copied; empty: the collection's own source. One of them is needed.
 	Source      string `json:"source,omitempty"`
 	CompareOnly bool   `json:"compare_only,omitempty"`
+	// Group and Files stand in place of Names. They copy files that are known to differ between the nodes of that group.
+	Group string   `json:"group,omitempty"`
+	Files []string `json:"files,omitempty"`
 }
 
 // Limits of operations on several nodes.
@@ -162,6 +165,12 @@ func (r *RemoteRequest) Check() error {
 }
 
 func (c *CollectionSync) check() error {
+	if c.Group != "" {
+		if len(c.Names) > 0 || len(c.Files) == 0 || len(c.Files) > 256 || c.Source == "" {
+			return Errorf(CodeMissing, "the differences of a group need a source and 1 to 256 files, and no names of collections")
+		}
+		return nil
+	}
 	if len(c.Names) == 0 || len(c.Names) > 256 {
 		return Errorf(CodeMissing, "the names of the file collections are missing")
 	}

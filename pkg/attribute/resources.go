@@ -101,6 +101,11 @@ func controllerClass() Class {
 			func(a *cluster.ApplicationController) bool { return a.Detached }, func(a *cluster.ApplicationController, v bool) { a.Detached = v }),
 		text(Attribute{Name: "SEQUENCE", Doc: "any name; detached scripts with the same one begin in order on a node; default: the group's name"},
 			func(a *cluster.ApplicationController) *string { return &a.Sequence }),
+		command(Attribute{Name: "ASSISTANT", Doc: "a monitoring plugin, with its arguments, that runs on the holder as the application's user; it only warns"},
+			func(a *cluster.ApplicationController) *string { return &a.Assistant }, func(a *cluster.ApplicationController) *[]string { return &a.AssistantArgs }),
+		command(Attribute{Name: "STANDBY_ASSISTANT", Doc: "the same for each standby, where the application does not run"},
+			func(a *cluster.ApplicationController) *string { return &a.StandbyAssistant },
+			func(a *cluster.ApplicationController) *[]string { return &a.StandbyAssistantArgs }),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)

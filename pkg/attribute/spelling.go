@@ -9,20 +9,22 @@ import (
 
 // otherSpelling has the keys of the cluster file that do not follow from an attribute's name or its aliases.
 var otherSpelling = map[string]string{
-	"network.private":                   "PUBLIC",
-	"service_ip.no_connection_reset":    "RESET_CONNECTIONS",
-	"application_controller.start_args": "STARTSCRIPT",
-	"application_controller.stop_args":  "STOPSCRIPT",
-	"resource_group.fs_before_ip":       "FS_BEFORE_IPADDR",
-	"resource_group.all_file_systems":   "FILESYSTEM",
-	"cluster.max_group_time":            "MAX_RG_PROCESSING_TIME",
-	"cluster.acquisition_order":         "SERIAL_ACQUISITION_ORDER",
-	"cluster.release_order":             "SERIAL_RELEASE_ORDER",
-	"cluster.collection_interval":       "FC_SYNC_INTERVAL",
-	"cluster.take_disks":                "LOST_SERVER",
-	"cluster.no_daily_verification":     "DAILY_VERIFICATION",
-	"cluster.no_repository_replacement": "REPOSITORY_AUTO_REPLACE",
-	"cluster.no_port_probes":            "PORT_PROBES",
+	"network.private":                               "PUBLIC",
+	"service_ip.no_connection_reset":                "RESET_CONNECTIONS",
+	"application_controller.start_args":             "STARTSCRIPT",
+	"application_controller.stop_args":              "STOPSCRIPT",
+	"application_controller.assistant_args":         "ASSISTANT",
+	"application_controller.standby_assistant_args": "STANDBY_ASSISTANT",
+	"resource_group.fs_before_ip":                   "FS_BEFORE_IPADDR",
+	"resource_group.all_file_systems":               "FILESYSTEM",
+	"cluster.max_group_time":                        "MAX_RG_PROCESSING_TIME",
+	"cluster.acquisition_order":                     "SERIAL_ACQUISITION_ORDER",
+	"cluster.release_order":                         "SERIAL_RELEASE_ORDER",
+	"cluster.collection_interval":                   "FC_SYNC_INTERVAL",
+	"cluster.take_disks":                            "LOST_SERVER",
+	"cluster.no_daily_verification":                 "DAILY_VERIFICATION",
+	"cluster.no_repository_replacement":             "REPOSITORY_AUTO_REPLACE",
+	"cluster.no_port_probes":                        "PORT_PROBES",
 }
 
 // Spelled finds the attribute for a key of the cluster file, ignoring case: start_script, START_SCRIPT. It returns nil

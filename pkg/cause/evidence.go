@@ -1,5 +1,7 @@
 package cause
 
+const compareGroup = "clmgr compare resource_group {object}"
+
 // What the nodes have seen of running services, and how standbys differ from their holders.
 var (
 	ServiceSilent = declare(Kind{Code: "service_silent", Severity: Error, Class: "resource_group",
@@ -41,18 +43,26 @@ var (
 
 	StandbyDiffers = declare(Kind{Code: "standby_differs", Severity: Warning, Class: "resource_group",
 		Meaning: "A standby lacks something that a group uses on its holder: a disk's size, an account, a program, a right or a free port.",
-		Remedy:  "Make the standby like the holder. If the group works without it, add a waiver with the command that clmgr check -v shows.",
+		Remedy:  "Make the standby like the holder, or accept the difference. clmgr compare resource_group GROUP shows it.",
 		What:    "{object} may not work on {node} as on {holder}, because of {subject}",
-		Advice:  "Repair this on {node}. If the group works there all the same, accept it", Command: "{waiver}"})
+		Advice:  "Repair this on {node}. To see the differences, and to copy or accept them", Command: compareGroup})
 	StandbyLacks = StandbyDiffers.variant(Kind{What: "{object} would probably not start on {node}, because of {subject}"})
 
 	ConfigDiffers = declare(Kind{Code: "config_differs", Severity: Warning, Class: "resource_group",
-		Meaning: "A group's configuration or scripts are not the same on a standby as on its holder. Comments and the nodes' own names do not count.",
-		Remedy:  "Copy the right file to the other node, or accept the difference. clmgr check -v shows both commands.",
+		Meaning: "A file that a group uses has changed on one node only, or is missing on a standby. Comments and the nodes' own names do not count.",
+		Remedy:  "Copy the right file to the other node, or accept the difference. clmgr compare resource_group GROUP shows it, and both commands.",
 		What:    "{object} has another configuration on {node} than on {holder}, in {subject}",
-		Advice:  "Make the files equal{copy}. If they differ on purpose, accept it", Command: "{waiver}"})
+		Advice:  "Make the files equal. To see the differences, and to copy or accept them", Command: compareGroup})
 	VariableDiffers = ConfigDiffers.variant(Kind{
-		Advice: "Make it equal with systemctl set-environment or unset-environment. If it differs on purpose, accept it", Command: "{waiver}"})
+		Advice: "Make it equal with systemctl set-environment or unset-environment. To see the differences, and to accept them", Command: compareGroup})
+	RunsWithOtherFile = ConfigDiffers.variant(Kind{What: "{object} now runs on {holder} with another {subject} than it had on {former}",
+		Advice: "Find out which is the right one. To see the differences, and to copy or accept them", Command: compareGroup})
+
+	NotReviewed = declare(Kind{Code: "not_reviewed", Severity: Info, Class: "resource_group",
+		Meaning: "Files of a group differ between two nodes, but have not changed on one node alone: they differed from the beginning, or both changed within minutes.",
+		Remedy:  "Look at them once with clmgr compare resource_group GROUP, and then copy or accept them.",
+		What:    "nobody has reviewed how {object} differs on {node}",
+		Advice:  "To see the differences, and to copy or accept them", Command: compareGroup})
 
 	DataOutside = declare(Kind{Code: "data_outside", Severity: Warning, Class: "resource_group",
 		Meaning: "A group with storage keeps data on a disk that does not move with it. After a takeover that data would be missing or old.",
@@ -62,7 +72,7 @@ var (
 			"If a takeover may lose these files, accept this", Command: "{waiver}"})
 
 	StartInDoubt = declare(Kind{Code: "start_in_doubt", Severity: Warning, Class: "resource_group",
-		Meaning: "Something that a start needs has changed on a group's own disk since the last start: an owner, a mode, or a library or huge pages in its configuration.",
+		Meaning: "Something that a start needs has changed since the last start: an owner or a mode on the group's own disk, or a setting that an assistant finds wrong.",
 		Remedy:  "Undo the change while the group still runs. If the application starts with it, add a waiver with the command that clmgr check -v shows.",
 		What:    "{object} may not start again on any node, because of {subject}",
 		Advice:  "Undo the change on {node} while the group still runs. If the application starts with it, accept it", Command: "{waiver}"})
@@ -85,7 +95,7 @@ var (
 		What:    "{object} would lose confirmed commits if {node} crashed",
 		Advice:  "Change the setting on all nodes, and reload or restart the database. If a crash may lose commits, accept this", Command: "{waiver}"})
 	CommitsUnflushedByAlter = CommitsUnflushed.variant(Kind{
-		Advice: "Undo the setting with ALTER SYSTEM RESET, and then run SELECT pg_reload_conf(). If a crash may lose commits, accept this", Command: "{waiver}"})
+		Advice: "Change the setting on all nodes, or undo it with ALTER SYSTEM RESET, and then run SELECT pg_reload_conf(). If a crash may lose commits, accept this", Command: "{waiver}"})
 	CommitsUnflushedByRedis = CommitsUnflushed.variant(Kind{
 		Advice: "Change the setting on all nodes, and reload or restart the database. In Redis, use CONFIG SET first. If a crash may lose commits, accept this", Command: "{waiver}"})
 
@@ -94,7 +104,10 @@ var (
 		Advice: "Wait for it. The server's log shows the progress. A restart or a move would only make the recovery begin again"})
 
 	EvidenceOld = declare(Kind{Code: "evidence_old", Severity: Warning, Class: "cluster",
-		Meaning: "A node's look at a service, or its comparison with a holder, has not ended for a minute.",
+		Meaning: "A node's look at a service, or its comparison with a holder, has not ended for a minute, or the process that looks has failed.",
 		What:    "{node} does not know whether the services answer and would be taken over",
 		Advice:  "Find out what hangs, such as a disk or a file server. To see what was last seen", Command: "clmgr check -v"})
+	ComparisonBroken = EvidenceOld.variant(Kind{What: "the comparison of standbys is not working on {node}",
+		Advice: "Takeovers and monitors do not need it, and the daemon starts it again. If this stays, install the package holdfast again. " +
+			"To see what was last seen", Command: "clmgr check -v"})
 )

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cli/check"
 	"github.com/holdfast-ha/holdfast/pkg/cli/define"
+	"github.com/holdfast-ha/holdfast/pkg/cli/differences"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/imports"
@@ -18,7 +19,7 @@ func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
-		replicated.Commands(),
+		replicated.Commands(), differences.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands())
 }
@@ -77,7 +78,8 @@ func actions() []grammar.Action {
 			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
 		imports.Action(),
-		{Name: "compare", Doc: "compare a snapshot with the definition or with another snapshot"},
+		{Name: "compare", Doc: "compare snapshots, or the nodes of a group"},
+		{Name: "accept", Since: grammar.Release5, Doc: "accept differences between the nodes of a group"},
 
 		// Inspect.
 		check.Action(),

@@ -23,6 +23,7 @@ func TestFileKeysAreAttributes(t *testing.T) {
 		"dependency different_nodes":        "an object in the file: SEPARATE=NODE HIGH= INTERMEDIATE= LOW=",
 		"dependency same_node":              "see below",
 		"application_controller start_args": "see below", "application_controller stop_args": "see below",
+		"application_controller assistant_args": "see below", "application_controller standby_assistant_args": "see below",
 	}
 	key := func(f reflect.StructField) string { k, _, _ := strings.Cut(f.Tag.Get("json"), ","); return k }
 	seen := 0
@@ -67,6 +68,7 @@ func fieldsOf(t reflect.Type) func(func(reflect.StructField) bool) {
 
 func TestClusterFileSpellingIsAccepted(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
+		{"add application_controller app START_SCRIPT=/a/start STOP_SCRIPT=/a/stop ASSISTANT=/a/check assistant_args=x", "STARTSCRIPT=/a/start|STOPSCRIPT=/a/stop|ASSISTANT=/a/check x"},
 		{"add application_controller app START_SCRIPT=/a/start start_args='x y' STOP_SCRIPT=/a/stop", "STARTSCRIPT=/a/start x y|STOPSCRIPT=/a/stop"},
 		{"add dependency SAME_NODE=rg1,rg2", "SAME=NODE|GROUPS=rg1,rg2"},
 		{"modify network lan PRIVATE=yes", "PUBLIC=no"},

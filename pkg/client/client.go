@@ -210,6 +210,16 @@ func (c *Client) Evidence(ctx context.Context, group string) (api.Evidence, erro
 	return invoke(ctx, c, api.CallEvidence, api.EvidenceQuery{Group: group})
 }
 
+// Differences returns how each standby of a group differs from its holder.
+func (c *Client) Differences(ctx context.Context, group string) (api.Differences, error) {
+	return invoke(ctx, c, api.CallDifferences, api.DifferencesQuery{Group: group})
+}
+
+// Accept accepts differences of a group.
+func (c *Client) Accept(ctx context.Context, a api.Acceptance) (api.Accepted, error) {
+	return invoke(ctx, c, api.CallAccept, a)
+}
+
 // FormatMirror prepares both disks of a mirrored disk, or says what that would do.
 func (c *Client) FormatMirror(ctx context.Context, r api.FormatMirror) (api.MirrorFormatting, error) {
 	return invoke(ctx, c, api.CallFormatMirror, r)

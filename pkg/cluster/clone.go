@@ -31,6 +31,7 @@ func (d *Definition) Clone() *Definition {
 	c.NFSExports = cloneEach(d.NFSExports, func(n *NFSExport) { n.Clients = slices.Clone(n.Clients) })
 	c.ApplicationControllers = cloneEach(d.ApplicationControllers, func(a *ApplicationController) {
 		a.Params, a.Config = cloneMap(a.Params), slices.Clone(a.Config)
+		a.AssistantArgs, a.StandbyAssistantArgs = slices.Clone(a.AssistantArgs), slices.Clone(a.StandbyAssistantArgs)
 		a.StartArgs, a.StopArgs, a.Monitors = slices.Clone(a.StartArgs), slices.Clone(a.StopArgs), slices.Clone(a.Monitors)
 	})
 	c.ApplicationMonitors = cloneEach(d.ApplicationMonitors, func(m *ApplicationMonitor) {

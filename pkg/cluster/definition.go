@@ -189,6 +189,12 @@ type ApplicationController struct {
 	// Config lists more configuration files and directories that every standby must have as the holder has them. It is
 	// no part of ApplicationKey, so a change restarts nothing.
 	Config []string `json:"config,omitempty"`
+	// Assistant runs on the holder, and StandbyAssistant on each standby. What they say is only a warning, and a change
+	// restarts nothing.
+	Assistant            string   `json:"assistant,omitempty"`
+	AssistantArgs        []string `json:"assistant_args,omitempty"`
+	StandbyAssistant     string   `json:"standby_assistant,omitempty"`
+	StandbyAssistantArgs []string `json:"standby_assistant_args,omitempty"`
 	// Detached means that the scripts only announce a start or a stop, as keepalived's notify scripts do. Nobody waits
 	// for their end, and what they start is left alone. Those with the same Sequence begin in order on a node; the
 	// default is the name of the application's group.

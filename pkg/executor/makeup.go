@@ -14,8 +14,8 @@ type Describer interface {
 // A Makeup is what an application consists of. All paths are absolute, and may be missing.
 type Makeup struct {
 	// Processes lists its processes at the time of the call.
-	Processes func() []int
-	// Names are the words after which its directories in /etc and /var are probably named.
+	Processes func() []int `json:"-"`
+	// Names is not used.
 	Names []string
 	// Programs must exist for a start. Settings are the files and directories that configure it.
 	Programs, Settings []string
@@ -26,16 +26,23 @@ type Makeup struct {
 	// Started is when the start began that opened Read and Written. It is zero if no start was watched.
 	Started       time.Time
 	Read, Written []string
+	// Starting means that the start is still being watched, so that these may grow. Partly means that it has
+	// opened more.
+	Starting, Partly bool
 }
 
 // Describe returns the makeup of an application that the runner has started.
 func (r *Runner) Describe(s Scope) Makeup {
-	return Makeup{Processes: func() []int {
+	m := Makeup{Processes: func() []int {
 		// The cgroups are not enough, because su moves its command into a login session.
 		pids, _ := r.Processes(s) // the next call tries again
 		heirs, _ := r.presumed.living(scopePath(s))
 		return append(pids, heirs...)
 	}}
+	if start, found, _ := r.starts.Load(scopePath(s)); found { // one that cannot be read counts as not watched
+		m.AddStart(start)
+	}
+	return m
 }
 
 // ProcessesIn lists the processes in a cgroup and below it. It returns none if the cgroup cannot be read.

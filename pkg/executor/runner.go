@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
@@ -49,6 +50,8 @@ type RunnerOptions struct {
 	Logger  *slog.Logger
 	// CopyOf is the directory that Dir was copied from, if any. The runner then finds the processes of that one's.
 	CopyOf string
+	// Opens, if set, records which files the start of each application opens.
+	Opens *opens.Watcher
 }
 
 // A Runner runs all of a daemon's commands: by argument vector, in their own session and (given a writable cgroup v2
@@ -68,6 +71,7 @@ type Runner struct {
 	adopted  adoptions
 	presumed adoptions // see heirs.go
 	vigils   vigils
+	starts   *Holdings[opens.Record] // by scope
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies
 	node      atomic.Pointer[string]
@@ -114,6 +118,7 @@ func NewRunner(o RunnerOptions) (*Runner, error) {
 	}
 	r := &Runner{o: o, instance: instance, actions: actions, log: o.Logger.With("component", "runner"),
 		blocked: map[Scope]error{}}
+	r.starts = NewHoldings[opens.Record](r, "opened", r.log)
 	r.SetNode(o.Node)
 	if r.groups, err = on().cgroups(o.CgroupRoot, instance); err != nil {
 		r.log.Info("actions run without their own cgroups; Holdfast finds their processes by process group and environment",
@@ -202,6 +207,7 @@ func (r *Runner) run(ctx context.Context, c Command) Outcome {
 		ctx, cancel = stall.WithTimeoutCause(ctx, c.Timeout, ErrTimeout)
 		defer cancel()
 	}
+	defer r.watchStart(c)()
 	p, err := r.start(ctx, a, c.Path, c.Args)
 	if c.Detached && errors.Is(err, syscall.ENOEXEC) {
 		p, err = r.start(ctx, a, "/bin/sh", slices.Concat([]string{c.Path}, c.Args))

@@ -8,6 +8,8 @@ package firewall
 import (
 	"net/netip"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // Rules are those that incoming packets pass.
@@ -23,35 +25,11 @@ type link struct {
 }
 
 // A Treatment says what the rules do with the clients of one service.
-type Treatment struct {
-	// Accepts and Drops mean that a rule does so, and names its port or its address. A rule for single senders, or with
-	// another condition such as a rate, does not count as dropping.
-	Accepts bool `json:"accepts,omitempty"`
-	Drops   bool `json:"drops,omitempty"`
-	// DropsRest means that clients reach a rule or policy that drops whatever comes.
-	DropsRest bool `json:"drops_rest,omitempty"`
-	// AcceptsSome means that some clients get through by a rule that does not name the service.
-	AcceptsSome bool `json:"accepts_some,omitempty"`
-	// Unknown means that the packet was not followed to its end, as when it is passed on to a container.
-	Unknown bool `json:"unknown,omitempty"`
-}
-
-func (t Treatment) open() bool { return !t.Drops && !t.DropsRest }
-
-// Stricter reports whether these rules probably lock out clients that the others let in.
-func (t Treatment) Stricter(than Treatment) bool {
-	switch {
-	case t.open(), t.Unknown, than.Unknown:
-		return false
-	case than.Accepts:
-		return !t.Accepts
-	}
-	return than.open() && (t.Drops || !t.Accepts && !t.AcceptsSome)
-}
+type Treatment = look.Treatment
 
 // severity orders treatments, because a packet must get through every table.
-func (t Treatment) severity() int {
-	return slices.Index([]bool{t.open() && !t.Accepts, t.open(), t.Accepts && !t.Drops, t.Accepts, t.AcceptsSome && !t.Drops, !t.Drops, true}, true)
+func severity(t Treatment) int {
+	return slices.Index([]bool{t.Open() && !t.Accepts, t.Open(), t.Accepts && !t.Drops, t.Accepts, t.AcceptsSome && !t.Drops, !t.Drops, true}, true)
 }
 
 // Of returns the most severe treatment of a TCP port at some addresses. Rules that accept only members do not count.
@@ -74,7 +52,7 @@ func (r Rules) Of(port uint16, addresses, members []netip.Addr) (worst Treatment
 			if t.Unknown {
 				return t
 			}
-			if t.severity() > worst.severity() {
+			if severity(t) > severity(worst) {
 				worst = t
 			}
 		}

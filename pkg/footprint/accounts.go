@@ -41,7 +41,7 @@ func (l *Look) user(ctx context.Context, name string) user {
 	return u
 }
 
-func (a Account) subject() string {
+func subjectOf(a Account) string {
 	if a.Group {
 		return "group " + a.Name
 	}
@@ -51,18 +51,19 @@ func (a Account) subject() string {
 // compareAccount cares for the number only if the group has storage, whose files belong to numbers.
 func (l *Look) compareAccount(ctx context.Context, a Account, holder string) Difference {
 	id, _, err := l.m.Directory.Find(ctx, a.Name, a.Group)
-	d := Difference{Subject: a.subject(), Weight: Likely}
+	d := Difference{Subject: subjectOf(a), Weight: Likely}
 	switch {
 	case errors.Is(err, ErrNoAccount):
-		if d.Fault = "does not exist"; a.Vital {
+		if d.Fault, d.Aspect = "does not exist", "existence"; a.Vital {
 			d.Weight = Certain
 		}
 	case err != nil:
-		if d.Fault = "cannot be looked up: " + err.Error(); !a.Group {
+		if d.Fault, d.Aspect = "cannot be looked up: "+err.Error(), "directory"; !a.Group {
 			d.Weight = WhileItLasts
 		}
 	case id != a.ID && a.Shared:
 		d.Fault = fmt.Sprintf("has the number %d, but %d on %s, and files on shared storage belong to numbers", id, a.ID, holder)
+		d.Aspect = fmt.Sprint("number ", min(id, a.ID), max(id, a.ID))
 		// The owner of a file can use it whatever its group, but pg_ctlcluster refuses a group that has no name.
 		if a.Group && l.m.Directory.Name(a.ID, true) != "" {
 			d.Weight = Note
@@ -71,7 +72,7 @@ func (l *Look) compareAccount(ctx context.Context, a Account, holder string) Dif
 		}
 	case a.Login:
 		if why, _ := l.m.Directory.Closed(ctx, a.Name); why != "" {
-			d.Fault, d.Weight = why+", so su cannot start the application", WhileItLasts
+			d.Fault, d.Aspect, d.Weight = why+", so su cannot start the application", "login", WhileItLasts
 		}
 	}
 	return d

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 // A package manager that is at work has files that it does not know yet, so it is asked again about those, ever less often.
@@ -44,9 +44,6 @@ func (l *Look) Compare(ctx context.Context, d *Description, holder string) (foun
 	for _, h := range d.Hosts {
 		c.add(c.compareHost(ctx, h))
 	}
-	for _, x := range d.Logins {
-		c.add(c.compareLogin(x))
-	}
 	c.portNames(d)
 	c.add(c.compareLocales(d.Locales))
 	c.files(ctx, d)
@@ -55,11 +52,29 @@ func (l *Look) Compare(ctx context.Context, d *Description, holder string) (foun
 	return c.found, c.unchecked
 }
 
+// add gives a difference its ID. That of release 4f6b9466 came from the sentence, unless two contents were compared.
 func (c *comparison) add(d Difference) {
 	if d.Fault != "" {
-		d.ID = c.digest([]byte(d.Subject + "\x00" + cmp.Or(d.ID, d.Fault)))
+		old := c.digest([]byte(d.Subject + "\x00" + cmp.Or(d.ID, d.Fault)))
+		if d.ID = c.digest([]byte(d.Subject + "\x00" + cmp.Or(d.ID, d.Aspect))); d.ID != old {
+			d.OldID = old
+		}
 		c.found = append(c.found, d)
 	}
+}
+
+// unequal returns the difference between two versions of a file. Time decides whether it matters, unless this node lacks
+// what the holder uses.
+func (c *comparison) unequal(want, here File) Difference {
+	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
+		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config,
+		Timed: here.Form == want.Form || want.Form == formMissing, OfNode: here.Form == want.Form && (want.Form == formPEM || ofOneNode.MatchString(want.Path))}
+	if d.Config {
+		d.Mark = c.mark(want, here)
+	} else if here.Form != want.Form {
+		d.Aspect = "form"
+	}
+	return d
 }
 
 // pair names two versions of a file, whichever node has which.
@@ -70,7 +85,7 @@ func pair(a, b File) string {
 
 func same(a, b File) bool {
 	return a.Form == b.Form && a.Digest == b.Digest || a.Anonymous != "" && a.Anonymous == b.Anonymous ||
-		!a.Binds && a.Outline.fits(b.Outline) || a.Lines != "" && a.Lines == b.Lines
+		!a.Binds && fits(a.Outline, b.Outline)
 }
 
 // silent reports whether a configuration file says nothing: it is missing or empty, or has only comments.
@@ -85,20 +100,17 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 			continue
 		}
 		here := c.describe(want.Path, want.Role)
-		if want.Lines != "" {
-			here = c.asCalled(here)
-		}
 		switch c.add(c.keys(want)); {
 		case want.Binds && want.Digest == here.Digest:
-			c.add(Difference{Subject: want.Path, Weight: weigh(want),
+			c.add(Difference{Subject: want.Path, Weight: weigh(want), Aspect: "address",
 				Fault: "names " + c.holder + ", at whose own address the group listens there. Use the service address, or all addresses"})
 		case want.Script && (here.Form == formMissing || here.Form == formDangling || here.Form == formAway):
+		case want.Own && want.Role == Output:
 		case same(want, here):
 			c.add(c.rights(ctx, want))
-		case want.Role == Config && c.silent(want) && c.silent(here) && here.Form != formMissing:
+		case want.Role == Config && c.silent(want) && c.silent(here) && (here.Form != formMissing || c.at(filepath.Dir(want.Path)).exists && slices.Contains(d.Lists, filepath.Dir(want.Path))):
 		case want.Role == Config:
-			c.addConfig(Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), Config: true, ID: pair(want, here),
-				Copies: c.copies(want, here), Mark: c.mark(want, here)}, want, here, d.Deciders)
+			c.add(c.unequal(want, here))
 		case want.Role == Output:
 			c.add(c.output(want, here))
 		case c.at(want.Path).place != away:
@@ -111,8 +123,7 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 // copies reports whether a file collection could put the holder's file in the place of this node's.
 func (c *comparison) copies(want, here File) bool {
 	e := c.at(want.Path)
-	return (want.Form == formText || want.Form == formPEM) && !want.Link && !here.Link && (!e.exists || e.is(unix.S_IFREG)) &&
-		c.at(filepath.Dir(want.Path)).onlyRoots()
+	return !want.Link && !here.Link && want.Form != formDirectory && (!e.exists || e.is(unix.S_IFREG)) && c.onlyRoots(filepath.Dir(want.Path))
 }
 
 func weigh(f File) Weight {
@@ -129,6 +140,8 @@ func (c *comparison) unlike(want, here File) string {
 	switch {
 	case here.Form == formMissing:
 		return "is missing"
+	case want.Form == formMissing:
+		return "is not on " + c.holder
 	case here.Form != want.Form:
 		return fmt.Sprintf("is %s, but %s on %s", here.Form, want.Form, c.holder)
 	}
@@ -136,7 +149,7 @@ func (c *comparison) unlike(want, here File) string {
 }
 
 func (c *comparison) output(want, here File) Difference {
-	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: Likely}
+	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: Likely, Aspect: "form"}
 	switch {
 	case here.Form == formAway, here.Form == formSpecial, here.Form == formMissing && want.Form != formDirectory:
 		return Difference{}
@@ -156,7 +169,7 @@ func (c *comparison) rights(ctx context.Context, want File) Difference {
 	if want.Access&mayWrite != 0 && unix.Access(c.m.Root+e.real, unix.W_OK) != nil { // it is immutable, or its file system read-only
 		lacks |= mayWrite
 	}
-	d := Difference{Subject: want.Path, Weight: weigh(want)}
+	d := Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
 	if want.Role == Output {
 		d.Weight = Likely
 	}
@@ -182,26 +195,25 @@ func (c *comparison) versions(ctx context.Context, list [][2]File) {
 		c.unchecked = append(c.unchecked, "whether files that differ are damaged: "+err.Error())
 	}
 	updated := slices.ContainsFunc(list, func(f [2]File) bool {
-		return f[0].Role == Program && f[0].Form == f[1].Form && origins[f[0].Path] != installed.Changed
+		return f[0].Role == Program && f[0].Form == f[1].Form && origins[f[0].Path] == installed.Intact
 	})
 	for _, f := range list {
 		want, here, origin := f[0], f[1], origins[f[0].Path]
-		d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here)}
+		d := c.unequal(want, here)
 		switch {
-		case here.Form == formMissing && origin != installed.Changed && updated:
-			d.Fault, d.Weight = "is missing, but the node has another version of the program", Note
+		case here.Form == formMissing && origin != installed.Changed && updated && shellscript.OfSystem(want.Path):
+			d.Fault, d.Weight, d.Own = "is missing, but the node has another version of the program", Note, false
 		case here.Form != want.Form && (origin != installed.Intact || here.Form == formDangling || here.Form == formDirectory):
-		case origin == installed.Changed && below(want.Path, "/etc"):
-			d.Config = true
-		case origin == installed.Unowned && want.Lines != "":
-			d.Config, d.Copies = true, c.copies(want, here)
-		case origin == installed.Changed:
-			d.Fault, d.Weight = d.Fault+", and from its package", Likely
+		case systemTable.MatchString(want.Path):
+			d = c.rights(ctx, want)
+		case origin == installed.Changed && !below(want.Path, "/etc"):
+			d.Fault, d.Timed, d.Weight = d.Fault+", and from its package", false, Likely
+		case origin == installed.Intact && !below(want.Path, "/etc"), err != nil, updated && shellscript.OfSystem(want.Path):
+			c.add(c.rights(ctx, want))
+			d.Fault, d.Weight, d.Own = "has another version than on "+c.holder, Note, false
 		default:
 			c.add(c.rights(ctx, want))
-			if d.Fault, d.Weight = "has another version than on "+c.holder, Note; below(want.Path, "/etc") && want.Key == "" {
-				continue // such as the tables of hosts and users, which each node has for itself
-			}
+			d.Weight = min(d.Weight, Likely)
 		}
 		c.add(d)
 	}
@@ -245,32 +257,31 @@ func (o *origin) due(now time.Time) bool {
 
 // extras finds configuration that only this node has.
 func (c *comparison) extras(d *Description) {
-	find := func(path string) (File, bool) {
-		i, found := slices.BinarySearchFunc(d.Files, path, func(f File, path string) int { return strings.Compare(f.Path, path) })
-		if !found {
-			return File{}, false
-		}
-		return d.Files[i], true
-	}
-	seen := map[string]bool{}
+	var paths []string
 	for _, root := range d.Trees {
-		if !filepath.IsAbs(root) {
+		if filepath.IsAbs(root) {
+			below, _ := c.tree(root) // of too many, the first are enough
+			paths = append(paths, below...)
+		}
+	}
+	for _, dir := range d.Lists {
+		if !filepath.IsAbs(dir) {
 			continue
 		}
-		paths, _ := c.tree(root) // of too many, the first are enough
-		for _, path := range paths {
-			if _, known := find(path); known || seen[path] {
-				continue
+		for _, name := range c.names(c.at(dir)) {
+			if !isLeftover(name) && !likeOutput("/"+name) {
+				paths = append(paths, filepath.Join(dir, name))
 			}
-			seen[path] = true
-			here := c.describe(path, Config)
-			if here.Form == formDirectory || here.Form == formSpecial || c.silent(here) {
-				continue
-			}
-			parent, known := find(filepath.Dir(path))
-			parent.Optional = parent.Optional || !known && filepath.Dir(path) != root && path != root || document.MatchString(path)
-			c.addConfig(Difference{Subject: path, Fault: "is not on " + c.holder, Weight: weigh(parent), Config: true, ID: pair(File{}, here)},
-				File{}, here, d.Deciders)
+		}
+	}
+	slices.Sort(paths)
+	for _, path := range slices.Compact(paths) {
+		if _, known := d.File(path); known || document.MatchString(path) && !slices.Contains(d.Trees, path) {
+			continue
+		}
+		if here := c.describe(path, Config); here.Form != formDirectory && here.Form != formSpecial && !c.silent(here) {
+			parent, _ := d.File(filepath.Dir(path))
+			c.add(c.unequal(File{Path: path, Role: Config, Changed: parent.Changed}, here))
 		}
 	}
 }

@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
 func (n *node) expect(holder *node, g Group, want string) {
@@ -23,7 +22,7 @@ func TestNewFileCountsOnceTheConfigurationNamesIt(t *testing.T) {
 	g.Applications[0].Started = time.Now().Add(-time.Hour)
 	holder.write("/etc/shop/README.txt", "ask the team")
 	holder.write("/etc/shop/shop-old.conf", "include extra.conf")
-	holder.write("/etc/shop/extra.conf", "include more/*.conf")
+	holder.write("/etc/shop/extra.conf", "include /etc/shop/more/*.conf")
 	holder.write("/etc/shop/more/x.conf", "x 1")
 	standby.expect(holder, g, "")
 	for _, n := range []*node{holder, standby} {
@@ -42,23 +41,24 @@ func TestOtherPlacesOfConfiguration(t *testing.T) {
 	}
 	standby.write("/etc/other.conf", "of another program")
 	standby.expect(holder, g, "")
-	standby.write("/etc/shop.conf", "port 81")
 	standby.write("/etc/my.cnf.d/b.cnf", "b=1")
-	standby.expect(holder, g, "/etc/my.cnf.d/b.cnf is not on node1; /etc/shop.conf is not on node1")
+	standby.expect(holder, g, "/etc/my.cnf.d/b.cnf is not on node1")
 }
 
-func TestFilesAmongThoseThatProgramsMake(t *testing.T) {
+func TestInputCountsWhereverItLies(t *testing.T) {
 	for path, counts := range map[string]bool{"/tmp/licence.dat": true, "/home/shop/app/main.py": true, "/var/www/index.php": true,
-		"/home/shop/.history": false, "/opt/shop/__pycache__/a.pyc": false, "/var/cache/shop/a": false, "/var/lib/shop/state": false} {
+		"/var/lib/shop/cookie": true, "/srv/anything": true, "/opt/x/y.z": true,
+		"/home/shop/.history": false, "/opt/shop/__pycache__/a.pyc": false, "/var/cache/shop/a": false} {
 		holder, standby := twoNodes(t)
 		holder.write(path, "x")
 		g := shop()
-		g.Applications[0].Read = append(g.Applications[0].Read, path)
+		a := &g.Applications[0]
+		a.Read = append(a.Read, path)
 		if got := standby.faults(holder, g); (got == path+" is missing") != counts {
 			t.Errorf("%s: %q", path, got)
 		}
-		if g.Applications[0].Started = time.Now().Add(-time.Hour); standby.faults(holder, g) != "" {
-			t.Errorf("%s counts, although the start has made it", path)
+		if a.Running.Written = append(a.Running.Written, path); strings.Contains(standby.faults(holder, g), path) {
+			t.Errorf("%s counts, although the application writes it", path)
 		}
 	}
 }
@@ -75,6 +75,7 @@ func TestAccountThatSuCannotBecome(t *testing.T) {
 	start("# no su\nsetpriv --reuid shop /usr/bin/shop")
 	standby.expect(holder, g, "")
 	start("/bin/su - shop -c /usr/bin/shop")
+	g.Applications[0].Read = append(g.Applications[0].Read, "/usr/bin/su")
 	for _, holder.closed = range []string{"", "has expired"} {
 		standby.expect(holder, g, "user shop has expired, so su cannot start the application")
 	}
@@ -84,7 +85,7 @@ func TestAccountThatSuCannotBecome(t *testing.T) {
 
 func TestConfigurationOfAProcessThatRunsEverywhere(t *testing.T) {
 	holder, standby := twoNodes(t)
-	g := Group{Applications: []Application{{Everywhere: true, Standing: []string{"shop"}, Makeup: executor.Makeup{Names: []string{"shop"}}}}}
+	g := Group{Applications: []Application{{Everywhere: true, Standing: []string{"shop"}}}}
 	standby.expect(holder, g, "")
 	standby.sh("rm etc/shop/conf.d/a.conf")
 	standby.expect(holder, g, "/etc/shop/conf.d/a.conf is missing")
@@ -146,7 +147,8 @@ func TestConfigurationOutsideEtc(t *testing.T) {
 		holder.write(path, "one")
 		standby.write(path, "two")
 	}
-	standby.expect(holder, g, "/home/shop/app.ini differs from the one on node1; /opt/shop/config.json differs from the one on node1")
+	standby.expect(holder, g, "/home/shop/app.ini differs from the one on node1; /opt/shop/config.json differs from the one on node1; "+
+		"/opt/shop/package.json differs from the one on node1")
 }
 
 func TestDocumentInIncludedDirectoryCountsOnlyIfNamed(t *testing.T) {
@@ -209,13 +211,11 @@ func TestFileThatTheConfigurationNamesIsCompared(t *testing.T) {
 	}{
 		{"/var/lib/shop-keyring/keyfile", true, true}, {"/etc/keys/tables.key", true, true}, {"/opt/lists/blocked.lst", true, true},
 		{"/var/lib/lists/words", false, true}, {"/home/shop/licence.dat", true, true},
-		{"/var/lib/shop/counter", true, false}, {"/var/lib/shop/open.conf", true, false}, {"/var/lib/shop/server-state", false, false},
-		{"/var/log/shop/slow", false, false}, {"/opt/shop/slow.log.1", false, false}, {"/run/shop/secret", false, false},
-		{"/etc/resolv.conf", false, false}, {"/etc/shop.keytab", false, false}, {"/etc/ssh/ssh_host_rsa_key", false, false},
+		{"/var/lib/shop/open.conf", true, false}, {"/var/log/shop/slow", false, false}, {"/opt/shop/slow.log.1", false, false},
+		{"/run/shop/secret", false, false}, {"/etc/resolv.conf", false, false},
 	} {
 		holder, standby := twoNodes(t)
 		g := shop()
-		g.Applications[0].Read = append(g.Applications[0].Read, c.path)
 		g.Applications[0].Running.Written = append(g.Applications[0].Running.Written, "/var/lib/shop/open.conf")
 		for n, text := range map[*node]string{holder: "1;a\n2;b\n", standby: "1;a\n"} {
 			n.write("/etc/shop/conf.d/a.conf", "file = "+c.path)
@@ -227,4 +227,27 @@ func TestFileThatTheConfigurationNamesIsCompared(t *testing.T) {
 			t.Errorf("%s: %q", c.path, got)
 		}
 	}
+}
+
+// A master runs as root, but its workers open the log.
+func TestOwnerOfOutputMustWriteBesideRoot(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can give a directory away")
+	}
+	holder, standby := twoNodes(t)
+	g := shop()
+	g.Applications[0].Running.Users = []uint32{0, shopUser}
+	standby.sh("chmod 755 var/log/shop")
+	standby.expect(holder, g, "")
+	holder.sh("chmod 755 var/log/shop; chown 54321 var/log/shop")
+	standby.expect(holder, g, "/var/log/shop cannot be written by shop, as it can on node1")
+}
+
+func TestNewSettingsCountWhateverTheyAreCalled(t *testing.T) {
+	holder, standby := twoNodes(t)
+	g := shop()
+	g.Applications[0].Started = time.Now().Add(-time.Hour)
+	holder.write("/etc/shop/conf.d/status.conf", "on")
+	standby.write("/etc/shop/conf.d/log.conf", "off")
+	standby.expect(holder, g, "/etc/shop/conf.d/status.conf is missing; /etc/shop/conf.d/log.conf is not on node1")
 }

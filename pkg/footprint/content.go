@@ -2,6 +2,7 @@ package footprint
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,11 +14,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 const (
@@ -38,32 +41,43 @@ type content struct {
 	anonymous    string
 	outline      Outline
 	keys
-	// A text may name other files, name this node and no other, and make directories.
-	mentions                    []string
-	listings                    []listing
-	namesSelf, makesDirectories bool
-	words                       words
-	modules, preloads           []string
-	settings, options           []setting
-	locales                     string              // of their archive only
-	hosts                       map[string][]string // of the table of hosts only
+	since int64 // when it got this content
+	// A text may name other files, and name this node and no other.
+	mentions  []string
+	listings  []listing
+	namesSelf bool
+	words     words
+	locales   string              // of their archive only
+	hosts     map[string][]string // of the table of hosts only
 	// A program may be a script, which runs others.
 	runnable bool
-	exports  Login // if it is short enough for a profile
-	script
+	parsed   *atomic.Pointer[shellscript.Script]
 
 	used time.Time
+}
+
+// script parses a text as a shell script, once.
+func (c *content) script(l *Look, e *entry) *shellscript.Script {
+	if c.parsed.Load() == nil {
+		text, _ := l.text(e) // one that has just gone names nothing
+		c.parsed.Store(new(shellscript.Read(text)))
+	}
+	return c.parsed.Load()
 }
 
 // describe returns an entry as a file of that role, without its access.
 func (l *Look) describe(path string, role Role) File {
 	f, e := File{Path: path, Role: role}, l.at(path)
+	if role != Output {
+		f.Changed = max(e.changed, e.linked)
+	}
 	switch f.Link = e.link; {
 	case e.link && e.place == away:
 		f.Form, f.Digest = formAway, l.digest([]byte(e.real))
 	case e.link && !e.exists:
 		f.Form = formDangling
 	case !e.exists:
+		f.Changed = l.at(filepath.Dir(path)).changed
 	case e.is(unix.S_IFDIR):
 		f.Form = formDirectory
 	case !e.is(unix.S_IFREG):
@@ -72,6 +86,7 @@ func (l *Look) describe(path string, role Role) File {
 		f.Form = formFile
 	default:
 		c := l.content(e)
+		f.Changed = max(c.since, e.linked)
 		if f.Form, f.Digest = c.form, c.whole; c.lines != "" && (role == Config || below(path, "/etc")) {
 			f.Digest, f.Anonymous, f.Outline = c.lines, c.anonymous, c.outline
 		}
@@ -91,6 +106,9 @@ func (l *Look) content(e *entry) content {
 	c, err := l.read(e)
 	if err != nil {
 		return content{form: formUnread}
+	}
+	if c.since, c.parsed = e.changed, new(atomic.Pointer[shellscript.Script]); old != nil && cmp.Or(old.lines, old.whole) == cmp.Or(c.lines, c.whole) {
+		c.since = old.since
 	}
 	if c.stamp, c.used = e.stamp, l.now; l.now.Sub(time.Unix(0, e.changed)).Abs() > settled {
 		l.m.mu.Lock()
@@ -137,20 +155,12 @@ func (l *Look) read(e *entry) (c content, err error) {
 	return c, err
 }
 
-var (
-	mention = regexp.MustCompile(`(?:^|[\s"'=>(]|FILE:)(/[\w@+.-]+/[\w@+./-]+)`)
-	mkdir   = regexp.MustCompile(`\bmkdir\b|\binstall\b.* -[a-zA-Z]*[dD]`)
-)
+var mention = regexp.MustCompile(`(?:^|[\s"'=>(]|\w:)(/[\w@+.-]+/[\w@+./-]+)`)
 
 func (l *Look) readText(c *content, text []byte) {
 	lines := withoutComments(text)
 	anonymous := l.anonymous(lines)
-	c.script = scriptIn(lines)
 	c.whole, c.lines, c.anonymous = l.digest(text), l.digest(lines), l.digest(anonymous)
-	if len(text) <= maxProfile {
-		exports := exportsIn(lines, c.sources)
-		c.exports = Login{Digest: l.digest(exports), Anonymous: l.digest(l.anonymous(exports))}
-	}
 	var isPEM bool
 	if c.keys, isPEM = keysIn(text); isPEM {
 		c.form = formPEM
@@ -165,9 +175,7 @@ func (l *Look) readText(c *content, text []byte) {
 	}
 	c.outline = l.outlineOf(lines)
 	c.words = wordsIn(lines)
-	c.settings, c.options = settingsIn(lines), optionsIn(lines)
-	c.modules, c.preloads = modulesIn(lines)
-	c.namesSelf, c.makesDirectories = bytes.Contains(anonymous, []byte(self)) && !bytes.Contains(anonymous, []byte(other)), mkdir.Match(lines)
+	c.namesSelf = bytes.Contains(anonymous, []byte(self)) && !bytes.Contains(anonymous, []byte(other))
 }
 
 func (l *Look) digest(b []byte) string {

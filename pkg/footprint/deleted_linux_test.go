@@ -10,7 +10,7 @@ import (
 // inspect looks at a real process, whose files lie below the node's root.
 func (n *node) inspect(g Group, pid int) {
 	root, _ := filepath.EvalSymlinks(n.Root)
-	r := Processes{}.Inspect([]int{pid})
+	r := Proc{}.Inspect([]int{pid})
 	r.Directory = strings.TrimPrefix(r.Directory, root)
 	for _, list := range [][]string{r.Written, r.Reading} {
 		for i := range list {
@@ -56,8 +56,8 @@ func TestDeletedDataFile(t *testing.T) {
 				look()
 			}
 			n.sh("rm ." + c.path)
-			if look(); c.warns && !seen.Undecided() || c.text != page && !c.warns && seen.Undecided() {
-				t.Errorf("whether further looks are needed: %v", seen.Undecided()) // a rotated log must not delay a stop
+			if look(); c.warns && !seen.Undecided || c.text != page && !c.warns && seen.Undecided {
+				t.Errorf("whether further looks are needed: %v", seen.Undecided) // a rotated log must not delay a stop
 			}
 			for range c.writes {
 				if _, err := f.WriteString(c.text); err != nil {
@@ -70,37 +70,6 @@ func TestDeletedDataFile(t *testing.T) {
 			}
 			if f.Close(); look() != "" {
 				t.Error("the warning outlasts the file")
-			}
-		})
-	}
-}
-
-// A table's file was deleted. Its new rows were only in the server's memory, so the file did not change, and a restart lost them.
-func TestDeletedTableOfPostgreSQL(t *testing.T) {
-	const dir = "/data/main/base/5"
-	for name, c := range map[string]struct {
-		file, removal string
-		warns         bool
-	}{
-		"removed by hand":  {"24589", "rm 24589", true},
-		"a later segment":  {"24589.1", "rm 24589.1", true},
-		"dropped table":    {"24589", ": >24589; rm 24589", false},
-		"temporary table":  {"t3_24589", "rm t3_24589", false},
-		"dropped database": {"24589", "cd ..; rm -r 5", false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n, g := withStorage(t)
-			n.write(dir+"/"+c.file, "\x00\x01row\x02")
-			f, err := os.OpenFile(n.Root+dir+"/"+c.file, os.O_RDWR, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer f.Close()
-			n.sh("cd ." + dir + "; " + c.removal)
-			n.inspect(g, os.Getpid())
-			g.Applications[0].Running.Programs = []string{"/usr/bin/postgres"}
-			if got := subjects(n.storage(g).Deleted(&Deletions{})); (got != "") != c.warns {
-				t.Errorf("got %q", got)
 			}
 		})
 	}

@@ -5,79 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 const maxFiles = 5000
-
-// Running is what the processes of an application use at one moment. The oldest process comes first in each list.
-type Running struct {
-	Oldest        int      // 0 if there is none
-	Users, Groups []uint32 // without those of processes that have only launched the others
-	// Written are the files that are open for writing.
-	Programs, Libraries, Written []string
-	Rewritten                    []string  // those of Written that are open for reading too
-	Directory                    string    // in which the oldest of the former works
-	Began                        time.Time // when the oldest was started
-	Arguments                    []string
-	// Deleted are those of Written that have no name. Reading are open only for reading.
-	Deleted []Deleted
-	Reading []string
-	// MoreOpen means that a process has too many descriptors to look at them all.
-	MoreOpen bool
-	// Sockets has the processes that hold each inode.
-	Sockets map[uint32][]int
-}
-
-// An Application is one of a group, on the node that runs it.
-type Application struct {
-	executor.Makeup
-	Running Running
-	// Scripts and Declared are what the definition names as its scripts and as its configuration.
-	Scripts, Declared []string
-	// Start is the one of Scripts that starts it, if any.
-	Start string
-	// Hints are words, such as its parameters, that may name configuration.
-	Hints []string
-	// Commands are the first words of its processes' command lines, on a system that shows no more of them.
-	Commands []string
-	// Launched are the programs and scripts that its processes were started with, whether or not they are still there.
-	Launched []string
-	// Unit means that nothing but systemd prepares its start. A script may make directories and accounts first.
-	Unit bool
-	// Everywhere means that it runs on the standbys too, and OwnFiles that it has other files there, in its other role.
-	Everywhere, OwnFiles bool
-	// Standing are the names by which each node finds the processes of a condition.
-	Standing []string
-	// Inferred means that a condition's command only mentions that name. A script may start and stop the processes.
-	Inferred bool
-}
-
-// A Group is what runs here.
-type Group struct {
-	Applications []Application
-	// Devices has the mount point of each device, or "" for a raw disk.
-	Devices map[string]string
-	// Storage means that some of its files move with it.
-	Storage bool
-	// MountPoints are those of its file systems, without links.
-	MountPoints []string
-	// Outside are the places where it wrongly keeps data. Nobody is to be told to copy those to a standby.
-	Outside []string
-	// Named are the files of the node that the configuration on its own disks names.
-	Named []string
-	// Bound means that it listens at one of this node's own addresses, and not at all of them.
-	Bound bool
-	// Ports are those at which it listens, where the system shows that.
-	Ports []uint16
-}
 
 // A describer collects one description.
 type describer struct {
@@ -88,8 +25,8 @@ type describer struct {
 	usedBy   map[string]int  // the first application that uses each file
 	written  map[string]bool // without links
 	sourced  map[string]bool // by a script
-	listed   map[string]bool // the files of the directories that the configuration names
-	tested   []string        // the programs that a script runs only if they are there
+	lists    map[string]bool // the directories whose entries count
+	inListed map[string]bool // the files of the directories that the configuration names
 	current  int
 	outside  []string
 	out      Description
@@ -98,7 +35,7 @@ type describer struct {
 // Describe says what a group uses now.
 func (l *Look) Describe(ctx context.Context, g Group) *Description {
 	d := &describer{Look: l, files: map[string]File{}, trees: map[string]bool{}, accounts: map[string]Account{}, usedBy: map[string]int{},
-		written: map[string]bool{}, sourced: map[string]bool{}, listed: map[string]bool{}, outside: g.Outside}
+		written: map[string]bool{}, sourced: map[string]bool{}, lists: map[string]bool{}, inListed: map[string]bool{}, outside: g.Outside}
 	for i := range g.Applications {
 		for _, path := range slices.Concat(g.Applications[i].Written, g.Applications[i].Running.Written) {
 			d.written[path] = true
@@ -111,38 +48,53 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 			a = &Application{Declared: a.Declared}
 		}
 		d.application(ctx, a, d.runsAs(ctx, a, g.Storage, owners))
+		if started := a.Started.UnixNano(); !a.Started.IsZero() && (d.out.Started == 0 || started < d.out.Started) {
+			d.out.Started = started
+		}
+		d.out.Starting = d.out.Starting || a.Starting
 	}
 	for _, path := range g.Named {
-		d.addSetting(ctx, path, "")
+		d.named(ctx, &Application{}, path, "")
 	}
-	for _, path := range d.tested { // last, because something else may need them
-		if d.installed(path) && d.at(path).is(unix.S_IFREG) {
-			d.add(ctx, path, Input, "", func(f *File) { f.Optional = true })
-		}
+	for _, path := range g.Pending {
+		d.pending(ctx, path)
 	}
 	d.pairKeys(g)
 	d.out.Hosts = d.hosts()
 	d.portNames(ctx, g)
 	d.out.Loads = d.loads(g)
-	d.out.Deciders = decidersOf(g)
 	for _, path := range slices.Sorted(maps.Keys(d.files)) {
 		f := d.files[path]
 		f.Binds = g.Bound && f.Role == Config && f.Form == formText && d.content(d.at(path)).namesSelf
-		f.Decisions = d.decisions(f, d.out.Deciders)
 		d.out.Files = append(d.out.Files, f)
 	}
 	for _, subject := range slices.Sorted(maps.Keys(d.accounts)) {
 		d.out.Accounts = append(d.out.Accounts, d.accounts[subject])
 	}
 	slices.Sort(d.out.Unchecked)
+	d.out.Lists = slices.Sorted(maps.Keys(d.lists))
 	d.out.Trees, d.out.Unchecked = slices.Sorted(maps.Keys(d.trees)), slices.Compact(d.out.Unchecked)
 	return &d.out
+}
+
+// pending adds a file that is known to differ, also if this node lacks it, and so has started without it.
+func (d *describer) pending(ctx context.Context, path string) {
+	if _, known := d.files[path]; known || !filepath.IsAbs(path) || d.at(path).place == away {
+		return
+	}
+	d.input(ctx, &Application{}, path, "")
+	if f := d.describe(path, Config); f.Form == formMissing || f.Form == formDangling {
+		d.files[path] = f
+	}
 }
 
 // ChangedSince reports whether a group's configuration has changed since that time. A removed file changes its directory.
 func (l *Look) ChangedSince(ctx context.Context, g Group, t time.Time) bool {
 	g.Devices = nil
-	return slices.ContainsFunc(l.Describe(ctx, g).Files, func(f File) bool { return f.Role == Config && l.at(f.Path).changed > t.UnixNano() })
+	d := l.Describe(ctx, g)
+	return slices.ContainsFunc(d.Files, func(f File) bool {
+		return (f.Role == Config && !f.Own || slices.Contains(d.Lists, f.Path)) && l.at(f.Path).changed > t.UnixNano()
+	})
 }
 
 func (d *describer) unchecked(what string) { d.out.Unchecked = append(d.out.Unchecked, what) }
@@ -177,13 +129,13 @@ func (d *describer) runsAs(ctx context.Context, a *Application, storage bool, ow
 			return
 		}
 		if account.Name = d.m.Directory.Name(id, group); account.Name == "" {
-			d.unchecked(fmt.Sprintf("%s%d, which has no name of its own", account.subject(), id))
+			d.unchecked(fmt.Sprintf("%s%d, which has no name of its own", subjectOf(account), id))
 			return
 		}
 		if !group && d.usesSu(a) { // a password may have expired here too since the start
 			_, account.Login = d.m.Directory.Closed(ctx, account.Name)
 		}
-		d.accounts[account.subject()] = account
+		d.accounts[subjectOf(account)] = account
 	}
 	for _, id := range slices.Compact(slices.Clone(users)) {
 		add(id, false)
@@ -197,35 +149,36 @@ func (d *describer) runsAs(ctx context.Context, a *Application, storage bool, ow
 	return ""
 }
 
-// usesSu reports whether su still waits for the application, or one of its scripts names su.
-func (d *describer) usesSu(a *Application) bool {
-	return slices.ContainsFunc(a.Running.Programs, func(path string) bool { return filepath.Base(path) == "su" }) ||
-		slices.ContainsFunc(a.Scripts, func(path string) bool {
-			if e := d.at(path); e.is(unix.S_IFREG) {
-				w := d.content(e).words
-				return w.has("su") || w.has("/su")
-			}
-			return false
-		})
+// usesSu reports whether su has started the application.
+func (d *describer) usesSu(a *Application) bool { return d.ran(a, "su") }
+
+// ran reports whether the start has run one of these commands. If it was not watched, its scripts say.
+func (d *describer) ran(a *Application, commands ...string) (yes bool) {
+	if a.Started.IsZero() {
+		d.walkScripts(a.Scripts, func(_, _ string, s *shellscript.Script) { yes = yes || s.Uses(commands...) })
+	}
+	return yes || slices.ContainsFunc(slices.Concat(a.Running.Programs, a.Read), func(path string) bool { return slices.Contains(commands, filepath.Base(path)) })
 }
 
 // application adds the files. The first role of a file stays: what is written is no configuration, wherever it lies.
 func (d *describer) application(ctx context.Context, a *Application, user string) {
 	add := func(path string, role Role, change func(*File)) { d.add(ctx, path, role, user, change) }
 	// Most scripts only use their directories. What an agent or the application makes by itself is not known.
-	made := !a.Unit && (len(a.Scripts) == 0 || slices.ContainsFunc(a.Scripts, func(path string) bool {
-		return !d.at(path).is(unix.S_IFREG) || d.content(d.at(path)).makesDirectories
-	}))
+	made := !a.Unit && (len(a.Scripts) == 0 || d.ran(a, "mkdir", "install"))
 	optional := func(dir string) bool {
 		return made || d.selfMade(a, dir) || !a.Started.IsZero() && bornAfter(d.m.Root+dir, a.Started)
 	}
 	for _, path := range slices.Concat(a.Written, a.Running.Written) {
 		if dir := filepath.Dir(path); d.outputDirectory(a, dir) {
-			add(dir, Output, func(f *File) { f.Optional = optional(dir) })
-			add(path, Output, func(f *File) { f.Optional = true })
+			writer := user
+			if owner := d.at(dir).uid; owner != 0 && slices.Contains(a.Running.Users, owner) { // root would not need the directory given away
+				writer = d.m.Directory.Name(owner, false)
+			}
+			d.add(ctx, dir, Output, writer, func(f *File) { f.Optional = optional(dir) })
+			d.add(ctx, path, Output, writer, func(f *File) { f.Optional = true })
 		}
 	}
-	d.configuration(ctx, a, user)
+	d.declared(ctx, a, user)
 	for _, dir := range append(slices.Clone(a.Places), a.Running.Directory) {
 		if dir != "" && dir != "/" && !inRun(dir) && d.outputDirectory(a, dir) {
 			add(dir, Input, func(f *File) { f.Optional = optional(dir) })
@@ -236,43 +189,26 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 		}
 	}
 	for i, path := range slices.Concat(a.Programs, a.Running.Programs) {
-		if d.installed(path) || d.broughtAlong(a, path) {
-			d.add(ctx, path, Program, "", func(f *File) { f.Vital = a.Unit && i <= len(a.Programs) })
+		if e := d.at(path); d.comparable(e) && !temporary(e.real) {
+			role := Program
+			if !shellscript.OfSystem(e.real) && d.content(e).form == formText {
+				role = Config
+			}
+			d.add(ctx, path, role, "", func(f *File) { f.Vital = a.Unit && i <= len(a.Programs) && role == Program })
 			d.mustRun(ctx, path, user)
 		}
 	}
-	for _, path := range slices.Concat(a.Running.Libraries, a.Read) {
-		if d.installed(path) || d.broughtAlong(a, path) {
-			add(d.soname(path), Input, func(f *File) { f.Optional = d.selfMade(a, path) })
-		}
-	}
+	d.inputs(ctx, a, user)
+	d.unwatched(ctx, a)
 	d.mentioned(ctx, a, user)
 	d.locales(a)
-	for _, word := range a.Names {
-		for _, dir := range []string{"/var/lib/" + word, "/var/log/" + word} {
-			if filepath.Base(dir) == word && d.outputDirectory(a, dir) && !slices.ContainsFunc(d.site.Shared, func(point string) bool { return below(point, dir) }) {
-				add(dir, Output, func(f *File) { f.Optional = a.Started.IsZero() || bornAfter(d.m.Root+dir, a.Started) })
-			}
-		}
+	compared := false
+	for path, f := range d.files {
+		compared = compared || d.usedBy[path] == d.current && f.Role == Config && !f.Script && !f.Optional && f.Digest != ""
 	}
-	d.launched(ctx, a)
-}
-
-// cached matches what a program makes by itself when it is missing, and hidden a user's own settings and history.
-var cached, hidden = regexp.MustCompile(`/(__pycache__|\.?cache)(/|$)`), regexp.MustCompile(`/\.`)
-
-// broughtAlong reports whether a file lies where programs keep their own data too, such as /tmp or a home directory, but
-// was put there for the application: it is older than the start, and the application is not known to write it.
-func (d *describer) broughtAlong(a *Application, path string) bool {
-	e := d.at(path)
-	if e.place != onSystem || !e.is(unix.S_IFREG) || !provided(e.real) || cached.MatchString(e.real) || hidden.MatchString(e.real) {
-		return false
+	if !compared && a.Name != "" && (!a.Started.IsZero() || len(a.Standing) > 0) {
+		d.unchecked("the configuration of " + a.Name + ": it has read none from a local disk of the system. If it has one, name it in CONFIG=")
 	}
-	if slices.Contains(a.Running.Programs, path) || slices.Contains(a.Running.Libraries, path) {
-		return !temporary(e.real) // a program may unpack its own code there
-	}
-	own := e.uid != 0 && slices.Contains(a.Running.Users, e.uid)
-	return e.changed < a.Started.UnixNano() && !slices.Contains(a.Running.Written, path) && (!own || !temporary(e.real))
 }
 
 // selfMade reports whether the running application has probably made something itself, such as a library that it unpacks.
@@ -284,21 +220,13 @@ func (d *describer) selfMade(a *Application, path string) bool {
 		bornAfter(d.m.Root+e.real, a.Running.Began)
 }
 
-func temporary(path string) bool { return below(path, "/tmp") || below(path, "/var/tmp") }
-
-// installed reports whether a path is of the kind that an administrator must provide on each node.
-func (d *describer) installed(path string) bool {
-	e := d.at(path)
-	return e.place == onSystem && !volatile(e.real) && !cached.MatchString(e.real) && (e.is(unix.S_IFREG) || e.is(unix.S_IFDIR))
-}
-
 func (d *describer) outputDirectory(a *Application, dir string) bool {
 	e := d.at(dir)
 	return e.place == onSystem && e.is(unix.S_IFDIR) && !temporary(filepath.Dir(dir)) && !slices.ContainsFunc(a.Made, func(made string) bool { return below(dir, made) })
 }
 
 func (d *describer) add(ctx context.Context, path string, role Role, user string, change func(*File)) {
-	if _, known := d.files[path]; known || role != Config && role != Program &&
+	if _, known := d.files[path]; known || !filepath.IsAbs(path) || role != Config && role != Program &&
 		slices.ContainsFunc(d.outside, func(dir string) bool { return below(path, dir) }) {
 		return
 	}
@@ -314,7 +242,9 @@ func (d *describer) add(ctx context.Context, path string, role Role, user string
 		d.unchecked(path + ", which cannot be read")
 	}
 	if u := d.user(ctx, user); e.exists && u.err == nil {
-		f.User, f.Access = user, d.access(e, u)&needed(&f)
+		if f.User, f.Access = user, d.access(e, u)&needed(&f); role == Config && f.Form == formText && d.content(e).runnable {
+			f.Access = d.access(e, u) & (mayRead | mayExecute)
+		}
 	}
 	change(&f)
 	d.files[path], d.usedBy[path] = f, d.current

@@ -37,19 +37,21 @@ func (l *Look) compareDisk(want Disk, holder string) Difference {
 	switch {
 	case !ok:
 	case here.ReadOnly && !want.ReadOnly:
-		d.Fault = "is read-only"
+		d.Fault, d.Aspect = "is read-only", "access"
 	case here.Bytes < want.Bytes:
 		d.Fault = fmt.Sprintf("has %s, but %s on %s: let the node rescan the disk", size(here.Bytes), size(want.Bytes), holder)
-		if here.Bytes >= want.Used {
+		if d.Aspect = fmt.Sprint("size ", here.Bytes, want.Bytes); here.Bytes >= want.Used {
 			d.Weight = Likely
 		}
 	case here.Sector != want.Sector:
+		d.Aspect = "sectors"
 		d.Fault, d.Weight = fmt.Sprintf("has sectors of %d bytes, but of %d on %s", here.Sector, want.Sector, holder), Likely
 	case want.Format == "":
 	default:
 		if f := l.format(want.Device, number); f.err != nil { // a reservation may keep a standby out until the takeover
-			d.Fault, d.Weight = "cannot be read: "+f.err.Error(), Likely
+			d.Fault, d.Aspect, d.Weight = "cannot be read: "+f.err.Error(), "reading", Likely
 		} else if f.name != want.Format {
+			d.Aspect = "format"
 			d.Fault = fmt.Sprintf("lacks the %s file system that %s has mounted, so it is another disk", want.Format, holder)
 		}
 	}

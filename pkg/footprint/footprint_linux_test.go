@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 const key = "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
@@ -47,6 +48,7 @@ func newNode(t *testing.T, name, address, otherName, otherAddress string) *node 
 		disk: Disk{Device: "/dev/data", Bytes: 2 << 30, Sector: 512},
 		site: Site{Key: "k", Own: []string{name, address}, Others: []string{otherName, otherAddress}, Shared: []string{"/data"}}}
 	n.Machine = &Machine{Root: t.TempDir(), Directory: n, Origins: n.origins,
+		Began:    func([]int) (_, _ time.Time) { return },
 		Mounts:   func() ([]mtab.Mount, error) { return []mtab.Mount{{Point: "/net", Type: "nfs"}}, nil },
 		Measure:  func(string) (Disk, string, bool) { return n.disk, fmt.Sprint(n.disk, n.format), true },
 		Identify: func(string) (string, error) { return n.format, nil }}
@@ -120,7 +122,7 @@ func (n *node) Closed(context.Context, string) (string, bool) {
 
 func shop() Group {
 	return Group{Storage: true, Devices: map[string]string{"/dev/data": "/data"}, Applications: []Application{{Unit: true,
-		Makeup: executor.Makeup{Names: []string{"shop"}, Started: time.Now().Add(time.Hour), Written: []string{"/run/shop/pid"},
+		Makeup: executor.Makeup{Started: time.Now().Add(time.Hour), Written: []string{"/run/shop/pid"},
 			Settings: []string{"/etc/systemd/system/shop.service.d"},
 			Read: []string{"/etc/shop/shop.conf", "/etc/shop/conf.d", "/etc/shop/conf.d/a.conf", "/etc/ssl/shop.key", "/etc/ssl/openssl.cnf",
 				"/etc/hosts", "/usr/share/shop/words", "/data/table", "/net/home/file"}},
@@ -139,7 +141,7 @@ func twoNodes(t *testing.T) (holder, standby *node) {
 
 // compare sends the description as the daemons do.
 func (n *node) compare(holder *node, g Group) []Difference {
-	text, err := json.Marshal(holder.Look(holder.site).Describe(n.t.Context(), g))
+	text, err := json.Marshal(holder.Begin(holder.site).Describe(n.t.Context(), g))
 	var d Description
 	if err = errors.Join(err, json.Unmarshal(text, &d)); err != nil {
 		n.t.Fatal(err)
@@ -147,8 +149,8 @@ func (n *node) compare(holder *node, g Group) []Difference {
 	if strings.Contains(string(text), "port 80") {
 		n.t.Errorf("content travels: %s", text)
 	}
-	found, _ := n.Look(n.site).Compare(n.t.Context(), &d, "node1")
-	return found
+	found, _ := n.Begin(n.site).Compare(n.t.Context(), &d, "node1")
+	return slices.DeleteFunc(found, func(d Difference) bool { return d.OfNode }) // package drift judges those
 }
 
 func TestChangesOfStandby(t *testing.T) {
@@ -222,12 +224,14 @@ func TestDifferenceHasOneIDOnBothNodes(t *testing.T) {
 		}
 		return slices.Sorted(slices.Values(out))
 	}
-	there, back := ids(b.compare(a, shop())), ids(a.compare(b, shop()))
+	g := shop()
+	g.Applications[0].Started = time.Now().Add(-time.Hour)
+	there, back := ids(b.compare(a, g)), ids(a.compare(b, g))
 	if len(there) != 2 || !slices.Equal(there, back) {
 		t.Fatalf("%v and %v", there, back)
 	}
 	a.sh("echo id 11 >>etc/shop/shop.conf")
-	if slices.Equal(there, ids(b.compare(a, shop()))) {
+	if slices.Equal(there, ids(b.compare(a, g))) {
 		t.Error("a further change keeps the ID, so it would stay accepted")
 	}
 }
@@ -247,27 +251,12 @@ func TestNothingAwayIsDescribed(t *testing.T) {
 	holder.sh("ln -s /data/table etc/shop/conf.d/link.conf; echo secret >data/app.conf")
 	g := shop()
 	g.Applications[0].Running.Arguments = []string{"/data/app.conf", "/etc/shop/conf.d/link.conf"}
-	look := holder.Look(holder.site)
-	look.Describe(t.Context(), g)
-	for path, e := range look.seen {
+	l := holder.Begin(holder.site)
+	l.Describe(t.Context(), g)
+	for path, e := range l.seen {
 		if e.exists && (below(e.real, "/data") || below(e.real, "/net")) {
 			t.Errorf("%s was touched", path)
 		}
-	}
-}
-
-func TestOneOfSeveralInstances(t *testing.T) {
-	holder, standby := twoNodes(t)
-	for _, n := range []*node{holder, standby} {
-		n.write("/etc/shop/15/main/main.conf", "x")
-	}
-	holder.write("/etc/shop/15/test/main.conf", "only here")
-	holder.write("/etc/shop/15/main/access", "only here")
-	g := shop()
-	g.Applications[0].Makeup = executor.Makeup{Names: []string{"shop"}}
-	g.Applications[0].Running.Arguments = []string{"config_file", "/etc/shop/15/main/main.conf"}
-	if found := standby.compare(holder, g); len(found) != 1 || found[0].String() != "/etc/shop/15/main/access is missing" {
-		t.Error(found)
 	}
 }
 
@@ -299,7 +288,7 @@ func TestCertificates(t *testing.T) {
 	} {
 		holder, standby := twoNodes(t)
 		for _, n := range []*node{holder, standby} {
-			n.write("/etc/shop/conf.d/tls.conf", "certificate /opt/tls/a.pem;\nkey '/opt/tls/a.key';\nlog /opt/tls/log;\n")
+			n.write("/etc/shop/conf.d/a.conf", "certificate /opt/tls/a.pem;\nkey '/opt/tls/a.key';\nlog /opt/tls/log;\n")
 			n.newPair("/opt/tls/a.pem", "/opt/tls/a.key", time.Hour)
 		}
 		holder.write("/opt/tls/log", "only the holder has written it")
@@ -373,7 +362,7 @@ func TestInspectRealProcess(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	r := Processes{}.Inspect([]int{c.Process.Pid})
+	r := Proc{}.Inspect([]int{c.Process.Pid})
 	shell, _ := filepath.EvalSymlinks("/bin/sh")
 	var st syscall.Stat_t
 	if err := syscall.Fstat(int(socket.Fd()), &st); err != nil {
@@ -386,16 +375,16 @@ func TestInspectRealProcess(t *testing.T) {
 }
 
 func TestRootCountsOnlyIfItOpensTheFiles(t *testing.T) {
-	root := func(program string) runner { return runner{program: program} }
-	user := func(program string) runner { return runner{uid: shopUser, program: program} }
+	root := func(program string) look.Runner { return look.Runner{Program: program} }
+	user := func(program string) look.Runner { return look.Runner{UID: shopUser, Program: program} }
 	for name, c := range map[string]struct {
-		all  []runner
+		all  []look.Runner
 		left int
 	}{
-		"su":                   {[]runner{root("/usr/bin/su"), user("/usr/bin/python3")}, 1},
-		"a loop around su":     {[]runner{root("/usr/bin/bash"), root("/usr/bin/su"), user("/usr/bin/bash"), user("/usr/bin/java")}, 2},
-		"a master and workers": {[]runner{root("/usr/sbin/nginx"), user("/usr/sbin/nginx")}, 2},
-		"only root":            {[]runner{root("/usr/bin/su"), root("/usr/bin/shop")}, 2},
+		"su":                   {[]look.Runner{root("/usr/bin/su"), user("/usr/bin/python3")}, 1},
+		"a loop around su":     {[]look.Runner{root("/usr/bin/bash"), root("/usr/bin/su"), user("/usr/bin/bash"), user("/usr/bin/java")}, 2},
+		"a master and workers": {[]look.Runner{root("/usr/sbin/nginx"), user("/usr/sbin/nginx")}, 2},
+		"only root":            {[]look.Runner{root("/usr/bin/su"), root("/usr/bin/shop")}, 2},
 	} {
 		if got := withoutLaunchers(c.all); len(got) != c.left {
 			t.Errorf("%s: %v", name, got)

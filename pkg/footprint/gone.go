@@ -6,24 +6,12 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 // A process outlives its file. So after an update that renames a directory on all nodes, only the command line still shows
 // what the start needs.
-
-// LaunchedBy returns the program of a command line, or the script that it gives to an interpreter. It is "" unless that is
-// named by its path.
-func LaunchedBy(words []string) string {
-	if len(words) > 1 && interpreter.MatchString(words[0]) {
-		if words = words[1:]; len(words) > 1 && slices.Contains([]string{"-jar", "-w", "-u", "-e", "-x"}, words[0]) {
-			words = words[1:]
-		}
-	}
-	if len(words) == 0 || !filepath.IsAbs(words[0]) || strings.ContainsAny(words[0], " :") || fleeting.MatchString(words[0]) {
-		return ""
-	}
-	return filepath.Clean(words[0])
-}
 
 // Missing returns those of the programs that this node lacks. A command line does not show where a name with a space ends.
 func (l *Look) Missing(programs []string) []string {
@@ -44,12 +32,12 @@ func (l *Look) Gone(start string, running []string) (found []Difference) {
 	}
 	var named, tested, made []string
 	otherRoot := false
-	l.walkScripts([]string{start}, func(script, _ string, c *content) {
-		for _, path := range c.runs {
-			named = append(named, inScript(script, path))
+	l.walkScripts([]string{start}, func(script, _ string, s *shellscript.Script) {
+		for _, path := range s.Runs {
+			named = append(named, shellscript.At(script, path))
 		}
-		tested, made = append(tested, c.optional...), append(made, c.makes...)
-		otherRoot = otherRoot || c.uses("chroot", "unshare", "nsenter", "bwrap", "systemd-nspawn", "podman", "docker", "apptainer", "singularity", "clogin")
+		tested, made = append(tested, s.Optional...), append(made, s.Makes...)
+		otherRoot = otherRoot || s.Uses("chroot", "unshare", "nsenter", "bwrap", "systemd-nspawn", "podman", "docker", "apptainer", "singularity", "clogin")
 	})
 	if otherRoot {
 		return nil

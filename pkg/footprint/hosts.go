@@ -18,14 +18,6 @@ const (
 	resolveLimit = 2 * time.Second
 )
 
-// A Host is a name that the group's configuration has, and that the holder knows from its own table.
-type Host struct {
-	Name string `json:"name"`
-	// Digest is that of its addresses. Anonymous leaves out which member they belong to.
-	Digest    string `json:"digest"`
-	Anonymous string `json:"anonymous"`
-}
-
 // hostsIn reads hosts(5). It leaves out the names that every system defines for itself.
 func hostsIn(text []byte) map[string][]string {
 	hosts := map[string][]string{}
@@ -72,7 +64,7 @@ func (d *describer) hosts() (used []Host) {
 }
 
 func (c *comparison) compareHost(ctx context.Context, want Host) Difference {
-	d := Difference{Subject: "the name " + want.Name, Weight: Likely}
+	d := Difference{Subject: "the name " + want.Name, Aspect: "address", Weight: Likely}
 	if addresses := c.ownHosts()[want.Name]; addresses != nil {
 		if here := c.host(want.Name, addresses); here.Digest != want.Digest && here.Anonymous != want.Anonymous {
 			d.Fault = "has another address in " + hostsFile + " than on " + c.holder

@@ -163,16 +163,8 @@ func (d *describer) inUse(g Group) func(path string) bool {
 		}
 	}
 	return func(path string) bool {
-		return named[path] || d.listed[path] || slices.ContainsFunc(loose, func(w words) bool { return w.has(filepath.Base(path)) })
+		return named[path] || d.inListed[path] || slices.ContainsFunc(loose, func(w words) bool { return w.has(filepath.Base(path)) })
 	}
-}
-
-// An Expiry is the end of a certificate whose renewal is overdue.
-type Expiry struct {
-	Path string
-	At   time.Time
-	Past bool
-	List bool // it is a revocation list
 }
 
 // Expiring looks at this node's own version of the certificates that a group shows to its clients, and of its revocation lists.
@@ -186,7 +178,7 @@ func (l *Look) Expiring(d *Description) (list []Expiry) {
 		// A list with a short life is fetched by a job, which may do so at the last moment.
 		watched := k.certified != "" || k.revokes && (past || k.expires.Sub(k.begins) >= 28*24*time.Hour)
 		if watched && validity.Due(k.begins, k.expires, l.now) {
-			list = append(list, Expiry{f.Path, k.expires, past, k.revokes})
+			list = append(list, Expiry{Path: f.Path, At: k.expires, Past: past, List: k.revokes})
 		}
 	}
 	return list
@@ -200,16 +192,16 @@ func (c *comparison) keys(want File) Difference {
 	}
 	switch own := c.content(e).keys; {
 	case uint8(e.mode&0o066)&want.Hidden != 0:
-		d.Fault = fmt.Sprintf("is a private key with the mode %04o, which is wider than on %s", e.mode&0o777, c.holder)
+		d.Aspect, d.Fault = "mode", fmt.Sprintf("is a private key with the mode %04o, which is wider than on %s", e.mode&0o777, c.holder)
 	case want.Key != "" && (own.private == "" || own.private != own.certified) && c.describe(want.Key, Input).Form == formPEM &&
 		c.content(c.at(want.Key)).private != own.certified:
-		d.Fault = "does not fit the key " + want.Key
+		d.Aspect, d.Fault = "key", "does not fit the key "+want.Key
 	case want.Valid && c.now.After(own.expires):
-		d.Fault = "has expired, unlike the one on " + c.holder
+		d.Aspect, d.Fault = "date", "has expired, unlike the one on "+c.holder
 	case own.lacks(want.Names) != "":
-		d.Fault = "is not valid for " + own.lacks(want.Names) + ", unlike the one on " + c.holder
+		d.Aspect, d.Fault = "names", "is not valid for "+own.lacks(want.Names)+", unlike the one on "+c.holder
 	case want.Chained && own.issued && own.alone:
-		d.Fault = "lacks the certificate of its issuer, unlike the one on " + c.holder
+		d.Aspect, d.Fault = "chain", "lacks the certificate of its issuer, unlike the one on "+c.holder
 	}
 	return d
 }

@@ -45,7 +45,7 @@ func TestStandbysCertificateMustServeTheSameClients(t *testing.T) {
 		holder, standby := twoNodes(t)
 		own, issuer := issue(t, "shop.test", "node1.shop.test", "lb1.test")
 		for _, n := range []*node{holder, standby} {
-			n.write("/etc/shop/conf.d/tls.conf", "crt /opt/tls/a.pem\ncrt "+file+"\n")
+			n.write("/etc/shop/conf.d/a.conf", "crt /opt/tls/a.pem\ncrt "+file+"\n")
 			n.write("/opt/tls/a.pem", own+issuer)
 		}
 		holder.write(file, own+issuer)
@@ -82,7 +82,7 @@ func TestRevocationListMustBeRenewed(t *testing.T) {
 		n, _ := twoNodes(t)
 		n.write("/etc/shop/site.conf", c.line)
 		n.write(file, string(pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})))
-		look := n.Look(n.site)
+		look := n.Begin(n.site)
 		got := look.Expiring(look.Describe(t.Context(), Group{Applications: []Application{{Declared: []string{"/etc/shop"}}}}))
 		if c.due != (len(got) == 1) || c.due && !got[0].List {
 			t.Errorf("%s: %+v", name, got)

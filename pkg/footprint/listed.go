@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 // A configuration may name a directory in place of its files, as haproxy's does for certificates.
@@ -46,7 +48,7 @@ func inForce(path string) bool {
 // each. It leaves out a directory that the application writes to.
 func (d *describer) addListed(ctx context.Context, a *Application, x listing, user string) {
 	dir, e := x.dir, d.at(x.dir)
-	if e.place != onSystem || !e.is(unix.S_IFDIR) || fleeting.MatchString(e.real+"/") || ofSystem.MatchString(e.real+"/") ||
+	if e.place != onSystem || !e.is(unix.S_IFDIR) || shellscript.Fleeting(e.real+"/") || shellscript.OfSystem(e.real+"/") ||
 		ofTheSystem.MatchString(dir+"/") || ownOutput.MatchString(dir+"/") || d.files[dir].Role == Output ||
 		e.uid != 0 && slices.Contains(a.Running.Users, e.uid) && !below(e.real, "/etc") {
 		return
@@ -63,11 +65,11 @@ func (d *describer) addListed(ctx context.Context, a *Application, x listing, us
 		}
 		meant, _ := filepath.Match(x.pattern, name) // the pattern has only stars
 		if meant && (listName.MatchString(name) || keyName.MatchString(name)) && d.at(path).is(unix.S_IFREG) {
-			d.listed[path] = true
-			d.addSetting(ctx, path, user)
+			d.inListed[path] = true
+			d.named(ctx, a, path, user)
 		}
 	}
 }
 
-// keyName matches certificates and keys. Any other file is left unread, because it may be data.
-var keyName = regexp.MustCompile(`\.(pem|crt|cer|cert|key)(\.(rsa|ecdsa))?$`)
+// keyName matches certificates and keys, and listName settings and lists. Any other file is left unread, because it may be data.
+var keyName, listName = regexp.MustCompile(`\.(pem|crt|cer|cert|key)(\.(rsa|ecdsa))?$`), regexp.MustCompile(`\.(conf|cnf|cfg|ini|properties|env|map|lst|list|acl)$`)

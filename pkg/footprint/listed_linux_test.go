@@ -80,8 +80,8 @@ func TestCertificateInUseMustBeRenewed(t *testing.T) {
 		n, _ := twoNodes(t)
 		n.write(c.in, c.line)
 		n.bundle(file, c.age, c.left, c.own)
-		look := n.Look(n.site)
-		got := look.Expiring(look.Describe(t.Context(), Group{Applications: []Application{{Declared: []string{"/etc/shop"}}}}))
+		l := n.Begin(n.site)
+		got := l.Expiring(l.Describe(t.Context(), Group{Applications: []Application{{Declared: []string{"/etc/shop"}}}}))
 		if c.due != (len(got) == 1) || c.due && got[0].Past != (c.left < 0) {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -116,7 +116,7 @@ func TestStrayServer(t *testing.T) {
 		"started after the change": {[][]int{{worker}, {late}}, 0},
 		"one server's sockets":     {[][]int{{master}, {master, worker}}, 0},
 	} {
-		if got, _ := n.Look(n.site).Stray([]Load{{Subject: "/etc/shop/shop.conf"}}, c.sockets); got != c.want {
+		if got, _ := n.Begin(n.site).Stray([]Load{{Subject: "/etc/shop/shop.conf"}}, c.sockets); got != c.want {
 			t.Errorf("%s: process %d", name, got)
 		}
 	}

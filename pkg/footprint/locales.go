@@ -45,9 +45,9 @@ func localesIn(f io.ReaderAt) string {
 	return strings.Join(names, " ")
 }
 
-// locales notes the names if an application chooses its locale by its data. Others have only the one of their environment.
+// locales notes the names if an assistant says that the application chooses its locale by its data. Others have only the one of their environment.
 func (d *describer) locales(a *Application) {
-	if e := d.at(localeArchive); e.is(unix.S_IFREG) && slices.ContainsFunc(a.Running.Programs, func(path string) bool { return filepath.Base(path) == "postgres" }) {
+	if e := d.at(localeArchive); e.is(unix.S_IFREG) && slices.Contains(a.Uses, localeArchive) {
 		d.out.Locales = strings.Fields(d.content(e).locales)
 	}
 }
@@ -70,6 +70,6 @@ func (c *comparison) compareLocales(want []string) Difference {
 	if len(lacks) > shown {
 		lacks = append(lacks[:shown], phrase.Count(len(lacks)-shown, "other"))
 	}
-	return Difference{Subject: localeArchive, Weight: Likely, ID: id,
+	return Difference{Subject: localeArchive, Weight: Likely, ID: id, Aspect: "names " + id,
 		Fault: "lacks " + phrase.And(lacks) + ", which a database may use on " + c.holder + ": run locale-gen or localedef"}
 }

@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/assistant"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/firewall"
 	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
 )
 
@@ -28,8 +30,14 @@ type Machine struct {
 	Identify func(device string) (format string, err error)
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	// Began returns when the oldest and the newest of these processes were started, or zero times.
-	Began func(pids []int) (oldest, newest time.Time)
+	Began     func(pids []int) (oldest, newest time.Time)
+	Processes Processes
+	// Firewall reads the rules. It is nil on a system without nftables.
+	Firewall func(context.Context) (Rules, error)
+	// Assistants runs them. It may be nil.
+	Assistants func(context.Context, assistant.Job) (assistant.Answer, error)
 
+	rules     ruleCache
 	mu        sync.Mutex
 	site      Site
 	contents  map[string]*content
@@ -38,6 +46,7 @@ type Machine struct {
 	lookups   map[string]lookup
 	histories map[string]*history
 	parsed    map[parse]*verdict
+	paused    map[uint64]*Look // by round
 	services  atomic.Pointer[serviceTable]
 }
 
@@ -45,34 +54,36 @@ type Machine struct {
 func System() *Machine {
 	return &Machine{Directory: systemDirectory{}, Mounts: mounts,
 		Origins: installed.Origins, Measure: measure, Identify: identify,
-		Resolve: net.DefaultResolver.LookupHost, Began: began}
+		Resolve: net.DefaultResolver.LookupHost, Began: began, Processes: Proc{}, Assistants: assistant.Run,
+		Firewall: func(ctx context.Context) (Rules, error) { return firewall.Read(ctx) }}
 }
 
-// Processes shows what the processes of this machine do.
-type Processes struct{}
-
-// A Site is what a look must know of the cluster.
-type Site struct {
-	Key string // of the digests; the same on all nodes
-	// Own are the names and addresses of this node, and Others those of the other members.
-	Own, Others []string
-	// Shared are the mount points that come and go with groups. Nothing in them is touched.
-	Shared []string
+// Processes shows what the processes of a machine do.
+type Processes interface {
+	Inspect(pids []int) Running
+	SocketsOfInit() []uint32
+	Receives(Running) bool
 }
+
+// Proc implements Processes for this machine.
+type Proc struct{}
 
 // A Look sees each path once, however many groups use it. It is for one goroutine.
 type Look struct {
 	m      *Machine
 	site   Site
 	now    time.Time
+	began  int64            // by the clock of the files
 	places map[string]place // by mount point
 	seen   map[string]*entry
 	users  map[string]user
+	listed map[string][]string // by directory
 }
 
-// Look begins a look at the machine as it is now.
-func (m *Machine) Look(site Site) *Look {
-	l := &Look{m: m, site: site, now: time.Now(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{}}
+// Begin begins a look at the machine as it is now.
+func (m *Machine) Begin(site Site) *Look {
+	l := &Look{m: m, site: site, now: time.Now(), began: fileTime(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{},
+		listed: map[string][]string{}}
 	mounts, _ := m.Mounts() // AIX has no such table, and only declared files are compared there
 	for _, mount := range mounts {
 		switch {

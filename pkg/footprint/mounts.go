@@ -1,6 +1,7 @@
 package footprint
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -58,12 +59,12 @@ func (s *Storage) Links(table []mtab.Mount, seen Sightings) []Difference {
 			return false
 		}
 		x, known := before[e.real]
-		if known && x.stamp != e.stamp {
-			x.data, x.last = x.data || now.Sub(x.last) < time.Minute, now
+		if known && x.Stamp != fmt.Sprint(e.stamp) {
+			x.Data, x.Last = x.Data || now.Sub(x.Last) < time.Minute, now
 		}
-		x.stamp, x.data = e.stamp, x.data && now.Sub(x.last) < openCounts
+		x.Stamp, x.Data = fmt.Sprint(e.stamp), x.Data && now.Sub(x.Last) < openCounts
 		seen[e.real] = x
-		return x.data
+		return x.Data
 	}
 	found := map[string]Difference{}
 	for _, way := range s.waysOut() {

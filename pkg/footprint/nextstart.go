@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,21 +14,6 @@ import (
 // What is on a group's disk is the same for all nodes, so no comparison finds a change there that the next start refuses.
 
 const maxRemembered = 100
-
-// A Start is how an application's working directory was when it had just started. It is stored, so its JSON must stay
-// compatible.
-type Start struct {
-	Oldest int               `json:"oldest"`
-	Began  time.Time         `json:"began"`
-	Rights map[string]Rights `json:"rights"`
-}
-
-// Rights are those of a file. Access is what they allow the application's user.
-type Rights struct {
-	Owner  uint32 `json:"owner"`
-	Mode   uint32 `json:"mode"`
-	Access uint8  `json:"access"`
-}
 
 // ChangedRights finds the owners and modes with which a start may fail. It returns the starts for the next look, with one
 // for each application that is new.
@@ -52,7 +36,7 @@ func (s *Storage) ChangedRights(ctx context.Context, known []Start) (found []Dif
 		changed := map[string]Difference{}
 		for path, was := range known[i].Rights {
 			if fault := s.unfit(s.at(path), was, u, path == dir.real); fault != "" {
-				changed[path] = Difference{Subject: path, Fault: fault, Weight: Likely}
+				changed[path] = Difference{Subject: path, Fault: fault, Weight: Likely, Aspect: fmt.Sprint("access ", s.at(path).uid, s.at(path).mode)}
 			}
 		}
 		if d, whole := changed[dir.real]; whole { // it stands for what is in it
@@ -76,7 +60,7 @@ func (s *Storage) started(a *Application, dir *entry, u user) Start {
 	x := Start{Oldest: a.Running.Oldest, Began: a.Running.Began, Rights: map[string]Rights{}}
 	note := func(path string) {
 		if e := s.at(path); e.exists && e.place == onStorage && len(x.Rights) < maxRemembered {
-			x.Rights[path] = Rights{e.uid, e.mode & 0o777, s.look.access(e, u)}
+			x.Rights[path] = Rights{Owner: e.uid, Mode: e.mode & 0o777, Access: s.look.access(e, u)}
 		}
 	}
 	note(dir.real)
@@ -116,52 +100,25 @@ func (s *Storage) unfit(e *entry, was Rights, u user, working bool) string {
 }
 
 // Settings reads the configuration on the group's own disks. named are the files of this node that it names, which a standby
-// must have too. found are the libraries that it names in vain.
-func (s *Storage) Settings() (named []string, found []Difference) {
+// must have too. untried says which no start has read yet, and changed when the last change was.
+func (s *Storage) Settings() (named, untried []string, changed int64) {
 	for _, a := range s.applications() {
-		var preloads []string
-		var source string
-		ownPath := false
 		for _, path := range s.settingsOf(a) {
 			e := s.at(path)
 			if e.place != onStorage || !e.is(unix.S_IFREG) || e.size > maxText || !s.atRest() {
 				continue
 			}
-			c := s.look.content(e)
-			for _, name := range slices.Concat(c.mentions, s.look.modules(a, c.modules)) {
+			for _, name := range s.look.content(e).mentions {
 				if file := s.at(name); file.place == onSystem && file.is(unix.S_IFREG) {
 					named = append(named, name)
 				}
 			}
-			ownPath = ownPath || c.words.has("dynamic_library_path")
-			if base := filepath.Base(path); c.words.has(preloadKey) && (base == "postgresql.auto.conf" || base == "postgresql.conf" && source == "") {
-				preloads, source = c.preloads, path
-			}
-		}
-		if ownPath || len(s.look.modules(a, []string{"plpgsql"})) == 0 || !changedDuring(a, s.at(source)) {
-			continue // it is not known where the server looks, or a start has accepted the file
-		}
-		for _, name := range preloads {
-			if !strings.Contains(name, "/") && len(s.look.modules(a, []string{name})) == 0 {
-				found = append(found, Difference{Subject: source, Weight: Likely, Fault: fmt.Sprintf("preloads the library %q, which is not installed", name)})
-				break
+			if changed = max(changed, e.changed); changedDuring(a, e) {
+				untried = append(untried, "whether a start accepts "+path+", which was changed since the last one")
 			}
 		}
 	}
-	slices.Sort(named)
-	return slices.Compact(named), found
-}
-
-// Untried names the configuration on the group's own disks that no start has read yet.
-func (s *Storage) Untried() (unchecked []string) {
-	for _, a := range s.applications() {
-		for _, path := range s.settingsOf(a) {
-			if e := s.at(path); e.place == onStorage && e.is(unix.S_IFREG) && changedDuring(a, e) {
-				unchecked = append(unchecked, "whether a start accepts "+path+", which was changed since the last one")
-			}
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(unchecked)))
+	return slices.Compact(slices.Sorted(slices.Values(named))), slices.Compact(slices.Sorted(slices.Values(untried))), changed
 }
 
 var settingsName = regexp.MustCompile(`\.(conf|cnf|cfg|ini|ya?ml|toml|properties)$`)

@@ -11,17 +11,6 @@ import (
 
 const maxMembersNamed = 200
 
-// An Outline lets two nodes compare a text more closely than by one digest, and still without its content. It travels
-// between daemons, so its JSON must stay compatible.
-type Outline struct {
-	// Frame is the digest without the members' names and addresses. Members has a word for each place of one: "s" for the
-	// node itself or "o" for another, and a digest. Both are empty if there are none, or too many.
-	Frame   string `json:"frame,omitempty"`
-	Members string `json:"members,omitempty"`
-	// Sum adds up the digests of the lines. The difference of two sums stays if both texts get the same change.
-	Sum uint64 `json:"sum,omitempty"`
-}
-
 func (l *Look) outlineOf(lines []byte) (o Outline) {
 	h := hmac.New(sha256.New, []byte(l.site.Key))
 	for line := range bytes.Lines(lines) {
@@ -44,7 +33,7 @@ func (l *Look) outlineOf(lines []byte) (o Outline) {
 
 // fits reports whether two texts differ only where each names itself, or another member. In the other places both name the
 // same member, as in a list of peers.
-func (o Outline) fits(p Outline) bool {
+func fits(o, p Outline) bool {
 	here, there := strings.Fields(o.Members), strings.Fields(p.Members)
 	if o.Frame == "" || o.Frame != p.Frame || len(here) != len(there) {
 		return false

@@ -2,6 +2,7 @@ package footprint
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 const (
@@ -48,11 +50,11 @@ var (
 type Sightings map[string]sighting
 
 type sighting struct {
-	file        string
-	first, last time.Time
+	File        string
+	First, Last time.Time
 	// A copy is closed once it is written. So in a place for copies, a file is data only if it stays open unchanged.
-	stamp stamp
-	data  bool
+	Stamp string
+	Data  bool
 }
 
 // Outside finds the places in which the group keeps data that would not move with it. It adds to the sightings.
@@ -78,9 +80,9 @@ func (s *Storage) Outside(seen Sightings) []Difference {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(seen)) {
 		switch x := seen[dir]; {
-		case s.look.now.Sub(x.last) > openCounts || !s.staysHere(s.at(x.file)):
+		case s.look.now.Sub(x.Last) > openCounts || !s.staysHere(s.at(x.File)):
 			delete(seen, dir)
-		case x.data && x.last.After(x.first):
+		case x.Data && x.Last.After(x.First):
 			add(dir, "has tables or journals that the application keeps open for writing")
 		}
 	}
@@ -95,16 +97,13 @@ func (s *Storage) staysHere(e *entry) bool {
 	return e.exists && !temporary(e.real) && !dispensable.MatchString(e.real) && (e.place == onSystem || e.place == onLocalDisk && !s.scriptMounts())
 }
 
-func (s *Storage) scriptMounts() bool {
-	return slices.ContainsFunc(s.group.Applications, func(a Application) bool {
-		return slices.ContainsFunc(a.Scripts, func(path string) bool {
-			if e := s.at(path); e.is(unix.S_IFREG) && e.size <= maxText {
-				w := s.look.content(e).words
-				return w.has("mount") || w.has("/mount") || w.has("umount") || w.has("/umount")
-			}
-			return false
-		})
-	})
+func (s *Storage) scriptMounts() (yes bool) {
+	for i := range s.group.Applications {
+		if s.atRest() {
+			s.look.walkScripts(s.group.Applications[i].Scripts, func(_, _ string, x *shellscript.Script) { yes = yes || x.Uses("mount", "umount") })
+		}
+	}
+	return yes
 }
 
 // waysOut lists the links and the mounts on the group's file systems that lead to a disk of this node.
@@ -174,7 +173,6 @@ func changedDuring(a *Application, e *entry) bool {
 }
 
 // savedIn returns a database in the working directory, for a program that writes it anew each time and keeps nothing open.
-// Redis does so, and reads its file at each start, however old it is.
 func (s *Storage) savedIn(a *Application) string {
 	dir := s.at(a.Running.Directory)
 	if dir.real == "/" || !s.outside(dir) {
@@ -185,7 +183,7 @@ func (s *Storage) savedIn(a *Application) string {
 			continue
 		}
 		e := s.at(filepath.Join(dir.real, name.Name()))
-		if e.is(unix.S_IFREG) && s.outside(e) && owns(a, e) && (e.uid != 0 && changedDuring(a, e) || runs(a, redis) && strings.HasSuffix(e.real, ".rdb")) {
+		if e.is(unix.S_IFREG) && s.outside(e) && owns(a, e) && e.uid != 0 && changedDuring(a, e) {
 			return e.real
 		}
 	}
@@ -202,15 +200,15 @@ func (s *Storage) noteOpen(a *Application, seen Sightings) {
 	})
 	for _, path := range slices.Concat(journals, a.Running.Rewritten) {
 		dir := filepath.Dir(path)
-		if seen[dir].last.Equal(s.look.now) || s.at(dir).place == onStorage || read >= maxOpenFiles {
+		if seen[dir].Last.Equal(s.look.now) || s.at(dir).place == onStorage || read >= maxOpenFiles {
 			continue
 		}
 		if e := s.at(path); e.is(unix.S_IFREG) && s.staysHere(e) {
 			if read++; strings.HasSuffix(path, ".aof") || s.binary(e) {
 				x, known := seen[dir]
-				x.data = x.data || !noData.MatchString(e.real) || x.stamp == e.stamp && slices.Contains(a.Running.Rewritten, path)
-				if x.file, x.stamp, x.last = path, e.stamp, s.look.now; !known {
-					x.first = x.last
+				x.Data = x.Data || !noData.MatchString(e.real) || x.Stamp == fmt.Sprint(e.stamp) && slices.Contains(a.Running.Rewritten, path)
+				if x.File, x.Stamp, x.Last = path, fmt.Sprint(e.stamp), s.look.now; !known {
+					x.First = x.Last
 				}
 				seen[dir] = x
 			}

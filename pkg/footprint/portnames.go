@@ -27,13 +27,6 @@ const (
 	shortestAccount = 5    // a shorter name is a part of too many others
 )
 
-// A PortName is a line of the holder's table of services that the group may use.
-type PortName struct {
-	Name     string `json:"name"`
-	Protocol string `json:"protocol"`
-	Port     uint16 `json:"port"`
-}
-
 // A serviceTable may have ten thousand lines, so it is not read as other texts are.
 type serviceTable struct {
 	stamp
@@ -58,7 +51,7 @@ func servicesIn(text []byte) (lines []serviceLine) {
 		digits, protocol, _ := strings.Cut(f[1], "/")
 		if port, err := strconv.ParseUint(digits, 10, 16); err == nil && (protocol == "tcp" || protocol == "udp") {
 			for i, name := range slices.Delete(f, 1, 2) {
-				lines = append(lines, serviceLine{PortName{strings.Clone(name), strings.Clone(protocol), uint16(port)},
+				lines = append(lines, serviceLine{PortName{Name: strings.Clone(name), Protocol: strings.Clone(protocol), Port: uint16(port)},
 					crc32.ChecksumIEEE([]byte(name)), crc32.ChecksumIEEE([]byte(digits)), i > 0})
 			}
 		}
@@ -100,7 +93,7 @@ func (d *describer) portNames(ctx context.Context, g Group) {
 	}
 	var known words
 	for path, f := range d.files {
-		if f.Form == formText && !f.Optional && (f.Role == Config || f.Lines != "") {
+		if f.Form == formText && !f.Optional && f.Role == Config {
 			known = append(known, d.content(d.at(path)).words...)
 		}
 	}
@@ -150,6 +143,6 @@ func (c *comparison) portNames(d *Description) {
 		c.add(Difference{Subject: servicesFile, Weight: Note, Fault: "differs from the one on " + c.holder + ", but in no line that the group is known to use"})
 		return
 	}
-	c.add(Difference{Subject: servicesFile, Weight: Likely,
+	c.add(Difference{Subject: servicesFile, Weight: Likely, Aspect: "lines " + strings.Join(lacking, " "),
 		Fault: fmt.Sprintf("lacks what %s has there: %s", c.holder, strings.Join(lacking[:min(len(lacking), maxLacking)], ", "))})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // A database has thousands of processes that are alike, so a few of each name stand for the rest.
@@ -22,16 +23,9 @@ const (
 	maxMappings    = 20_000
 )
 
-// A runner is a process that sees this machine's own files and users.
-type runner struct {
-	uid, gid           uint32
-	program, directory string
-}
-
 // Inspect reads what a few of the processes use. It touches none of their files.
-func (Processes) Inspect(pids []int) Running {
+func (Proc) Inspect(pids []int) Running {
 	r := Running{Sockets: map[uint32][]int{}}
-	var runners []runner
 	for _, pid := range sample(pids) {
 		uid, gid, ok := owner(pid)
 		if !ok {
@@ -47,14 +41,18 @@ func (Processes) Inspect(pids []int) Running {
 		if r.Written = append(r.Written, open.Written...); pid == r.Oldest {
 			r.Began, _ = began([]int{pid})
 		}
-		p := runner{uid, gid, target(pid, "exe"), target(pid, "cwd")}
-		if runners = append(runners, p); p.program != "" && !slices.Contains(r.Programs, p.program) {
-			r.Programs, r.Libraries = append(r.Programs, p.program), append(r.Libraries, libraries(pid)...)
+		p := look.Runner{PID: pid, UID: uid, GID: gid, Program: target(pid, "exe"), Directory: target(pid, "cwd")}
+		if r.Runners = append(r.Runners, p); p.Program != "" && !slices.Contains(r.Programs, p.Program) {
+			r.Programs, r.Libraries = append(r.Programs, p.Program), append(r.Libraries, libraries(pid)...)
 		}
-		r.Arguments = append(r.Arguments, arguments(pid, p.directory)...)
+		r.Arguments = append(r.Arguments, arguments(pid, p.Directory)...)
 	}
-	for _, p := range withoutLaunchers(runners) {
-		r.Users, r.Groups, r.Directory = append(r.Users, p.uid), append(r.Groups, p.gid), cmp.Or(r.Directory, p.directory)
+	for _, list := range []*[]string{&r.Written, &r.Rewritten, &r.Reading, &r.Libraries} {
+		seen := map[string]bool{}
+		*list = slices.DeleteFunc(*list, func(path string) bool { known := seen[path]; seen[path] = true; return known })
+	}
+	for _, p := range withoutLaunchers(r.Runners) {
+		r.Users, r.Groups, r.Directory = append(r.Users, p.UID), append(r.Groups, p.GID), cmp.Or(r.Directory, p.Directory)
 	}
 	return r
 }
@@ -79,10 +77,10 @@ func arguments(pid int, directory string) []string {
 
 // withoutLaunchers leaves out root's processes if they have only started another program as another user, as su does. That
 // one opens its files by itself. A server whose workers run its own program opens the files for them.
-func withoutLaunchers(all []runner) []runner {
-	others := slices.DeleteFunc(slices.Clone(all), func(p runner) bool { return p.uid == 0 })
-	if len(others) == 0 || slices.ContainsFunc(all, func(p runner) bool {
-		return p.uid == 0 && slices.ContainsFunc(others, func(o runner) bool { return o.program == p.program && !isShell(p.program) })
+func withoutLaunchers(all []look.Runner) []look.Runner {
+	others := slices.DeleteFunc(slices.Clone(all), func(p look.Runner) bool { return p.UID == 0 })
+	if len(others) == 0 || slices.ContainsFunc(all, func(p look.Runner) bool {
+		return p.UID == 0 && slices.ContainsFunc(others, func(o look.Runner) bool { return o.Program == p.Program && !isShell(p.Program) })
 	}) {
 		return all
 	}
@@ -174,7 +172,7 @@ func descriptors(pid int, socket func(inode uint32)) (open Running) {
 				open.Rewritten = append(open.Rewritten, path)
 			}
 			if path != target {
-				open.Deleted = append(open.Deleted, Deleted{path, link})
+				open.Deleted = append(open.Deleted, Deleted{Path: path, Descriptor: link})
 			}
 		}
 	}
@@ -206,15 +204,9 @@ func existing(link string) string {
 }
 
 // SocketsOfInit lists the sockets of process 1, which listens on every node for the services that it starts on demand.
-func (Processes) SocketsOfInit() (inodes []uint32) {
+func (Proc) SocketsOfInit() (inodes []uint32) {
 	descriptors(1, func(inode uint32) { inodes = append(inodes, inode) })
 	return inodes
-}
-
-// State says whether a process lives, and whether a signal or a debugger has stopped it.
-func (Processes) State(pid int) (alive, stopped bool) {
-	s := proc.System.Stat(pid)
-	return s.Alive, s.Stopped
 }
 
 func began(pids []int) (oldest, newest time.Time) {
@@ -235,7 +227,7 @@ func began(pids []int) (oldest, newest time.Time) {
 }
 
 // Receives reports whether the processes wait for datagrams from other hosts. If that cannot be read, it reports true.
-func (Processes) Receives(r Running) bool {
+func (Proc) Receives(r Running) bool {
 	inodes, err := proc.System.DatagramServers()
 	return err != nil || slices.ContainsFunc(inodes, func(inode uint32) bool { return r.Sockets[inode] != nil })
 }

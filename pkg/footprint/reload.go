@@ -29,36 +29,6 @@ var (
 	readEachTime = regexp.MustCompile(`passwd[^/]*$|\.html?$`)
 )
 
-// A Load says whether a node's processes have loaded a file, or a name from the table of hosts, as it is now. It travels
-// between daemons and is stored, so its JSON must stay compatible.
-type Load struct {
-	Subject   string    `json:"subject"`   // an absolute path, or else the name of a host
-	Processes string    `json:"processes"` // their names, with commas
-	Digest    string    `json:"digest"`
-	Anonymous string    `json:"anonymous,omitempty"`
-	Changed   int64     `json:"changed,omitempty"` // in nanoseconds
-	State     LoadState `json:"state,omitempty"`
-	Prompt    bool      `json:"prompt,omitempty"` // the newest process began right after the change
-}
-
-// What names the subject for people.
-func (x Load) What() string {
-	if filepath.IsAbs(x.Subject) {
-		return x.Subject
-	}
-	return "the name " + x.Subject + " in " + hostsFile
-}
-
-// A LoadState is empty if nothing is known.
-type LoadState string
-
-const (
-	Outdated  LoadState = "outdated"  // it had another content when the newest process began
-	Touched   LoadState = "touched"   // it was written after that, but before this daemon first saw it
-	Reloaded  LoadState = "reloaded"  // a reload gives new processes, and these have today's content
-	Restarted LoadState = "restarted" // all processes began soon after the change, perhaps because of it
-)
-
 // A history has the contents that this daemon has seen, without comments. The first stands for all earlier times.
 type history struct {
 	versions []version
@@ -94,13 +64,13 @@ func (h *history) outdates(began time.Time) bool {
 // Standing returns when the oldest and the newest of the processes with these names, with commas, were started.
 type Standing func(names string) (oldest, newest time.Time)
 
-// Standing asks only once for the processes of each list of names.
-func (l *Look) Standing(pids func(names []string) []int) Standing {
+// Standing reads the processes of each list of names only once.
+func (l *Look) Standing(pids map[string][]int) Standing {
 	known := map[string][2]time.Time{}
 	return func(names string) (oldest, newest time.Time) {
 		t, ok := known[names]
 		if !ok {
-			t[0], t[1] = l.m.Began(pids(strings.Split(names, ",")))
+			t[0], t[1] = l.m.Began(pids[names])
 			known[names] = t
 		}
 		return t[0], t[1]
@@ -147,10 +117,11 @@ func (l *Look) load(subject, processes string, began Standing) Load {
 func (d *describer) loads(g Group) (list []Load) {
 	for i := range g.Applications {
 		a := &g.Applications[i]
-		if len(a.Standing) == 0 || a.Processes == nil {
+		if len(a.Standing) == 0 {
 			continue
 		}
-		names, began := strings.Join(a.Standing, ","), d.Standing(func([]string) []int { return a.Processes() })
+		names := strings.Join(a.Standing, ",")
+		began := d.Standing(map[string][]int{names: a.PIDs})
 		var settings []content
 		for _, path := range slices.Sorted(maps.Keys(d.files)) {
 			f := d.files[path]
@@ -183,16 +154,16 @@ func (l *Look) Missed(theirs []Load, began Standing) (here, there []Load) {
 		together := time.Duration(own.Changed-other.Changed).Abs() < restartedWithin
 		switch {
 		case !alike && !together:
-		case own.lags(other) && (other.State == Reloaded || other.State == Restarted):
+		case lags(own, other) && (other.State == Reloaded || other.State == Restarted):
 			here = append(here, own)
-		case own.State == Reloaded && other.lags(own): // a standby is restarted for many other reasons
+		case own.State == Reloaded && lags(other, own): // a standby is restarted for many other reasons
 			there = append(there, own)
 		}
 	}
 	return here, there
 }
 
-func (x Load) lags(other Load) bool { return x.State == Outdated || x.State == Touched && other.Prompt }
+func lags(x, other Load) bool { return x.State == Outdated || x.State == Touched && other.Prompt }
 
 // StillMissed reports whether a missed load is still due. An earlier daemon may have found it.
 func (l *Look) StillMissed(x Load, began Standing) bool {

@@ -38,9 +38,9 @@ func TestMissedReload(t *testing.T) {
 		"passwords":               {"haproxy", "echo c:d >>etc/shop/.htpasswd", reloaded, old, "", ""},
 	} {
 		holder, standby := twoNodes(t)
-		pids := func([]string) []int { return []int{1} }
+		pids := map[string][]int{c.program: {1}}
 		g := Group{Applications: []Application{{Everywhere: true, Standing: []string{c.program}, Declared: []string{"/etc/shop"}}}}
-		g.Applications[0].Processes = func() []int { return pids(nil) }
+		g.Applications[0].PIDs = pids[c.program]
 		var began time.Time
 		for n, at := range map[*node]times{holder: c.holder, standby: c.standby} {
 			n.Began = func([]int) (time.Time, time.Time) { return began.Add(at[0]), began.Add(at[1]) }
@@ -50,8 +50,8 @@ func TestMissedReload(t *testing.T) {
 			n.sh("ln -s 1.pem etc/ssl/live.pem; echo 192.0.2.7 app1 >etc/hosts; echo a:b >etc/shop/.htpasswd")
 		}
 		missed := func() (subjects [2]string) {
-			look := standby.Look(standby.site)
-			here, there := look.Missed(holder.Look(holder.site).Describe(t.Context(), g).Loads, look.Standing(pids))
+			look := standby.Begin(standby.site)
+			here, there := look.Missed(holder.Begin(holder.site).Describe(t.Context(), g).Loads, look.Standing(pids))
 			for i, list := range [][]Load{here, there} {
 				for _, x := range list {
 					subjects[i] += x.What()
@@ -105,8 +105,8 @@ func TestReloadOfAChangeThatNobodySaw(t *testing.T) {
 		old := time.Now().Add(-time.Hour)
 		holder.Began = func([]int) (time.Time, time.Time) { return old, time.Now().Add(later) }
 		standby.Began = func([]int) (time.Time, time.Time) { return old, old }
-		look := standby.Look(standby.site)
-		here, _ := look.Missed(holder.Look(holder.site).Describe(t.Context(), g).Loads, look.Standing(func([]string) []int { return nil }))
+		look := standby.Begin(standby.site)
+		here, _ := look.Missed(holder.Begin(holder.site).Describe(t.Context(), g).Loads, look.Standing(nil))
 		if missed && len(here) != 1 || !missed && len(here) > 0 { // the file, and not its directory
 			t.Errorf("with a reload of the holder after %v: %+v", later, here)
 		}

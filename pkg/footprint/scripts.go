@@ -7,40 +7,58 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/host/users"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
-var (
-	// becomes matches su and its like where a command begins, and the user behind their options.
-	becomes = regexp.MustCompile("(?:^|[;&|({`!]|\\b(?:if|then|do|else|exec|nohup) ) *(?:/[\\w/]*/)?" +
-		`(?:(?:su|runuser)(?: +(?:-[lmpu]?|--login|-s +\S+|-c +(?:"[^"]*"|'[^']*')))*|sudo(?: +-[a-zA-Z])* +-[a-zA-Z]*u) +["']?([a-zA-Z_][\w.-]*)["']?(?:$|[\s;&|)])`)
-	// suCommand matches the quoted command of su. A redirection behind the quotes is root's.
-	suCommand   = regexp.MustCompile(`\b(?:su|runuser) [^;&|]*?-c +(?:"((?:[^"\\]|\\.)*)"|'([^']*)')`)
-	startsShell = regexp.MustCompile(`\b(su|sudo|runuser|ssh)\s|sh +(-\w*c\b|<<)`)
-	// ofKernel matches where a redirection makes no file.
-	ofKernel = regexp.MustCompile(`^/(dev|proc|sys)(/|$)`)
-)
+// ofKernel matches where a redirection makes no file.
+var ofKernel = regexp.MustCompile(`^/(dev|proc|sys)(/|$)`)
 
-// doneAs notes what a command does as another user.
-func (s *script) doneAs(user, command string) {
-	if s.writesAs == nil {
-		s.writesAs, s.runsAs = map[string]string{}, map[string]string{}
+// prepared adds what the scripts of a start that was not watched expect to be there: the users that they become with
+// their profiles, and the directories that they write in. What the holder lacks too is left out.
+func (d *describer) prepared(ctx context.Context, a *Application) {
+	var names, dirs, made, tested []string
+	d.walkScripts(a.Scripts, func(path, _ string, s *shellscript.Script) {
+		names, tested = append(names, s.Users...), append(tested, s.Optional...)
+		for _, file := range s.Writes {
+			dirs = append(dirs, filepath.Dir(shellscript.At(path, file)))
+		}
+		for _, dir := range s.Makes {
+			made = append(made, shellscript.At(path, dir))
+		}
+	})
+	for _, name := range names {
+		account := Account{Name: name}
+		if _, known := d.accounts[subjectOf(account)]; !known && name != "root" && d.user(ctx, name).err == nil {
+			if account.ID = d.user(ctx, name).id; d.usesSu(a) {
+				_, account.Login = d.m.Directory.Closed(ctx, name)
+			}
+			d.accounts[subjectOf(account)] = account
+		}
 	}
-	if len(s.writesAs)+len(s.runsAs) >= maxMentions {
-		return
+	for _, dir := range dirs {
+		if dir == "/" || ofKernel.MatchString(dir) || !d.outputDirectory(a, dir) {
+			continue
+		}
+		optional := slices.Contains(tested, dir) || slices.ContainsFunc(made, func(m string) bool { return !filepath.IsAbs(m) || below(m, dir) }) ||
+			d.selfMade(a, dir)
+		d.add(ctx, dir, Output, "", func(f *File) { f.Optional = optional })
+		if f := d.files[dir]; f.Role == Output && !optional {
+			f.Optional = false
+			d.files[dir] = f
+		}
 	}
-	for _, m := range redirection.FindAllStringSubmatch(command, -1) {
-		s.writesAs[filepath.Clean(m[1])] = user
+	d.walkScripts([]string{a.Start}, func(_, _ string, s *shellscript.Script) {
+		for _, name := range s.Logins {
+			d.profile(ctx, name)
+		}
+	})
+	for _, path := range a.Scripts {
+		d.writable(ctx, path)
 	}
-	for _, m := range commandPath.FindAllStringSubmatch(command, -1) {
-		s.runsAs[filepath.Clean(m[1])] = user
-	}
-}
-
-func (c *content) uses(commands ...string) bool {
-	return slices.ContainsFunc(commands, func(name string) bool { return c.words.has(name) || c.words.has("/"+name) })
 }
 
 // writable demands that the users of su can write where their redirections lead, as far as they can on the holder. A script
@@ -48,14 +66,14 @@ func (c *content) uses(commands ...string) bool {
 func (d *describer) writable(ctx context.Context, first string) {
 	runAs, writers := map[string]string{}, map[string]string{}
 	var grants, removes bool
-	d.walkScripts([]string{first}, func(script, _ string, c *content) {
-		grants, removes = grants || c.uses("chown", "chgrp", "chmod", "install", "setfacl"), removes || c.uses("rm", "mv")
-		for path, user := range c.runsAs {
-			runAs[inScript(script, path)] = user
+	d.walkScripts([]string{first}, func(script, _ string, s *shellscript.Script) {
+		grants, removes = grants || s.Uses("chown", "chgrp", "chmod", "install", "setfacl"), removes || s.Uses("rm", "mv")
+		for path, user := range s.RunsAs {
+			runAs[shellscript.At(script, path)] = user
 		}
-		for _, path := range c.writes {
-			if user := cmp.Or(c.writesAs[path], runAs[script]); user != "" {
-				writers[inScript(script, path)] = user
+		for _, path := range s.Writes {
+			if user := cmp.Or(s.WritesAs[path], runAs[script]); user != "" {
+				writers[shellscript.At(script, path)] = user
 			}
 		}
 	})
@@ -75,116 +93,33 @@ func (d *describer) writable(ctx context.Context, first string) {
 	}
 }
 
-// madeBy returns the directories that a line makes. One that is relative or depends on a variable is "".
-func madeBy(line string) (dirs []string) {
-	if !strings.Contains(line, "mkdir") && !strings.Contains(line, "install") {
-		return nil
-	}
-	at := mkdir.FindStringIndex(line)
-	if at == nil {
-		return nil
-	}
-	words, _, _ := strings.Cut(redirection.ReplaceAllString(line[at[0]:], ""), "||")
-	for _, m := range commandPath.FindAllStringSubmatch(words, maxMentions) {
-		dirs = append(dirs, filepath.Clean(m[1]))
-	}
-	if len(dirs) == 0 || strings.ContainsAny(words, "${`\\") {
-		dirs = append(dirs, "")
-	}
-	return dirs
+// homes is a Directory that knows where its local users live.
+type homes interface {
+	Home(name string) (dir, shell string)
 }
 
-// walkScripts visits scripts, the files that they read with a dot, and the scripts that they call, except the system's.
-// shell is the one that reads the file, or "" if that is not known.
-func (l *Look) walkScripts(scripts []string, visit func(path, shell string, c *content)) {
-	seen := map[[2]string]bool{}
-	var walk func(path, shell string, sourced bool, depth int)
-	walk = func(path, shell string, sourced bool, depth int) {
-		e := l.at(path)
-		if !e.is(unix.S_IFREG) || e.size > maxText || depth >= maxScriptDepth || len(seen) >= maxMentions {
-			return
-		}
-		c := l.content(e)
-		if !sourced {
-			shell = c.shell
-		}
-		if c.form != formText || seen[[2]string{path, shell}] || depth > 0 && !sourced && !c.runnable && !scriptName.MatchString(path) {
-			return
-		}
-		seen[[2]string{path, shell}] = true
-		visit(path, shell, &c)
-		for _, name := range c.sources {
-			if file := inScript(path, name); l.isProfile(file) && slices.Contains(c.ownSources, name) {
-				walk(file, shell, true, depth+1)
-			} else if l.isProfile(file) {
-				walk(file, "", true, depth+1)
-			}
-		}
-		for _, name := range c.runs {
-			if file := inScript(path, name); !slices.Contains(c.sources, name) && l.isProfile(file) && l.at(file).mode&0o111 != 0 {
-				walk(file, "", false, depth+1)
-			}
-		}
-	}
-	for _, path := range scripts {
-		if filepath.IsAbs(path) {
-			walk(filepath.Clean(path), "", false, 0)
-		}
-	}
+// Home leaves out the users of a directory such as LDAP, whose homes are usually on a server.
+func (systemDirectory) Home(name string) (dir, shell string) {
+	a, _ := users.Local.ByName(users.User, name)
+	return a.Home, a.Shell
 }
 
-// called makes the content of a script count, because another one calls it.
-func (d *describer) called(path string) {
-	if f := d.files[path]; f.Role == Input && d.isProfile(path) && (d.content(d.at(path)).runnable || scriptName.MatchString(path)) {
-		d.files[path] = d.asCalled(f)
+// profile adds the file that a user's login shell reads, because it often says which instance starts.
+func (d *describer) profile(ctx context.Context, name string) {
+	directory, ok := d.m.Directory.(homes)
+	if !ok || name == "root" {
+		return
 	}
-}
-
-func (l *Look) asCalled(f File) File {
-	if f.Form == formText {
-		c := l.content(l.at(f.Path))
-		f.Lines, f.Anonymous, f.Outline = c.lines, c.anonymous, c.outline
+	home, shell := directory.Home(name)
+	names := []string{".profile"}
+	switch filepath.Base(shell) {
+	case "bash":
+		names = []string{".bash_profile", ".bash_login", ".profile"}
+	case "csh", "tcsh":
+		names = []string{".cshrc", ".login"}
 	}
-	return f
-}
-
-// prepared adds what an application's scripts expect to be there: the users that they become, and the directories that
-// they write in. What the holder lacks too is left out.
-func (d *describer) prepared(ctx context.Context, a *Application) {
-	var users, dirs, made, tested []string
-	d.walkScripts(a.Scripts, func(path, _ string, c *content) {
-		users, tested = append(users, c.users...), append(tested, c.optional...)
-		for _, dir := range c.writesIn {
-			dirs = append(dirs, inScript(path, dir))
-		}
-		for _, dir := range c.makes {
-			made = append(made, inScript(path, dir))
-		}
-	})
-	for _, name := range users {
-		account := Account{Name: name}
-		if _, known := d.accounts[account.subject()]; !known && name != "root" && d.user(ctx, name).err == nil {
-			if account.ID = d.user(ctx, name).id; d.usesSu(a) {
-				_, account.Login = d.m.Directory.Closed(ctx, name)
-			}
-			d.accounts[account.subject()] = account
-		}
-	}
-	for _, dir := range dirs {
-		if dir == "/" || ofKernel.MatchString(dir) || !d.outputDirectory(a, dir) {
-			continue
-		}
-		optional := slices.Contains(tested, dir) || slices.ContainsFunc(made, func(m string) bool { return !filepath.IsAbs(m) || below(m, dir) }) ||
-			d.selfMade(a, dir) || !a.Started.IsZero() && bornAfter(d.m.Root+dir, a.Started)
-		d.add(ctx, dir, Output, "", func(f *File) { f.Optional = optional })
-		if f := d.files[dir]; f.Role == Output && !optional {
-			f.Optional = false
-			d.files[dir] = f
-		}
-	}
-	if d.addLogins(ctx, a); len(users) > 0 {
-		for _, path := range a.Scripts {
-			d.writable(ctx, path)
-		}
+	at := slices.IndexFunc(names, func(name string) bool { return d.at(filepath.Join(home, name)).is(unix.S_IFREG) })
+	if at >= 0 && filepath.IsAbs(home) && home != "/" {
+		d.add(ctx, filepath.Join(home, names[at]), Config, "", func(*File) {})
 	}
 }

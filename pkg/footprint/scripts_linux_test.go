@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 var scripted = Group{Storage: true, Applications: []Application{{Scripts: []string{"/opt/ha/start"}}}}
@@ -31,8 +33,7 @@ func TestCalledScriptIsCompared(t *testing.T) {
 		{call: "$(dirname $0)/ctl", path: "/opt/ha/ctl", here: "#!/bin/sh\ncd /old\n", warns: true},
 		{call: "/u01/ctl", path: "/u01/ctl", here: text + "# why\n"},
 		{call: "/u01/ctl", path: "/u01/ctl", here: strings.Replace(text, "node1", "node2", 1)},
-		{call: "/opt/shop/ctl", path: "/opt/shop/ctl", here: "#!/bin/sh\nversion 2\n", packaged: true},
-		{call: "/usr/bin/ctl", path: "/usr/bin/ctl", here: "#!/bin/sh\nversion 2\n"},
+		{call: "/usr/bin/ctl", path: "/usr/bin/ctl", here: "#!/bin/sh\nversion 2\n", packaged: true},
 	} {
 		holder, standby := withScript(t, c.call)
 		holder.program(c.path, text)
@@ -76,12 +77,12 @@ func TestDirectoryOfRedirectionMustExist(t *testing.T) {
 }
 
 // Only the holder has a backup client, which the start script tests for. That raised a warning.
-func TestProgramThatIsTestedForIsNote(t *testing.T) {
-	for line, want := range map[string]Weight{"if [ -x /u01/tsm/cad ]; then\n/u01/tsm/cad\nfi": Note, "test -x /u01/tsm/cad && /u01/tsm/cad": Note,
-		"[ -x /u01/tsm/cad ] || exit 1\n/u01/tsm/cad": Likely, "[ ! -x /u01/tsm/cad ] && exit 1\n/u01/tsm/cad": Likely} {
+func TestProgramThatIsTestedForMayBeMissing(t *testing.T) {
+	for line, want := range map[string]int{"if [ -x /u01/tsm/cad ]; then\n/u01/tsm/cad\nfi": 0, "test -x /u01/tsm/cad && /u01/tsm/cad": 0,
+		"[ -x /u01/tsm/cad ] || exit 1\n/u01/tsm/cad": 1, "[ ! -x /u01/tsm/cad ] && exit 1\n/u01/tsm/cad": 1} {
 		holder, standby := withScript(t, line)
 		holder.program("/u01/tsm/cad", "\x7fELF")
-		if found := standby.compare(holder, scripted); len(found) != 1 || found[0].Weight != want {
+		if found := standby.compare(holder, scripted); len(alarms(found)) != want {
 			t.Errorf("%s: %v", line, found)
 		}
 	}
@@ -106,7 +107,7 @@ func TestSyntaxErrorIsFound(t *testing.T) {
 		}
 		for text, want := range cases {
 			n.write("/opt/ha/start", "#!"+shell+"\n"+text+"\n")
-			found := n.Look(n.site).SyntaxErrors(t.Context(), []string{"/opt/ha/start"})
+			found := n.Begin(n.site).SyntaxErrors(t.Context(), []string{"/opt/ha/start"})
 			if want == "" && len(found) > 0 || want != "" && (len(found) != 1 || !strings.HasPrefix(found[0].String(), want+" has a syntax error at line ")) {
 				t.Errorf("%s, %q: %v", shell, text, found)
 			}
@@ -120,13 +121,13 @@ func TestTextIsParsedOnce(t *testing.T) {
 	n, _ := withScript(t, "fi")
 	n.write("/opt/ha/stop", "#!/usr/bin/perl\nfi\n")
 	scripts := []string{"/opt/ha/start", "/opt/ha/stop"}
-	if found := n.Look(n.site).SyntaxErrors(t.Context(), scripts); len(found) != 1 || len(n.parsed) != 1 {
+	if found := n.Begin(n.site).SyntaxErrors(t.Context(), scripts); len(found) != 1 || len(n.parsed) != 1 {
 		t.Fatal(found, n.parsed)
 	}
 	for _, v := range n.parsed {
 		v.fault = "is remembered"
 	}
-	if got := fmt.Sprint(n.Look(n.site).SyntaxErrors(t.Context(), scripts)); got != "[/opt/ha/start is remembered]" {
+	if got := fmt.Sprint(n.Begin(n.site).SyntaxErrors(t.Context(), scripts)); got != "[/opt/ha/start is remembered]" {
 		t.Error(got)
 	}
 }
@@ -149,7 +150,7 @@ func TestProgramThatIsGoneIsFound(t *testing.T) {
 		n, _ := withScript(t, c.start)
 		n.write("/u01/My Shop/up", "up")
 		n.program("/u01/v2/ordersd", "#!/usr/bin/perl\n")
-		if got := subjects(n.Look(n.site).Gone("/opt/ha/start", []string{LaunchedBy(strings.Fields(c.process))})); got != c.want {
+		if got := subjects(n.Begin(n.site).Gone("/opt/ha/start", []string{look.LaunchedBy(strings.Fields(c.process))})); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
@@ -181,7 +182,7 @@ func TestUserOfSuMustWriteWhereItRedirects(t *testing.T) {
 func (n *node) Home(name string) (dir, shell string) { return "/home/" + name, "/usr/bin/ksh" }
 
 // The profile that su - reads named another instance on the standby, which then served from another directory.
-func TestVariablesOfLoginProfileAreCompared(t *testing.T) {
+func TestLoginProfileIsCompared(t *testing.T) {
 	const profile, login = "export DIR=/app\nLOG=/log/node1\n", `su - shop -c "up"`
 	for _, c := range []struct {
 		start, here  string
@@ -190,8 +191,7 @@ func TestVariablesOfLoginProfileAreCompared(t *testing.T) {
 		{start: login, here: "export DIR=/old\nLOG=/log/node1\n", warns: true},
 		{start: login, here: profile + ". /u01/test.env\n", warns: true},
 		{start: login, warns: true},
-		{start: login, here: "LOG=/log/node2\nDIR=\"/app\"; export DIR # not A=1\n"},
-		{start: login, here: profile + "alias l='ls -l'\nset -o vi\nexport PS1='two $ ' EDITOR=vi\n"},
+		{start: login, here: "# why\nexport DIR=/app\nLOG=/log/node2\n"},
 		{start: "su shop -c up"},
 		{start: login, other: true},
 	} {
@@ -203,7 +203,7 @@ func TestVariablesOfLoginProfileAreCompared(t *testing.T) {
 		if c.other { // it is only a monitor
 			a.Start = ""
 		}
-		if got := standby.faults(holder, Group{Applications: []Application{a}}); c.warns != strings.HasPrefix(got, "/home/shop/.profile does not set") || !c.warns && got != "" {
+		if got := standby.faults(holder, Group{Applications: []Application{a}}); c.warns != strings.HasPrefix(got, "/home/shop/.profile ") || !c.warns && got != "" {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -1,15 +1,20 @@
 package footprint
 
 import (
+	"cmp"
+	"context"
+	"encoding/json"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // A file system may have millions of files, but databases keep their links near the top.
@@ -34,7 +39,7 @@ type Storage struct {
 // Storage begins such a look. unrelated are the mount points of other groups that do not move with this one. atRest must
 // turn false before any of these file systems is released.
 func (m *Machine) Storage(site Site, g Group, unrelated []string, atRest func() bool) *Storage {
-	l := m.Look(site)
+	l := m.Begin(site)
 	mounts, _ := m.Mounts() // without the table, nothing is known to be a local disk
 	for _, mount := range mounts {
 		switch {
@@ -128,4 +133,45 @@ func sortedByKey(found map[string]Difference) (list []Difference) {
 		list = append(list, found[subject])
 	}
 	return list
+}
+
+// everyProcessWithin bounds the search for deleted files in all processes.
+const everyProcessWithin = time.Second
+
+// lookAtStorage touches nothing more once the context is done.
+func (m *Machine) lookAtStorage(ctx context.Context, site Site, q look.OnStorage) (a look.Stored, err error) {
+	for i := range q.Group.Applications {
+		app := &q.Group.Applications[i]
+		if app.PIDs != nil {
+			app.Running = m.Processes.Inspect(app.PIDs)
+		}
+		// A sample will do for most, but one session may be the last that has a deleted file open.
+		for began, pids := time.Now(), app.PIDs; q.EveryProcess && len(pids) > 0 && time.Since(began) < everyProcessWithin; pids = pids[1:] {
+			app.Running.Deleted = append(app.Running.Deleted, m.Processes.Inspect(pids[:1]).Deleted...)
+		}
+		a.Running = append(a.Running, app.Running)
+	}
+	s, seen, deletions := m.Storage(site, q.Group, q.Unrelated, func() bool { return ctx.Err() == nil }), Sightings{}, Deletions{}
+	_, _ = json.Unmarshal(q.Memory.Sightings, &seen), json.Unmarshal(q.Memory.Deletions, &deletions) // the first look has none
+	switch a.Deleted = s.Deleted(&deletions); {
+	case q.OnlyLosses:
+	case q.Mounts != nil:
+		a.Foreign, a.Outside = s.ForeignMounts(q.Mounts, q.Managed), s.Links(q.Mounts, seen)
+	default:
+		table, err := m.Mounts()
+		if err != nil {
+			a.Unchecked = append(a.Unchecked, "the mounts inside its file systems: "+err.Error())
+		}
+		a.Outside, a.Foreign = s.Outside(seen), s.ForeignMounts(table, q.Managed)
+		a.Rights, a.Starts = s.ChangedRights(ctx, q.Starts)
+		var untried []string
+		a.Named, untried, a.Changed = s.Settings()
+		a.Unchecked = append(a.Unchecked, untried...)
+	}
+	a.Memory = look.Memory{Open: len(seen) > 0, Undecided: deletions.Undecided}
+	if a.Memory.Sightings, err = json.Marshal(seen); err != nil {
+		return a, err
+	}
+	a.Memory.Deletions, err = json.Marshal(deletions)
+	return a, cmp.Or(err, context.Cause(ctx))
 }

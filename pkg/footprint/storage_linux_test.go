@@ -52,10 +52,10 @@ func subjects(found []Difference) string {
 // A tablespace, the WAL or a dump lay outside the group's disk, and a takeover lost it after "All is well".
 func TestDataOutsideStorage(t *testing.T) {
 	for name, c := range map[string]struct {
-		script, want       string
-		rewrites, appends  string
-		directory, program string
-		recent             bool // the files were written during this run
+		script, want      string
+		rewrites, appends string
+		directory         string
+		recent            bool // the files were written during this run
 	}{
 		"tablespace":         {script: "page srv/fast/PG_15/5/24595; ln -s /srv/fast data/main/pg_tblspc/1", want: "/srv/fast"},
 		"WAL on other disk":  {script: "page wal/pg_wal/0001; ln -s /wal/pg_wal data/main/pg_wal", want: "/wal/pg_wal"},
@@ -71,7 +71,6 @@ func TestDataOutsideStorage(t *testing.T) {
 		"binary log":         {script: "page var/log/mysql/mysql-bin.000001", appends: "/var/log/mysql/mysql-bin.000001", want: "/var/log/mysql"},
 		"numbered journal":   {script: "page srv/kv/000012.log", appends: "/srv/kv/000012.log", want: "/srv/kv"},
 		"Redis's journal":    {script: "echo SET >srv/1.incr.aof", appends: "/srv/1.incr.aof", want: "/srv"},
-		"Redis's dump":       {script: "page srv/redis/dump.rdb", directory: "/srv/redis", program: "/usr/bin/redis-check-rdb", want: "/srv/redis"},
 
 		"links within":       {script: "page data/wal/1; page bound/2; ln -s ../wal data/main/a; ln -s /bound data/main/b; ln -s c data/main/c", rewrites: "/bound/2"},
 		"file server":        {script: "page net/wal/1; ln -s /net/wal data/main/pg_wal", rewrites: "/net/wal/1"},
@@ -93,7 +92,7 @@ func TestDataOutsideStorage(t *testing.T) {
 			n, g := withStorage(t)
 			n.give(c.script)
 			r := &g.Applications[0].Running
-			r.Rewritten, r.Written, r.Programs = strings.Fields(c.rewrites), strings.Fields(c.rewrites+" "+c.appends), strings.Fields(c.program)
+			r.Rewritten, r.Written = strings.Fields(c.rewrites), strings.Fields(c.rewrites+" "+c.appends)
 			if c.directory != "" {
 				r.Directory = c.directory
 			}
@@ -163,7 +162,7 @@ func TestInspectTellsRewrittenFromWritten(t *testing.T) {
 		}
 		t.Cleanup(func() { f.Close() })
 	}
-	if got := (Processes{}).Inspect([]int{os.Getpid()}).Rewritten; !slices.Contains(got, dir+"/table") || slices.Contains(got, dir+"/log") {
+	if got := (Proc{}).Inspect([]int{os.Getpid()}).Rewritten; !slices.Contains(got, dir+"/table") || slices.Contains(got, dir+"/log") {
 		t.Error(got)
 	}
 }
@@ -193,36 +192,21 @@ func TestRightsChangedSinceStart(t *testing.T) {
 	}
 }
 
-// ALTER SYSTEM preloaded a library that only the holder had, and the takeover failed after "All is well".
-func TestLibraryNamedOnStorage(t *testing.T) {
-	const addon = "/usr/lib/pg/lib/addon.so"
-	for _, c := range []struct{ file, line, standby, holder string }{
-		{"/data/main/postgresql.auto.conf", "shared_preload_libraries = 'plpgsql, addon'", addon, ""},
-		{"/data/main/postgresql.auto.conf", `session_preload_libraries = '"$libdir/addon"'`, addon, ""},
-		{"/data/main/redis.conf", "loadmodule " + addon + " 1", addon, ""},
-		{"/etc/shop/conf.d/a.conf", "plugin-load-add=audit=addon.so", addon, ""},
-		{"/data/main/postgresql.auto.conf", `shared_preload_libraries = '"plpgsql,addon"'`, "", "/data/main/postgresql.auto.conf"},
-		{"/data/main/postgresql.auto.conf", "#shared_preload_libraries = 'addon'\nshared_preload_libraries = ''", "", ""},
-		{"/data/main/postgresql.auto.conf", "shared_preload_libraries = 'plpgsql' # or addon", "", ""},
-	} {
-		holder, g := withStorage(t)
-		_, standby := twoNodes(t)
-		for _, n := range []*node{holder, standby} {
-			n.users["shop"] = holder.users["shop"]
-			n.install("/usr/lib/pg/bin/server", "\x7fELF server")
-			n.install("/usr/lib/pg/lib/plpgsql.so", "\x7fELF plpgsql")
-			n.write(c.file, c.line+"\n")
-		}
-		holder.install(addon, "\x7fELF addon")
-		r := &g.Applications[0].Running
-		r.Programs, r.Began = []string{"/usr/lib/pg/bin/server"}, time.Now().Add(-time.Hour)
-		var found []Difference
-		if g.Named, found = holder.storage(g).Settings(); subjects(found) != c.holder {
-			t.Errorf("%s: the holder finds %v", c.line, found)
-		}
-		if got := alarms(standby.compare(holder, g)); subjects(got) != c.standby {
-			t.Errorf("%s: the standby finds %v", c.line, got)
-		}
+// The configuration is the same for all nodes, but only the holder had the file that it names.
+func TestFileNamedOnStorage(t *testing.T) {
+	const addon = "/opt/modules/addon.so"
+	holder, g := withStorage(t)
+	_, standby := twoNodes(t)
+	standby.users["shop"] = holder.users["shop"]
+	holder.write("/data/main/shop.conf", "loadmodule "+addon+" 1\n")
+	holder.write(addon, "\x7fELF addon")
+	g.Applications[0].Running.Began = time.Now().Add(-time.Hour)
+	var untried []string
+	if g.Named, untried, _ = holder.storage(g).Settings(); len(untried) != 1 {
+		t.Errorf("no start has read the change, but: %q", untried)
+	}
+	if got := alarms(standby.compare(holder, g)); subjects(got) != addon {
+		t.Errorf("the standby finds %v", got)
 	}
 }
 
@@ -243,7 +227,7 @@ func TestLocaleThatStandbyLacks(t *testing.T) {
 	if got := alarms(standby.compare(holder, g)); len(got) > 0 {
 		t.Errorf("for a program that stores no locales: %v", got)
 	}
-	g.Applications[0].Running.Programs = []string{"/usr/bin/postgres"}
+	g.Applications[0].Uses = []string{localeArchive}
 	if got := alarms(standby.compare(holder, g)); len(got) != 1 || !strings.Contains(got[0].Fault, "fr_FR") || strings.Contains(got[0].Fault, "de_DE") {
 		t.Errorf("got %v", got)
 	}

@@ -3,7 +3,6 @@ package footprint
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -36,13 +35,4 @@ func (l *Look) Unsaved(parameter string) bool {
 			return w.has(parameter) || w.has("/"+filepath.Base(path))
 		})
 	})
-}
-
-var noHugePages = regexp.MustCompile(`(?m)^Hugetlb: +0 kB$`) // the sum of all sizes
-
-// lacksHugePages reports whether the kernel has none, and makes none on demand.
-func (l *Look) lacksHugePages() bool {
-	memory, _ := os.ReadFile(l.m.Root + "/proc/meminfo") // what cannot be read is not known to be 0
-	onDemand, _ := os.ReadFile(l.m.Root + "/proc/sys/vm/nr_overcommit_hugepages")
-	return noHugePages.Match(memory) && strings.TrimSpace(string(onDemand)) == "0"
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -75,16 +74,6 @@ func bornAfter(path string, t time.Time) bool {
 }
 
 func inRun(path string) bool { return below(path, "/run") }
-
-// volatile reports whether a path is of the kind that each node fills by itself.
-func volatile(path string) bool {
-	return slices.ContainsFunc([]string{"/run", "/tmp", "/var", "/dev", "/proc", "/sys", "/root", "/home"}, func(dir string) bool { return below(path, dir) })
-}
-
-// provided reports whether a path is in one of those places, but where administrators put files too.
-func provided(path string) bool {
-	return slices.ContainsFunc([]string{"/tmp", "/var/tmp", "/var/opt", "/var/www", "/root", "/home"}, func(dir string) bool { return below(path, dir) })
-}
 
 // madeAtBoot reports whether tmpfiles.d(5) names a directory. Its application then does not make it by itself.
 func (l *Look) madeAtBoot(dir string) bool {

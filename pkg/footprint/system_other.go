@@ -16,26 +16,17 @@ func hasAccessList(string) bool                       { return false }
 func bornAfter(string, time.Time) bool                { return false }
 func fileSystemSize(string) int64                     { return 0 }
 func (*Look) madeAtBoot(string) bool                  { return false }
-func volatile(string) bool                            { return false }
-func provided(string) bool                            { return false }
 func began([]int) (oldest, newest time.Time)          { return oldest, newest }
 func inRun(string) bool                               { return false }
 
-func remainsOf(string) (r remains, head []byte, ok bool) { return r, nil, false }
-
 // Inspect returns nothing, because the system does not show it.
-func (Processes) Inspect([]int) Running { return Running{} }
+func (Proc) Inspect([]int) Running { return Running{} }
 
 // SocketsOfInit returns nothing, because only systemd listens for its services.
-func (Processes) SocketsOfInit() []uint32 { return nil }
-
-// State says that the process runs, because more is not known.
-func (Processes) State(int) (alive, stopped bool) { return true, false }
+func (Proc) SocketsOfInit() []uint32 { return nil }
 
 // Receives reports true, because it is not known.
-func (Processes) Receives(Running) bool { return true }
+func (Proc) Receives(Running) bool { return true }
 
 // Unsaved reports false, because the parameters are those of Linux.
 func (*Look) Unsaved(string) bool { return false }
-
-func (*Look) lacksHugePages() bool { return false }

@@ -1,12 +1,5 @@
 package footprint
 
-// A Variable is one of the service manager's that a start uses. One that is not set counts as empty.
-type Variable struct {
-	Name      string `json:"name"`
-	Digest    string `json:"digest"`
-	Anonymous string `json:"anonymous"`
-}
-
 // Variable describes one with its value on this node.
 func (l *Look) Variable(name, value string) Variable {
 	return Variable{Name: name, Digest: l.digest([]byte(value)), Anonymous: l.digest(l.anonymous([]byte(value)))}

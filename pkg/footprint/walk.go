@@ -40,8 +40,9 @@ type entry struct {
 	link   bool // the last component of the path is one
 	stamp
 	modified int64
-	linked   int64    // when the newest link on the way was made
-	through  []*entry // the directories that the path needs
+	linked   int64           // when the newest link on the way was made
+	through  []*entry        // the directories that the path needs
+	entered  map[uint32]bool // by user
 }
 
 // A stamp changes whenever a file does.
@@ -54,8 +55,13 @@ type stamp struct {
 func (e *entry) is(kind uint32) bool { return e.exists && e.mode&unix.S_IFMT == kind }
 
 // onlyRoots reports whether only root can change a directory. A file collection copies into no other.
-func (e *entry) onlyRoots() bool {
-	return e.exists && e.uid == 0 && e.mode&0o022 == 0 && !slices.ContainsFunc(e.through, func(dir *entry) bool { return !dir.onlyRoots() })
+func (l *Look) onlyRoots(dir string) bool {
+	for e := l.at(dir); e.exists && e.uid == 0 && e.mode&0o022 == 0; e = l.at(filepath.Dir(e.real)) {
+		if e.real == "/" {
+			return true
+		}
+	}
+	return false
 }
 
 // at follows a path component by component, so that it stops before it enters a file system that is away.
@@ -86,6 +92,7 @@ func (l *Look) follow(path string, links int) *entry {
 		e.modified = st.Mtim.Nano()
 	}
 	if e.is(unix.S_IFLNK) {
+		l.seen[path] = &entry{real: e.real, place: e.place, link: true} // a loop ends here
 		e = l.behind(e, links)
 	}
 	l.seen[path] = e
@@ -101,16 +108,15 @@ func (l *Look) behind(link *entry, links int) *entry {
 		target = filepath.Join(filepath.Dir(link.real), target)
 	}
 	e := *l.follow(filepath.Clean(target), links+1)
+	e.entered = nil
 	e.link, e.through, e.linked = true, slices.Concat(link.through, e.through), max(e.linked, link.linked, link.changed)
 	return &e
 }
 
 // access returns what a user may do with an entry. It grants all where an access list may, because it cannot read those.
 func (l *Look) access(e *entry, u user) uint8 {
-	for _, dir := range e.through {
-		if l.access(dir, u)&mayExecute == 0 {
-			return 0
-		}
+	if slices.ContainsFunc(e.through, func(dir *entry) bool { return !l.enters(dir, u) }) {
+		return 0
 	}
 	bits := e.mode
 	switch {
@@ -127,6 +133,18 @@ func (l *Look) access(e *entry, u user) uint8 {
 		bits |= beyond // the group's bits are then the list's mask
 	}
 	return uint8(bits & 7)
+}
+
+// enters remembers its answers, because nested links lead through the same directories again and again.
+func (l *Look) enters(dir *entry, u user) bool {
+	may, known := dir.entered[u.id]
+	if !known {
+		if may = l.access(dir, u)&mayExecute != 0; dir.entered == nil {
+			dir.entered = map[uint32]bool{}
+		}
+		dir.entered[u.id] = may
+	}
+	return may
 }
 
 // leftover matches what editors, package managers and administrators leave beside a file.
@@ -167,6 +185,9 @@ func (l *Look) tree(root string) (paths []string, whole bool) {
 
 // names returns none for a directory that has just been removed or replaced.
 func (l *Look) names(dir *entry) []string {
+	if names, known := l.listed[dir.real]; known || !dir.is(unix.S_IFDIR) {
+		return slices.Clone(names)
+	}
 	f, err := safepath.Open(l.m.Root+dir.real, os.O_RDONLY)
 	if err != nil {
 		return nil
@@ -174,5 +195,6 @@ func (l *Look) names(dir *entry) []string {
 	defer f.Close()
 	names, _ := f.Readdirnames(2 * maxTreeFiles)
 	slices.Sort(names)
+	l.listed[dir.real] = slices.Clone(names)
 	return names
 }

@@ -21,7 +21,7 @@ func TestTextThatOnlyLooksLikePathIsNotFollowed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			holder, standby := twoNodes(t)
 			holder.sh("ln -s " + path[:maxPath/2] + "/x etc/link")
-			l := holder.Look(holder.site)
+			l := holder.Begin(holder.site)
 			if e := l.at(path); e.exists || len(e.through) > 0 || len(l.seen) > 0 {
 				t.Errorf("it was followed through %d known entries", len(l.seen))
 			}

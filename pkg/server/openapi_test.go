@@ -276,6 +276,9 @@ func askable(v any) {
 		r.Confirm = slices.Concat(r.Dead, r.Lost)
 	case *api.RemoteRequest:
 		r.ID, r.Command, r.Account, r.Storage, r.Make, r.Destroy, r.Test, r.Disks = strings.Repeat("a", 16), nil, nil, nil, nil, nil, nil, nil
+		if r.Collection != nil {
+			r.Collection.Group = ""
+		}
 	}
 }
 

@@ -175,7 +175,7 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 	if st.Cluster.State == api.ClusterUnstable {
 		return InProgress, "the cluster has steps left to do; " + numbers(st)
 	}
-	if p := first(cause.GroupOffline.Code, cause.NoStandby.Code); p != nil {
+	if p := first(cause.GroupOffline.Code, cause.NoStandby.Code, cause.NotReviewed.Code); p != nil {
 		return NoProblems, Counts(st) + "; " + p.What
 	}
 	return Well, Counts(st)

@@ -18,7 +18,7 @@ type EvidenceFinding struct {
 	Check  string `json:"check"`
 	Object string `json:"object"`
 	Saw    string `json:"saw"`
-	// Accepted means that the group has run in spite of it, or that it was there before the upgrade.
+	// Accepted means that it is no warning: a person has accepted it, or it has always been there.
 	Accepted bool `json:"accepted,omitempty"`
 }
 

@@ -53,6 +53,10 @@ var speaksOfBoth = map[string]string{
 	"pkg/verify/collect/repair.go":      "the table of Linux; of AIX no repair is proposed",
 	"pkg/agent/inspect/collectlogs.go":  "the archive of logs says which of these a node does not have",
 
+	"pkg/agent/evidence.go":     "processStates is not used on AIX",
+	"pkg/look/confine.go":       "a limit that the system lacks is left out",
+	"pkg/shellscript/syntax.go": "without the file there are no user namespaces",
+
 	"pkg/executor/promotable/postgres/role.go":    "promotable applications are refused on AIX",
 	"pkg/executor/promotable/postgres/listen.go":  "the same",
 	"pkg/executor/promotable/postgres/restore.go": "the same",

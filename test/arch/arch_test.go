@@ -126,8 +126,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/config", "pkg/attribute pkg/cluster pkg/host"},
 	{"pkg/metrics", ""},
 	{"pkg/tcpconn", ""},
-	{"pkg/firewall", "pkg/host"},
-	{"pkg/footprint", "pkg/executor pkg/host"},
+	{"pkg/look", "pkg/executor pkg/host pkg/shellscript"}, // the daemon's side of the child that looks at applications
+	{"pkg/look/drift", "pkg/look"},
+	{"pkg/shellscript", "pkg/host"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 
@@ -135,7 +136,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},
 	{"pkg/agent/member/membertest", "pkg/agent/member pkg/cluster pkg/lease pkg/detector pkg/state pkg/consensus pkg/peer"},
 	{"pkg/agent/text", "pkg/scrub"},
-	{"pkg/agent/resources", parts + " pkg/host pkg/executor/replica pkg/agent/scripts pkg/executor pkg/footprint pkg/monitor/... pkg/cluster/endpoint pkg/stall"},
+	{"pkg/agent/resources", parts + " pkg/host pkg/executor/replica pkg/agent/scripts pkg/executor pkg/shellscript pkg/monitor/... pkg/cluster/endpoint pkg/stall"},
 	{"pkg/agent/groups", parts + " pkg/agent/resources pkg/agent/scripts pkg/agent/watchdog pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/grants", parts + " pkg/deadman"},
 	{"pkg/agent/heartbeat", parts + " pkg/gossip pkg/peer"},
@@ -150,7 +151,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/disks", parts + " pkg/executor pkg/stall"},
 	{"pkg/agent/readiness", parts + " pkg/agent/resources pkg/executor pkg/verify/..."},
 	{"pkg/agent/consent", "pkg/api pkg/state/concern"},
-	{"pkg/agent/evidence", parts + " pkg/agent/readiness pkg/agent/resources pkg/executor pkg/firewall pkg/footprint pkg/host pkg/monitor pkg/peer pkg/tcpconn pkg/verify"},
+	{"pkg/agent/evidence", parts + " pkg/agent/consent pkg/agent/readiness pkg/agent/resources pkg/executor pkg/look/... pkg/host pkg/monitor pkg/peer pkg/tcpconn pkg/verify"},
 	{"pkg/agent/inspect", parts + " pkg/executor/drbd pkg/executor/replica pkg/agent/define pkg/agent/fencing pkg/agent/timings pkg/agent/readiness pkg/agent/resources pkg/config pkg/deadman pkg/deadman/wire pkg/executor pkg/executor/fence pkg/gossip pkg/host pkg/identity pkg/notify pkg/peer pkg/repository pkg/server pkg/verify/..."},
 	{"pkg/agent/keys", parts + " pkg/identity pkg/state/clients"},
 	{"pkg/agent/conditions", parts + " pkg/cluster/endpoint pkg/executor pkg/monitor/... pkg/stall"},
@@ -159,7 +160,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/mirrors", parts + " pkg/executor pkg/executor/drbd pkg/executor/replica pkg/repository pkg/verify/collect"},
 	{"pkg/agent/adoption", parts + " pkg/agent/resources pkg/executor pkg/rival pkg/verify"},
 	{"pkg/agent/witness", parts + " pkg/deadman"},
-	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/peer pkg/verify/..."},
+	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/executor/ocf pkg/peer pkg/verify/..."},
 	{"pkg/agent/define", parts + " pkg/agent/consent pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/cluster/endpoint pkg/config pkg/executor pkg/scenario"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
@@ -205,6 +206,10 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/archive/listing", ""},
 	{"pkg/archive/answer", "pkg/api pkg/archive/seal pkg/backup pkg/archive/catalog"},
 	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
+	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/look pkg/scrub pkg/shellscript"},
+	{"pkg/firewall", "pkg/host pkg/look"},
+	{"pkg/assistant", "pkg/look pkg/scrub pkg/worker"},
+	{"pkg/assistant/shipped", "pkg/assistant pkg/look"},
 	{"pkg/netboot", ""},
 	{"pkg/nim", "pkg/api pkg/executor pkg/update"}, // works without a daemon: clmgr uses it on a NIM master
 	{"pkg/nim/outpost", "pkg/api pkg/durable pkg/nim pkg/crowd"},
@@ -250,6 +255,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/discover", "pkg/cluster pkg/config pkg/executor pkg/executor/fence pkg/executor/ocf " + cliBase}, // reads agents where clmgr runs
 	{"pkg/cli/imports", "pkg/importer/... " + cliBase},
 	{"pkg/cli/replicated", "pkg/api pkg/client pkg/verdict " + cliBase},
+	{"pkg/cli/differences", "pkg/api pkg/cluster pkg/cli/cspoc " + cliBase},
 	{"pkg/cli/foretell", "pkg/verdict pkg/api " + cliBase},
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
 	{"pkg/cli/drill", "pkg/verdict pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
@@ -260,7 +266,7 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	{layer, "Programs"},
 	{"cmd/fence_powervs", "pkg/powervs"},
-	{"cmd/clworker", "pkg/worker/... pkg/host"},
+	{"cmd/clworker", "pkg/worker/... pkg/assistant/... pkg/footprint pkg/look pkg/host"},
 	{"cmd/clstrmgrd", "pkg/deadman pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
 	{"cmd/clmgr", "pkg/executor/promotable/standin pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
@@ -295,6 +301,8 @@ var importers = map[string][]string{
 	"github.com/google/nftables":          {"cmd/cllab"},
 	"github.com/spf13/cobra":              {"cmd/cllab"},
 	"github.com/boombuler/barcode":        {"pkg/cli/console"},
+	"github.com/aymanbagabas/go-udiff":    {"pkg/cli/differences"},
+	"mvdan.cc/sh/v3":                      {"pkg/shellscript"},
 	"github.com/go-crypt/x":               {"pkg/cli/cspoc"},
 	"github.com/docker/go-units":          {"pkg/cli/cspoc", "pkg/cli/define"},
 	"github.com/gdamore/tcell/v2":         {"cmd/clstat", "pkg/smit"}, // a monitor and a menu; they share no screen code
@@ -318,7 +326,7 @@ var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector"
 	"pkg/internal/gate", "pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
 	"pkg/cluster/endpoint", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/authority",
 	"pkg/state/locks", "pkg/scheduler/decision", "pkg/scheduler/replicas", "pkg/scheduler/services",
-	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats"}
+	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats", "pkg/look/drift", causes + "/objection"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
@@ -433,7 +441,7 @@ func TestImportDirection(t *testing.T) {
 		for _, i := range s.imports() {
 			own, ours := strings.CutPrefix(i, module)
 			helper := slices.Contains(helpers, own) && !slices.Contains(core, s.pkg)
-			if ours && own != s.pkg && !slices.Contains(leaves, own) && own != causes && !helper && !matchesAny(allowed, own) {
+			if ours && own != s.pkg && !slices.Contains(leaves, own) && !matches(causes+"/...", own) && !helper && !matchesAny(allowed, own) {
 				t.Errorf("%s imports %s: %s may import only %v", s.path, own, s.pkg, allowed)
 			}
 			if ours && strings.HasPrefix(own, "cmd/") {

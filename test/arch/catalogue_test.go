@@ -55,6 +55,13 @@ func TestEachKindIsUsedWithItsArguments(t *testing.T) {
 			if x, name := selection(n); x == "cause" {
 				users[name] = append(users[name], s.pkg)
 			}
+			if f, ok := n.(*ast.FuncDecl); ok && s.pkg == causes && f.Name.Name == "OfAssistant" { // its caller uses these kinds
+				for name := range ast.Preorder(f.Body) {
+					if name, ok := name.(*ast.Ident); ok {
+						users[name.Name] = append(users[name.Name], "pkg/agent/evidence")
+					}
+				}
+			}
 			if v, ok := n.(*ast.ValueSpec); ok && s.pkg == causes && len(v.Values) == 1 && v.Names[0].IsExported() && len(fieldsOf(v)) > 0 {
 				kinds[v.Names[0].Name] = v.Values[0]
 			}

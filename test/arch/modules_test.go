@@ -55,4 +55,4 @@ func TestDaemonLinksOnlyListedModules(t *testing.T) {
 // workerOnly lists the packages that the module list cannot keep out of the daemon, because they are ours or in the
 // standard library.
 var workerOnly = []string{"pkg/archive", "pkg/archive/stores", "pkg/netboot", "pkg/nim", "pkg/worker/backups",
-	"pkg/worker/deliver", "pkg/worker/install", "pkg/worker/rescue", "pkg/cli", "net/smtp", "net/mail"}
+	"pkg/worker/deliver", "pkg/worker/install", "pkg/worker/rescue", "pkg/footprint", "pkg/firewall", "pkg/assistant", "pkg/cli", "net/smtp", "net/mail"}

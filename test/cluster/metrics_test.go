@@ -86,8 +86,8 @@ func TestClusterUpdatesEveryMetric(t *testing.T) {
 	inBubbleWith(t, conditioned, func(r *rig) {
 		haproxy := &proxy{}
 		haproxy.start()
-		machine := &footprint.Machine{Root: t.TempDir(), Mounts: func() ([]mtab.Mount, error) { return nil, nil }} // it shows no ports
-		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes, o.Footprint = haproxy, machine }}
+		machine := &footprint.Machine{Root: t.TempDir(), Processes: footprint.Proc{}, Mounts: func() ([]mtab.Mount, error) { return nil, nil }} // it shows no ports
+		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes, o.Looker = haproxy, machine }}
 	}, func(r *rig) { observe(r, 10*time.Second) })
 	withDatabaseOn(t, options{nodes: 2, witnesses: 1, groups: []string{}, metrics: true}, func(r *rig) { observe(r, time.Second) })
 	want := slices.DeleteFunc(metrics.Names(), func(name string) bool {

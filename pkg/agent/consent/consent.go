@@ -5,11 +5,15 @@ package consent
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
+
+// LookLimit ends a look, because a group must be able to leave a disk that hangs.
+const LookLimit = 6 * time.Second
 
 // A Look has the nodes look now at what speaks against some steps, because an open warning may be half a minute old.
 type Look func(ctx context.Context, steps []concern.Step) concern.Board

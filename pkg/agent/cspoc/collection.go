@@ -29,8 +29,8 @@ import (
 
 // File collections. The operator chooses whose copy wins. Each file is read once from that node, offered to the other
 // nodes by digest, and sent to those that lack it. A node accepts a file only if its own copy of the definition lists
-// the file in a collection for that node, so this call cannot make a member write anything else. The node renames the
-// file into place and keeps the previous copy. Access lists, extended attributes and hard links are not preserved.
+// the file in a collection for that node, or if it knows itself that the file differs for a group. So this call cannot
+// make a member write anything else. The node renames the file into place and keeps the previous copy. Access lists, extended attributes and hard links are not preserved.
 
 // fileFacts holds the properties that must match for two copies to be the same.
 type fileFacts struct {
@@ -44,6 +44,7 @@ type fileFacts struct {
 // fileAsk is about one file of a collection. Without Content it asks whether the file is the same here.
 type fileAsk struct {
 	Collection string     `json:"collection"`
+	Group      string     `json:"group,omitempty"` // in place of a collection
 	Path       string     `json:"path"`
 	Version    uint64     `json:"version"`
 	Who        api.Caller `json:"who"`
@@ -68,8 +69,18 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 	}
 	var list []*cluster.FileCollection
 	concerned := map[string]bool{}
-	for _, name := range want.Names {
-		c := def.FileCollection(name)
+	names, find := want.Names, def.FileCollection
+	if want.Group != "" {
+		g := def.Group(want.Group)
+		if g == nil || !g.Has(want.Source) {
+			return nothing(api.CodeNotFound, "there is no resource group %q with the node %s", want.Group, want.Source)
+		}
+		names, find = []string{g.Name}, func(string) *cluster.FileCollection {
+			return &cluster.FileCollection{Name: g.Name, Files: want.Files, Nodes: g.Nodes}
+		}
+	}
+	for _, name := range names {
+		c := find(name)
 		if c == nil {
 			return nothing(api.CodeNotFound, "no file collection %q%s", name, cluster.DidYouMean(name, collectionNames(def)))
 		}
@@ -93,6 +104,9 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 		word = "compare"
 	}
 	what := word + " file_collection " + text.Bounded(strings.Join(want.Names, ","), 200)
+	if want.Group != "" {
+		what = word + " differences " + want.Group
+	}
 	return what, nodes, func(ctx context.Context, op *remoteOp) {
 		away := &absent{nodes: map[string]bool{}}
 		for _, c := range list {
@@ -152,7 +166,7 @@ func (ops *Operations) bringInStep(ctx context.Context, op *remoteOp, def *clust
 		op.set(n, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
 	}
 	for _, path := range c.Files {
-		q := fileAsk{Collection: c.Name, Path: path, Version: version, Who: who}
+		q := fileAsk{Collection: c.Name, Group: r.Collection.Group, Path: path, Version: version, Who: who}
 		a := ops.fetch(ctx, source, q, away)
 		if a.File.State != api.FileSame {
 			op.set(source, func(res *api.RemoteResult) { res.Files = append(res.Files, a.File) })
@@ -295,7 +309,11 @@ func (ops *Operations) collected(ctx context.Context, q fileAsk) (string, error)
 	if def != nil {
 		c = def.FileCollection(q.Collection)
 	}
-	if c == nil || !slices.Contains(c.Files, q.Path) || !slices.Contains(c.On(def), ops.Name()) {
+	if q.Group != "" {
+		if ops.differs == nil || !ops.differs(q.Group, q.Path) {
+			return "", fmt.Errorf("this node does not know it as a difference of group %s", q.Group)
+		}
+	} else if c == nil || !slices.Contains(c.Files, q.Path) || !slices.Contains(c.On(def), ops.Name()) {
 		return "", fmt.Errorf("the definition that this node has does not list it in the file collection %s for this node", q.Collection)
 	}
 	dir, err := ops.inside(filepath.Dir(q.Path))

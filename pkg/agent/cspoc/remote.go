@@ -77,7 +77,8 @@ type Operations struct {
 	test       func(context.Context, api.Caller, *api.NodeTest) api.RemoteResult
 	storage    func(context.Context, *storageAsk) api.RemoteResult
 	unused     func(context.Context, *cluster.Definition, *cluster.ResourceGroup, []string) error
-	ctx        context.Context // cancelled by stop
+	differs    func(group, path string) bool // may be nil
+	ctx        context.Context               // cancelled by stop
 	stop       context.CancelCauseFunc
 
 	mu     sync.Mutex
@@ -110,6 +111,9 @@ type Needs struct {
 
 	VolumeGroups executor.Executor // nil if this daemon changes no volume groups
 
+	// Differs reports whether a file of a group is known to differ between this node and another. It may be nil.
+	Differs func(group, path string) bool
+
 	Drill  Drill
 	Worker Worker
 	Groups Groups
@@ -137,7 +141,7 @@ type Groups interface {
 
 // New connects the operations to the member, and starts serving other nodes' requests.
 func New(own *member.Member, needs Needs) *Operations {
-	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record,
+	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record, differs: needs.Differs,
 		backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
 		own:        func() []string { return needs.Own },
 		definition: func() (*cluster.Definition, uint64) { return own.View().Definition, own.View().DefinitionVersion },

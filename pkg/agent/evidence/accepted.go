@@ -6,23 +6,26 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
+	"github.com/holdfast-ha/holdfast/pkg/look/drift"
 )
 
 const acceptanceFormat = 1
 
-// An acceptance keeps the differences that were accepted without a waiver. It is this node's own: without it, they are
-// reported again.
+// An acceptance keeps what this node knows of differences: which were accepted without a waiver, and which have drifted.
 type acceptance struct {
 	m    *member.Member
 	path string
 
-	mu sync.Mutex
+	mu    sync.Mutex
+	saved time.Time
 	record
 }
 
@@ -35,45 +38,81 @@ type record struct {
 	Inherited []string `json:"inherited,omitempty"`
 	// Starts has, by group, the rights with which its running applications have started. They outlast a suspension and this
 	// daemon, because only another start shows that a change does no harm.
-	Starts map[string][]footprint.Start `json:"starts,omitempty"`
+	Starts map[string][]look.Start `json:"starts,omitempty"`
 	// Missed has, by group, what the processes of its conditions have yet to load.
-	Missed map[string][]footprint.Load `json:"missed,omitempty"`
+	Missed map[string][]look.Load `json:"missed,omitempty"`
+	// Pairs has the files that differ, by "group/other node".
+	Pairs map[string]drift.Pair `json:"pairs,omitempty"`
+	// Runs has, by group, when it last came online here.
+	Runs map[string]lastRun `json:"runs,omitempty"`
+}
+
+type lastRun struct {
+	Generation uint64    `json:"generation"`
+	At         time.Time `json:"at"`
 }
 
 func pairOf(group, node string) string { return group + "/" + node }
 
-func openAcceptance(m *member.Member, dir string, wasMember bool) *acceptance {
-	l := &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json")}
-	_, err := durable.Load(l.path, acceptanceFormat, &l.record)
-	if errors.Is(err, fs.ErrNotExist) {
+func newAcceptance(m *member.Member, dir string) *acceptance {
+	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), record: record{Accepted: map[string][]string{},
+		Starts: map[string][]look.Start{}, Missed: map[string][]look.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}}
+}
+
+// open reads the file. Its empty maps are left out, so decoding keeps those that exist.
+func (l *acceptance) open(wasMember bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, err := durable.Load(l.path, acceptanceFormat, &l.record); errors.Is(err, fs.ErrNotExist) {
 		l.Upgraded = wasMember
 		l.save()
 	} else if err != nil {
-		m.Log().Warn("accepted differences will be reported again", "file", l.path, "error", err)
+		l.m.Log().Warn("accepted differences will be reported again", "file", l.path, "error", err)
 	}
-	if l.Accepted == nil {
-		l.Accepted = map[string][]string{}
-	}
-	if l.Missed == nil {
-		l.Missed = map[string][]footprint.Load{}
-	}
-	if l.Starts == nil {
-		l.Starts = map[string][]footprint.Start{}
-	}
-	return l
 }
 
-func (l *acceptance) starts(group string) []footprint.Start {
+func (l *acceptance) lastStart(group string) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.Runs[group].At
+}
+
+// started notes a run that is new to this node.
+func (l *acceptance) started(group string, run lastRun) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if old, known := l.Runs[group]; !known || old.Generation != run.Generation {
+		l.Runs[group] = run
+		l.save()
+	}
+}
+
+// accept accepts differences from a holder. If that is this node, they are those of its records.
+func (l *acceptance) accept(group, holder string, ids []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if holder != l.m.Name() {
+		l.Accepted[pairOf(group, holder)] = slices.Concat(l.Accepted[pairOf(group, holder)], ids)
+	}
+	for name, p := range l.Pairs {
+		if strings.HasPrefix(name, group+"/") {
+			l.Pairs[name] = p.Accept(ids)
+		}
+	}
+	l.save()
+}
+
+func (l *acceptance) starts(group string) []look.Start {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.Starts[group]
 }
 
 // setStarts writes the file only if an application has started or stopped.
-func (l *acceptance) setStarts(group string, starts []footprint.Start) {
+func (l *acceptance) setStarts(group string, starts []look.Start) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if slices.EqualFunc(starts, l.Starts[group], func(a, b footprint.Start) bool { return a.Oldest == b.Oldest && maps.Equal(a.Rights, b.Rights) }) {
+	if slices.EqualFunc(starts, l.Starts[group], func(a, b look.Start) bool { return a.Oldest == b.Oldest && maps.Equal(a.Rights, b.Rights) }) {
 		return
 	}
 	if l.Starts[group] = starts; len(starts) == 0 {
@@ -86,6 +125,7 @@ func (l *acceptance) setStarts(group string, starts []footprint.Start) {
 func (l *acceptance) save() {
 	r := l.record
 	r.Accepted, r.Starts, r.Missed = maps.Clone(r.Accepted), maps.Clone(r.Starts), maps.Clone(r.Missed)
+	r.Pairs, r.Runs, l.saved = maps.Clone(r.Pairs), maps.Clone(r.Runs), time.Now()
 	l.m.Save("evidence", func() {
 		if err := durable.Save(l.path, acceptanceFormat, r); err != nil {
 			l.m.Log().Warn("the next daemon will report accepted differences again", "file", l.path, "error", err)
@@ -117,23 +157,28 @@ func (l *acceptance) accepted(group, node string) []string {
 	return l.Accepted[pairOf(group, node)]
 }
 
-// settle returns those of the differences that are accepted: by this node, by the other, or all if they are the first
-// since the upgrade. It forgets the rest, so that a fault that was mended is reported when it returns.
-func (l *acceptance) settle(group, node string, found, theirs []string) []string {
+// settle returns a test for whether a difference is accepted: by this node, by the other, or because it is the first
+// comparison since the upgrade from a release that had none.
+func (l *acceptance) settle(group, node string, theirs []string) func(id string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	first, own := slices.Contains(l.Inherited, pairOf(group, node)), l.Accepted[pairOf(group, node)]
+	return func(id string) bool {
+		return id != "" && (first || slices.Contains(own, id) || slices.Contains(theirs, id))
+	}
+}
+
+// keepAccepted replaces the list that a comparison has begun with, so that a fault that was mended is reported when it returns.
+func (l *acceptance) keepAccepted(group, node string, before, now []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	pair := pairOf(group, node)
-	first := slices.Contains(l.Inherited, pair)
-	kept := slices.DeleteFunc(slices.Clone(found), func(id string) bool {
-		return !first && !slices.Contains(l.Accepted[pair], id) && !slices.Contains(theirs, id)
-	})
-	if !first && slices.Equal(kept, l.Accepted[pair]) {
-		return kept
+	if !slices.Equal(before, l.Accepted[pair]) || slices.Equal(before, now) && !slices.Contains(l.Inherited, pair) {
+		return // a person has accepted more meanwhile, or nothing has changed
 	}
 	l.Inherited = slices.DeleteFunc(slices.Clone(l.Inherited), func(p string) bool { return p == pair })
-	if l.Accepted[pair] = kept; len(kept) == 0 {
+	if l.Accepted[pair] = now; len(now) == 0 {
 		delete(l.Accepted, pair)
 	}
 	l.save()
-	return kept
 }

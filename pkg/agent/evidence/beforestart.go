@@ -54,7 +54,7 @@ func (e *Evidence) LookBefore(ctx context.Context, steps []concern.Step) concern
 }
 
 func (e *Evidence) serveDoubts(ctx context.Context, _ string, groups []string) (concern.Board, error) {
-	if e.needs.Machine == nil || e.needs.Processes == nil {
+	if e.needs.Looker == nil || e.needs.Processes == nil {
 		return nil, nil
 	}
 	return e.doubtsOfStart(ctx, groups)

@@ -7,11 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -24,10 +25,10 @@ const (
 	rpcLosses = "evidence-losses"
 
 	// A deleted file shows in the third look at the earliest, and the fourth confirms it.
-	looksBeforeStop    = 4
-	allProcessesWithin = time.Second
-	// A group whose disk hangs must still be able to move.
-	stopWaitsAtMost = 6 * time.Second
+	looksBeforeStop = 4
+	stopWaitsAtMost = consent.LookLimit
+	// An assistant that hangs must leave time for the other looks.
+	assistantBeforeStop = 2 * time.Second
 )
 
 // LossesOfStop has the nodes look now whether a stop of their groups would lose data, and returns their warnings. groups
@@ -59,7 +60,7 @@ func hasData(d *cluster.Definition, group string) bool {
 }
 
 func (e *Evidence) serveLosses(ctx context.Context, _ string, groups map[string][]string) (concern.Board, error) {
-	if e.needs.Machine == nil || e.needs.Processes == nil {
+	if e.needs.Looker == nil || e.needs.Processes == nil {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost)
@@ -102,54 +103,60 @@ func (e *Evidence) serveLosses(ctx context.Context, _ string, groups map[string]
 func (e *Evidence) lookForLosses(ctx context.Context, group string) {
 	view := e.View()
 	d, generation := view.Definition, view.Instance(group, e.Name()).Generation
-	stillOnline := func() bool {
-		i := e.View().Instance(group, e.Name())
-		return i.Held && i.State == state.Online && i.Generation == generation && ctx.Err() == nil
+	online := func(now *state.State) bool {
+		i := now.Instance(group, e.Name())
+		return i.Held && i.State == state.Online && i.Generation == generation
 	}
-	if !hasData(d, group) || !stillOnline() {
+	if !hasData(d, group) || !online(view) {
 		return
 	}
+	s, done := e.sight(ctx, d).while(online)
+	defer done()
 	uses, _, _ := e.consistsOf(ctx, d, d.Group(group)) // the round reports what cannot be learned
 	uses.MountPoints = e.mountPoints(d, d.Group(group))
-	var deletions footprint.Deletions
+	q := look.OnStorage{Group: *uses, OnlyLosses: true, EveryProcess: true}
 	if old := e.lastingRun(group); old != nil {
-		deletions = old.run.deletions
+		q.Memory = old.run.memory
 	}
-	site := e.site(ctx, d)
 	var before []finding
 	for looks := 1; ; looks++ {
-		e.readProcesses(uses.Applications)
-		e.addDeleted(uses.Applications)
-		found := losses(e.needs.Machine.Storage(site, *uses, nil, stillOnline), &deletions)
+		found := s.losses(d, group, &q)
 		twice := slices.DeleteFunc(slices.Clone(found), func(x finding) bool { return !slices.ContainsFunc(before, x.same) })
-		if len(twice) > 0 && stillOnline() {
-			e.addLosses(group, twice, runOf(uses.Applications, deletions))
+		if len(twice) > 0 && s.err == nil && s.ctx.Err() == nil {
+			e.addLosses(group, twice, runOf(q.Group.Applications, q.Memory))
 			return
 		}
-		if len(found) == 0 && !deletions.Undecided() || looks == looksBeforeStop || sleep.For(ctx, certainAfter) != nil {
+		if s.err != nil || len(found) == 0 && !q.Memory.Undecided || looks == looksBeforeStop || sleep.For(s.ctx, certainAfter) != nil {
 			return
 		}
 		before = found
 	}
 }
 
-// addDeleted asks every process, as far as the time allows. A round asks only a few, but one session may be the last
-// that has a deleted file open.
-func (e *Evidence) addDeleted(apps []footprint.Application) {
-	began := time.Now()
-	for i := range apps {
-		a := &apps[i]
-		if a.Processes == nil || a.Everywhere {
+// losses finds how a stop or the next start would lose data. Each must be seen twice, because a look may fall between the
+// closing of one log and the opening of the next.
+func (s *sight) losses(d *cluster.Definition, group string, q *look.OnStorage) []finding {
+	var f fact
+	s.listProcesses(q.Group.Applications)
+	a := see(s, look.Storage, *q)
+	f.add(cause.StartLosesData, certainAfter, a.Deleted)
+	q.Memory = a.Memory
+	for i := range a.Running[:min(len(a.Running), len(q.Group.Applications))] {
+		app := &q.Group.Applications[i]
+		if app.Running = a.Running[i]; app.Everywhere {
 			continue
 		}
-		a.Running.Deleted = slices.Clone(a.Running.Deleted)
-		for _, pid := range a.Processes() {
-			if time.Since(began) > allProcessesWithin {
-				return
-			}
-			a.Running.Deleted = append(a.Running.Deleted, e.needs.Processes.Inspect([]int{pid}).Deleted...)
+		reports := see(s, look.Assist, look.Consultation{Question: look.Service, Application: *app, MountPoints: q.Group.MountPoints})
+		if command := assistantOf(d, app.Name); command != nil {
+			soon, cancel := context.WithTimeout(s.ctx, assistantBeforeStop)
+			reports = append(reports, (&sight{Evidence: s.Evidence, ctx: soon, site: s.site}).askOwn(command, group, app.Name, userOf(app, nil))...)
+			cancel()
+		}
+		for k := range reports {
+			f.addReport(&reports[k], app.Name, cause.AssistantWarns)
 		}
 	}
+	return slices.DeleteFunc(f.findings, func(x finding) bool { return x.kind.Code != cause.StartLosesData.Code })
 }
 
 // addLosses raises the warning at once, because the refusal sends the operator to clmgr check.
@@ -166,6 +173,11 @@ func (e *Evidence) addLosses(group string, found []finding, r run) {
 		f.findings = append(f.findings, x)
 	}
 	f.run = r
+	e.holder.mu.Lock()
+	if h := e.holder.groups[group]; h != nil { // so that the next round does not repeat an older answer
+		h.doubted = true
+	}
+	e.holder.mu.Unlock()
 	e.set(k, f)
 	e.raise()
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -22,7 +23,7 @@ func TestLookBeforeStopFindsWhatNoRoundHasSeen(t *testing.T) {
 				if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) > 0 || time.Since(began) >= certainAfter {
 					r.t.Fatalf("a healthy group, after %v: %+v", time.Since(began), found)
 				}
-				r.change(func() { n1.running.Written = nil })
+				n1.say(look.Service, noLog)
 				if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) != 1 || found[0].Node != "n1" || found[0].Group != "shop" {
 					r.t.Fatalf("found %+v", found)
 				}
@@ -62,9 +63,8 @@ func TestNewDifferenceIsNamedBeforeAMove(t *testing.T) {
 
 func TestLookBeforeStopSparesALogThatIsBeingReplaced(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
-		var open []string
-		r.change(func() { open, n1.running.Written = n1.running.Written, nil })
-		time.AfterFunc(certainAfter/2, func() { r.change(func() { n1.running.Written = open }) })
+		n1.say(look.Service, noLog)
+		time.AfterFunc(certainAfter/2, func() { n1.say(look.Service, "") })
 		if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) > 0 {
 			r.t.Errorf("found %+v", found)
 		}
@@ -84,5 +84,21 @@ func TestDiskThatHangsDelaysAStopOnlyBriefly(t *testing.T) {
 				r.t.Errorf("asked by %s, after %v: %+v", leader.name, time.Since(began), found)
 			}
 		}
+	})
+}
+
+// One of many sessions had the deleted file open. The refusal sent the operator to clmgr check, which showed nothing.
+func TestWarningOfLookBeforeStopOutlastsRounds(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, n2 *machine) {
+		r.change(func() { n1.unsampled = []look.Deleted{{Path: "/data/main/older.aof"}} })
+		r.quietFor(time.Minute)
+		if found := n2.LossesOfStop(r.t.Context(), shopOnN1); len(found) != 1 {
+			r.t.Fatalf("found %+v", found)
+		}
+		for range 60 {
+			r.after(time.Second, "n1 start_loses_data")
+		}
+		r.change(func() { n1.unsampled = nil })
+		r.after(within)
 	})
 }

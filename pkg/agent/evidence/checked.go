@@ -4,11 +4,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // A condition's command usually names the service that it checks: killall -0 haproxy, systemctl is-active nginx,
@@ -24,8 +25,8 @@ var (
 )
 
 // standing returns the application that processes of these names make up on every node.
-func (e *Evidence) standing(names []string) footprint.Application {
-	return footprint.Application{Everywhere: true, Standing: names, Makeup: executor.Makeup{Names: names, Processes: func() []int {
+func (e *Evidence) standing(names []string) look.Application {
+	return look.Application{Name: strings.Join(names, ","), Everywhere: true, Standing: names, Makeup: executor.Makeup{Processes: func() []int {
 		pids, _ := e.needs.Census.PIDs(names, time.Now().Add(-time.Second)) // the condition itself reports an error
 		return pids
 	}}}
@@ -33,9 +34,9 @@ func (e *Evidence) standing(names []string) footprint.Application {
 
 // namedByCommands returns the programs that the commands of a group's conditions name, that listen at its service
 // addresses, and that are not among the known applications yet.
-func (e *Evidence) namedByCommands(d *cluster.Definition, g *cluster.ResourceGroup, known []footprint.Application) (found []footprint.Application) {
+func (s *sight) namedByCommands(d *cluster.Definition, g *cluster.ResourceGroup, known []look.Application) (found []look.Application) {
 	words := checkedWords(d, g)
-	if len(words) == 0 || e.needs.Census == nil || e.needs.Processes == nil {
+	if len(words) == 0 || s.needs.Census == nil || s.needs.Processes == nil {
 		return nil
 	}
 	var taken []int
@@ -45,14 +46,14 @@ func (e *Evidence) namedByCommands(d *cluster.Definition, g *cluster.ResourceGro
 		}
 	}
 	addresses := serviceAddresses(d, g)
-	all, _ := e.listeners() // the look at the ports reports an error
+	all, _ := s.listeners() // the look at the ports reports an error
 	for _, word := range words {
-		a := e.standing([]string{word})
+		a := s.standing([]string{word})
 		pids := a.Processes()
 		if len(pids) == 0 || slices.ContainsFunc(pids, func(pid int) bool { return slices.Contains(taken, pid) }) {
 			continue
 		}
-		sockets := e.needs.Processes.Inspect(pids).Sockets
+		sockets := see(s, look.Inspect, pids).Sockets
 		if slices.ContainsFunc(all, func(l listener) bool { return sockets[l.Inode] != nil && slices.ContainsFunc(addresses, l.Serves) }) {
 			a.Inferred = true
 			found, taken = append(found, a), append(taken, pids...)

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // commandWords is how much of a command line may name its program: an interpreter, an option, and the script.
@@ -21,7 +21,7 @@ type commandLines struct {
 
 // commandsOf returns the first words of the command lines of an application's processes, and their users, on a system that
 // shows no more.
-func (e *Evidence) commandsOf(ctx context.Context, a *footprint.Application) (words []string, users []uint32) {
+func (e *Evidence) commandsOf(ctx context.Context, a *look.Application) (words []string, users []uint32) {
 	if e.needs.CommandLines == nil || a.Processes == nil {
 		return nil, nil
 	}
@@ -49,13 +49,13 @@ func (e *Evidence) commandsOf(ctx context.Context, a *footprint.Application) (wo
 }
 
 // launchedBy uses the table that commandsOf has just read, or else the arguments of the oldest process.
-func (e *Evidence) launchedBy(a *footprint.Application) []string {
-	list := []string{footprint.LaunchedBy(a.Running.Arguments)}
+func (e *Evidence) launchedBy(a *look.Application) []string {
+	list := []string{look.LaunchedBy(a.Running.Arguments)}
 	if len(a.Commands) > 0 {
 		pids := a.Processes()
 		for _, p := range e.holder.commands.list {
 			if slices.Contains(pids, p.PID) {
-				list = append(list, footprint.LaunchedBy(p.Args))
+				list = append(list, look.LaunchedBy(p.Args))
 			}
 		}
 	}

@@ -1,8 +1,8 @@
 // Package evidence finds out, without any setting, whether the running groups answer and whether their standbys have
 // what they use. The holder describes a group as it runs, and each standby compares itself with that.
 //
-// What is learned here only raises concerns. It starts, stops and moves nothing, no lease waits for it, and a panic
-// stops only this part. docs/design/0020-evidence.md has the reasoning.
+// What is learned here only raises concerns, which package objection treats as advice. A child process does the looking
+// (package look), no lease waits for it, and a panic stops only this part. docs/design/0020-evidence.md has the reasoning.
 package evidence
 
 import (
@@ -19,9 +19,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/firewall"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -44,8 +43,11 @@ type Needs struct {
 	Runner    Runner
 	Census    Census
 	Proofs    *monitor.Proofs // may be nil
-	// Machine is nil if this node is to look at nothing but the votes.
-	Machine *footprint.Machine
+	// Looker is nil if this node is to look at nothing but the votes. Trouble says why it has lately failed, and may be nil.
+	Looker  look.Looker
+	Trouble func() error
+	// CheckScript says whether an assistant is safe to run.
+	CheckScript func(path string) error
 	// Processes is nil, and Ports has no listeners, on a system that does not show them.
 	Processes Processes
 	Ports     tcpconn.System
@@ -53,8 +55,8 @@ type Needs struct {
 	CommandLines func(ctx context.Context, pid int) ([]host.Process, error)
 	// Addresses lists this node's addresses. It may be nil.
 	Addresses func() []netip.Prefix
-	// Firewall reads this node's rules. It is nil on a system without nftables.
-	Firewall func(context.Context) (firewall.Rules, error)
+	// Firewall is false on a system without nftables.
+	Firewall bool
 	Volume   Volume
 	Holders  Holders
 	// Key is the key of the digests, and the same on all nodes.
@@ -76,11 +78,8 @@ type Census interface {
 	PIDs(names []string, since time.Time) ([]int, error)
 }
 
-// Processes shows what this machine's processes do. footprint.Processes implements it.
+// Processes says whether a process lives, and whether a signal or a debugger has stopped it.
 type Processes interface {
-	Inspect(pids []int) footprint.Running
-	SocketsOfInit() []uint32
-	Receives(footprint.Running) bool
 	State(pid int) (alive, stopped bool)
 }
 
@@ -91,7 +90,6 @@ type Evidence struct {
 	needs       Needs
 	acceptance  *acceptance
 	holder      holder
-	rules       ruleCache
 	environment environment
 	// cleared has the groups whose ports each goroutine has yet to forget.
 	clearedPorts, clearedReach sync.Map
@@ -117,6 +115,7 @@ func New(own *member.Member, needs Needs) *Evidence {
 	e := &Evidence{needs: needs, facts: map[key]*fact{}, holder: holder{turn: make(chan struct{}, 1), groups: map[string]*holding{}},
 		stopTurn: make(chan struct{}, 1), wakeStandby: make(chan struct{}, 1)}
 	e.Member = own.Isolate(supervisor{own})
+	e.acceptance = newAcceptance(e.Member, needs.StateDir)
 	member.Serve(e.Member, rpcFacts, e.serveFacts)
 	member.Serve(e.Member, rpcClear, e.serveClear)
 	member.Serve(e.Member, rpcDescribe, e.serveDescribe)
@@ -124,6 +123,9 @@ func New(own *member.Member, needs Needs) *Evidence {
 	member.Serve(e.Member, rpcRules, e.serveRules)
 	member.Serve(e.Member, rpcLosses, e.serveLosses)
 	member.Serve(e.Member, rpcDoubts, e.serveDoubts)
+	member.Serve(e.Member, rpcDifferences, e.serveDifferences)
+	member.Serve(e.Member, rpcTexts, e.serveTexts)
+	member.Serve(e.Member, rpcAccept, e.serveAccept)
 	return e
 }
 
@@ -136,11 +138,11 @@ func (s supervisor) Failed(err error) error {
 
 // Start starts the looks.
 func (e *Evidence) Start() {
-	if e.needs.Machine == nil {
+	if e.needs.Looker == nil {
 		return
 	}
-	e.acceptance = openAcceptance(e.Member, e.needs.StateDir, e.needs.Member)
-	s := &standby{Evidence: e, groups: map[string]*watched{}, shut: map[string]map[uint16]firewall.Treatment{}}
+	e.acceptance.open(e.needs.Member)
+	s := &standby{Evidence: e, groups: map[string]*watched{}, shut: map[string]map[uint16]look.Treatment{}}
 	rounds := []func(context.Context, *state.State) (pause time.Duration, waits bool){e.holderRound, s.round, e.storageRound}
 	e.lanes = []*lane{{}, {wake: e.wakeStandby}, {}}
 	for i, round := range rounds {
@@ -228,13 +230,22 @@ func (e *Evidence) raise() {
 	for k, f := range e.facts {
 		list = append(list, f.concerns(view, k.group, e.Name(), e.Wall())...)
 	}
-	if why := e.overdue(); why != "" {
+	if err := e.trouble(); err != nil {
+		list = append(list, concern.Of(cause.ComparisonBroken.New().On(e.Name()).Because(err.Error())))
+	} else if why := e.overdue(); why != "" {
 		list = append(list, concern.Of(cause.EvidenceOld.New().On(e.Name()).Because(why)))
 	}
 	// Until everything was looked at, the earlier daemon's concerns stand.
 	if len(list) > 0 || !slices.ContainsFunc(e.lanes, func(l *lane) bool { return !l.ended.Load() }) {
 		e.Concerns.Raise(source, concern.Tidy(list))
 	}
+}
+
+func (e *Evidence) trouble() error {
+	if e.needs.Trouble == nil {
+		return nil
+	}
+	return e.needs.Trouble()
 }
 
 // overdue says why a fact is missing or old, or returns "". The caller holds the lock.

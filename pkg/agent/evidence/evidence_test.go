@@ -8,12 +8,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/firewall"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
@@ -35,7 +34,7 @@ func (m *machine) fact(kind api.FactKind) api.Fact {
 func TestHealthyGroupHasYoungFacts(t *testing.T) {
 	inRig(t, nil, func(r *rig, n1, n2 *machine) {
 		r.quietFor(5 * time.Minute)
-		for want, f := range map[string]api.Fact{"listens on port 80": n1.fact(api.FactAnswers), "compared 2 files with n1": n2.fact(api.FactStandby),
+		for want, f := range map[string]api.Fact{"listens on port 80": n1.fact(api.FactAnswers), "compared 2 files (1 by content) with n1": n2.fact(api.FactStandby),
 			"reaches port 80 at 192.0.2.100; its own firewall admits n1 to port 80": n2.fact(api.FactReachable)} {
 			if f.Text != want || f.State != api.FactHolds || f.AgeSeconds > 30 {
 				t.Errorf("want %q, got %+v", want, f)
@@ -50,35 +49,6 @@ func TestChangeOfOneNodeAfterTheOtherIsNoAlarm(t *testing.T) {
 		r.quietFor(12 * time.Second)
 		n2.write("/etc/shop/main", "port 8080")
 		r.quietFor(time.Minute)
-	})
-}
-
-func TestDifferenceIsAcceptedOnceTheGroupHasRunWithIt(t *testing.T) {
-	inRig(t, nil, func(r *rig, n1, _ *machine) {
-		n1.write("/etc/shop/main", "port 80\nid 1")
-		r.after(within, "n2 config_differs")
-		r.runOn("n1") // a restart in place shows nothing about n2
-		r.after(within, "n2 config_differs")
-		for _, node := range []string{"n2", "n1"} {
-			r.runOn(node)
-			r.after(10 * time.Second)
-			r.quietFor(time.Minute)
-		}
-		if kept := openAcceptance(r.cluster.Member("n2"), r.nodes["n2"].dir, true); len(kept.accepted("shop", "n1")) != 1 || kept.Upgraded {
-			t.Errorf("the next daemon finds %+v", kept.record)
-		}
-		n1.write("/etc/shop/main", "port 80\nid 1\nmore")
-		r.after(within, "n2 config_differs")
-	})
-}
-
-func TestDifferenceThatLosesAPortIsNotAccepted(t *testing.T) {
-	inRig(t, nil, func(r *rig, n1, _ *machine) {
-		n1.write("/etc/shop/site", "port 8080")
-		r.change(func() { n1.ports = []uint16{80, 8080} })
-		r.after(within, "n2 config_differs")
-		r.runOn("n2")
-		r.after(10*time.Minute, "n1 config_differs")
 	})
 }
 
@@ -203,19 +173,14 @@ func TestFirewalls(t *testing.T) {
 // standInRules stand in for a node's nftables, and drop what its stand-in firewall does.
 type standInRules struct{ *machine }
 
-func (m standInRules) Of(port uint16, _, _ []netip.Addr) (t firewall.Treatment) {
+func (m standInRules) Of(port uint16, _, _ []netip.Addr) (t look.Treatment) {
 	m.change(func() { t.Drops = m.firewall[port] != "" })
 	return t
 }
 
 // The standby's firewall closes the port, and the group goes there all the same.
 func TestClosedPortIsStillShownAfterATakeover(t *testing.T) {
-	inRig(t, nil, func(r *rig, n1, n2 *machine) {
-		synctest.Wait()
-		for _, m := range []*machine{n1, n2} {
-			m.needs.Firewall = func(context.Context) (firewall.Rules, error) { return firewall.Rules{}, nil }
-			m.rules.rules, m.rules.read = standInRules{m}, time.Now().Add(time.Hour)
-		}
+	inRig(t, func(r *rig) { r.nodes["n1"].hasRules, r.nodes["n2"].hasRules = true, true }, func(r *rig, _, n2 *machine) {
 		r.change(func() { n2.firewall[80] = tcpconn.Silent })
 		r.after(within, "n2 port_blocked")
 		r.runOn("n2")

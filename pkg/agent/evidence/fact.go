@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
@@ -46,12 +47,17 @@ type finding struct {
 	kind           *cause.Kind
 	subject, fault string
 	program        string // that must be reloaded
-	// mark lets a waiver accept this finding, and not all later ones about the subject. Without one, its code does so.
-	mark string
+	former         string // the node that ran the group with the other file
+	// aspect tells it from other findings about the subject, and id from those about other contents. Both may be empty.
+	aspect, id string
+	// mark lets a waiver accept this finding, and not all later ones about the subject. Without one, its code and aspect do so.
+	// oldMark is the one that release 4f6b9466 made of its sentence.
+	mark, oldMark string
 	// patience is how long it must last, because an administrator changes one node after the other.
 	patience time.Duration
 	accepted bool
-	copies   bool // the holder's file would mend it
+	// file means that the nodes have different versions of one, and copies that the cluster could copy it.
+	file, copies bool
 
 	since  time.Time
 	lasted bool
@@ -61,6 +67,30 @@ func (f *finding) String() string { return f.subject + " " + f.fault }
 
 func (f *finding) alarms() bool { return f.kind != nil && !f.accepted }
 
+// identity stays the same for as long as the finding does.
+func (f *finding) identity() string {
+	if f.id != "" || f.kind == nil {
+		return f.id
+	}
+	return markOf(f.kind.Code) + markOf(f.marked())
+}
+
+// add adds differences as findings of one kind.
+func (f *fact) add(kind *cause.Kind, patience time.Duration, list []look.Difference) {
+	for i := range list {
+		f.addOnce(finding{kind: kind, subject: list[i].Subject, fault: list[i].Fault, aspect: list[i].Aspect, patience: patience})
+	}
+}
+
+// addOnce leaves out what a second look has found too.
+func (f *fact) addOnce(x finding) {
+	if !slices.ContainsFunc(f.findings, func(y finding) bool {
+		return x.same(y) && (x.aspect == y.aspect || x.kind.Code == cause.StartLosesData.Code)
+	}) {
+		f.findings = append(f.findings, x)
+	}
+}
+
 // same reports whether another finding is the same fault, perhaps in other words.
 func (f *finding) same(other finding) bool {
 	return f.alarms() && other.alarms() && f.kind.Code == other.kind.Code && f.subject == other.subject
@@ -69,32 +99,39 @@ func (f *finding) same(other finding) bool {
 // check returns the number by which a waiver accepts the finding.
 func (f *finding) check() string {
 	if slices.Contains([]string{cause.ServiceSilent.Code, cause.PortClosed.Code, cause.ServiceUnreachable.Code,
-		cause.ReloadFailed.Code, cause.NotStartedAtBoot.Code, cause.CertificateEnds.Code, cause.DatabaseRecovers.Code}, f.kind.Code) {
+		cause.ReloadFailed.Code, cause.NotStartedAtBoot.Code, cause.CertificateEnds.Code, cause.DatabaseRecovers.Code, cause.ClientsRefused.Code,
+		cause.AssistantWarns.Code}, f.kind.Code) {
 		return verify.CheckServiceAnswers
 	}
-	if f.kind == cause.DataOutside || f.kind == cause.StartInDoubt || f.kind.Code == cause.CommitsUnflushed.Code || f.kind.Code == cause.StartLosesData.Code {
+	if f.kind == cause.DataOutside || f.kind.Code == cause.StartInDoubt.Code || f.kind.Code == cause.CommitsUnflushed.Code || f.kind.Code == cause.StartLosesData.Code {
 		return verify.CheckOwnStorage
 	}
 	return verify.CheckLikeHolder
 }
 
 func (f *finding) waived(d *cluster.Definition, node string, now time.Time) bool {
-	return d.Waived(f.check(), node, f.subject, now) || d.Waived(f.check(), node, f.marked(), now)
+	return slices.ContainsFunc([]string{f.subject, f.marked(), f.markedOfOld()}, func(object string) bool { return d.Waived(f.check(), node, object, now) })
 }
 
 // marked returns the object of a waiver for this finding alone.
 func (f *finding) marked() string {
-	mark := f.mark
-	switch code := f.kind.Code; {
-	case mark != "":
-	case code == cause.CommitsUnflushed.Code, code == cause.StartInDoubt.Code: // one file has many settings
-		mark = markOf(code + " " + f.fault)
-	case code == cause.PortBlockedOnHolder.Code: // it is the same firewall before a move and after it
-		mark = markOf(cause.PortBlocked.Code)
-	default: // the words of these faults change with the time, or with the holder
-		mark = markOf(code)
+	code := f.kind.Code
+	switch code { // it is the same fault before a move and after it
+	case cause.PortBlockedOnHolder.Code:
+		code = cause.PortBlocked.Code
+	case cause.NotReviewed.Code, cause.ConfigDiffers.Code:
+		code = cause.StandbyDiffers.Code
 	}
-	return f.subject + "@" + mark
+	return f.subject + "@" + cmp.Or(f.mark, markOf(strings.TrimSpace(code+" "+f.aspect)))
+}
+
+// markedOfOld returns the object that release 4f6b9466 has offered.
+func (f *finding) markedOfOld() string {
+	code := f.kind.Code
+	if code == cause.CommitsUnflushed.Code || code == cause.StartInDoubt.Code {
+		code += " " + f.fault
+	}
+	return f.subject + "@" + cmp.Or(f.oldMark, f.mark, markOf(code))
 }
 
 func markOf(text string) string { return fmt.Sprintf("%.4x", sha256.Sum256([]byte(text))) }
@@ -107,8 +144,10 @@ func markOfLack(fault, holder string) string {
 
 // object returns the name under which a verification finds the waiver, if there is one.
 func (f *finding) object(d *cluster.Definition) string {
-	if d != nil && slices.ContainsFunc(d.Waivers, func(w cluster.Waiver) bool { return w.Object == f.marked() }) {
-		return f.marked()
+	for _, object := range []string{f.marked(), f.markedOfOld()} {
+		if d != nil && slices.ContainsFunc(d.Waivers, func(w cluster.Waiver) bool { return w.Object == object }) {
+			return object
+		}
 	}
 	return f.subject
 }
@@ -164,7 +203,7 @@ func (e *Evidence) unsettled(k key, limit time.Duration) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	f := e.facts[k]
-	return f != nil && slices.ContainsFunc(f.findings, func(x finding) bool { return x.alarms() && time.Since(x.since) < limit })
+	return f != nil && slices.ContainsFunc(f.findings, func(x finding) bool { return x.alarms() && x.kind != cause.NotReviewed && time.Since(x.since) < limit })
 }
 
 // concerns returns one concern for each code, in the variant of its first finding.
@@ -186,7 +225,7 @@ func (f *fact) concerns(view *state.State, group, node string, now time.Time) (l
 		first := found[0]
 		list = append(list, concern.Of(first.kind.About(group).In(group).On(node).Because(strings.Join(why, "; ")).
 			With("holder", f.holder).With("program", first.program).
-			With("subject", first.subject).With("waiver", first.waiver()).With("copy", copyAdvice(view.Definition, found[:min(len(found), named)], f.holder, node))))
+			With("subject", first.subject).With("waiver", first.waiver()).With("former", first.former)))
 	}
 	return list
 }
@@ -194,31 +233,6 @@ func (f *fact) concerns(view *state.State, group, node string, now time.Time) (l
 // waiver names no node, because the same difference shows on the other node after a move.
 func (f *finding) waiver() string {
 	return fmt.Sprintf("clmgr add waiver %s CHECK=%s OBJECT=%s REASON='it is meant so'", f.name(f.marked()), f.check(), executor.ShellWord(f.marked()))
-}
-
-// copyAdvice returns one command line that copies the files of all these findings, or "". It uses the collections that
-// have them already, because a file can be in only one.
-func copyAdvice(d *cluster.Definition, found []finding, holder, standby string) string {
-	var collections, loose []string
-	var fresh, add string
-	for _, f := range found {
-		switch i := slices.IndexFunc(d.FileCollections, func(c cluster.FileCollection) bool { return slices.Contains(c.Files, f.subject) }); {
-		case !f.copies:
-		case i >= 0:
-			collections = append(collections, d.FileCollections[i].Name)
-		case !slices.Contains(loose, f.subject):
-			loose, fresh = append(loose, f.subject), cmp.Or(fresh, f.name(f.subject))
-		}
-	}
-	if fresh != "" {
-		add = fmt.Sprintf("clmgr add file_collection %s FILES=%s && ", fresh, executor.ShellWord(strings.Join(loose, ",")))
-		collections = append(collections, fresh)
-	}
-	if slices.Sort(collections); len(collections) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; if %[1]s has the right one (if %[4]s has, name it as the SOURCE): %[2]sclmgr sync file_collection %[3]s SOURCE=%[1]s",
-		holder, add, strings.Join(slices.Compact(collections), ","), standby)
 }
 
 var notInName = regexp.MustCompile(`^[^A-Za-z]+|[^A-Za-z0-9]+`)
@@ -240,9 +254,11 @@ func (f *fact) shown(k key, d *cluster.Definition, node string, now time.Time) a
 		case x.kind == nil:
 			out.Notes = append(out.Notes, x.String())
 		case x.accepted:
-			out.Notes = append(out.Notes, x.String()+" (accepted, because the group has run so)")
+			out.Notes = append(out.Notes, x.String()+" (accepted)")
 		case x.waived(d, node, now):
 			out.Notes = append(out.Notes, x.String()+" (waived)")
+		case x.kind == cause.NotReviewed:
+			out.Notes = append(out.Notes, x.String()+" (not reviewed)")
 		default:
 			out.State, out.Faults = api.FactFails, append(out.Faults, x.String())
 		}

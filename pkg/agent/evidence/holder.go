@@ -6,18 +6,17 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/look"
+	"github.com/holdfast-ha/holdfast/pkg/look/drift"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -48,14 +47,15 @@ type holder struct {
 	servicesAsked time.Time
 	serviceFaults bool
 
-	// turn is held while a group is described, and guards look.
-	turn   chan struct{}
-	look   *footprint.Look
-	looked time.Time
+	// turn is held while a group is described, and guards site.
+	turn  chan struct{}
+	site  look.Site
+	sited time.Time
 }
 
 // A holding is one run of a group.
 type holding struct {
+	group      string
 	generation uint64
 	since      time.Time
 
@@ -67,39 +67,43 @@ type holding struct {
 	ports      map[uint16]*port
 
 	// These are replaced under the holder's lock.
-	uses      *footprint.Group // nil until it is known
+	uses      *look.Group // nil until it is known
 	unlearned []string
 	listening []Port
 	servers   []server
 	shared    []server
 	stored    stored
-	latest    *footprint.Description
+	latest    *look.Description
 	latestAt  time.Time
+	doubted   bool     // a look before a stop has found a loss since the assistants were last asked
+	askedBy   []string // the standbys that have compared themselves with this run
 
 	// Only the goroutine that looks at the storage uses these.
-	sightings footprint.Sightings
-	deletions footprint.Deletions
+	memory    look.Memory
+	consulted map[string]*consulted // by application
+	recovers  bool
 
 	// These belong to the turn.
-	description *footprint.Description
+	description *look.Description
 	version     uint64
 	described   time.Time
 	gone        []string
+	at          int64 // of the description, by the clock of the files
 }
 
 func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
 	held := e.holdings(view)
 	e.keepOnly(api.FactAnswers, func(group string) bool { return held[group] != nil || e.stillDown(view, group) })
-	e.dropLook()
 	if pause = holderEvery; len(held) == 0 {
 		return pause, false
 	}
 	listeners, err := e.listeners()
 	opened := slices.ContainsFunc(listeners, func(l listener) bool { return !e.holder.explained[l.Inode] })
+	s := e.sight(ctx, view.Definition)
 	if opened && e.needs.Processes != nil {
-		e.holder.explained, e.holder.ofInit = map[uint32]bool{}, e.needs.Processes.SocketsOfInit()
+		e.holder.explained, e.holder.ofInit = map[uint32]bool{}, see(s, look.SocketsOfInit, struct{}{})
 		for _, l := range listeners {
-			e.holder.explained[l.Inode] = true
+			e.holder.explained[l.Inode] = s.err == nil
 		}
 	}
 	e.askServices(ctx, held)
@@ -109,13 +113,16 @@ func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause ti
 			continue
 		}
 		g := view.Definition.Group(name)
-		if opened || h.definition != view.DefinitionVersion || time.Since(h.inspected) > inspectEvery || e.restarted(h) {
-			e.inspect(ctx, view, g, h)
+		if opened || h.definition != view.DefinitionVersion || time.Since(h.inspected) > inspectEvery || e.restarted(h) || h.starting() {
+			s.inspect(view, g, h)
 		}
-		if err != nil {
-			e.fail(key{api.FactAnswers, name}, err.Error(), e.needs.Ports.Listeners == nil)
-		} else {
-			e.watchPorts(view.Definition, g, h, listeners)
+		switch k := (key{api.FactAnswers, name}); {
+		case s.failed(k): // what is known of its processes may be old, and would show its ports as closed
+			h.inspected = time.Time{}
+		case err != nil:
+			e.fail(k, err.Error(), e.needs.Ports.Listeners == nil)
+		default:
+			s.watchPorts(view.Definition, g, h, listeners)
 		}
 	}
 	return pause, waits
@@ -142,16 +149,21 @@ func (e *Evidence) holdings(view *state.State) map[string]*holding {
 		}
 		generation := view.Instance(name, e.Name()).Generation
 		if held[name] = e.holder.groups[name]; held[name] == nil || held[name].generation != generation {
-			held[name] = &holding{generation: generation, since: time.Now()}
+			held[name] = &holding{group: name, generation: generation, since: time.Now(), consulted: map[string]*consulted{}}
 		}
 	}
 	e.holder.groups = held
 	return held
 }
 
+// starting reports whether the start of an application was still being watched at the last look.
+func (h *holding) starting() bool {
+	return h.uses != nil && slices.ContainsFunc(h.uses.Applications, func(a look.Application) bool { return a.Starting })
+}
+
 // restarted reports whether the oldest process of an application has ended.
 func (e *Evidence) restarted(h *holding) bool {
-	return h.uses != nil && slices.ContainsFunc(h.uses.Applications, func(a footprint.Application) bool {
+	return h.uses != nil && slices.ContainsFunc(h.uses.Applications, func(a look.Application) bool {
 		if a.Running.Oldest == 0 {
 			return false
 		}
@@ -161,32 +173,40 @@ func (e *Evidence) restarted(h *holding) bool {
 }
 
 // inspect finds out what the group's applications consist of, and what their processes use.
-func (e *Evidence) inspect(ctx context.Context, view *state.State, g *cluster.ResourceGroup, h *holding) {
+func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding) {
 	uses, unlearned := h.uses, h.unlearned
-	h.restarted = h.restarted || e.restarted(h)
-	if uses == nil || h.definition != view.DefinitionVersion || h.restarted || h.unsure {
-		uses, unlearned, h.unsure = e.consistsOf(ctx, view.Definition, g)
+	h.restarted = h.restarted || s.restarted(h)
+	if uses == nil || h.definition != view.DefinitionVersion || h.restarted || h.unsure || h.starting() {
+		uses, unlearned, h.unsure = s.consistsOf(s.ctx, view.Definition, g)
 	}
-	uses = &footprint.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
-	uses.Applications = append(uses.Applications, e.namedByCommands(view.Definition, g, uses.Applications)...)
+	uses = &look.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
+	uses.Applications = append(uses.Applications, s.namedByCommands(view.Definition, g, uses.Applications)...)
+	began := h.since
 	for i := range uses.Applications {
-		if a := &uses.Applications[i]; a.Processes != nil && e.needs.Processes != nil {
-			a.Running = e.needs.Processes.Inspect(a.Processes())
+		a := &uses.Applications[i]
+		if a.Processes != nil && s.needs.Processes != nil {
+			a.Running = see(s, look.Inspect, a.Processes())
 		} else {
-			a.Commands, a.Running.Users = e.commandsOf(ctx, a)
+			a.Commands, a.Running.Users = s.commandsOf(s.ctx, a)
 		}
-		uses.Applications[i].Launched = e.launchedBy(&uses.Applications[i])
+		if a.Launched = s.launchedBy(a); !a.Everywhere && !a.Running.Began.IsZero() && a.Running.Began.Before(began) {
+			began = a.Running.Began
+		}
 	}
-	servers, shared := e.serversOf(uses)
+	if s.err != nil {
+		return
+	}
+	s.acceptance.started(g.Name, lastRun{h.generation, began})
+	servers, shared := s.serversOf(uses)
 	h.definition, h.inspected = view.DefinitionVersion, time.Now()
-	e.holder.mu.Lock()
-	defer e.holder.mu.Unlock()
+	s.holder.mu.Lock()
+	defer s.holder.mu.Unlock()
 	h.uses, h.unlearned, h.servers, h.shared = uses, unlearned, servers, shared
 }
 
 // consistsOf asks the definition and the executors. unsure means that one has not answered.
-func (e *Evidence) consistsOf(ctx context.Context, d *cluster.Definition, g *cluster.ResourceGroup) (uses *footprint.Group, unlearned []string, unsure bool) {
-	uses = &footprint.Group{Devices: map[string]string{}}
+func (e *Evidence) consistsOf(ctx context.Context, d *cluster.Definition, g *cluster.ResourceGroup) (uses *look.Group, unlearned []string, unsure bool) {
+	uses = &look.Group{Devices: map[string]string{}}
 	list, _ := resources.Of(d, g, e.Name())                   // it runs, so it resolves
 	ownDisks := len(g.VolumeGroups)+len(g.MirroredDisks) == 0 // others exist only on the holder, and must not be kept open
 	for _, r := range list {
@@ -203,8 +223,12 @@ func (e *Evidence) consistsOf(ctx context.Context, d *cluster.Definition, g *clu
 				unlearned, unsure = append(unlearned, "what "+r.Name+" uses: "+err.Error()), true
 			case r.App.Promotable:
 				unlearned = append(unlearned, "the files of "+r.Name+", which also runs on its standbys")
-			case a.Started.IsZero() && e.needs.Processes != nil:
-				unlearned = append(unlearned, "the files that "+r.Name+" reads only while it starts: "+whyUnwatched(a))
+			case len(a.Declared) > 0:
+			case a.Started.IsZero():
+				unlearned = append(unlearned, "the files that "+r.Name+" reads while it starts, because no start was watched. "+
+					phrase.If(e.needs.Processes != nil, "The next one will be. ")+nameInConfig(r.Name))
+			case a.Partly:
+				unlearned = append(unlearned, "all files that "+r.Name+" reads, because they are too many. "+nameInConfig(r.Name))
 			}
 		}
 	}
@@ -222,21 +246,18 @@ func (e *Evidence) consistsOf(ctx context.Context, d *cluster.Definition, g *clu
 	return uses, unlearned, unsure
 }
 
-func whyUnwatched(a footprint.Application) string {
-	if a.Unit {
-		return "no start of it was watched"
-	}
-	return "only the starts of units are watched"
+func nameInConfig(app string) string {
+	return "To name its configuration: clmgr modify application_controller " + app + " CONFIG=PATH"
 }
 
-func (e *Evidence) application(ctx context.Context, d *cluster.Definition, r executor.Resource) (a footprint.Application, err error) {
+func (e *Evidence) application(ctx context.Context, d *cluster.Definition, r executor.Resource) (a look.Application, err error) {
 	if x, ok := e.needs.Executors[r.Kind].(executor.Describer); ok {
 		a.Makeup, err = x.Describe(ctx, r)
 		a.Unit = true
 	} else {
 		a.Makeup = e.needs.Runner.Describe(executor.ScopeOf(r))
 	}
-	if a.Declared = r.App.Config; r.App.Promotable {
+	if a.Name, a.Declared = r.Name, r.App.Config; r.App.Promotable {
 		a.Everywhere, a.OwnFiles = true, true
 		return a, err
 	}
@@ -251,24 +272,34 @@ type question struct {
 	Version uint64 `json:"version,omitempty"`
 	// Fresh means that the standby has found a new difference, so that no older answer of systemd will do.
 	Fresh bool `json:"fresh,omitempty"`
+	// Now means that somebody waits for the result, so that no description of the last seconds will do.
+	Now bool `json:"now,omitempty"`
 	// Loaded is what the standby's processes have loaded, although the holder's have not.
-	Loaded []footprint.Load `json:"loaded,omitempty"`
+	Loaded []look.Load `json:"loaded,omitempty"`
+	// Pair is what the standby knows of the files that differ.
+	Pair drift.Pair `json:"pair,omitzero"`
 }
 
 // An answer has no version while the holder has not looked yet.
 type answer struct {
-	Version     uint64                 `json:"version,omitempty"`
-	Description *footprint.Description `json:"description,omitempty"`
-	Ports       []Port                 `json:"ports,omitempty"`
-	Outlets     []outlet               `json:"outlets,omitempty"`
+	Version     uint64            `json:"version,omitempty"`
+	Description *look.Description `json:"description,omitempty"`
+	Ports       []Port            `json:"ports,omitempty"`
+	Outlets     []outlet          `json:"outlets,omitempty"`
 	// Servers stand in for the ports on a system that does not show them.
 	Servers []server `json:"servers,omitempty"`
 	// Gone are the programs that the group's processes were started with, and that the holder no longer has.
 	Gone []string `json:"gone,omitempty"`
-	// Accepted are the differences from the node that asks under which the group has run here.
+	// Accepted are the differences from the node that asks that were accepted here.
 	Accepted []string `json:"accepted,omitempty"`
 	// Proofs say which scripts of its monitors have passed here.
 	Proofs map[string]monitor.Proof `json:"proofs,omitempty"`
+	// At is when the holder has looked, by the clock of its files. An older daemon sends neither it nor what follows.
+	At   int64      `json:"at,omitempty"`
+	Pair drift.Pair `json:"pair,omitzero"`
+	// Reports have the settings by which the applications choose their data, and Users whom each of them runs as.
+	Reports []look.Report     `json:"reports,omitempty"`
+	Users   map[string]string `json:"users,omitempty"`
 }
 
 // serveDescribe looks at the files when it is asked, so that a change on both nodes is never taken for a difference.
@@ -279,8 +310,18 @@ func (e *Evidence) serveDescribe(ctx context.Context, from string, q question) (
 		e.holder.mu.Unlock()
 		return answer{}, nil
 	}
-	uses, unlearned, stored, a := h.uses, h.unlearned, h.stored, answer{Ports: h.listening, Servers: h.servers}
+	a := answer{Ports: h.listening, Servers: h.servers, Users: map[string]string{}}
+	for i := range h.uses.Applications {
+		app := &h.uses.Applications[i]
+		a.Users[app.Name] = userOf(app, h.latest)
+		for _, r := range h.stored.reports[app.Name] {
+			if r.Advice, r.Uses = nil, nil; r.Program != "" && r.Unknown == "" && h.uses.Storage {
+				a.Reports = append(a.Reports, r)
+			}
+		}
+	}
 	e.holder.mu.Unlock()
+	e.acceptance.keepPair(q.Group, from, q.Pair)
 
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
@@ -295,65 +336,62 @@ func (e *Evidence) serveDescribe(ctx context.Context, from string, q question) (
 		return answer{}, nil
 	}
 	a.Outlets = e.outlets(ctx, view.Definition, q.Group)
-	if time.Since(h.described) > describedFor {
-		if e.holder.look == nil || time.Since(e.holder.looked) > describedFor/2 {
-			e.holder.look, e.holder.looked = e.look(ctx, view.Definition), time.Now()
+	s := e.sight(ctx, view.Definition)
+	if time.Since(e.holder.sited) > describedFor/2 { // the groups of one round share their look
+		e.holder.site, e.holder.sited = s.site(), time.Now()
+	}
+	s.site = func() look.Site { return e.holder.site }
+	if time.Since(h.described) > describedFor || q.Now {
+		if q.Now {
+			e.holder.site.Round++
 		}
-		group := *uses
-		group.Outside, group.Named = stored.outside, stored.named
-		for _, p := range a.Ports {
-			group.Ports = append(group.Ports, p.At.Port())
+		now := s.describe(view.Definition, h, q.Fresh)
+		if s.err != nil {
+			return answer{}, s.err
 		}
-		group.Bound = slices.ContainsFunc(a.Ports, func(p Port) bool {
-			return p.Own && slices.ContainsFunc(view.Definition.Networks, func(n cluster.Network) bool {
-				return addressOf(view.Definition, e.Name(), n.Name) == p.At.Addr()
-			})
-		})
-		now := e.holder.look.Describe(ctx, group)
-		e.describeVariables(ctx, &group, q.Fresh, now)
-		if now.Unchecked = append(now.Unchecked, unlearned...); h.description == nil || !now.Equal(h.description) {
-			h.description, h.version = now, rand.Uint64()|1 //nolint:gosec // it only has to differ from an earlier daemon's
+		if h.description == nil || !now.Description.Equal(h.description) {
+			h.description, h.version = &now.Description, rand.Uint64()|1 //nolint:gosec // it only has to differ from an earlier daemon's
 		}
-		h.described, h.gone = time.Now(), e.holder.look.Missing(launched(uses))
+		h.described, h.gone, h.at = time.Now(), now.Gone, now.At
 		e.keepLatest(h, h.description)
 	}
-	if len(q.Loaded) > 0 {
-		e.compareLoads(e.look(ctx, view.Definition), q.Group, q.Loaded)
-	}
-	a.Proofs, a.Gone = e.proofsOf(view.Definition, q.Group), h.gone
+	s.compareLoads(q.Group, q.Loaded)
+	a.Proofs, a.Gone, a.At = e.proofsOf(view.Definition, q.Group), h.gone, h.at
+	a.Pair, _ = e.acceptance.pair(q.Group, from)
 	if a.Version, a.Accepted = h.version, e.acceptance.accepted(q.Group, from); q.Version != h.version {
 		a.Description = h.description
+	}
+	e.holder.mu.Lock()
+	defer e.holder.mu.Unlock()
+	if q.Version != 0 && !slices.Contains(h.askedBy, from) {
+		h.askedBy = append(slices.Clone(h.askedBy), from)
 	}
 	return a, nil
 }
 
-// dropLook frees the memory of a look that is over.
-func (e *Evidence) dropLook() {
-	select {
-	case e.holder.turn <- struct{}{}:
-		e.holder.look = nil
-		<-e.holder.turn
-	default:
-	}
-}
-
-// look begins a look at this machine.
-func (e *Evidence) look(ctx context.Context, d *cluster.Definition) *footprint.Look {
-	return e.needs.Machine.Look(e.site(ctx, d))
-}
-
-func (e *Evidence) site(ctx context.Context, d *cluster.Definition) footprint.Site {
-	site := footprint.Site{Key: e.needs.Key, Shared: append(readiness.MountPoints(ctx, d), e.recalledMountPoints(d)...)}
-	for i := range d.Nodes {
-		n, words := &d.Nodes[i], &site.Others
-		if n.Name == e.Name() {
-			words = &site.Own
+// describe looks at what a group uses now.
+func (s *sight) describe(d *cluster.Definition, h *holding, fresh bool) look.Described {
+	s.holder.mu.Lock()
+	group, unlearned, stored, ports := *h.uses, h.unlearned, h.stored, h.listening
+	s.holder.mu.Unlock()
+	group.Applications, group.Outside, group.Named, group.Pending = slices.Clone(group.Applications), stored.outside, stored.named, s.acceptance.drifted(h.group)
+	for i := range group.Applications {
+		a := &group.Applications[i]
+		for _, r := range stored.reports[a.Name] {
+			a.Uses = slices.Concat(a.Uses, r.Uses)
 		}
-		short, _, _ := strings.Cut(n.Name, ".")
-		*words = append(*words, short)
-		for _, address := range slices.Sorted(maps.Values(n.Addresses)) {
-			*words = append(*words, member.PlainAddress(address))
+		if len(a.Standing) > 0 {
+			a.PIDs = a.Processes()
 		}
 	}
-	return site
+	for _, p := range ports {
+		group.Ports = append(group.Ports, p.At.Port())
+		group.Bound = group.Bound || p.Own && slices.ContainsFunc(d.Networks, func(n cluster.Network) bool { return addressOf(d, s.Name(), n.Name) == p.At.Addr() })
+	}
+	variables, err := s.usedVariables(&group, fresh)
+	now := see(s, look.Describe, look.ToDescribe{Group: group, Variables: variables})
+	if now.Description.Unchecked = append(now.Description.Unchecked, unlearned...); err != nil {
+		now.Description.Unchecked = append(now.Description.Unchecked, "the variables of systemd on "+s.Name()+": "+err.Error())
+	}
+	return now
 }

@@ -5,18 +5,18 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // A run is what a look at the storage knew of the applications. It outlasts a holding, which ends whenever the group is
 // not at rest.
 type run struct {
-	oldest    []int // a process of each application
-	deletions footprint.Deletions
+	oldest []int // a process of each application
+	memory look.Memory
 }
 
-func runOf(apps []footprint.Application, deletions footprint.Deletions) run {
-	r := run{deletions: deletions}
+func runOf(apps []look.Application, memory look.Memory) run {
+	r := run{memory: memory}
 	for i := range apps {
 		if pid := apps[i].Running.Oldest; pid != 0 {
 			r.oldest = append(r.oldest, pid)
@@ -47,26 +47,4 @@ func (e *Evidence) knownLosses(group string) ([]finding, run) {
 		return nil, run{}
 	}
 	return slices.DeleteFunc(slices.Clone(old.findings), func(x finding) bool { return !x.alarms() || x.kind.Code != cause.StartLosesData.Code }), old.run
-}
-
-// losses finds how a stop or the next start would lose data. Each must be seen twice, because a look may fall between the
-// closing of one log and the opening of the next.
-func losses(look *footprint.Storage, deletions *footprint.Deletions) (found []finding) {
-	add := func(kind *cause.Kind, list []footprint.Difference) {
-		for _, diff := range list {
-			found = append(found, finding{kind: kind, subject: diff.Subject, fault: diff.Fault, patience: certainAfter})
-		}
-	}
-	stale, copies := look.OtherData()
-	add(cause.WALMissing, look.MissingWAL())
-	for _, diff := range look.Deleted(deletions) {
-		kind := cause.StartLosesData
-		if footprint.IsTableFile(diff.Subject) {
-			kind = cause.TableDeleted
-		}
-		add(kind, []footprint.Difference{diff})
-	}
-	add(cause.LogNotWritten, stale)
-	add(cause.StartsAsCopy, copies)
-	return found
 }

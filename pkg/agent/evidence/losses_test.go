@@ -4,20 +4,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-const redisConf, durableRedis = "/etc/shop/redis.conf", "appendonly yes\nappendfsync always\n"
+const (
+	redisConf, durableRedis = "/etc/shop/redis.conf", "appendonly yes\nappendfsync always\n"
+	noLog                   = "start_loses_data/log: /data/main/appendonly.aof: is not being written"
+)
 
 func withRedis(r *rig) {
-	r.definition.ApplicationControllers[0].StartArgs = []string{redisConf}
 	withDisk(r)
 	for _, m := range r.nodes {
 		m.write(redisConf, durableRedis)
-		m.running.Programs, m.running.Written = []string{"/usr/bin/redis-server"}, []string{"/data/main/appendonly.aof"}
+		m.running.Runners = []look.Runner{{PID: pid, UID: 1, Program: "/usr/bin/redis-server"}}
 	}
 }
 
@@ -26,9 +28,9 @@ func TestLogTurnedOffWarns(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, n1, _ *machine) {
 		r.definition.Waivers = []cluster.Waiver{{Name: "w", Check: verify.CheckOwnStorage, Object: redisConf}}
 		r.show()
-		r.change(func() { n1.running.Written = nil })
+		n1.say(look.Service, noLog)
 		r.after(within, "n1 start_loses_data")
-		r.change(func() { n1.running.Written = []string{"/data/main/appendonly.aof"} })
+		n1.say(look.Service, "")
 		r.after(within)
 	})
 }
@@ -36,7 +38,7 @@ func TestLogTurnedOffWarns(t *testing.T) {
 // A wrong monitor ended the warning, check advised a restart, and the database did not start again.
 func TestWarningOfLossLastsAsLongAsTheApplication(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, n1, _ *machine) {
-		r.change(func() { n1.running.Written = nil })
+		n1.say(look.Service, noLog)
 		r.after(within, "n1 start_loses_data")
 		failed := *n1.View()
 		failed.Groups = map[string]*state.Group{"shop": {Name: "shop", Instances: map[string]*state.Instance{"n1": {State: state.Online,
@@ -53,50 +55,34 @@ func TestWarningOfLossLastsAsLongAsTheApplication(t *testing.T) {
 	})
 }
 
-// A standby's Redis had no log. A run there ended the warning, and the move back lost its writes.
-func TestWarningOfOtherDataOutlastsRun(t *testing.T) {
-	inRig(t, withRedis, func(r *rig, _, n2 *machine) {
-		n2.write(redisConf, "save \"\"\n")
-		r.change(func() { n2.running.Written = nil })
-		r.after(within, "n2 standby_differs")
-		r.runOn("n2")
-		r.after(10*time.Minute, "n1 standby_differs")
-	})
+// chooses makes a node's file, and so its assistant, choose other data.
+func (m *machine) chooses(name string) {
+	line := "data: dbfilename: " + redisConf + ": " + name
+	m.change(func() { m.says[look.Settings], m.says[look.Data] = line, line })
+	m.write(redisConf, durableRedis+"dbfilename "+name)
 }
 
-// A setting that decides which data a start loads counts wherever it is given.
-func TestOtherDataIsFoundInIncludesAndOptions(t *testing.T) {
-	const unit = "/etc/shop/start.conf"
-	for name, change := range map[string]func(m *machine){
-		"an include": func(m *machine) {
-			m.write("/srv/local.conf", "appenddirname b\ninclude "+redisConf+"\n")
-			m.write(redisConf, durableRedis+"include /srv/*.conf\n")
-		},
-		"a new drop-in": func(m *machine) {
-			m.write(unit, "[Service]\nExecStart=\nExecStart=/usr/bin/redis-server /etc/r --daemonize no --appenddirname c\n")
-		},
-		"a variable": func(m *machine) { m.write("/etc/shop/main", "OPTIONS=\"--dbfilename=z.rdb\"\n") },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inRig(t, withRedis, func(r *rig, _, n2 *machine) {
-				change(n2)
-				r.after(within, "n2 standby_differs")
-			})
-		})
-	}
+// A database runs well with the wrong data, so it does not matter for how long the files have differed.
+func TestOtherDataWarnsOnBothNodes(t *testing.T) {
+	inRig(t, func(r *rig) {
+		withRedis(r)
+		r.nodes["n2"].chooses("z.rdb")
+		r.first = []string{"n2 not_reviewed", "n2 standby_differs"}
+	}, func(r *rig, _, _ *machine) {
+		r.runOn("n2")
+		r.after(10*time.Minute, "n1 not_reviewed", "n1 standby_differs")
+	})
 }
 
 func TestWaiverOfOtherDataIsForThoseValues(t *testing.T) {
 	inRig(t, withRedis, func(r *rig, _, n2 *machine) {
-		n2.write(redisConf, durableRedis+"dbfilename z.rdb\n")
-		r.after(within, "n2 standby_differs")
-		n2.Evidence.mu.Lock()
-		found := n2.facts[key{api.FactStandby, "shop"}].findings[0]
-		n2.Evidence.mu.Unlock()
-		r.definition.Waivers = []cluster.Waiver{{Name: "w", Check: found.check(), Object: found.marked()}}
+		r.definition.Waivers = []cluster.Waiver{{Name: "file", Check: verify.CheckLikeHolder, Object: redisConf}}
 		r.show()
+		n2.chooses("z.rdb")
+		r.after(within, "n2 standby_differs")
+		r.waiveOffered("n2", verify.CheckLikeHolder)
 		r.after(within)
-		n2.write(redisConf, durableRedis+"dbfilename y.rdb\n")
+		n2.chooses("y.rdb")
 		r.after(within, "n2 standby_differs")
 	})
 }

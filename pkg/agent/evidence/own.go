@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net"
@@ -13,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // Some faults need no comparison, and may be the same on all nodes. Each node looks for them in what the group uses.
@@ -22,9 +21,15 @@ import (
 const maxSharing = 16
 
 // ownFaults serves the holder and the standbys.
-func (e *Evidence) ownFaults(look func() *footprint.Look, uses *footprint.Description) (found []finding) {
-	if slices.ContainsFunc(uses.Files, func(f footprint.File) bool { return f.Shown }) {
-		for _, x := range look().Expiring(uses) {
+func (s *sight) ownFaults(uses *look.Description) (found []finding) {
+	var shown []look.File
+	for i := range uses.Files {
+		if uses.Files[i].Shown {
+			shown = append(shown, uses.Files[i])
+		}
+	}
+	if len(shown) > 0 {
+		for _, x := range see(s, look.Expiring, shown) {
 			kind, verb := cause.CertificateEnds, "expires"
 			if x.Past {
 				kind, verb = cause.CertificateEnded, "expired"
@@ -35,15 +40,15 @@ func (e *Evidence) ownFaults(look func() *footprint.Look, uses *footprint.Descri
 			found = append(found, finding{kind: kind, subject: x.Path, patience: likelyAfter, fault: verb + " at " + x.At.UTC().Format(time.RFC3339)})
 		}
 	}
-	return append(found, e.strays(look, uses.Loads)...)
+	return append(found, s.strays(uses.Loads)...)
 }
 
 // strays finds a second server with an old configuration. The kernel gives it a share of the new connections.
-func (e *Evidence) strays(look func() *footprint.Look, loads []footprint.Load) (found []finding) {
-	if len(loads) == 0 || e.needs.Processes == nil || e.needs.Census == nil {
+func (s *sight) strays(loads []look.Load) (found []finding) {
+	if len(loads) == 0 || s.needs.Processes == nil || s.needs.Census == nil {
 		return nil
 	}
-	all, _ := e.listeners() // the look at the ports reports an error
+	all, _ := s.listeners() // the look at the ports reports an error
 	shared := map[netip.AddrPort][]uint32{}
 	for _, l := range all {
 		shared[l.At] = append(shared[l.At], l.Inode)
@@ -51,12 +56,12 @@ func (e *Evidence) strays(look func() *footprint.Look, loads []footprint.Load) (
 	if maps.DeleteFunc(shared, func(_ netip.AddrPort, inodes []uint32) bool { return len(inodes) < 2 }); len(shared) == 0 {
 		return nil
 	}
-	byProgram := map[string][]footprint.Load{}
+	byProgram := map[string][]look.Load{}
 	for _, x := range loads {
 		byProgram[x.Processes] = append(byProgram[x.Processes], x)
 	}
 	for _, program := range slices.Sorted(maps.Keys(byProgram)) {
-		holders := e.needs.Processes.Inspect(e.running(strings.Split(program, ","))).Sockets
+		holders := see(s, look.Inspect, s.running(strings.Split(program, ","))).Sockets
 		for _, at := range slices.SortedFunc(maps.Keys(shared), netip.AddrPort.Compare) {
 			var sockets [][]int
 			for _, inode := range shared[at] {
@@ -68,9 +73,9 @@ func (e *Evidence) strays(look func() *footprint.Look, loads []footprint.Load) (
 			if len(sockets) < 2 {
 				continue
 			}
-			if pid, x := look().Stray(byProgram[program], sockets); pid != 0 {
+			if x := see(s, look.Stray, look.Sharing{Loads: byProgram[program], Sockets: sockets}); x.PID != 0 {
 				found = append(found, finding{kind: cause.StrayServer, subject: subjectOf(at.Port()), program: program, patience: likelyAfter,
-					fault: fmt.Sprintf("is also open in process %d, which began before the last change of %s", pid, x.What())})
+					fault: fmt.Sprintf("is also open in process %d, which began before the last change of %s", x.PID, x.Missed.What())})
 				break
 			}
 		}
@@ -78,25 +83,25 @@ func (e *Evidence) strays(look func() *footprint.Look, loads []footprint.Load) (
 	return found
 }
 
-// usedHere returns the description that a standby has last asked for. If none asks, the holder makes one now and then.
-func (e *Evidence) usedHere(look func() *footprint.Look, h *holding) *footprint.Description {
-	e.holder.mu.Lock()
-	latest, at, group := h.latest, h.latestAt, *h.uses
-	group.Outside, group.Named, group.Devices = h.stored.outside, h.stored.named, nil
-	e.holder.mu.Unlock()
+// usedHere returns the description that a standby has last asked for. If none asks, the holder makes one now and then,
+// and more often while a file has drifted.
+func (s *sight) usedHere(d *cluster.Definition, h *holding) *look.Description {
+	s.holder.mu.Lock()
+	latest, age := h.latest, time.Since(h.latestAt)
+	s.holder.mu.Unlock()
 	if latest == nil && time.Since(h.since) < leftAlone+2*compareEvery {
-		return &footprint.Description{}
+		return &look.Description{}
 	}
-	if time.Since(at) > inspectEvery {
-		ctx, cancel := context.WithTimeout(e.Context(), askLimit)
-		defer cancel()
-		latest = look().Describe(ctx, group)
-		e.keepLatest(h, latest)
+	if age > askEvery || age > 3*compareEvery/2 && len(s.acceptance.drifted(h.group)) > 0 {
+		now := s.describe(d, h, false)
+		if latest = &now.Description; s.err == nil {
+			s.keepLatest(h, latest)
+		}
 	}
 	return latest
 }
 
-func (e *Evidence) keepLatest(h *holding, d *footprint.Description) {
+func (e *Evidence) keepLatest(h *holding, d *look.Description) {
 	e.holder.mu.Lock()
 	defer e.holder.mu.Unlock()
 	h.latest, h.latestAt = d, time.Now()

@@ -7,22 +7,23 @@ import (
 	"encoding/pem"
 	"errors"
 	"net/netip"
-	"regexp"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// The waiver that check offered for one difference hid all later ones in that file.
-func TestOfferedWaiverAcceptsOnlyThatDifference(t *testing.T) {
+// A waiver for one difference must not hide later ones in that file.
+func TestMarkedWaiverAcceptsOnlyThatDifference(t *testing.T) {
 	inRig(t, nil, func(r *rig, n1, n2 *machine) {
-		n1.write("/etc/shop/main", "id 1\n")
+		n1.write("/etc/shop/main", "id 2\n")
 		n2.write("/etc/shop/main", "id 2\n")
+		r.after(within)
+		n1.write("/etc/shop/main", "id 1\n")
 		r.after(within, "n2 config_differs")
-		own := r.cluster.Member("n2")
-		object := regexp.MustCompile(`OBJECT='?([^' ]+)`).FindStringSubmatch(own.Concerns.All(own.View())[0].Command)[1]
+		object := n2.facts[key{api.FactStandby, "shop"}].findings[0].marked()
 		r.definition.Waivers = []cluster.Waiver{{Name: "w", Check: verify.CheckLikeHolder, Object: object}}
 		r.show()
 		r.after(within)

@@ -2,19 +2,17 @@ package evidence
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
@@ -37,6 +35,8 @@ type Port struct {
 	Standing bool `json:"standing,omitempty"`
 	// Of names those processes if the condition is a command, which may pass where they do not run.
 	Of string `json:"of,omitempty"`
+
+	app string // whose it is, on the holder
 }
 
 type listener struct {
@@ -81,10 +81,10 @@ func serviceAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (out []ne
 }
 
 // portsOf returns the listeners of the group's processes. If it has none, any at its service addresses are the service.
-func (e *Evidence) portsOf(uses *footprint.Group, addresses []netip.Addr, all []listener) (public map[uint16][]listener, ports []Port) {
+func (e *Evidence) portsOf(uses *look.Group, addresses []netip.Addr, all []listener) (public map[uint16][]listener, ports []Port) {
 	public = map[uint16][]listener{}
-	add := func(l listener, own, standing bool, of string) {
-		p := Port{At: l.At, Own: own && !slices.Contains(e.holder.ofInit, l.Inode), Standing: standing, Of: of,
+	add := func(l listener, own, standing bool, of, app string) {
+		p := Port{At: l.At, app: app, Own: own && !slices.Contains(e.holder.ofInit, l.Inode), Standing: standing, Of: of,
 			Public: slices.ContainsFunc(addresses, l.Serves) || len(addresses) == 0 && l.At.Addr().IsUnspecified()}
 		if p.Public && (len(public) < maxPorts || public[l.At.Port()] != nil) {
 			public[l.At.Port()] = append(public[l.At.Port()], l)
@@ -104,26 +104,26 @@ func (e *Evidence) portsOf(uses *footprint.Group, addresses []netip.Addr, all []
 		}
 		for _, l := range all {
 			if l.holders = a.Running.Sockets[l.Inode]; l.holders != nil {
-				add(l, !a.Everywhere, a.Everywhere && !a.OwnFiles, of)
+				add(l, !a.Everywhere, a.Everywhere && !a.OwnFiles, of, a.Name)
 			}
 		}
 	}
 	for _, l := range all {
 		if !processes && slices.Contains(addresses, l.At.Addr()) {
-			add(l, false, false, "")
+			add(l, false, false, "", "")
 		}
 	}
 	return public, ports
 }
 
 // watchPorts finds out whether the group still listens, and accepts connections.
-func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *holding, all []listener) {
-	public, ports := e.portsOf(h.uses, serviceAddresses(d, g), all)
-	e.holder.mu.Lock()
+func (s *sight) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *holding, all []listener) {
+	public, ports := s.portsOf(h.uses, serviceAddresses(d, g), all)
+	s.holder.mu.Lock()
 	h.listening = ports
-	e.holder.mu.Unlock()
+	s.holder.mu.Unlock()
 
-	if _, cleared := e.clearedPorts.LoadAndDelete(g.Name); cleared || len(h.ports) == 0 || h.restarted && len(public) > 0 {
+	if _, cleared := s.clearedPorts.LoadAndDelete(g.Name); cleared || len(h.ports) == 0 || h.restarted && len(public) > 0 {
 		h.ports, h.restarted = map[uint16]*port{}, false
 		for number := range public {
 			h.ports[number] = &port{since: time.Now(), learned: true}
@@ -134,11 +134,11 @@ func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h
 	for _, number := range open {
 		p := cmp.Or(h.ports[number], &port{since: time.Now()})
 		h.ports[number], p.learned = p, p.learned || time.Since(p.since) >= learnedAfter
-		if x, hangs := e.hangs(number, p, public[number]); hangs {
+		if x, hangs := s.hangs(number, p, public[number]); hangs {
 			f.findings = append(f.findings, x)
 		}
 	}
-	f.findings = append(f.findings, e.closed(h, public)...)
+	f.findings = append(f.findings, s.closed(h, public)...)
 	switch {
 	case len(open) > 0:
 		f.text = "listens on " + portList(open)
@@ -146,7 +146,7 @@ func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h
 		f.text = "listens on no port"
 	case len(ports) == 0:
 		f.unchecked = []string{"whether it answers: it has no TCP port"}
-	case e.unreachable(d, g, h.uses):
+	case s.unreachable(d, g, h.uses):
 		f.text = "listens at no service address"
 		f.findings = append(f.findings, finding{kind: cause.NoPortAtAddress, subject: subjectOf(ports[0].At.Port()), patience: likelyAfter,
 			fault: "is open only at " + ports[0].At.Addr().String()})
@@ -162,28 +162,27 @@ func (e *Evidence) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h
 				fault: "is open only at " + ports[i].At.Addr().String()})
 		}
 	}
-	look := sync.OnceValue(func() *footprint.Look { return e.look(e.Context(), d) })
-	f.findings = slices.Concat(f.findings, e.serviceFaults(h), e.missedReloads(look, d, g.Name), unsavedBinding(look, serviceAddresses(d, g), ports),
-		e.ownFaults(look, e.usedHere(look, h)), e.unknownAddresses(d, g))
-	e.set(key{api.FactAnswers, g.Name}, f)
+	f.findings = slices.Concat(f.findings, s.serviceFaults(h), s.missedReloads(d, g.Name), s.unsavedBinding(serviceAddresses(d, g), ports),
+		s.ownFaults(s.usedHere(d, h)), s.unknownAddresses(d, g))
+	s.conclude(key{api.FactAnswers, g.Name}, f)
 }
 
 // unreachable reports whether a group has service addresses at which nothing of it can be reached, as when a database still
 // listens on localhost. It reports false if anything else could be the service: an export, an application without a port of
 // its own, datagrams, a port in the kernel's range, or another program that listens at such an address.
-func (e *Evidence) unreachable(d *cluster.Definition, g *cluster.ResourceGroup, uses *footprint.Group) bool {
+func (s *sight) unreachable(d *cluster.Definition, g *cluster.ResourceGroup, uses *look.Group) bool {
 	addresses := serviceAddresses(d, g)
 	if len(addresses) == 0 || len(g.NFSExports) > 0 {
 		return false
 	}
-	all, err := e.needs.Ports.Listeners()
+	all, err := s.needs.Ports.Listeners()
 	if err != nil || slices.ContainsFunc(all, func(l tcpconn.Listener) bool { return slices.Contains(addresses, l.At.Addr()) }) {
 		return false
 	}
-	return !slices.ContainsFunc(uses.Applications, func(a footprint.Application) bool {
+	return !slices.ContainsFunc(uses.Applications, func(a look.Application) bool {
 		own := slices.DeleteFunc(slices.Clone(all), func(l tcpconn.Listener) bool { return a.Running.Sockets[l.Inode] == nil })
 		serves := func(l tcpconn.Listener) bool { return slices.ContainsFunc(addresses, l.Serves) }
-		return len(own) == 0 || slices.ContainsFunc(own, serves) || e.needs.Processes.Receives(a.Running)
+		return len(own) == 0 || slices.ContainsFunc(own, serves) || see(s, look.Receives, a.Running.Sockets)
 	})
 }
 
@@ -198,13 +197,13 @@ func declaredPorts(d *cluster.Definition, g *cluster.ResourceGroup) (ports []uin
 }
 
 // closed returns the learned ports that are gone. While others are left, a change of the configuration explains that.
-func (e *Evidence) closed(h *holding, public map[uint16][]listener) (found []finding) {
+func (s *sight) closed(h *holding, public map[uint16][]listener) (found []finding) {
 	for _, number := range slices.Sorted(maps.Keys(h.ports)) {
 		p, kind := h.ports[number], cause.PortClosed
 		switch {
 		case public[number] != nil:
 			continue
-		case !p.learned || len(public) > 0 && e.reconfigured(h, p):
+		case !p.learned || len(public) > 0 && s.reconfigured(h, p):
 			delete(h.ports, number)
 			continue
 		case len(public) == 0:
@@ -216,10 +215,8 @@ func (e *Evidence) closed(h *holding, public map[uint16][]listener) (found []fin
 }
 
 // reconfigured reports whether the configuration has changed since the port was first seen.
-func (e *Evidence) reconfigured(h *holding, p *port) bool {
-	ctx, cancel := context.WithTimeout(e.Context(), askLimit)
-	defer cancel()
-	return e.look(ctx, e.View().Definition).ChangedSince(ctx, *h.uses, p.since)
+func (s *sight) reconfigured(h *holding, p *port) bool {
+	return see(s, look.ChangedSince, look.Since{Group: *h.uses, Time: p.since})
 }
 
 func subjectOf(port uint16) string { return fmt.Sprint("port ", port) }

@@ -31,9 +31,9 @@ func TestMissedReloadOutlastsFailover(t *testing.T) {
 			r.runOn("n2")
 			r.after(10*time.Minute, late+" not_reloaded")
 
-			kept := openAcceptance(r.cluster.Member(late), behind.dir, true).missed("shop")
-			look := (&footprint.Machine{Root: behind.root, Mounts: behind.mounts, Began: behind.beganAt}).Look(behind.site(t.Context(), r.definition))
-			if len(kept) != 1 || !look.StillMissed(kept[0], look.Standing(behind.Evidence.running)) {
+			kept := behind.stored().missed("shop")
+			l := (&footprint.Machine{Root: behind.root, Mounts: behind.mounts, Began: behind.beganAt}).Begin(behind.site(t.Context(), r.definition))
+			if len(kept) != 1 || !l.StillMissed(kept[0], l.Standing(map[string][]int{"shop": {pid}})) {
 				t.Errorf("the next daemon would not warn: %+v", kept)
 			}
 			r.change(func() { behind.reloaded = after })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
@@ -93,7 +94,7 @@ func (e *Evidence) Findings() (out []verify.EvidenceFinding) {
 	for k, f := range e.facts {
 		for _, x := range f.findings {
 			if x.kind != nil && (x.lasted || x.accepted) {
-				out = append(out, verify.EvidenceFinding{Check: x.check(), Object: x.object(d), Accepted: x.accepted,
+				out = append(out, verify.EvidenceFinding{Check: x.check(), Object: x.object(d), Accepted: x.accepted || x.kind == cause.NotReviewed,
 					Saw: fmt.Sprintf("it %s (group %s)", x.fault, k.group)})
 			}
 		}

@@ -3,22 +3,28 @@ package evidence
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/assistant"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
@@ -36,6 +42,7 @@ type rig struct {
 	cluster    *membertest.Cluster
 	definition *cluster.Definition
 	generation uint64
+	first      []string // the concerns that are there from the beginning
 
 	mu     sync.Mutex
 	holder string
@@ -64,6 +71,9 @@ type machine struct {
 	running           footprint.Running
 	unsampled         []footprint.Deleted // of a session, which shows only if it is asked alone
 	began, reloaded   time.Time           // by the clock of the files
+	hasRules          bool
+	says              map[look.Question]string // its assistants; the definition's own answers the empty question
+	broken            error                    // its child
 }
 
 // inRig runs the group shop on n1. prepare may change the nodes before their daemons start.
@@ -75,7 +85,8 @@ func inRig(t *testing.T, prepare func(r *rig), test func(r *rig, n1, n2 *machine
 		d.ResourceGroups = []cluster.ResourceGroup{{Name: "shop", Nodes: []string{"n1", "n2"}, ServiceIPs: []string{"ip"}, Applications: []string{"app"}}}
 		r := &rig{t: t, cluster: membertest.New(t, "n1", "n2"), definition: d, nodes: map[string]*machine{}}
 		for _, name := range d.NodeNames() {
-			r.nodes[name] = &machine{rig: r, name: name, root: t.TempDir(), dir: t.TempDir(), ports: []uint16{80}, firewall: map[uint16]tcpconn.Answer{}}
+			r.nodes[name] = &machine{rig: r, name: name, root: t.TempDir(), dir: t.TempDir(), ports: []uint16{80}, firewall: map[uint16]tcpconn.Answer{},
+				says: map[look.Question]string{}}
 			r.nodes[name].write("/etc/shop/main", "port 80")
 		}
 		r.runOn("n1")
@@ -85,7 +96,7 @@ func inRig(t *testing.T, prepare func(r *rig), test func(r *rig, n1, n2 *machine
 		for _, m := range r.nodes {
 			m.start()
 		}
-		r.after(30 * time.Second)
+		r.after(30*time.Second, r.first...)
 		test(r, r.nodes["n1"], r.nodes["n2"])
 	})
 }
@@ -93,10 +104,12 @@ func inRig(t *testing.T, prepare func(r *rig), test func(r *rig, n1, n2 *machine
 func (m *machine) start() {
 	_, err := os.Stat(m.dir + "/older")
 	m.Evidence = New(m.cluster.Member(m.name), Needs{Holders: m, Runner: m, Processes: m, Census: m, Key: "k", StateDir: m.dir, Member: err == nil,
-		Executors: executor.Registry{executor.KindServiceIP: router{m: m}, executor.KindAllFileSystems: recaller{m: m}, executor.KindSystemd: manager{m: m}},
-		Machine: &footprint.Machine{Root: m.root, Mounts: m.mounts, Began: m.beganAt,
-			Origins: func(context.Context, []string) (map[string]installed.Origin, error) { return nil, nil },
-			Measure: func(string) (footprint.Disk, string, bool) { return footprint.Disk{}, "", false }},
+		Executors:   executor.Registry{executor.KindServiceIP: router{m: m}, executor.KindAllFileSystems: recaller{m: m}, executor.KindSystemd: manager{m: m}},
+		CheckScript: func(string) error { return nil }, Trouble: m.trouble, Firewall: m.hasRules,
+		Looker: child{m, &footprint.Machine{Root: m.root, Mounts: m.mounts, Began: m.beganAt, Processes: m, Assistants: m.assist, Directory: accounts{},
+			Firewall: func(context.Context) (footprint.Rules, error) { return standInRules{m}, nil },
+			Origins:  func(context.Context, []string) (map[string]installed.Origin, error) { return nil, nil },
+			Measure:  func(string) (footprint.Disk, string, bool) { return footprint.Disk{}, "", false }}},
 		Proofs: monitor.NewProofs(m.dir + "/monitors"),
 		Ports: tcpconn.System{Listeners: m.listening, Knock: m.knock,
 			Ephemeral:  func() (uint16, uint16, error) { return 32768, 60999, nil },
@@ -154,10 +167,78 @@ func (r *rig) quietFor(d time.Duration) {
 	}
 }
 
+// write returns once the file's time is later than that of every earlier look. The clock of files is coarse.
 func (m *machine) write(path, text string) {
-	if err := errors.Join(os.MkdirAll(filepath.Dir(m.root+path), 0o755), os.WriteFile(m.root+path, []byte(text), 0o644)); err != nil {
+	var first time.Time
+	for range 1_000_000 {
+		err := errors.Join(os.MkdirAll(filepath.Dir(m.root+path), 0o755), os.WriteFile(m.root+path, []byte(text), 0o644))
+		info, other := os.Stat(m.root + path)
+		if err = errors.Join(err, other); err != nil {
+			m.t.Fatal(err)
+		}
+		if first.IsZero() {
+			first = info.ModTime()
+		} else if info.ModTime().Sub(first) > 10*time.Millisecond {
+			return
+		}
+	}
+}
+
+// A child looks in the test's own process.
+type child struct {
+	*machine
+	looker look.Looker
+}
+
+func (c child) Look(ctx context.Context, call string, site look.Site, q json.RawMessage) (json.RawMessage, error) {
+	if err := c.trouble(); err != nil {
+		return nil, err
+	}
+	return c.looker.Look(ctx, call, site, q)
+}
+
+func (m *machine) trouble() (err error) {
+	m.change(func() { err = m.broken })
+	return err
+}
+
+func (m *machine) assist(_ context.Context, j assistant.Job) (a assistant.Answer, _ error) {
+	m.change(func() { a = assistant.Answer{Status: assistant.Warning, Output: m.says[j.Order.Question]} })
+	if j.Order.Question == look.Service && len(j.Order.Deleted) > 0 {
+		a.Output = "start_loses_data: " + j.Order.Deleted[0].Path + ": is deleted"
+	}
+	if a.Output == "" || strings.HasPrefix(a.Output, assistant.ChoiceWord+":") {
+		a.Status = assistant.OK
+	}
+	return a, nil
+}
+
+func (m *machine) say(q look.Question, text string) { m.change(func() { m.says[q] = text }) }
+
+// accounts has one user.
+type accounts struct{}
+
+func (accounts) Name(uint32, bool) string { return "nobody" }
+
+func (accounts) Find(context.Context, string, bool) (uint32, []uint32, error) {
+	return 1, []uint32{1}, nil
+}
+
+func (accounts) Closed(context.Context, string) (string, bool) { return "", true }
+
+// stored returns what the next daemon would find.
+func (m *machine) stored() *acceptance {
+	kept := newAcceptance(m.cluster.Member(m.name), m.dir)
+	kept.open(true)
+	return kept
+}
+
+func (m *machine) accept(subjects ...string) []string {
+	done, err := m.Accept(m.t.Context(), api.Caller{}, api.Acceptance{Group: "shop", Subjects: subjects})
+	if err != nil {
 		m.t.Fatal(err)
 	}
+	return done.Subjects
 }
 
 func (m *machine) mounts() ([]mtab.Mount, error) {
@@ -187,6 +268,7 @@ func (m *machine) Inspect(pids []int) footprint.Running {
 		if r = m.running; slices.Equal(pids, []int{session}) {
 			r.Deleted = m.unsampled
 		}
+		r.Written = slices.Clone(r.Written)
 		r.Oldest, r.Sockets = cmp.Or(r.Oldest, pid), map[uint32][]int{}
 		for _, port := range m.ports {
 			r.Sockets[uint32(port)] = []int{pid}
@@ -260,4 +342,12 @@ func (m *machine) knock(_ context.Context, _, to netip.Addr, ports []uint16, _ t
 		}
 	})
 	return answers, nil
+}
+
+// waiveOffered adds the waiver that a node's first concern offers.
+func (r *rig) waiveOffered(node, check string) {
+	own := r.cluster.Member(node)
+	object := regexp.MustCompile(`OBJECT=(?:'([^']+)|(\S+))`).FindStringSubmatch(own.Concerns.All(own.View())[0].Command)
+	r.definition.Waivers = append(r.definition.Waivers, cluster.Waiver{Name: "offered", Check: check, Object: object[1] + object[2]})
+	r.show()
 }

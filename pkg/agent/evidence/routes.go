@@ -13,8 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// A group starts and opens its ports on a node that cannot answer its clients. So a run of the group proves nothing about
-// the routes, and only a waiver accepts a difference.
+// A group starts and opens its ports on a node that cannot answer its clients, so the routes are compared too.
 
 const maxWays = 64
 

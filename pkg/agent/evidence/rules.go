@@ -3,38 +3,17 @@ package evidence
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/firewall"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
-const (
-	rpcRules = "evidence-rules"
-
-	rulesKept, rulesKeptAfterFault = 15 * time.Second, time.Second
-	rulesLimit                     = 5 * time.Second
-)
-
-// A treater says what a firewall does with clients. firewall.Rules implements it.
-type treater interface {
-	Of(port uint16, addresses, members []netip.Addr) firewall.Treatment
-}
-
-// ruleCache lets all groups share one run of nft.
-type ruleCache struct {
-	mu    sync.Mutex
-	rules treater
-	err   error
-	read  time.Time
-}
+const rpcRules = "evidence-rules"
 
 // A rulesRequest asks how a node's firewall treats some ports of a group.
 type rulesRequest struct {
@@ -43,24 +22,10 @@ type rulesRequest struct {
 	Fresh bool     `json:"fresh,omitempty"`
 }
 
-func (e *Evidence) serveRules(ctx context.Context, _ string, q rulesRequest) (map[uint16]firewall.Treatment, error) {
+func (e *Evidence) serveRules(ctx context.Context, _ string, q rulesRequest) (map[uint16]look.Treatment, error) {
 	d := e.View().Definition
-	if d == nil || d.Group(q.Group) == nil || e.needs.Firewall == nil {
+	if d == nil || d.Group(q.Group) == nil || !e.needs.Firewall || e.needs.Looker == nil {
 		return nil, errors.New("it cannot read them")
-	}
-	c, kept := &e.rules, rulesKept
-	if q.Fresh {
-		kept = rulesKeptAfterFault
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if time.Since(c.read) > kept {
-		ctx, cancel := context.WithTimeout(ctx, rulesLimit)
-		defer cancel()
-		if c.rules, c.err = e.needs.Firewall(ctx); errors.Is(c.err, fs.ErrNotExist) {
-			c.err = errors.New("nft is not installed")
-		}
-		c.read = time.Now()
 	}
 	var members []netip.Addr
 	for _, node := range d.NodeNames() {
@@ -70,19 +35,16 @@ func (e *Evidence) serveRules(ctx context.Context, _ string, q rulesRequest) (ma
 			}
 		}
 	}
-	out := map[uint16]firewall.Treatment{}
-	for _, port := range q.Ports[:min(len(q.Ports), maxPorts)] {
-		out[port] = c.rules.Of(port, serviceAddresses(d, d.Group(q.Group)), members)
-	}
-	return out, c.err
+	return look.Firewall.Ask(ctx, e.needs.Looker, look.Site{}, look.Clients{Ports: q.Ports[:min(len(q.Ports), maxPorts)],
+		Addresses: serviceAddresses(d, d.Group(q.Group)), Members: members, Fresh: q.Fresh})
 }
 
 // compareRules finds the ports that this node's firewall would close to clients, although a member gets through.
 func (s *standby) compareRules(ctx context.Context, v *visit, fresh bool) {
-	if s.needs.Firewall == nil {
+	if !s.needs.Firewall {
 		return
 	}
-	q, shut := rulesRequest{v.group.Name, v.ports, fresh}, map[uint16]firewall.Treatment{}
+	q, shut := rulesRequest{v.group.Name, v.ports, fresh}, map[uint16]look.Treatment{}
 	here, err := s.serveRules(ctx, s.Name(), q)
 	if err != nil {
 		v.fact.unchecked = append(v.fact.unchecked, "the rules of its firewall for clients: "+err.Error())
@@ -97,7 +59,7 @@ func (s *standby) compareRules(ctx context.Context, v *visit, fresh bool) {
 		delete(s.shut, v.group.Name)
 		return
 	}
-	there, err := ask[map[uint16]firewall.Treatment](ctx, s, v.holder, rpcRules, q)
+	there, err := ask[map[uint16]look.Treatment](ctx, s, v.holder, rpcRules, q)
 	if err != nil {
 		v.fact.unchecked = append(v.fact.unchecked, "the rules of the firewall of "+v.holder+": "+member.PlainCause(err))
 		return

@@ -1,13 +1,12 @@
 package evidence
 
 import (
-	"context"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -20,39 +19,46 @@ func scriptsOf(d *cluster.Definition, a *cluster.ApplicationController) []string
 	return slices.DeleteFunc(scripts, func(path string) bool { return path == "" })
 }
 
-// brokenScripts finds the syntax errors in this node's scripts of a group. No comparison would, if all nodes have them.
-func brokenScripts(ctx context.Context, look func() *footprint.Look, d *cluster.Definition, group string) (found []finding) {
-	var scripts []string
+// scriptFaults finds the syntax errors in this node's scripts of a group, and those of the programs that its start scripts
+// name in vain. No comparison would, if all nodes have the fault.
+func (s *sight) scriptFaults(d *cluster.Definition, group string, programs []string) []finding {
+	q := look.ToParse{Launched: programs}
 	for _, name := range d.Group(group).Applications {
 		if a := d.ApplicationController(name); a != nil {
-			scripts = append(scripts, scriptsOf(d, a)...)
+			if q.Scripts = append(q.Scripts, scriptsOf(d, a)...); a.StartScript != "" && len(programs) > 0 {
+				q.Starts = append(q.Starts, a.StartScript)
+			}
 		}
 	}
-	if len(scripts) == 0 {
+	if len(q.Scripts) == 0 {
 		return nil
 	}
-	for _, diff := range look().SyntaxErrors(ctx, scripts) { // they are seen twice, because a file may be half written
-		found = append(found, finding{kind: cause.ScriptSyntax, subject: diff.Subject, fault: diff.Fault, patience: certainAfter})
-	}
-	return found
+	var f fact
+	parsed := see(s, look.Scripts, q)
+	f.add(cause.ScriptSyntax, certainAfter, parsed.Broken) // a file may be half written
+	f.add(cause.ProgramGone, likelyAfter, parsed.Gone)     // an update may be about to put it back
+	return f.findings
 }
 
 // keepKnown reports whether known syntax errors or losses remain in a group that is not at rest. A restart mends no
 // syntax error.
-func (e *Evidence) keepKnown(ctx context.Context, look func() *footprint.Look, view *state.State, group string) bool {
+func (s *sight) keepKnown(view *state.State, group string) bool {
 	k := key{api.FactStorage, group}
-	e.mu.Lock()
-	old := e.facts[k]
-	e.mu.Unlock()
-	if i := view.Instance(group, e.Name()); old == nil || !i.Held || i.State != state.Online {
+	s.mu.Lock()
+	old := s.facts[k]
+	s.mu.Unlock()
+	if i := view.Instance(group, s.Name()); old == nil || !i.Held || i.State != state.Online {
 		return false
 	}
-	f := fact{holder: e.Name(), text: "is not checked now, except for the faults that were known"}
-	if f.findings, f.run = e.knownLosses(group); slices.ContainsFunc(old.findings, isSyntaxError) {
-		f.findings = append(f.findings, brokenScripts(ctx, look, view.Definition, group)...)
+	f := fact{holder: s.Name(), text: "is not checked now, except for the faults that were known"}
+	if f.findings, f.run = s.knownLosses(group); slices.ContainsFunc(old.findings, isSyntaxError) {
+		f.findings = append(f.findings, s.scriptFaults(view.Definition, group, nil)...)
+	}
+	if s.failed(k) {
+		return true
 	}
 	if len(f.findings) > 0 {
-		e.set(k, f)
+		s.set(k, f)
 	}
 	return len(f.findings) > 0
 }
@@ -78,24 +84,11 @@ func (e *Evidence) restartsWithSyntaxError(view *state.State, group string) bool
 func isSyntaxError(f finding) bool { return f.kind == cause.ScriptSyntax }
 
 // launched lists the programs that a group's processes were started with. uses may be nil.
-func launched(uses *footprint.Group) (list []string) {
+func launched(uses *look.Group) (list []string) {
 	if uses != nil {
 		for i := range uses.Applications {
 			list = append(list, uses.Applications[i].Launched...)
 		}
 	}
 	return list[:min(len(list), maxServers)]
-}
-
-// gonePrograms finds those of the programs that this node's start scripts name in vain. No comparison would, if the holder
-// has lost them too.
-func gonePrograms(look func() *footprint.Look, d *cluster.Definition, group string, programs []string) (found []finding) {
-	for _, name := range d.Group(group).Applications {
-		if a := d.ApplicationController(name); a != nil && a.StartScript != "" && len(programs) > 0 {
-			for _, diff := range look().Gone(a.StartScript, programs) { // an update may be about to put it back
-				found = append(found, finding{kind: cause.ProgramGone, subject: diff.Subject, fault: diff.Fault, patience: likelyAfter})
-			}
-		}
-	}
-	return found
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -36,7 +36,7 @@ func TestUsersAreReadFromCommandLines(t *testing.T) {
 	e := &Evidence{needs: Needs{CommandLines: func(context.Context, int) ([]host.Process, error) {
 		return []host.Process{{PID: 1, User: "0"}, {PID: 2, User: "205"}, {PID: 3, User: "205"}, {PID: 4, User: "300"}}, nil
 	}}}
-	a := &footprint.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{2, 3} }}}
+	a := &look.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{2, 3} }}}
 	if _, users := e.commandsOf(t.Context(), a); !slices.Equal(users, []uint32{205}) {
 		t.Error(users)
 	}
@@ -50,9 +50,9 @@ func TestSameServerOnStandbyIsFound(t *testing.T) {
 		}
 		table := []host.Process{line(1, "7", "/usr/bin/perl /u01/ordersd -p 80"), line(2, "7", "sleep 60"), line(3, "7", "tail -f /u01/log")}
 		e := &Evidence{Member: n2.Member, needs: Needs{CommandLines: func(context.Context, int) ([]host.Process, error) { return table, nil }}}
-		a := footprint.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2, 3} }}}
+		a := look.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2, 3} }}}
 		a.Commands, _ = e.commandsOf(r.t.Context(), &a)
-		servers, _ := e.serversOf(&footprint.Group{Applications: []footprint.Application{a}})
+		servers, _ := e.serversOf(&look.Group{Applications: []look.Application{a}})
 		s, w := &standby{Evidence: e}, &watched{answer: answer{Servers: servers}}
 		if found := s.twins(r.t.Context(), w); len(found) != 1 || found[0].Subject != "process /u01/ordersd" {
 			t.Errorf("the same processes: %v", found)
@@ -69,8 +69,8 @@ func TestSameServerOnStandbyIsFound(t *testing.T) {
 func TestServerThatAlsoRunsBesideApplicationIsNoTwin(t *testing.T) {
 	e := &Evidence{}
 	e.holder.commands.list = []host.Process{{PID: 1, Args: []string{"/u01/ordersd"}}, {PID: 2, Args: []string{"/u01/dsmcad"}}, {PID: 3, Args: []string{"/u01/dsmcad"}}}
-	a := footprint.Application{Commands: []string{"/u01/ordersd"}, Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2} }}}
-	if list, shared := e.serversOf(&footprint.Group{Applications: []footprint.Application{a}}); len(list) != 1 || list[0].Program != "/u01/ordersd" || len(shared) != 1 {
+	a := look.Application{Commands: []string{"/u01/ordersd"}, Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2} }}}
+	if list, shared := e.serversOf(&look.Group{Applications: []look.Application{a}}); len(list) != 1 || list[0].Program != "/u01/ordersd" || len(shared) != 1 {
 		t.Error(list, shared)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // servicesEvery is how often the service manager is asked, which costs a process.
@@ -70,7 +70,7 @@ func (e *Evidence) startsUnit(name string) bool {
 }
 
 // unsavedBinding finds a condition's process that binds a service address, which this node allows only until its next boot.
-func unsavedBinding(look func() *footprint.Look, addresses []netip.Addr, ports []Port) []finding {
+func (s *sight) unsavedBinding(addresses []netip.Addr, ports []Port) []finding {
 	i := slices.IndexFunc(ports, func(p Port) bool { return p.Standing && slices.Contains(addresses, p.At.Addr()) })
 	if i < 0 {
 		return nil
@@ -79,7 +79,7 @@ func unsavedBinding(look func() *footprint.Look, addresses []netip.Addr, ports [
 	if ports[i].At.Addr().Is6() {
 		parameter = "net.ipv6.ip_nonlocal_bind"
 	}
-	if !look().Unsaved(parameter) {
+	if !see(s, look.Unsaved, parameter) {
 		return nil
 	}
 	return []finding{{kind: cause.NotSetAtBoot, subject: parameter, patience: likelyAfter,

@@ -1,23 +1,20 @@
 package evidence
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/firewall"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -28,8 +25,6 @@ const (
 	compareSoon, soonFor = 2 * time.Second, 2 * time.Minute
 	// A certain fault is seen twice. Any other may be the first half of a change on both nodes.
 	certainAfter, likelyAfter = time.Second, 15 * time.Second
-	// A group that has come here may take this long to open the ports that it had before.
-	provenWithin = 5 * time.Minute
 )
 
 // standby is the state of the goroutine that compares this node with the holders.
@@ -40,7 +35,7 @@ type standby struct {
 	// mute has the holders that have not answered in this round.
 	mute map[string]error
 	// shut has, by group, the ports that this node's rules close, with what the holder's rules did.
-	shut     map[string]map[uint16]firewall.Treatment
+	shut     map[string]map[uint16]look.Treatment
 	commands commandLines
 	orders   []chan struct{} // see compareNow
 }
@@ -66,8 +61,11 @@ type watched struct {
 	current         bool // the holder has answered in this round
 	variablesDiffer bool
 	reach           reach
-	ahead           []footprint.Load // what only this node has loaded
-	came            time.Time        // when this node was first seen to run it
+	ahead           []look.Load       // what only this node has loaded
+	last            *look.Description // of the last comparison
+	idle            int64             // when this node first compared itself with this run, by the clock of its files
+	untold          bool              // the holder has yet to get this node's records
+	assisted        map[string]answerOf
 }
 
 func (s *standby) round(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
@@ -75,33 +73,37 @@ func (s *standby) round(ctx context.Context, view *state.State) (pause time.Dura
 	s.acceptance.inherit(d)
 	s.mute = map[string]error{}
 	maps.DeleteFunc(s.groups, func(name string, _ *watched) bool { return d.Group(name) == nil })
-	maps.DeleteFunc(s.shut, func(name string, _ map[uint16]firewall.Treatment) bool { return d.Group(name) == nil })
-	look := sync.OnceValue(func() *footprint.Look { return s.look(ctx, d) })
-	all := s.takeOrders() || time.Since(s.full) >= compareEvery-compareSoon/2
+	maps.DeleteFunc(s.shut, func(name string, _ map[uint16]look.Treatment) bool { return d.Group(name) == nil })
+	sight, ordered := s.sight(ctx, d), s.takeOrders()
+	all := ordered || time.Since(s.full) >= compareEvery-compareSoon/2
 	if all {
 		s.full = time.Now()
 	}
-	standing, shut, soon := map[string]*watched{}, map[string]bool{}, false
+	standing, shut, drifted, soon := map[string]*watched{}, map[string]bool{}, map[string]bool{}, false
 	for i := range d.ResourceGroups {
 		g, k := &d.ResourceGroups[i], key{api.FactStandby, d.ResourceGroups[i].Name}
 		holder, inst := view.Group(g.Name).Holder()
 		switch w := s.groups[g.Name]; {
-		case g.Concurrent() || !g.Has(s.Name()) || inst == nil || !atRest(view, g.Name, holder):
+		case g.Concurrent() || !g.Has(s.Name()):
 		case holder == s.Name():
-			soon = w != nil && !s.prove(ctx, look, g.Name, w) || soon
-			shut[g.Name] = s.stillShut(ctx, g.Name)
+			delete(s.groups, g.Name)
+			drifted[g.Name], shut[g.Name] = s.runsWithOtherFiles(view, g.Name), atRest(view, g.Name, holder) && s.stillShut(ctx, g.Name)
+		case inst == nil || !atRest(view, g.Name, holder): // a move mends no file
+			drifted[g.Name] = !view.Group(g.Name).Offline && len(s.acceptance.drifted(g.Name)) > 0 && s.isYoung(k)
 		default:
 			if w == nil || w.holder != holder || w.generation != inst.Generation {
-				w = &watched{holder: holder, generation: inst.Generation}
+				w = &watched{holder: holder, generation: inst.Generation, assisted: map[string]answerOf{}}
 				s.groups[g.Name] = w
 			}
-			if standing[g.Name] = w; all || w.Version == 0 || s.unsettled(k, soonFor) {
-				waits = s.compare(ctx, look, d, g.Name, w) || waits
+			if standing[g.Name] = w; all || w.Version == 0 || w.untold || s.unsettled(k, soonFor) {
+				waits = s.compare(sight, d, g.Name, w, ordered) || waits
 			}
-			soon = soon || s.unsettled(k, soonFor)
+			soon = soon || w.untold || s.unsettled(k, soonFor)
 		}
 	}
-	s.keepOnly(api.FactStandby, func(group string) bool { return standing[group] != nil || s.restartsWithSyntaxError(view, group) })
+	s.keepOnly(api.FactStandby, func(group string) bool {
+		return standing[group] != nil || drifted[group] || s.restartsWithSyntaxError(view, group)
+	})
 	s.keepOnly(api.FactReachable, func(group string) bool { // the caller holds the lock
 		return shut[group] || standing[group] != nil && s.facts[key{api.FactReachable, group}].holder != s.Name()
 	})
@@ -115,10 +117,12 @@ func (s *standby) round(ctx context.Context, view *state.State) (pause time.Dura
 }
 
 // compare asks the holder, and compares this node with its answer. waits means that the holder has not looked yet.
-func (s *standby) compare(ctx context.Context, look func() *footprint.Look, d *cluster.Definition, group string, w *watched) (waits bool) {
+func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *watched, now bool) (waits bool) {
 	k := key{api.FactStandby, group}
 	fresh := w.variablesDiffer && s.unsettled(k, soonFor)
-	a, err := ask[answer](ctx, s, w.holder, rpcDescribe, question{Group: group, Version: w.Version, Fresh: fresh, Loaded: w.ahead})
+	pair, _ := s.acceptance.pair(group, w.holder)
+	a, err := ask[answer](sight.ctx, s, w.holder, rpcDescribe, question{Group: group, Version: w.Version, Fresh: fresh, Now: now, Loaded: w.ahead, Pair: pair})
+	w.untold = false
 	switch w.current = err == nil && a.Version != 0; {
 	case errors.Is(err, peer.ErrUnknownMethod):
 		s.fail(k, "what it uses on "+w.holder+": "+olderDaemon, true)
@@ -137,62 +141,81 @@ func (s *standby) compare(ctx context.Context, look func() *footprint.Look, d *c
 		w.Version = 0
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	found, unchecked := look().Compare(ctx, a.Description, w.holder)
-	found = slices.Concat(found, s.takenPorts(d, group, a.Ports), s.lackingPorts(d, group, w), s.twins(ctx, w))
-	accepted := s.acceptance.settle(group, w.holder, acceptable(found), a.Accepted)
-	f := fact{holder: w.holder, text: summary(a.Description, w.holder), unchecked: slices.Concat(a.Description.Unchecked, unchecked)}
-	for _, diff := range found {
-		x := finding{subject: diff.Subject, fault: diff.Fault, patience: likelyAfter, accepted: slices.Contains(accepted, diff.ID), copies: diff.Copies,
-			mark: diff.Mark}
-		switch {
-		case diff.Weight == footprint.Note:
-		case diff.Weight == footprint.Certain:
-			x.kind, x.patience = cause.StandbyLacks, certainAfter
-		case diff.Weight == footprint.WhileItLasts:
-			x.kind = cause.StandbyLacks
-		case diff.OtherData:
-			x.kind = cause.StandbyLoadsOtherData
-		case diff.Config:
-			x.kind = cause.ConfigDiffers
-		default:
-			x.kind = cause.StandbyDiffers
-		}
-		if x.mark == "" && !diff.Config {
-			x.mark = markOfLack(diff.Fault, w.holder)
-		}
-		f.findings = append(f.findings, x)
+	f := fact{holder: w.holder, text: summary(a.Description, w.holder), unchecked: slices.Clone(a.Description.Unchecked)}
+	c := s.compareFiles(sight, w, fresh, &f)
+	if sight.failed(k) {
+		return false
 	}
-	s.compareVariables(ctx, look(), w, fresh, &f)
-	w.ahead = s.compareLoads(look(), group, a.Description.Loads)
-	f.findings = slices.Concat(f.findings, s.missedReloads(look, d, group), unsavedBinding(look, serviceAddresses(d, d.Group(group)), a.Ports))
-	for _, x := range s.ownFaults(look, a.Description) {
+	before, isAccepted := s.acceptance.accepted(group, w.holder), s.acceptance.settle(group, w.holder, a.Accepted)
+	c.Found = slices.Concat(c.Found, s.takenPorts(d, group, a.Ports), s.lackingPorts(d, group, w), s.twins(sight.ctx, w))
+	f.findings = s.judge(group, w, &c, func(x look.Difference) bool {
+		return isAccepted(x.ID) && (x.Weight <= look.Likely || slices.Contains(before, x.ID)) || slices.Contains(before, x.OldID) || slices.Contains(a.Accepted, x.OldID)
+	})
+	s.addOthers(sight, d, group, w, &c, &f)
+	var accepted []string
+	for i := range f.findings {
+		x := &f.findings[i]
+		if x.accepted = x.accepted || x.id == "" && slices.Contains(before, x.identity()); x.accepted {
+			accepted = append(accepted, x.identity())
+		}
+	}
+	if f.text == "" && len(f.unchecked) == 0 {
+		f.unchecked = []string{"what it uses: it has no program, script or disk of its own"}
+	}
+	if sight.err == nil && !a.Description.Starting { // until then, some of its files may be missing
+		s.acceptance.keepAccepted(group, w.holder, before, accepted)
+	}
+	sight.conclude(k, f)
+	return false
+}
+
+// compareFiles has the child compare this node with the holder's description.
+func (s *standby) compareFiles(sight *sight, w *watched, fresh bool, f *fact) look.Compared {
+	var names []string
+	for _, v := range w.Description.Variables {
+		names = append(names, v.Name)
+	}
+	values, err := sight.valuesOf(names, fresh)
+	if err != nil {
+		f.unchecked = append(f.unchecked, "the variables of systemd: "+err.Error())
+	}
+	c := see(sight, look.Compare, look.ToCompare{Description: w.Description, Holder: w.holder, Variables: values})
+	f.unchecked, w.variablesDiffer = append(f.unchecked, c.Unchecked...), len(c.Variables) > 0
+	return c
+}
+
+// addOthers adds the findings that are not about the holder's files.
+func (s *standby) addOthers(sight *sight, d *cluster.Definition, group string, w *watched, c *look.Compared, f *fact) {
+	var differing []string
+	for i := range f.findings {
+		if x := &f.findings[i]; x.file && x.kind != nil && !x.accepted {
+			differing = append(differing, x.id)
+		}
+	}
+	for _, name := range c.Variables {
+		f.findings = append(f.findings, finding{kind: cause.VariableDiffers, subject: "the variable " + name, patience: likelyAfter,
+			fault: "has another value in systemctl show-environment than on " + w.holder})
+	}
+	w.ahead = sight.compareLoads(group, w.Description.Loads)
+	f.findings = slices.Concat(f.findings, sight.missedReloads(d, group), sight.unsavedBinding(serviceAddresses(d, d.Group(group)), w.Ports))
+	for _, x := range sight.ownFaults(w.Description) {
 		if !slices.ContainsFunc(f.findings, func(y finding) bool { return y.alarms() && y.kind == cause.StandbyDiffers && y.subject == x.subject }) {
 			f.findings = append(f.findings, x)
 		}
 	}
-	f.findings = append(f.findings, brokenScripts(ctx, look, d, group)...)
-	f.findings = append(f.findings, gonePrograms(look, d, group, a.Gone)...)
-	s.compareRoutes(ctx, d, group, a.Outlets, &f)
-	if f.text == "" && len(f.unchecked) == 0 {
-		f.unchecked = []string{"what it uses: it has no program, script or disk of its own"}
-	}
-	s.set(k, f)
-	return false
+	f.findings = append(f.findings, sight.scriptFaults(d, group, w.Gone)...)
+	sight.askAsStandby(f, d, group, w, differing)
+	s.compareRoutes(sight.ctx, d, group, w.Outlets, f)
 }
 
-// acceptable lists the differences that a run of the group can show to be harmless.
-func acceptable(found []footprint.Difference) (ids []string) {
-	for _, d := range found {
-		if d.Weight == footprint.Likely && d.ID != "" {
-			ids = append(ids, d.ID)
-		}
-	}
-	return ids
+// isYoung reports whether a fact was seen within the time that a move takes.
+func (s *standby) isYoung(k key) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.facts[k] != nil && time.Since(s.facts[k].seen) < soonFor
 }
 
-func summary(d *footprint.Description, holder string) string {
+func summary(d *look.Description, holder string) string {
 	var parts []string
 	for _, part := range []struct {
 		n    int
@@ -202,11 +225,20 @@ func summary(d *footprint.Description, holder string) string {
 			parts = append(parts, phrase.Count(part.n, part.noun))
 		}
 	}
+	configs := 0
+	for i := range d.Files {
+		if f := &d.Files[i]; f.Role == look.Config && !f.Optional && f.Digest != "" {
+			configs++
+		}
+	}
+	if len(d.Files) > 0 {
+		parts[0] += fmt.Sprintf(" (%d by content)", configs)
+	}
 	return phrase.If(len(parts) > 0, fmt.Sprintf("compared %s with %s", phrase.And(parts), holder))
 }
 
 // takenPorts finds the ports that the group could not bind here. A group that would have to leave first may have them.
-func (s *standby) takenPorts(d *cluster.Definition, group string, ports []Port) (found []footprint.Difference) {
+func (s *standby) takenPorts(d *cluster.Definition, group string, ports []Port) (found []look.Difference) {
 	if !slices.ContainsFunc(ports, func(p Port) bool { return p.Own }) {
 		return nil
 	}
@@ -215,8 +247,8 @@ func (s *standby) takenPorts(d *cluster.Definition, group string, ports []Port) 
 	for _, p := range ports {
 		at := slices.IndexFunc(listeners, func(l listener) bool { return p.Own && l.Excludes(p.At) && !slices.Contains(yielding, l.At) })
 		subject := subjectOf(p.At.Port())
-		if at >= 0 && !slices.ContainsFunc(found, func(d footprint.Difference) bool { return d.Subject == subject }) {
-			found = append(found, footprint.Difference{Subject: subject, Weight: footprint.Likely,
+		if at >= 0 && !slices.ContainsFunc(found, func(d look.Difference) bool { return d.Subject == subject }) {
+			found = append(found, look.Difference{Subject: subject, Weight: look.Likely, Aspect: "taken",
 				Fault: "is taken by another program, which listens at " + listeners[at].At.String()})
 		}
 	}
@@ -225,7 +257,7 @@ func (s *standby) takenPorts(d *cluster.Definition, group string, ports []Port) 
 
 // lackingPorts finds a condition's process that runs here without a port that it has on the holder, as when only one was
 // reloaded. If it does not run, the condition says so.
-func (s *standby) lackingPorts(d *cluster.Definition, group string, w *watched) (found []footprint.Difference) {
+func (s *standby) lackingPorts(d *cluster.Definition, group string, w *watched) (found []look.Difference) {
 	if s.needs.Census == nil {
 		return nil
 	}
@@ -247,7 +279,7 @@ func (s *standby) lackingPorts(d *cluster.Definition, group string, w *watched) 
 		}
 	}
 	for _, port := range want {
-		found = append(found, footprint.Difference{Subject: subjectOf(port), Weight: footprint.Likely,
+		found = append(found, look.Difference{Subject: subjectOf(port), Weight: look.Likely, Aspect: "closed",
 			Fault: "is not open, unlike on " + w.holder + ": the application may need a reload"})
 	}
 	return found
@@ -273,35 +305,4 @@ func (s *standby) portsOfRivals(d *cluster.Definition, group string) (out []neti
 		}
 	}
 	return out
-}
-
-// prove accepts the differences from the last holder, once the group answers here on all the ports that it had there.
-// It reports whether there is nothing left to wait for.
-func (s *standby) prove(ctx context.Context, look func() *footprint.Look, group string, w *watched) (done bool) {
-	w.came, w.generation = cmp.Or(w.came, time.Now()), 0
-	if w.Description == nil || time.Since(w.came) > provenWithin {
-		delete(s.groups, group)
-		return true
-	}
-	s.mu.Lock()
-	f := s.facts[key{api.FactAnswers, group}]
-	s.mu.Unlock()
-	s.holder.mu.Lock()
-	var here []Port
-	if h := s.holder.groups[group]; h != nil {
-		here = h.listening
-	}
-	s.holder.mu.Unlock()
-	lacks := func(there Port) bool {
-		return there.Public && !slices.ContainsFunc(here, func(p Port) bool { return p.Public && p.At.Port() == there.At.Port() })
-	}
-	doubts := func(x finding) bool { return x.kind != nil && x.kind.Code != cause.CertificateEnds.Code }
-	if f == nil || slices.ContainsFunc(f.findings, doubts) || slices.ContainsFunc(w.Ports, lacks) {
-		return false
-	}
-	found, _ := look().Compare(ctx, w.Description, w.holder)
-	ids := acceptable(found)
-	s.acceptance.settle(group, w.holder, ids, ids)
-	delete(s.groups, group)
-	return true
 }

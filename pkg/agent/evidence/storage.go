@@ -1,170 +1,191 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-const storageEvery = 15 * time.Second
+const (
+	storageEvery, storageSoon = 15 * time.Second, 5 * time.Second
+	// foreignAfter lets an administrator add a new file system to its group, and a probe see one of FILESYSTEM=ALL.
+	foreignAfter = 25 * time.Second
+)
 
-// stored is what the look at a group's storage adds to its description.
+// stored is what the look at a group's storage, and its assistants, add to its description.
 type stored struct {
 	looked         time.Time
 	outside, named []string
-	recovers       bool
+	reports        map[string][]look.Report // about the settings, by application
 }
 
-// storageRound has a goroutine of its own, so that a slow disk does not delay the look at the ports.
+// storageRound looks at what the groups that run here have beside their ports: scripts, storage and assistants. It has a
+// goroutine of its own, so that a slow disk does not delay the look at the ports.
 func (e *Evidence) storageRound(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
 	pause = storageEvery
-	has := map[string]bool{}
+	has, s := map[string]bool{}, e.sight(ctx, view.Definition)
 	mounts := sync.OnceValues(func() ([]mtab.Mount, error) { return e.readMounts(ctx) })
-	look := sync.OnceValue(func() *footprint.Look { return e.look(ctx, view.Definition) })
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
 		if !view.Instance(g.Name, e.Name()).Held {
 			e.acceptance.setStarts(g.Name, nil)
 		}
-		if len(g.Applications)+len(g.FileSystems)+len(g.VolumeGroups) == 0 || !atRest(view, g.Name, e.Name()) {
-			has[g.Name] = e.keepKnown(ctx, look, view, g.Name)
+		if len(g.Applications)+len(g.FileSystems)+len(g.VolumeGroups)+len(g.Conditions) == 0 || !atRest(view, g.Name, e.Name()) {
+			has[g.Name] = s.keepKnown(view, g.Name)
 			continue
 		}
 		e.holder.mu.Lock()
 		h := e.holder.groups[g.Name]
-		var uses *footprint.Group
+		var uses *look.Group
 		var looked time.Time
-		var recovers bool
 		if h != nil && h.generation == view.Instance(g.Name, e.Name()).Generation {
-			uses, looked, recovers = h.uses, h.stored.looked, h.stored.recovers
+			uses, looked = h.uses, h.stored.looked
 		}
 		e.holder.mu.Unlock()
-		broken := append(brokenScripts(ctx, look, view.Definition, g.Name), gonePrograms(look, view.Definition, g.Name, launched(uses))...)
-		switch {
+		switch has[g.Name] = true; {
 		case uses == nil: // the holder's goroutine has yet to find out
-			pause, waits, has[g.Name] = time.Second, true, e.keepKnown(ctx, look, view, g.Name)
-		case !uses.Storage:
-		case e.needs.Processes == nil || !slices.ContainsFunc(uses.Applications, func(a footprint.Application) bool { return !a.Everywhere }):
-			own := footprint.Group{Applications: uses.Applications, MountPoints: e.mountPoints(view.Definition, g)}
-			if has[g.Name] = len(own.MountPoints) > 0; has[g.Name] {
-				e.lookAtMounts(ctx, view, g.Name, h, own, mounts, broken)
-			}
-		case time.Since(looked) < storageEvery/3:
-			has[g.Name] = true
+			pause, waits, has[g.Name] = time.Second, true, s.keepKnown(view, g.Name)
+		case time.Since(looked) < storageSoon:
+			pause = min(pause, storageSoon)
 		default:
-			has[g.Name] = true
+			has[g.Name] = s.lookAtGroup(view, g, h, *uses, mounts)
 			// An open file must be seen twice. Until then, the earlier daemon's concern stands.
-			if e.lookAtStorage(ctx, view, g, h, *uses, mounts, broken); looked.IsZero() && len(h.sightings) > 0 {
-				pause, waits = min(pause, storageEvery/3), true
+			if first := looked.IsZero() && h.memory.Open; first || e.unsettled(key{api.FactStorage, g.Name}, storageEvery) || h.recovers {
+				pause, waits = min(pause, storageSoon), waits || first
 			}
-			recovers = h.stored.recovers // only this goroutine changes it
-		}
-		if recovers { // both the outage and its end are to be shown soon
-			pause = min(pause, storageEvery/3)
-		}
-		if !has[g.Name] && len(broken) > 0 {
-			has[g.Name] = true
-			e.set(key{api.FactStorage, g.Name}, fact{holder: e.Name(), text: "was checked for faults in its scripts", findings: broken})
 		}
 	}
 	e.keepOnly(api.FactStorage, func(group string) bool { return has[group] })
 	return pause, waits
 }
 
-func (e *Evidence) lookAtStorage(ctx context.Context, view *state.State, g *cluster.ResourceGroup, h *holding, uses footprint.Group,
-	mounts mountTable, broken []finding) {
-	d := view.Definition
-	uses.Applications, uses.MountPoints = slices.Clone(uses.Applications), e.mountPoints(d, g)
-	e.readProcesses(uses.Applications)
-	if known, _ := e.knownLosses(g.Name); len(known) > 0 { // a sample of the processes cannot show that a loss is mended
-		e.addDeleted(uses.Applications)
+// readMounts returns the table of a system that has none in a file, or nil. That starts a program on AIX.
+func (e *Evidence) readMounts(ctx context.Context) (table []mtab.Mount, err error) {
+	x, ok := e.needs.Executors[executor.KindVolumeGroup].(executor.LayoutReader)
+	if !ok {
+		return nil, nil
 	}
-	site, touched := e.site(ctx, d), []string{g.Name}
-	var unrelated []string
-	for i := range d.ResourceGroups {
-		other := &d.ResourceGroups[i]
-		if other == g || !view.Instance(other.Name, e.Name()).Held {
-			continue
-		}
-		points := e.mountPoints(d, other)
-		if site.Shared = append(site.Shared, points...); len(points) > 0 && !other.Concurrent() && !tied(d, g.Name) && atRest(view, other.Name, e.Name()) {
-			unrelated, touched = append(unrelated, points...), append(touched, other.Name)
-		}
+	entries, err := x.MountTable(ctx)
+	for _, m := range entries {
+		table = append(table, mtab.Mount{Source: m.Device, Point: m.Point, Type: m.Type, Options: phrase.If(m.ReadOnly, "ro")})
 	}
-	checked, resting := view, true
-	stillAtRest := func() bool {
-		if now := e.View(); now != checked && resting {
-			checked, resting = now, !slices.ContainsFunc(touched, func(group string) bool {
-				return !atRest(now, group, e.Name()) || now.Instance(group, e.Name()).Generation != view.Instance(group, e.Name()).Generation
-			})
-		}
-		return resting && ctx.Err() == nil
+	return table, err
+}
+
+// lookAtGroup reports whether the group has a fact.
+func (s *sight) lookAtGroup(view *state.State, g *cluster.ResourceGroup, h *holding, uses look.Group, mounts func() ([]mtab.Mount, error)) bool {
+	d, k := view.Definition, key{api.FactStorage, g.Name}
+	q, shared, touched := s.question(view, g, uses)
+	own, done := s.while(func(now *state.State) bool {
+		return !slices.ContainsFunc(touched, func(group string) bool {
+			return !atRest(now, group, s.Name()) || now.Instance(group, s.Name()).Generation != view.Instance(group, s.Name()).Generation
+		})
+	})
+	defer done()
+	f, now := fact{holder: s.Name(), findings: own.scriptFaults(d, g.Name, launched(&uses))}, stored{looked: time.Now()}
+	var a look.Stored
+	if old := s.lastingRun(g.Name); old != nil {
+		h.memory.Deletions = old.run.memory.Deletions
 	}
-	if h.sightings == nil {
-		h.sightings = footprint.Sightings{}
+	if len(q.Group.MountPoints) > 0 || uses.Storage && s.needs.Processes != nil {
+		site := s.site()
+		site.Shared, site.Round = slices.Concat(site.Shared, shared), 0
+		own.site = func() look.Site { return site }
+		a = own.lookAtStorage(&f, q, h, mounts)
 	}
-	look := e.needs.Machine.Storage(site, uses, unrelated, stillAtRest)
-	f, now := fact{holder: e.Name(), text: "was checked for data outside its disks, and for changes on them"}, stored{looked: time.Now()}
-	for _, diff := range look.Outside(h.sightings) {
-		f.findings = append(f.findings, finding{kind: cause.DataOutside, subject: diff.Subject, fault: diff.Fault})
+	for i := range a.Running[:min(len(a.Running), len(q.Group.Applications))] {
+		q.Group.Applications[i].Running = a.Running[i]
 	}
-	e.addForeignMounts(&f, view, look, mounts)
+	now.named, now.reports = a.Named, own.advise(&f, d, g, h, &q.Group, a.Changed)
+	if own.err = cmp.Or(own.err, context.Cause(own.ctx)); own.failed(k) { // it has seen only a part
+		return true
+	}
 	for _, x := range f.findings {
-		if !x.waived(d, e.Name(), e.Wall()) {
+		if x.kind == cause.DataOutside && !x.waived(d, s.Name(), s.Wall()) {
 			now.outside = append(now.outside, x.subject)
 		}
 	}
-	for _, diff := range look.UnflushedCommits() {
-		kind := cause.CommitsUnflushed
-		if filepath.Base(diff.Subject) == footprint.AlteredSettings {
-			kind = cause.CommitsUnflushedByAlter
-		} else if look.HasRedis() {
-			kind = cause.CommitsUnflushedByRedis
-		}
-		f.findings = append(f.findings, finding{kind: kind, subject: diff.Subject, fault: diff.Fault})
-	}
-	for _, diff := range look.Recovering() {
-		f.findings = append(f.findings, finding{kind: cause.RejectsClients, subject: diff.Subject, fault: diff.Fault, patience: certainAfter})
-		now.recovers = true
-	}
-	f.unchecked = append(f.unchecked, look.Untried()...)
-	if old := e.lastingRun(g.Name); old != nil {
-		h.deletions = old.run.deletions
-	}
-	f.findings = append(f.findings, losses(look, &h.deletions)...)
-	f.run = runOf(uses.Applications, h.deletions)
-	changed, starts := look.ChangedRights(ctx, e.acceptance.starts(g.Name))
-	named, lacking := look.Settings()
-	for _, diff := range slices.Concat(changed, lacking, look.HugePages()) {
-		f.findings = append(f.findings, finding{kind: cause.StartInDoubt, subject: diff.Subject, fault: diff.Fault, patience: certainAfter})
-	}
-	f.findings = append(f.findings, broken...)
-	if now.named = named; !stillAtRest() { // it has seen only a part
-		return
-	}
-	e.acceptance.setStarts(g.Name, starts)
-	e.holder.mu.Lock()
+	h.memory, h.recovers = a.Memory, slices.ContainsFunc(f.findings, func(x finding) bool { return x.kind == cause.RejectsClients })
+	f.run = runOf(q.Group.Applications, a.Memory)
+	s.acceptance.setStarts(g.Name, a.Starts)
+	s.holder.mu.Lock()
 	h.stored = now
-	e.holder.mu.Unlock()
-	e.set(key{api.FactStorage, g.Name}, f)
+	s.holder.mu.Unlock()
+	if f.text == "" && len(f.findings)+len(f.unchecked) == 0 {
+		return false
+	}
+	f.text = cmp.Or(f.text, "was checked for faults in its scripts")
+	s.set(k, f)
+	return true
 }
 
-// readProcesses notes what the processes of the applications that move with their group use now.
-func (e *Evidence) readProcesses(apps []footprint.Application) {
+// question asks for a look at a group's storage. shared are the mount points of the other groups that run here, and touched
+// the groups whose file systems the look may enter.
+func (e *Evidence) question(view *state.State, g *cluster.ResourceGroup, uses look.Group) (q look.OnStorage, shared, touched []string) {
+	d := view.Definition
+	uses.Applications, uses.MountPoints = slices.Clone(uses.Applications), e.mountPoints(d, g)
+	q, touched = look.OnStorage{Group: uses, Managed: slices.Concat(readiness.MountedByApplications(d), uses.MountPoints), Starts: e.acceptance.starts(g.Name)}, []string{g.Name}
+	for i := range d.ResourceGroups {
+		other := &d.ResourceGroups[i]
+		if other == g || !uses.Storage || !view.Instance(other.Name, e.Name()).Held {
+			continue
+		}
+		points := e.mountPoints(d, other)
+		if shared = append(shared, points...); len(points) > 0 && !other.Concurrent() && !tied(d, g.Name) && atRest(view, other.Name, e.Name()) {
+			q.Unrelated, touched = append(q.Unrelated, points...), append(touched, other.Name)
+		}
+	}
+	q.Managed = append(q.Managed, shared...)
+	return q, shared, touched
+}
+
+func (s *sight) lookAtStorage(f *fact, q look.OnStorage, h *holding, mounts func() ([]mtab.Mount, error)) look.Stored {
+	var err error
+	patience := time.Duration(0)
+	f.text, q.Memory = "was checked for data outside its disks, and for changes on them", h.memory
+	if q.Mounts, err = mounts(); err != nil {
+		f.text, f.unchecked = "", append(f.unchecked, "the mounts inside its file systems: "+err.Error())
+		return look.Stored{}
+	}
+	if s.needs.Processes == nil { // a probe may have yet to see a new file system of the group
+		f.text, patience = "was checked for other disks inside its file systems, and for links to data outside them", storageEvery/2
+		if len(q.Group.Applications) > 0 {
+			f.unchecked = append(f.unchecked, "other data that it writes outside its file systems, which this system does not show")
+		}
+		for i := range q.Group.Applications {
+			q.Group.Applications[i].Running.Began = h.since
+		}
+	}
+	s.listProcesses(q.Group.Applications)
+	known, _ := s.knownLosses(h.group)
+	q.EveryProcess = len(known) > 0 // a sample cannot show that a loss is mended
+	a := see(s, look.Storage, q)
+	f.add(cause.DataOutside, patience, a.Outside)
+	f.add(cause.DataOutside, foreignAfter, a.Foreign)
+	f.add(cause.StartLosesData, certainAfter, a.Deleted)
+	f.add(cause.StartInDoubt, certainAfter, a.Rights)
+	f.unchecked = append(f.unchecked, a.Unchecked...)
+	return a
+}
+
+// listProcesses notes the processes of the applications that move with their group, so that the look reads them anew.
+func (e *Evidence) listProcesses(apps []look.Application) {
 	for i := range apps {
-		if a := &apps[i]; a.Processes != nil && !a.Everywhere {
-			a.Running = e.needs.Processes.Inspect(a.Processes())
+		if a := &apps[i]; a.Processes != nil && !a.Everywhere && e.needs.Processes != nil {
+			a.PIDs, a.Running = append([]int{}, a.Processes()...), look.Running{}
 		}
 	}
 }

@@ -57,7 +57,7 @@ func TestChangedModeWarnsUntilStartAcceptsIt(t *testing.T) {
 	inRig(t, func(r *rig) { withDisk(r); chmod(r.nodes["n1"], 0o700) }, func(r *rig, n1, _ *machine) {
 		chmod(n1, 0o770)
 		r.after(within, "n1 start_in_doubt")
-		if kept := openAcceptance(r.cluster.Member("n1"), n1.dir, true).starts("shop"); len(kept) != 1 || kept[0].Rights["/data/main"].Mode != 0o700 {
+		if kept := n1.stored().starts("shop"); len(kept) != 1 || kept[0].Rights["/data/main"].Mode != 0o700 {
 			t.Errorf("the next daemon finds %+v", kept)
 		}
 		r.runOn("n1") // the same processes, as after a suspension

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // A test instance on a standby may have the application's port. After a takeover it would answer the monitor and the clients.
@@ -28,7 +28,7 @@ type server struct {
 }
 
 func (e *Evidence) serverOf(p host.Process) (s server) {
-	if s.Program = footprint.OwnProgram(p.Args[:min(len(p.Args), commandWords)]); s.Program != "" {
+	if s.Program = look.OwnProgram(p.Args[:min(len(p.Args), commandWords)]); s.Program != "" {
 		h := hmac.New(sha256.New, []byte(e.needs.Key))
 		fmt.Fprintf(h, "%s %q", p.User, p.Args)
 		s.Digest = fmt.Sprintf("%.12x", h.Sum(nil))
@@ -38,7 +38,7 @@ func (e *Evidence) serverOf(p host.Process) (s server) {
 
 // serversOf uses the table that commandsOf has just read. shared are those that also run beside the application, as a node's
 // own backup agent does. That shows that two of them can share a node.
-func (e *Evidence) serversOf(uses *footprint.Group) (list, shared []server) {
+func (e *Evidence) serversOf(uses *look.Group) (list, shared []server) {
 	for i := range uses.Applications {
 		a := &uses.Applications[i]
 		if len(a.Commands) == 0 || a.Everywhere || len(a.Standing) > 0 {
@@ -66,7 +66,7 @@ func (e *Evidence) serversOf(uses *footprint.Group) (list, shared []server) {
 }
 
 // twins finds the processes that run here as the application's do on the holder, and belong to no group of this node.
-func (s *standby) twins(ctx context.Context, w *watched) (found []footprint.Difference) {
+func (s *standby) twins(ctx context.Context, w *watched) (found []look.Difference) {
 	if len(w.Servers) == 0 || s.needs.CommandLines == nil {
 		return nil
 	}
@@ -89,8 +89,8 @@ func (s *standby) twins(ctx context.Context, w *watched) (found []footprint.Diff
 	}
 	for _, p := range table.list {
 		subject := "process " + s.serverOf(p).Program
-		if isTwin(p) && !slices.ContainsFunc(found, func(d footprint.Difference) bool { return d.Subject == subject }) {
-			found = append(found, footprint.Difference{Subject: subject, Weight: footprint.Likely,
+		if isTwin(p) && !slices.ContainsFunc(found, func(d look.Difference) bool { return d.Subject == subject }) {
+			found = append(found, look.Difference{Subject: subject, Weight: look.Likely,
 				Fault: fmt.Sprintf("runs there already (pid %d), with the same user and arguments as on %s, and may have the application's port", p.PID, w.holder)})
 		}
 	}

@@ -2,13 +2,11 @@ package evidence
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // environment is the service manager's last answer. All groups share it, because each question costs a process.
@@ -35,43 +33,28 @@ func (e *Evidence) variables(ctx context.Context, fresh bool) (map[string]string
 	return x.values, x.err
 }
 
-// describeVariables adds those that the group's units use.
-func (e *Evidence) describeVariables(ctx context.Context, g *footprint.Group, fresh bool, d *footprint.Description) {
+// usedVariables returns those that the group's units use.
+func (s *sight) usedVariables(g *look.Group, fresh bool) (map[string]string, error) {
 	var names []string
 	for i := range g.Applications {
 		if a := &g.Applications[i]; !a.OwnFiles {
 			names = append(names, a.Variables...)
 		}
 	}
-	if len(names) == 0 {
-		return
-	}
-	values, err := e.variables(ctx, fresh)
-	if err != nil {
-		d.Unchecked = append(d.Unchecked, "the variables of systemd on "+e.Name()+": "+err.Error())
-		return
-	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		d.Variables = append(d.Variables, e.holder.look.Variable(name, values[name]))
-	}
+	return s.valuesOf(names, fresh)
 }
 
-// compareVariables adds those that differ. A run does not accept them, because MariaDB also answers with --skip-grant-tables.
-func (s *standby) compareVariables(ctx context.Context, look *footprint.Look, w *watched, fresh bool, f *fact) {
-	if w.variablesDiffer = false; len(w.Description.Variables) == 0 {
-		return
+func (s *sight) valuesOf(names []string, fresh bool) (map[string]string, error) {
+	if len(names) == 0 {
+		return nil, nil
 	}
-	values, err := s.variables(ctx, fresh)
+	values, err := s.variables(s.ctx, fresh)
 	if err != nil {
-		f.unchecked = append(f.unchecked, "the variables of systemd: "+err.Error())
-		return
+		return nil, err
 	}
-	for _, want := range w.Description.Variables {
-		if !look.SameVariable(want, values[want.Name]) {
-			w.variablesDiffer = true
-			f.findings = append(f.findings, finding{kind: cause.VariableDiffers, subject: "the variable " + want.Name, patience: likelyAfter,
-				fault: "has another value in systemctl show-environment than on " + w.holder})
-		}
+	used := map[string]string{}
+	for _, name := range names {
+		used[name] = values[name]
 	}
+	return used, nil
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -15,8 +16,13 @@ import (
 // node. Dropping them at once would show "All is well" after every restart, until the first check has run.
 const inheritFor = 30 * time.Second
 
-// informsFormat is the first state format whose daemons can show a concern as information. Older ones would warn.
-const informsFormat = 11
+// informsFormat returns the first state format whose daemons can show a concern as information. Older ones would warn.
+func informsFormat(c concern.Concern) int {
+	if c.Code == cause.NotReviewed.Code {
+		return 12
+	}
+	return 11
+}
 
 // Concerns keeps the log up to date with the failures that the parts of this daemon know of.
 type Concerns struct {
@@ -108,8 +114,10 @@ func (c *Concerns) wanted(view *state.State, now lease.Instant) map[source][]con
 	defer c.mu.Unlock()
 	for s, l := range c.lists {
 		out[s] = l.concerns
-		if slices.ContainsFunc(l.concerns, concern.Concern.Informs) && len(view.BehindFormat(informsFormat)) > 0 {
-			out[s] = slices.DeleteFunc(slices.Clone(l.concerns), concern.Concern.Informs)
+		if slices.ContainsFunc(l.concerns, concern.Concern.Informs) {
+			out[s] = slices.DeleteFunc(slices.Clone(l.concerns), func(x concern.Concern) bool {
+				return x.Informs() && len(view.BehindFormat(informsFormat(x))) > 0
+			})
 		}
 	}
 	return out

@@ -135,11 +135,20 @@ func New(own *member.Member, needs Needs) *Operations {
 
 // forward sends an operation to the leader, and retries while there is none.
 func (o *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, op.limit())
+	ctx, cancel := context.WithTimeout(ctx, op.limit()+op.lookLimit())
 	defer cancel()
+	search, stop := context.WithTimeout(ctx, op.limit())
+	defer stop()
 	sent := false // in any attempt: it may be applied after a later attempt has found no leader
 	for {
+		asked := o.Leader()
+		spare := context.AfterFunc(search, func() { // only a node that still leads gets the time for its look
+			if o.Leader() != asked {
+				cancel()
+			}
+		})
 		r, away := o.once(ctx, op)
+		spare()
 		sent = sent || away || r.Part
 		if r.Leader == "" {
 			if r.Error != nil {
@@ -149,7 +158,7 @@ func (o *Operations) forward(ctx context.Context, op Operation) (Reply, error) {
 			return r, nil
 		}
 		select {
-		case <-ctx.Done():
+		case <-search.Done():
 			if sent {
 				return r, api.Errorf(api.CodeUncertain, "the leader did not answer, so the command may have taken effect. You can safely run it again")
 			}
@@ -168,6 +177,14 @@ func (op *Operation) limit() time.Duration {
 		return forwardLimit + api.MigrationLimit
 	}
 	return forwardLimit
+}
+
+// lookLimit returns how long the leader may wait for the nodes' looks at an operation that can stop groups.
+func (op *Operation) lookLimit() time.Duration {
+	if op.Unattended || op.Request == nil && op.Definition == nil && op.Sync == nil && op.Undo == nil {
+		return 0
+	}
+	return consent.LookLimit
 }
 
 // once makes one attempt. The boolean is true if the operation may have been done although there is no answer.

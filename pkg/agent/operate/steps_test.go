@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -106,5 +108,26 @@ func TestStopGetsANewLook(t *testing.T) {
 	reply, err := o.request(t.Context(), api.Caller{}, api.Request{Op: api.OpRestart, Groups: []string{"db"}}, false)
 	if err != nil || !strings.Contains(reply.Refused, "a file is missing") {
 		t.Errorf("%+v %v", reply, err)
+	}
+}
+
+// A look at a disk that hung used up the request's own time, and the operator was told that no leader answers.
+func TestSlowLookLeavesTimeForTheRequest(t *testing.T) {
+	for _, asked := range []string{"n1", "n2"} {
+		synctest.Test(t, func(t *testing.T) {
+			c, all := nodes(t)
+			c.Lead("n1")
+			c.Show(runningOnN1())
+			all["n1"].needs.Look = func(ctx context.Context, steps []concern.Step) concern.Board {
+				if sleep.For(ctx, consent.LookLimit+time.Second) != nil {
+					return nil
+				}
+				return lossOfDB(ctx, steps)
+			}
+			r, err := all[asked].Run(t.Context(), Operation{Request: &api.Request{Op: api.OpRestart, Groups: []string{"db"}}})
+			if err != nil || !strings.Contains(r.Reply.Refused, "a file is missing") {
+				t.Errorf("asked on %s: %+v %v", asked, r, err)
+			}
+		})
 	}
 }

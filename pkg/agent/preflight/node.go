@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/host/users"
 )
 
@@ -168,9 +169,6 @@ func (c *nodeCheck) sameAgent(r executor.Resource) string {
 	return ""
 }
 
-// packagedUnits are the units under which distributions run what these OCF agents run.
-var packagedUnits = map[string]string{"nginx": "nginx", "apache": "apache2", "pgsql": "postgresql", "mysql": "mariadb", "redis": "redis-server"}
-
 // agentOrScripts notes the files of an application, and whether its agent finds it running.
 func (c *nodeCheck) agentOrScripts(ctx context.Context, r executor.Resource) {
 	if r.App.Agent == "" {
@@ -185,8 +183,8 @@ func (c *nodeCheck) agentOrScripts(ctx context.Context, r executor.Resource) {
 	name, _ := cluster.ParseAgent(r.App.Agent) // the definition is valid
 	var steps []api.PreflightStep
 	unitRuns := false
-	if units, ok := c.executors[executor.KindSystemd].(executor.Preflighter); ok && name.Class == cluster.AgentOCF && packagedUnits[name.Type] != "" {
-		unit := &cluster.ApplicationController{Name: r.Name, Agent: cluster.AgentSystemd + ":" + packagedUnits[name.Type]}
+	if units, ok := c.executors[executor.KindSystemd].(executor.Preflighter); ok && name.Class == cluster.AgentOCF && ocf.PackagedUnit(name.Type) != "" {
+		unit := &cluster.ApplicationController{Name: r.Name, Agent: cluster.AgentSystemd + ":" + ocf.PackagedUnit(name.Type)}
 		if p := units.Preflight(ctx, executor.Resource{Kind: executor.KindSystemd, Name: r.Name, App: unit}); !p.Missing && !c.hasUnit(unit.Agent) {
 			c.addUser(ctx, p.User)
 			steps, unitRuns = c.stepsOf(p), p.Running

@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/scripts"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -103,7 +103,7 @@ func New(own *member.Member, needs Needs) *Worker {
 	m := &Worker{Member: own, needs: needs, full: shortages{measure: usageOf}}
 	if needs.Runner != nil {
 		m.Proofs = monitor.NewProofs(filepath.Join(needs.Runner.Dir(), "monitors"))
-		m.Proofs.Sourced, m.Proofs.Broken = footprint.Sourced, footprint.HasSyntaxError
+		m.Proofs.Sourced, m.Proofs.Broken = shellscript.Sourced, shellscript.HasSyntaxError
 	}
 	member.Serve(own, methodHolds, m.serveHolds)
 	return m

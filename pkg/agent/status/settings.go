@@ -32,7 +32,7 @@ func settingsOf(active *cluster.Definition, group string) (api.Settings, error) 
 			continue
 		}
 		// An argument has no name that would show it to be a password.
-		for _, args := range []*[]string{&a.StartArgs, &a.StopArgs} {
+		for _, args := range []*[]string{&a.StartArgs, &a.StopArgs, &a.AssistantArgs, &a.StandbyAssistantArgs} {
 			if len(*args) > 0 {
 				*args = []string{"..."}
 			}

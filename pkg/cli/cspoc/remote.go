@@ -54,11 +54,16 @@ func collections(ctx context.Context, s *session.Session, t *grammar.Target, com
 		}
 	}
 	r.ID, _ = s.Take("ID")
-	op, err := s.Remote(ctx, t.What(), r)
+	return Copy(ctx, s, t.What(), r)
+}
+
+// Copy copies files with a request for a collection, and prints what was done where.
+func Copy(ctx context.Context, s *session.Session, what string, r api.RemoteRequest) error {
+	op, err := s.Remote(ctx, what, r)
 	if err != nil {
 		return err
 	}
-	return collectionsEnd(s, t.What(), &op, compare)
+	return collectionsEnd(s, what, &op, r.Collection.CompareOnly)
 }
 
 // collectionsEnd prints what was done where.

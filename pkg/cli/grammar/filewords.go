@@ -42,7 +42,7 @@ func InTable(c *attribute.Class, a attribute.Assignment) attribute.Assignment {
 	}
 	key := strings.ToLower(a.Attribute)
 	x := c.Spelled(key)
-	if x == nil || key == "start_args" || key == "stop_args" { // FileSpelling appends the arguments to their script
+	if x == nil || c.Name == "application_controller" && strings.HasSuffix(key, "_args") { // FileSpelling appends the arguments to their script
 		return a
 	}
 	a.Attribute = x.Name
@@ -69,6 +69,8 @@ func FileSpelling(s *session.Session, t *Target) {
 	case "application_controller":
 		scriptArguments(s, "STARTSCRIPT", "START_ARGS")
 		scriptArguments(s, "STOPSCRIPT", "STOP_ARGS")
+		scriptArguments(s, "ASSISTANT", "ASSISTANT_ARGS")
+		scriptArguments(s, "STANDBY_ASSISTANT", "STANDBY_ASSISTANT_ARGS")
 	case "dependency":
 		if groups, ok := s.Take("SAME_NODE"); ok {
 			s.Set = append(s.Set, attribute.Assignment{Attribute: "SAME", Value: "NODE"}, attribute.Assignment{Attribute: "GROUPS", Value: groups})

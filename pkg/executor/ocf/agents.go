@@ -129,3 +129,8 @@ func Describe(ctx context.Context, run *executor.Runner, root, agent string) (*M
 	}
 	return a.meta, nil
 }
+
+// PackagedUnit returns the unit under which distributions run what an agent runs, or "".
+func PackagedUnit(agent string) string {
+	return map[string]string{"nginx": "nginx", "apache": "apache2", "pgsql": "postgresql", "mysql": "mariadb", "redis": "redis-server"}[agent]
+}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -19,15 +18,13 @@ const (
 	eventSize = 24 // struct fanotify_event_metadata
 	batch     = 64 // each event of a read brings a descriptor
 	// maxEvents bounds the work on a machine that opens files without a pause, as during a backup.
-	maxEvents = 100_000
-	// A process enters its cgroup after the fork, so an answer is not kept for long.
-	cgroupKept = 2 * time.Millisecond
+	maxEvents = 500_000
 )
 
 // listen marks whole file systems, because a unit may have a mount namespace of its own. It marks only those of the
 // system: an event holds its file open, and would keep a group's file system from being unmounted. The kernel sends events
 // with descriptors only for regular files and directories, so no named pipe or device is opened.
-func listen(add func(cgroups, path string, written bool), wanted func(cgroups string) bool) (stop func(), err error) {
+func listen(add func(event)) (stop func(), err error) {
 	mounts, err := mtab.Read("self")
 	if err != nil {
 		return nil, err
@@ -47,42 +44,42 @@ func listen(add func(cgroups, path string, written bool), wanted func(cgroups st
 			return nil, fmt.Errorf("fanotify: %w", err)
 		}
 	}
-	go read(events, add, wanted)
+	go read(events, add)
 	return func() { _ = events.Close() }, nil
 }
 
-type process struct {
-	cgroups string
-	wanted  bool
-	read    time.Time
-}
-
-func read(events *os.File, add func(cgroups, path string, written bool), wanted func(cgroups string) bool) {
+func read(events *os.File, add func(event)) {
 	defer events.Close()
-	known, self := map[int]process{}, os.Getpid()
-	buf := make([]byte, batch*eventSize)
+	self, buf := os.Getpid(), make([]byte, batch*eventSize)
+	var fd int
+	var e event
+	e.process = func() Process { return processOf(e.pid) }
+	e.path = func() string {
+		path, _ := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd)) // one that is too long is left out
+		return strings.TrimSuffix(path, " (deleted)")
+	}
 	for count := 0; count < maxEvents; count++ {
 		n, err := events.Read(buf)
 		if errors.Is(err, os.ErrClosed) {
 			return
 		}
 		for b := buf[:n]; len(b) >= eventSize; b, count = b[eventSize:], count+1 { // after another error, one event is lost
-			fd, pid := int(int32(binary.NativeEndian.Uint32(b[16:]))), int(binary.NativeEndian.Uint32(b[20:])) //nolint:gosec // the kernel's int
+			fd, e.pid = int(int32(binary.NativeEndian.Uint32(b[16:]))), int(binary.NativeEndian.Uint32(b[20:])) //nolint:gosec // the kernel's int
 			if fd < 0 {
 				continue
 			}
-			p := known[pid]
-			if !p.wanted && pid != self && pid > 1 && time.Since(p.read) > cgroupKept {
-				p = process{cgroups: proc.System.Cgroups(pid), read: time.Now()}
-				p.wanted = wanted(p.cgroups)
-				known[pid] = p
-			}
-			if p.wanted {
-				if path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd)); err == nil {
-					add(p.cgroups, strings.TrimSuffix(path, " (deleted)"), binary.NativeEndian.Uint64(b[8:])&unix.FAN_CLOSE_WRITE != 0)
-				}
+			if e.written = binary.NativeEndian.Uint64(b[8:])&unix.FAN_CLOSE_WRITE != 0; e.pid != self && e.pid > 1 {
+				add(e)
 			}
 			_ = unix.Close(fd)
 		}
 	}
+}
+
+// processOf reads the cgroups last, so that a process that ends in between counts as ended.
+func processOf(pid int) (p Process) {
+	text, _ := os.ReadFile(proc.System.Path(pid, "timerslack_ns")) // an old kernel does not show it
+	p.Slack, _ = strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+	p.Cgroups = proc.System.Cgroups(pid)
+	return p
 }

@@ -1,8 +1,8 @@
-// Package opens records which files of the system's own disks a service opens while it starts. A running service has
+// Package opens records which files of the system's own disks an application opens while it starts. A running one has
 // closed most of them: its configuration, its keys, its scripts and their modules.
 //
-// It only listens (fanotify(7) without permission events), so no process ever waits for it. A process that ends before
-// its first event is read cannot be assigned to its service, so a record may lack files. It has none of another service.
+// It only listens (fanotify(7) without permission events), so no process ever waits for it. A process may end before its
+// first event is read. It then counts for a start only if its number lies between those of two of that start's processes.
 package opens
 
 import (
@@ -14,11 +14,17 @@ import (
 )
 
 const (
-	// A simple unit counts as started before its program has read anything.
-	tail = 3 * time.Second
-	// A database may replay its log for hours, and has its files by then.
-	longest  = time.Minute
-	maxFiles = 2000
+	// A simple unit, or a script that ends with "&", counts as started before its program has read anything. So a record
+	// goes on until no new file is opened for this long.
+	quiet = 3 * time.Second
+	// Longest ends a record. A database may replay its log for hours, and has its files by then.
+	Longest = time.Minute
+	// The files below /usr have a limit of their own, so that thousands of modules do not crowd out a configuration.
+	maxFiles = 2500
+	// maxOfEnded bounds what is kept for the processes that had ended.
+	maxOfEnded = 5000
+	// A process enters its cgroup after the fork, so the first look at a stranger is not kept for long.
+	firstRecheck = 2 * time.Millisecond
 )
 
 // A Record describes one start.
@@ -27,80 +33,190 @@ type Record struct {
 	// Read includes programs and directories. Written are the files that were closed after writing.
 	Read    []string `json:"read,omitempty"`
 	Written []string `json:"written,omitempty"`
+	// Open means that it is still being written. Full means that the start has opened more files than it has.
+	Open bool `json:"open,omitempty"`
+	Full bool `json:"full,omitempty"`
+}
+
+// Growing reports whether a later record may have more. A daemon may have ended with one open.
+func (r *Record) Growing() bool { return r.Open && time.Since(r.Began).Abs() < Longest+quiet }
+
+// A Process has the marks by which a start knows its own.
+type Process struct {
+	Cgroups string // the content of /proc/PID/cgroup; empty if it has ended
+	Slack   uint64 // its timer slack
 }
 
 // A Watcher listens while any start is under way. The zero value is ready, and safe for concurrent use.
 type Watcher struct {
-	mu     sync.Mutex
-	starts map[*start]bool
-	stop   func() // nil while it does not listen
+	mu        sync.Mutex
+	starts    map[*start]bool
+	stop      func() // nil while it does not listen
+	processes map[int]*seen
+	ofEnded   int
+}
+
+// seen is what is known of a process.
+type seen struct {
+	start   *start // nil for a stranger, and for one that had ended
+	ended   map[string]bool
+	checked time.Time
+	recheck time.Duration
 }
 
 type start struct {
-	cgroup string
-	files  map[string]bool // true if written
+	name     string
+	owns     func(Process) bool
+	files    map[string]bool // true if written
+	packaged int
+	full     bool
 }
 
-// Watch begins to record for the processes in a cgroup of that name. The caller calls started when the start has ended,
-// and gets the record a little later, in another goroutine.
+// Watch begins to record for the processes in a cgroup of that name. The caller calls started when the start has ended.
+// done is called in another goroutine whenever the record has grown, and last with one that is not open.
 func (w *Watcher) Watch(cgroup string, done func(Record)) (started func(), err error) {
+	return w.WatchProcesses(cgroup, func(p Process) bool {
+		return strings.Contains(p.Cgroups, "/"+cgroup+"\n") || strings.Contains(p.Cgroups, "/"+cgroup+"/")
+	}, done)
+}
+
+// WatchProcesses is like Watch, for the processes that pass a test. It ends the record of an earlier start with that name.
+func (w *Watcher) WatchProcesses(name string, owns func(Process) bool, done func(Record)) (started func(), err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stop == nil {
-		if w.stop, err = listen(w.add, w.wanted); err != nil {
+		if w.stop, err = listen(w.add); err != nil {
 			return nil, err
 		}
-		w.starts = map[*start]bool{}
+		w.starts, w.processes, w.ofEnded = map[*start]bool{}, map[int]*seen{}, 0
 	}
-	s, began := &start{cgroup: cgroup, files: map[string]bool{}}, time.Now()
+	maps.DeleteFunc(w.starts, func(s *start, _ bool) bool { return s.name == name })
+	s, over := &start{name: name, owns: owns, files: map[string]bool{}}, make(chan struct{})
 	w.starts[s] = true
-	end := sync.OnceFunc(func() {
-		w.end(s)
-		r := Record{Began: began}
-		for _, path := range slices.Sorted(maps.Keys(s.files)) {
-			if s.files[path] {
-				r.Written = append(r.Written, path)
-			} else {
-				r.Read = append(r.Read, path)
+	go w.record(s, time.Now(), over, done)
+	return sync.OnceFunc(func() { close(over) }), nil
+}
+
+func (w *Watcher) record(s *start, began time.Time, over <-chan struct{}, done func(Record)) {
+	select {
+	case <-over:
+	case <-time.After(Longest):
+	}
+	for files := -1; ; time.Sleep(quiet) {
+		r, current := w.snapshot(s, began)
+		if !current {
+			return
+		}
+		if r.Open = len(r.Read)+len(r.Written) != files && time.Since(began) < Longest; !r.Open {
+			w.end(s)
+		}
+		if done(r); !r.Open {
+			return
+		}
+		files = len(r.Read) + len(r.Written)
+	}
+}
+
+func (w *Watcher) snapshot(s *start, began time.Time) (r Record, current bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.adoptEnded(s)
+	r = Record{Began: began, Full: s.full}
+	for _, path := range slices.Sorted(maps.Keys(s.files)) {
+		if s.files[path] {
+			r.Written = append(r.Written, path)
+		} else {
+			r.Read = append(r.Read, path)
+		}
+	}
+	return r, w.starts[s]
+}
+
+// adoptEnded gives a start the files of the ended processes between two of its own, because the kernel numbers them in order.
+func (w *Watcher) adoptEnded(s *start) {
+	if w.ofEnded == 0 {
+		return
+	}
+	var between []*seen
+	behindOwn := false
+	for _, pid := range slices.Sorted(maps.Keys(w.processes)) {
+		p := w.processes[pid]
+		if p.ended != nil {
+			between = append(between, p)
+			continue
+		}
+		for i := 0; behindOwn && p.start == s && i < len(between); i++ {
+			for path, written := range between[i].ended {
+				s.add(path, written)
 			}
 		}
-		done(r)
-	})
-	limit := time.AfterFunc(longest, end)
-	return func() { limit.Reset(tail) }, nil
+		between, behindOwn = nil, p.start == s
+	}
 }
 
 func (w *Watcher) end(s *start) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if delete(w.starts, s); len(w.starts) == 0 {
+	if delete(w.starts, s); len(w.starts) == 0 && w.stop != nil {
 		go w.stop() // the kernel takes a while
-		w.stop = nil
+		w.stop, w.processes = nil, nil
 	}
 }
 
-// wanted reports whether a start is recorded for a process with this content of /proc/PID/cgroup.
-func (w *Watcher) wanted(cgroups string) bool {
+// An event says that a process has opened a file, or closed one that it could write. Its functions cost system calls.
+type event struct {
+	pid     int
+	written bool
+	process func() Process
+	path    func() string
+}
+
+func (w *Watcher) add(e event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for s := range w.starts {
-		if s.has(cgroups) {
-			return true
-		}
+	if w.stop == nil {
+		return
 	}
-	return false
-}
-
-func (w *Watcher) add(cgroups, path string, written bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for s := range w.starts {
-		if was, known := s.files[path]; s.has(cgroups) && (known || len(s.files) < maxFiles) {
-			s.files[path] = was || written
-		}
+	p := w.processes[e.pid]
+	if p == nil || p.start == nil && p.ended == nil && time.Since(p.checked) > p.recheck {
+		p = w.identify(e, p)
+	}
+	if p.start != nil && w.starts[p.start] {
+		p.start.add(e.path(), e.written)
+	} else if p.ended != nil && w.ofEnded < maxOfEnded {
+		path := e.path()
+		p.ended[path] = p.ended[path] || e.written
+		w.ofEnded++
 	}
 }
 
-func (s *start) has(cgroups string) bool {
-	return strings.Contains(cgroups, "/"+s.cgroup+"\n") || strings.Contains(cgroups, "/"+s.cgroup+"/")
+func (w *Watcher) identify(e event, before *seen) *seen {
+	process, p := e.process(), &seen{checked: time.Now(), recheck: firstRecheck}
+	if w.processes[e.pid] = p; before != nil {
+		p.recheck = 2 * before.recheck
+	} else if process.Cgroups == "" {
+		p.ended = map[string]bool{}
+	}
+	for s := range w.starts {
+		if process.Cgroups != "" && s.owns(process) {
+			p.start = s
+		}
+	}
+	return p
+}
+
+func (s *start) add(path string, written bool) {
+	was, known := s.files[path]
+	if packaged := strings.HasPrefix(path, "/usr/"); !known {
+		switch {
+		case path == "", packaged && s.packaged >= maxFiles:
+			return
+		case packaged:
+			s.packaged++
+		case len(s.files)-s.packaged >= maxFiles && !strings.HasPrefix(path, "/etc/") || len(s.files) >= 3*maxFiles:
+			s.full = true
+			return
+		}
+	}
+	s.files[path] = was || written
 }

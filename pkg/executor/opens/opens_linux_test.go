@@ -46,7 +46,11 @@ func TestRecordHasOnlyTheServicesFiles(t *testing.T) {
 	defer os.RemoveAll(dir)
 	var w Watcher
 	done := make(chan Record, 1)
-	started, err := w.Watch(name, func(r Record) { done <- r })
+	started, err := w.Watch(name, func(r Record) {
+		if !r.Open {
+			done <- r
+		}
+	})
 	if err != nil {
 		t.Skip(err)
 	}
@@ -89,11 +93,11 @@ func TestNamedPipeIsNotOpened(t *testing.T) {
 		t.Fatal(err)
 	}
 	opened := make(chan string, 10)
-	stop, err := listen(func(_, path string, _ bool) {
-		if name, ours := strings.CutPrefix(path, dir+"/"); ours && len(opened) < cap(opened) {
+	stop, err := listen(func(e event) {
+		if name, ours := strings.CutPrefix(e.path(), dir+"/"); ours && len(opened) < cap(opened) {
 			opened <- name
 		}
-	}, func(string) bool { return true })
+	})
 	if err != nil {
 		t.Skip(err)
 	}
@@ -108,5 +112,30 @@ func TestNamedPipeIsNotOpened(t *testing.T) {
 		}
 	case <-time.After(time.Minute):
 		t.Error("the listener has seen no file")
+	}
+}
+
+// A script's grep may have ended before anybody can ask whose it was.
+func TestEndedProcessCountsOnlyBetweenTwoOfTheStart(t *testing.T) {
+	s := &start{owns: func(p Process) bool { return p.Cgroups == "own" }, files: map[string]bool{}}
+	w := Watcher{stop: func() {}, starts: map[*start]bool{s: true}, processes: map[int]*seen{}}
+	for pid, cgroups := range []string{"", "own", "", "", "own", "", "other", "", "own", ""} {
+		w.add(event{pid: pid, process: func() Process { return Process{Cgroups: cgroups} }, path: func() string { return fmt.Sprint("/", pid) }})
+	}
+	r, _ := w.snapshot(s, time.Time{})
+	if got, want := r.Read, []string{"/1", "/2", "/3", "/4", "/8"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestManyFilesDoNotCrowdOutTheConfiguration(t *testing.T) {
+	s := &start{files: map[string]bool{}}
+	for i := range 20_000 {
+		s.add(fmt.Sprint("/usr/lib/module", i), false)
+		s.add(fmt.Sprint("/opt/app/module", i), false)
+	}
+	s.add("/etc/app.conf", false)
+	if _, has := s.files["/etc/app.conf"]; !has || !s.full || len(s.files) > 3*maxFiles {
+		t.Errorf("of %d files, the configuration is there: %v; full: %v", len(s.files), has, s.full)
 	}
 }

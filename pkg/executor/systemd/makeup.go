@@ -58,13 +58,8 @@ func (x *Units) Describe(ctx context.Context, r executor.Resource) (executor.Mak
 			m.Read = append(m.Read, other.programs...)
 		}
 	}
-	for _, name := range u.names { // redis-server.service has /etc/redis, and postgresql@15-main /etc/postgresql
-		word, _, _ := strings.Cut(strings.TrimSuffix(name, filepath.Ext(name)), "@")
-		first, _, _ := strings.Cut(word, "-")
-		m.Names = append(m.Names, word, first)
-	}
 	if start, found, _ := x.starts.Load(u.name); found { // one that cannot be read counts as not watched
-		m.Started, m.Read, m.Written = start.Began, append(m.Read, start.Read...), start.Written
+		m.AddStart(start)
 	}
 	return m, nil
 }

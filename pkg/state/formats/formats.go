@@ -16,6 +16,9 @@ func OfDefinition(d *cluster.Definition) int {
 	if slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return slices.ContainsFunc(m.Events, cluster.NeedsFormat12) }) {
 		return 12 // an older daemon would call the definition invalid, and refuse every change
 	}
+	if slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.Assistant+a.StandbyAssistant != "" }) {
+		return 12 // an older daemon does not know the keys
+	}
 	if d.Settings.TakeDisks {
 		return 11 // an older daemon would clear the reservations that keep a lost node from the disks
 	}

@@ -1,0 +1,17 @@
+//go:build !linux
+
+package shipped
+
+import (
+	"context"
+	"io"
+
+	"github.com/holdfast-ha/holdfast/pkg/assistant"
+	"github.com/holdfast-ha/holdfast/pkg/look"
+)
+
+// For returns "", because this system has no shipped assistant.
+func For(string, look.Question) string { return "" }
+
+// Main knows nothing on this system.
+func Main(context.Context, string, io.Reader, io.Writer) int { return assistant.Unknown }

@@ -1,0 +1,34 @@
+package executor
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
+)
+
+// watchStart records what the start of an application opens. The caller calls the result when the command has ended.
+func (r *Runner) watchStart(c Command) (started func()) {
+	if r.o.Opens == nil || !c.Keep || c.Op != "start" {
+		return func() {}
+	}
+	key := scopePath(c.Scope)
+	cgroup, slack := fmt.Sprintf("/%s/%s/%s/", r.instance, key, keptPlace), r.traceOf(key)
+	r.starts.Forget(key)
+	if r.groups == nil && slack == 0 {
+		return func() {}
+	}
+	started, err := r.o.Opens.WatchProcesses(key, func(p opens.Process) bool { // su moves its command into a login session
+		return strings.Contains(p.Cgroups, cgroup) || slack != 0 && p.Slack == slack
+	}, func(x opens.Record) { r.starts.Save(key, x) })
+	if err != nil { // the comparison says that no start was watched
+		r.log.Debug("the start cannot be watched", "scope", c.Scope.String(), "cause", err.Error())
+		return func() {}
+	}
+	return started
+}
+
+// AddStart adds what a start has opened.
+func (m *Makeup) AddStart(x opens.Record) {
+	m.Started, m.Read, m.Written, m.Starting, m.Partly = x.Began, append(m.Read, x.Read...), x.Written, x.Growing(), x.Full
+}

@@ -1,0 +1,107 @@
+package footprint
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/assistant"
+	"github.com/holdfast-ha/holdfast/pkg/assistant/shipped"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/host/users"
+	"github.com/holdfast-ha/holdfast/pkg/look"
+)
+
+// consult runs the assistant that the definition names, or else the shipped ones for an application's programs.
+func consult(ctx context.Context, l *Look, q look.Consultation) (reports []look.Report) {
+	a, order := &q.Application, assistant.Order{Question: q.Question, MountPoints: q.MountPoints, Addresses: q.Addresses, Clients: q.Clients}
+	switch {
+	case l.m.Assistants == nil:
+		return nil
+	case q.Command != nil:
+		return []look.Report{l.assist(ctx, look.Report{Assistant: q.Command[0], User: q.User}, assistant.Job{Command: q.Command, Environment: q.Environment}, nil)}
+	case q.Question == look.Data:
+		if q.Like == nil || q.Like.User == "" || shipped.For(q.Like.Program, q.Question) == "" {
+			return nil
+		}
+		order.Server.Program, order.Config = q.Like.Program, q.Like.Config
+		return []look.Report{l.assist(ctx, *q.Like, assistant.Job{Shipped: q.Like.Assistant, Order: order}, nil)}
+	}
+	r := &a.Running
+	if len(r.Runners) == 0 {
+		*r = l.m.Processes.Inspect(a.PIDs)
+	}
+	order.PIDs, order.Open, order.MoreOpen, order.Deleted = a.PIDs, slices.Concat(r.Written, r.Reading), r.MoreOpen, r.Deleted
+	for _, server := range r.Runners { // each runs as the very process whose program it asks, so no user gains a right
+		name := shipped.For(server.Program, q.Question)
+		if name == "" || slices.ContainsFunc(reports, func(x look.Report) bool { return x.Assistant == name }) {
+			continue
+		}
+		if order.Server, order.Files = server, l.candidates(a); q.Like != nil && q.Like.Assistant == name {
+			order.Config = q.Like.Config
+		}
+		report := look.Report{Assistant: name, Program: server.Program}
+		if server.UID != 0 {
+			report.User = l.m.Directory.Name(server.UID, false)
+		}
+		if a.Unit && l.m.Root == "" && executor.CheckOwners(server.Program) != nil { // it would escape the unit's sandbox
+			report.Unknown = server.Program + " can be changed by others than root"
+			reports = append(reports, report)
+			continue
+		}
+		reports = append(reports, l.assist(ctx, report, assistant.Job{Shipped: name, Order: order}, &server))
+	}
+	return reports
+}
+
+// assist runs a job as a process does, or else as the report's user.
+func (l *Look) assist(ctx context.Context, head look.Report, j assistant.Job, as *look.Runner) look.Report {
+	if id, err := number(head.User); err == nil {
+		head.User = cmp.Or(l.m.Directory.Name(id, false), head.User)
+	}
+	u := l.user(ctx, head.User)
+	j.UID, j.Groups = u.id, u.groups
+	if as != nil {
+		j.UID, j.GID, u.err = as.UID, as.GID, nil
+	} else if head.User == "" {
+		j.UID = uint32(os.Geteuid()) //nolint:gosec // it is never negative
+	} else if account, err := users.System.ByName(ctx, users.User, head.User); err == nil {
+		j.GID, j.Environment = uint32(account.Group), append(j.Environment, "HOME="+account.Home, "USER="+account.Name, "LOGNAME="+account.Name) //nolint:gosec // the same
+	} else if l.m.Root == "" {
+		u.err = err
+	}
+	var answer assistant.Answer
+	err := u.err
+	if err != nil {
+		err = fmt.Errorf("user %s: %w", head.User, err)
+	} else {
+		answer, err = l.m.Assistants(ctx, j)
+	}
+	r := answer.Report(func(value string) string { return l.digest([]byte(value)) })
+	if r.Assistant, r.Program, r.User = head.Assistant, head.Program, head.User; err != nil {
+		r.Unknown = err.Error()
+	}
+	return r
+}
+
+// candidates lists the files that may configure an application. If its start was not watched, its unit or script names them.
+func (l *Look) candidates(a *Application) []string {
+	paths := slices.Concat(a.Settings, a.Read, a.Hints, a.Running.Arguments, a.Declared)
+	for _, root := range slices.Concat(a.Scripts, a.Read, a.Settings) {
+		if !a.Started.IsZero() || l.at(root).place != onSystem {
+			continue
+		}
+		files, _ := l.tree(root) // of too many, the first are enough
+		for _, path := range files {
+			if e := l.at(path); e.is(unix.S_IFREG) && e.size <= maxText {
+				paths = append(paths, l.content(e).mentions...)
+			}
+		}
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return !filepath.IsAbs(path) || !settingsName.MatchString(path) })
+}

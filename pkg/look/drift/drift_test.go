@@ -1,0 +1,137 @@
+package drift
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/look"
+)
+
+// A world has one file on the nodes a and b. The clock of b is a day ahead.
+type world struct {
+	t               *testing.T
+	pair            Pair
+	now             time.Duration
+	holder, standby string
+	files           map[string]look.Version
+	sort            look.Difference
+	anew            bool
+}
+
+func newWorld(t *testing.T, onA, onB string) *world {
+	w := &world{t: t, now: time.Hour, holder: "a", standby: "b", files: map[string]look.Version{}}
+	w.write("a", onA)
+	w.write("b", onB)
+	return w
+}
+
+func (w *world) clock(node string) int64 {
+	return int64(w.now + map[string]time.Duration{"b": 24 * time.Hour}[node])
+}
+
+func (w *world) write(node, text string) {
+	w.now += time.Second
+	w.files[node] = look.Version{Digest: text, Changed: w.clock(node)}
+}
+
+func (w *world) move() { w.holder, w.standby = w.standby, w.holder }
+
+func (w *world) expect(want State) {
+	w.t.Helper()
+	w.now += 8 * time.Second
+	d, here, there := w.sort, w.files[w.standby], w.files[w.holder]
+	d.Subject, d.Here, d.There, d.Weight, d.Timed = "/f", here, there, look.Likely, here.Digest != ""
+	d.ID = min(here.Digest, there.Digest) + " " + max(here.Digest, there.Digest)
+	w.pair = w.pair.Judge(&Comparison{Standby: w.standby, Holder: w.holder, At: Times{"a": w.clock("a"), "b": w.clock("b")}, Anew: w.anew,
+		Now: &look.Description{Files: []look.File{{Path: "/f"}}}, Found: []look.Difference{d}, Accepted: func(look.Difference) bool { return false }})
+	if r, _ := w.pair.Find("/f"); r.State != want {
+		w.t.Fatalf("the file is %q, want %q", r.State, want)
+	}
+}
+
+func TestChangeOnOneNodeWarnsUntilTheFilesAreEqual(t *testing.T) {
+	for _, node := range []string{"a", "b"} {
+		w := newWorld(t, "1", "1")
+		w.expect("")
+		w.write(node, "2")
+		w.expect(Drifted)
+		w.move()
+		w.expect(Drifted)
+		w.write(node, "1")
+		w.expect("")
+	}
+}
+
+func TestDifferenceFromTheBeginningIsNotReviewed(t *testing.T) {
+	w := newWorld(t, "1", "2")
+	w.expect(Unreviewed)
+	w.move()
+	w.expect(Unreviewed)
+	w.write("a", "3")
+	w.expect(Drifted)
+}
+
+func TestChangeOnBothNodesCountsOnlyWithinMinutes(t *testing.T) {
+	for pause, want := range map[time.Duration]State{time.Minute: Unreviewed, time.Hour: Drifted} {
+		for _, seenBetween := range []bool{false, true} {
+			w := newWorld(t, "1", "1")
+			w.expect("")
+			if w.write("a", "2"); seenBetween {
+				w.expect(Drifted)
+			}
+			w.now += pause
+			w.write("b", "3")
+			w.expect(want)
+		}
+	}
+}
+
+func TestEditOfBothNodesEndsNoWarningAndNoAcceptance(t *testing.T) {
+	w := newWorld(t, "1", "1")
+	w.expect("")
+	w.write("a", "2")
+	w.sort.Mark = "the same lines differ"
+	for _, want := range []State{Drifted, Accepted} {
+		w.expect(want)
+		w.write("a", w.files["a"].Digest+"x")
+		w.write("b", w.files["b"].Digest+"x")
+		w.expect(want)
+		w.pair = w.pair.Accept([]string{w.pair.Records[0].ID})
+	}
+	w.sort.Mark = "other lines differ"
+	w.write("b", "4")
+	w.expect(Drifted)
+}
+
+func TestMissingFileWarnsAlsoAfterTheGroupHasRunWithoutIt(t *testing.T) {
+	w := newWorld(t, "1", "")
+	w.expect(Drifted)
+	w.move()
+	w.expect(Drifted)
+}
+
+func TestStandbyThatWasInstalledAnewWarns(t *testing.T) {
+	w := newWorld(t, "1", "2")
+	w.anew = true
+	w.expect(Drifted)
+}
+
+func TestEachNodeMayRenewItsOwnKeyButNotACommonOne(t *testing.T) {
+	for onB, want := range map[string]State{"own": OfNode, "1": Drifted} {
+		w := newWorld(t, "1", onB)
+		w.sort.OfNode = true
+		w.expect(map[State]State{OfNode: OfNode}[want])
+		w.write("a", "2")
+		w.expect(want)
+	}
+}
+
+func TestFileThatTheApplicationMayWriteCountsOnlyOnTheStandby(t *testing.T) {
+	w := newWorld(t, "1", "")
+	w.sort.Own = true
+	w.expect("")
+	w.write("a", "2")
+	w.expect("")
+	w.write("b", "3")
+	w.expect(Drifted)
+}
