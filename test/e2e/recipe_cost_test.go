@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,14 +51,50 @@ func (s *recipeCluster) measureDaemons(b *testing.B) {
 	}
 	for i, m := range s.nodes {
 		own := m.shell(`awk '/^RssAnon/ {printf "%.1f", $2 / 1024}' /proc/$(systemctl show --value -p MainPID holdfast)/status`)
-		figure("%s, %s: %.2f %% of a core, %s MiB of its own", b.Name(), m.name, (m.daemonTime()-before[i]).Seconds()/time.Since(began).Seconds()*100, own)
+		child := m.shell(`awk '/^VmRSS/ {all = $2} /^RssAnon/ {own = $2} END {printf "%.1f MiB, %.1f of its own", all / 1024, own / 1024}' /dev/null ` + ofChild + "status)")
+		figure("%s, %s: %.2f %% of a core, %s MiB of its own; the child %s", b.Name(), m.name,
+			(m.daemonTime()-before[i]).Seconds()/time.Since(began).Seconds()*100, own, child)
 	}
 	b.ReportMetric(0, "ns/op")
 }
 
-// daemonTime returns the processor time of the daemon and of the commands that it has run.
+// ofChild begins the name of a file of the process that looks. An older commit has none.
+const ofChild = `$(pgrep -f 'clworker l[o]ok' | sed 's|.*|/proc/&/|' | xargs -rI@ echo @`
+
+// daemonTime returns the processor time of the daemon, its child, and the commands that they have run.
 func (m *machine) daemonTime() time.Duration {
-	ticks, err := strconv.Atoi(strings.TrimSpace(m.shell(`awk '{print $14 + $15 + $16 + $17}' /proc/$(systemctl show --value -p MainPID holdfast)/stat`)))
+	ticks, err := strconv.Atoi(strings.TrimSpace(m.shell(`awk '{sum += $14 + $15 + $16 + $17} END {print sum}' /proc/$(systemctl show --value -p MainPID holdfast)/stat ` + ofChild + "stat)")))
 	check(m.t, err)
 	return time.Duration(ticks) * 10 * time.Millisecond
+}
+
+// BenchmarkStartThatReadsManyFiles times a unit that reads 20,000 files, when the cluster starts it and when nobody watches.
+func BenchmarkStartThatReadsManyFiles(b *testing.B) {
+	sayLoad()
+	s := followRecipe(b, nginxRecipe, "careful")
+	m := s.nodes[0]
+	together(s.nodes, func(m *machine) {
+		m.shell(`mkdir /opt/many; cd /opt/many; for i in $(seq 20000); do echo "x$i = $i" >m$i.py; done`)
+		m.write("/opt/read.py", "import time\nbegan = time.time()\nfor i in range(20000):\n    exec(open(f'/opt/many/m{i + 1}.py').read())\n"+
+			"print(time.time() - began, file=open('/run/took', 'w'))\n")
+		m.write("/etc/systemd/system/many.service", "[Service]\nExecStartPre=/usr/bin/python3 /opt/read.py\nExecStart=/bin/sleep infinity\n")
+		m.must("systemctl", "daemon-reload")
+	})
+	m.must("clmgr", "add", "resource_group", "many", "AGENT=systemd:many")
+	took := func(command string) float64 {
+		seconds, err := strconv.ParseFloat(strings.TrimSpace(m.shell(command+" >/dev/null && cat /run/took")), 64)
+		check(b, err)
+		return seconds
+	}
+	var watched, alone []float64
+	for b.Loop() {
+		m.shell("clmgr offline resource_group many")
+		time.Sleep(10 * time.Second) // the last record ends
+		alone = append(alone, took("systemd-run --wait --quiet /usr/bin/python3 /opt/read.py"))
+		watched = append(watched, took("clmgr online resource_group many"))
+	}
+	slices.Sort(watched)
+	slices.Sort(alone)
+	figure("a start that reads 20,000 files: a median of %.3f s, and %.3f s if nobody watches; %d runs", watched[len(watched)/2], alone[len(alone)/2], len(alone))
+	b.ReportMetric(0, "ns/op")
 }

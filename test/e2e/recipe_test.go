@@ -284,7 +284,7 @@ func TestMoveSeesOtherDataAtOnce(t *testing.T) {
 		}
 		return ""
 	})
-	out, err := node2.try("sh", "-c", "echo 'appenddirname b' >>/etc/redis/redis.conf && clmgr move resource_group "+s.group+" NODE=node2")
+	out, err := node2.try("sh", "-c", "echo 'appenddirname b' >>/etc/redis/redis.conf && clmgr --strict move resource_group "+s.group+" NODE=node2")
 	if err == nil || !strings.Contains(out+err.Error(), "may load other data") {
 		t.Errorf("the move was not refused: %v\n%s", err, out)
 	}

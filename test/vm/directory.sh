@@ -72,8 +72,8 @@ no_olga 1 && ok "olga has no role" || fail "olga has a role that nobody confirms
 undisturbed
 
 away "the group moves while SSSD hangs" each 'systemctl start sssd && systemctl kill -s STOP sssd' 20
-await 90 "n2 says that it cannot look up the user" on 1 'clmgr check -v | grep -q "rg would not start on n2"'
-on 1 'clmgr move resource_group rg NODE=n2' >/dev/null 2>&1 && give_up "a planned move is accepted, although most start scripts would fail"
+await 90 "n2 says that it cannot look up the user" on 1 'clmgr check -v | grep -q "rg would probably not start on n2"'
+on 1 'clmgr --strict move resource_group rg NODE=n2' >/dev/null 2>&1 && give_up "a strict move is accepted, although most start scripts would fail"
 began=$(now)
 step 1 'clmgr -f move resource_group rg NODE=n2'
 after=$(application 2)
