@@ -120,10 +120,12 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 	c.versions(ctx, doubtful)
 }
 
-// copies reports whether a file collection could put the holder's file in the place of this node's.
+// copies reports whether a file collection could put the holder's file in the place of this node's. A file that names
+// a member may have to name another on each node.
 func (c *comparison) copies(want, here File) bool {
 	e := c.at(want.Path)
-	return !want.Link && !here.Link && want.Form != formDirectory && (!e.exists || e.is(unix.S_IFREG)) && c.onlyRoots(filepath.Dir(want.Path))
+	namesMember := func(f File) bool { return f.Anonymous != "" && f.Anonymous != f.Digest }
+	return !namesMember(want) && !namesMember(here) && !want.Link && !here.Link && want.Form != formDirectory && (!e.exists || e.is(unix.S_IFREG)) && c.onlyRoots(filepath.Dir(want.Path))
 }
 
 func weigh(f File) Weight {

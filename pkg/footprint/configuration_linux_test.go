@@ -251,3 +251,13 @@ func TestNewSettingsCountWhateverTheyAreCalled(t *testing.T) {
 	standby.write("/etc/shop/conf.d/log.conf", "off")
 	standby.expect(holder, g, "/etc/shop/conf.d/status.conf is missing; /etc/shop/conf.d/log.conf is not on node1")
 }
+
+// A copy gave the standby the holder's own address to listen at, and the takeover failed.
+func TestNoCopyIsOfferedOfAFileThatNamesANode(t *testing.T) {
+	holder, standby := twoNodes(t)
+	holder.sh("echo more >>etc/shop/shop.conf; echo more >>etc/shop/conf.d/a.conf")
+	found := standby.compare(holder, shop())
+	if len(found) != 2 || found[1].Subject != "/etc/shop/shop.conf" || found[1].Copies || os.Getuid() == 0 && !found[0].Copies {
+		t.Errorf("%+v", found)
+	}
+}

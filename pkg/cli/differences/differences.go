@@ -115,8 +115,8 @@ func copyFiles(ctx context.Context, s *session.Session, t *grammar.Target) error
 				continue
 			}
 			if !d.Copies {
-				return exit.Fail(exit.Failed, "%s cannot be copied, so nothing was done: the cluster copies only regular files, in directories that "+
-					"only root can change. Copy it by hand, and name any others with FILES=", d.Subject)
+				return exit.Fail(exit.Failed, "%s cannot be copied, so nothing was done: the cluster copies only regular files that name no node, "+
+					"in directories that only root can change. Copy it by hand, and name any others with FILES=", d.Subject)
 			}
 			r.Collection.Files, r.Nodes = append(r.Collection.Files, d.Subject), append(r.Nodes, n.Node, all.Holder)
 		}
