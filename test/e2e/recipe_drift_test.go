@@ -111,11 +111,12 @@ func TestBrokenLookHoldsBackNoRecovery(t *testing.T) {
 			s := followRecipe(t, nginxRecipe, "default")
 			node1, node2 := s.nodes[0], s.nodes[1]
 			s.settled("the service was added", node1)
+			node2.says(0, "standby node2: compared")
 			together(s.nodes, func(m *machine) {
 				worker := strings.TrimSpace(m.shell(`dpkg -L holdfast | grep '/clworker$'`))
 				m.must("mv", worker, worker+".real")
 				m.write(worker, "#!/bin/sh\n[ \"$1\" = look ] || exec $0.real \"$@\"\n"+c.look+"\n")
-				m.shell("chmod 755 " + worker + "; pkill -f 'clworker l[o]ok'")
+				m.shell("chmod 755 " + worker + "; kill $(pgrep -x clworker -P $(systemctl show --value -p MainPID holdfast))")
 			})
 			node2.says(1, c.says)
 			if touched := node1.eventCount("server_restart_complete") + node1.eventCount("server_down"); touched > 0 {
