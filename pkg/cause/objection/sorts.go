@@ -10,7 +10,7 @@ import (
 var facts = []*cause.Kind{
 	cause.DeadmanGone, cause.StateDamaged, cause.NotRegistered, cause.NodeShutIn,
 	cause.StandbyNotReady, cause.OtherDisk, cause.DiskSilent, cause.VolumeGroupInUseTwice, cause.StandbyLacksDisks,
-	cause.StandbyBroken, cause.StandbyCannotServe, cause.StandbyLacksFiles, cause.ReplayLags, cause.StandbyBehind,
+	cause.StandbyBroken, cause.StandbyFilesLost, cause.StandbyCannotServe, cause.StandbyLacksFiles, cause.ReplayLags, cause.StandbyBehind,
 }
 
 // aboutNode is advice against the node that gives it, and aboutGroup against any start away from the holder.
