@@ -62,9 +62,8 @@ if [ ! -e $dir/installed ]; then
     for unit in $masked; do
         ln -sf /dev/null $root/etc/systemd/system/$unit
     done
-    for unit in corosync haproxy keepalived logd mariadb nfs-server nginx pacemaker pcsd pcsd-ruby postgresql prometheus \
-        redis-server; do # installed, but not enabled
-        rm -f $root/etc/systemd/system/multi-user.target.wants/$unit.service
+    for link in $root/etc/systemd/system/multi-user.target.wants/*.service; do # whatever else the host has is not enabled
+        case ${link##*/} in rpcbind.service | snmpd.service | ssh.service) ;; *) rm -f "$link" ;; esac
     done
     echo "$name" >$root/etc/hostname
     tr -d - </proc/sys/kernel/random/uuid >$root/etc/machine-id
