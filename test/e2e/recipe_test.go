@@ -255,7 +255,7 @@ func TestFallbackWaitsForFaultsOfItsLastSeconds(t *testing.T) {
 			node2.await("the fallback is held back, or is made", func() string {
 				out, _ := node2.try("clmgr", "explain", s.group)
 				// The machine is asked, because node1 may still show the state from before the cut.
-				if s.resourcesOn(node1) != "address mount server" && !strings.Contains(out, "not fall back to node1, because a warning is open") {
+				if s.resourcesOn(node1) != "address mount server" && !strings.Contains(out, "not move to node1 by itself, because a warning is open") {
 					return out
 				}
 				t.Log(out)
