@@ -112,7 +112,7 @@ func (s *sight) askShipped(c *consulted, q look.Consultation, every time.Duratio
 	if c.settings.due(settingsEvery, about) || c.settings.warns() && c.settings.due(askEvery, about) {
 		ask(look.Settings, &c.settings, about)
 	}
-	if len(c.settings.reports) == 0 {
+	if len(c.settings.reports) == 0 || len(q.MountPoints)+len(q.Addresses) == 0 { // the group has neither data nor clients
 		c.service = answerOf{}
 	} else if q.Like = &c.settings.reports[0]; c.service.due(every, "") || c.service.warns() {
 		ask(look.Service, &c.service, "")
