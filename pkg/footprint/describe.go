@@ -48,8 +48,12 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 			a = &Application{Declared: a.Declared}
 		}
 		d.application(ctx, a, d.runsAs(ctx, a, g.Storage, owners))
-		if started := a.Started.UnixNano(); !a.Started.IsZero() && (d.out.Started == 0 || started < d.out.Started) {
-			d.out.Started = started
+		started := a.Started
+		if started.IsZero() && !a.Everywhere { // its start was not watched
+			started = a.Running.Began.Truncate(time.Second)
+		}
+		if !started.IsZero() && (d.out.Started == 0 || started.UnixNano() < d.out.Started) {
+			d.out.Started = started.UnixNano()
 		}
 		d.out.Starting = d.out.Starting || a.Starting
 	}

@@ -124,6 +124,11 @@ func (p *Pair) before(c *Comparison) Times {
 	if p.Looked[c.Standby] != 0 && p.Looked[c.Holder] != 0 {
 		return p.Looked
 	}
+	return c.started()
+}
+
+// started returns when the group has started, or else the times of this look.
+func (c *Comparison) started() Times {
 	t := maps.Clone(c.At)
 	if c.Now.Started != 0 {
 		t[c.Holder], t[c.Standby] = c.Now.Started, c.At[c.Standby]-(c.At[c.Holder]-c.Now.Started)
@@ -164,6 +169,10 @@ func (p *Pair) oneSided(c *Comparison, d *look.Difference, old *Record) bool {
 		return d.There.Digest == "" || apart > Together
 	}
 	if here || there || old.State == Drifted {
+		return true
+	}
+	// The last look may have left the file out, because the description was still growing.
+	if since := c.started(); old.State == "" && (d.Here.Changed > since[c.Standby]) != (d.There.Changed > since[c.Holder]) {
 		return true
 	}
 	// The times miss the renaming of a directory. But a file that was equal at the last look has changed.

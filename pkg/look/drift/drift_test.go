@@ -135,3 +135,17 @@ func TestFileThatTheApplicationMayWriteCountsOnlyOnTheStandby(t *testing.T) {
 	w.write("b", "3")
 	w.expect(Drifted)
 }
+
+// A unit's new file on the standby counted as an old difference, and a fallback started the database without its data.
+func TestFileThatTheLastLookLeftOutIsTimedFromTheStart(t *testing.T) {
+	for changed, want := range map[int64]State{50: Unreviewed, 150: Drifted} {
+		p := Pair{Looked: Times{"a": 200, "b": 200}}
+		next := p.Judge(&Comparison{Standby: "a", Holder: "b", At: Times{"a": 300, "b": 300}, Now: &look.Description{Started: 100}, Last: &look.Description{},
+			Found: []look.Difference{{Subject: "/f", ID: "x", Weight: look.Likely, Timed: true, Here: look.Version{Digest: "1", Changed: changed},
+				There: look.Version{Changed: 10}}},
+			Accepted: func(look.Difference) bool { return false }})
+		if r, _ := next.Find("/f"); r.State != want {
+			t.Errorf("changed at %d: %q", changed, r.State)
+		}
+	}
+}
