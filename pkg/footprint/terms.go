@@ -8,7 +8,9 @@ package footprint
 
 import "github.com/holdfast-ha/holdfast/pkg/look"
 
-// Account and the other terms travel to the daemon. Package look explains them.
+// These terms travel to the daemon. Package look explains them.
+//
+//nolint:revive // each has its comment there
 type (
 	Account     = look.Account
 	Application = look.Application
