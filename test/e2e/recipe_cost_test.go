@@ -82,7 +82,7 @@ func BenchmarkStartThatReadsManyFiles(b *testing.B) {
 	})
 	m.must("clmgr", "add", "resource_group", "many", "AGENT=systemd:many")
 	took := func(command string) float64 {
-		seconds, err := strconv.ParseFloat(strings.TrimSpace(m.shell(command+" >/dev/null && cat /run/took")), 64)
+		seconds, err := strconv.ParseFloat(strings.TrimSpace(m.shell(command+" >/dev/null 2>&1 && cat /run/took")), 64)
 		check(b, err)
 		return seconds
 	}
