@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/look"
@@ -143,11 +142,4 @@ func (m *Machine) pause(l *Look) {
 	if l.site.Round != 0 {
 		m.paused[l.site.Round] = l
 	}
-}
-
-// fileTime reads the clock by which the kernel stamps files.
-func fileTime() int64 {
-	var now syscall.Timeval
-	_ = syscall.Gettimeofday(&now) // it fails only for a bad address
-	return now.Nano()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/firewall"
 	"github.com/holdfast-ha/holdfast/pkg/internal/installed"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
 // forgetAfter is how long the digest or the origin of a file that nobody asks for is kept.
@@ -82,7 +83,7 @@ type Look struct {
 
 // Begin begins a look at the machine as it is now.
 func (m *Machine) Begin(site Site) *Look {
-	l := &Look{m: m, site: site, now: time.Now(), began: fileTime(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{},
+	l := &Look{m: m, site: site, now: time.Now(), began: look.FileTime(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{},
 		listed: map[string][]string{}}
 	mounts, _ := m.Mounts() // AIX has no such table, and only declared files are compared there
 	for _, mount := range mounts {

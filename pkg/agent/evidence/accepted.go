@@ -77,6 +77,14 @@ func (l *acceptance) lastStart(group string) time.Time {
 	return l.Runs[group].At
 }
 
+// lastStartOfFiles is lastStart by the clock of the files, or 0.
+func (l *acceptance) lastStartOfFiles(group string) int64 {
+	if at := l.lastStart(group); !at.IsZero() {
+		return look.FileTime() - int64(time.Since(at))
+	}
+	return 0
+}
+
 // started notes a run that is new to this node.
 func (l *acceptance) started(group string, run lastRun) {
 	l.mu.Lock()

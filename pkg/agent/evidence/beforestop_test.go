@@ -102,16 +102,3 @@ func TestWarningOfLookBeforeStopOutlastsRounds(t *testing.T) {
 		r.after(within)
 	})
 }
-
-// A fallback went ahead past such a difference, and the database started without its data.
-func TestDifferenceThatIsNotReviewedHoldsAFallback(t *testing.T) {
-	inRig(t, func(r *rig) {
-		withRedis(r)
-		r.nodes["n2"].write(redisConf, durableRedis+"maxclients 99\n")
-		r.first = []string{"n2 not_reviewed"}
-	}, func(r *rig, n1, _ *machine) {
-		if found := n1.LossesOfStop(r.t.Context(), map[string][]string{"n1": {"shop"}, "n2": {"shop"}}); len(found) != 1 || found[0].Code != "config_differs" {
-			r.t.Errorf("found %+v", found)
-		}
-	})
-}

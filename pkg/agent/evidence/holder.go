@@ -294,9 +294,11 @@ type answer struct {
 	Accepted []string `json:"accepted,omitempty"`
 	// Proofs say which scripts of its monitors have passed here.
 	Proofs map[string]monitor.Proof `json:"proofs,omitempty"`
-	// At is when the holder has looked, by the clock of its files. An older daemon sends neither it nor what follows.
-	At   int64      `json:"at,omitempty"`
-	Pair drift.Pair `json:"pair,omitzero"`
+	// At is when the holder has looked, and Asked when it got the question, by the clock of its files. An older daemon
+	// sends neither them nor what follows.
+	At    int64      `json:"at,omitempty"`
+	Asked int64      `json:"asked,omitempty"`
+	Pair  drift.Pair `json:"pair,omitzero"`
 	// Reports have the settings by which the applications choose their data, and Users whom each of them runs as.
 	Reports []look.Report     `json:"reports,omitempty"`
 	Users   map[string]string `json:"users,omitempty"`
@@ -304,13 +306,14 @@ type answer struct {
 
 // serveDescribe looks at the files when it is asked, so that a change on both nodes is never taken for a difference.
 func (e *Evidence) serveDescribe(ctx context.Context, from string, q question) (answer, error) {
+	asked := look.FileTime()
 	e.holder.mu.Lock()
 	h := e.holder.groups[q.Group]
 	if h == nil || h.uses == nil {
 		e.holder.mu.Unlock()
 		return answer{}, nil
 	}
-	a := answer{Ports: h.listening, Servers: h.servers, Users: map[string]string{}}
+	a := answer{Asked: asked, Ports: h.listening, Servers: h.servers, Users: map[string]string{}}
 	for i := range h.uses.Applications {
 		app := &h.uses.Applications[i]
 		a.Users[app.Name] = userOf(app, h.latest)

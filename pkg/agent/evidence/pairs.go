@@ -74,7 +74,8 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		w.idle = c.At
 	}
 	next := pair.Judge(&drift.Comparison{Standby: s.Name(), Holder: w.holder, At: drift.Times{s.Name(): c.At, w.holder: w.At},
-		Now: w.Description, Last: w.last, Idle: w.idle, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
+		Ahead: w.clockAhead, Ran: s.acceptance.lastStartOfFiles(group), Idle: w.idle,
+		Now: w.Description, Last: w.last, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
 	s.acceptance.keepPair(group, w.holder, next)
 	w.last, w.untold = w.Description, w.At != 0 && next.Revision != w.Pair.Revision
 	for i := range c.Found {

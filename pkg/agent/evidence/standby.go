@@ -64,6 +64,7 @@ type watched struct {
 	ahead           []look.Load       // what only this node has loaded
 	last            *look.Description // of the last comparison
 	idle            int64             // when this node first compared itself with this run, by the clock of its files
+	clockAhead      int64             // how far that clock is ahead of the holder's
 	untold          bool              // the holder has yet to get this node's records
 	assisted        map[string]answerOf
 }
@@ -121,6 +122,7 @@ func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *
 	k := key{api.FactStandby, group}
 	fresh := w.variablesDiffer && s.unsettled(k, soonFor)
 	pair, _ := s.acceptance.pair(group, w.holder)
+	sent := look.FileTime()
 	a, err := ask[answer](sight.ctx, s, w.holder, rpcDescribe, question{Group: group, Version: w.Version, Fresh: fresh, Now: now, Loaded: w.ahead, Pair: pair})
 	w.untold = false
 	switch w.current = err == nil && a.Version != 0; {
@@ -137,6 +139,7 @@ func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *
 		a.Description = w.Description
 	}
 	s.learnProofs(d, group, a.Proofs)
+	w.clockAhead = sent - a.Asked // the question's way makes it too small, so a change here never seems older than it is
 	if w.answer = a; a.Description == nil {
 		w.Version = 0
 		return true

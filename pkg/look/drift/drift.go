@@ -76,10 +76,12 @@ type Comparison struct {
 	Standby, Holder string
 	// At has the times of both looks. That of an older holder is 0, and all its differences count as drift.
 	At Times
+	// Ahead is how far the standby's clock is ahead of the holder's. At cannot tell, because the looks are seconds apart.
+	Ahead int64
 	// Now is the holder's description, and Last the one of the comparison before, or nil.
 	Now, Last *look.Description
-	// Idle is since when the standby is known not to have run the group.
-	Idle int64
+	// Ran is when the standby last started the group, or 0. Idle is since when it is known not to have run it.
+	Ran, Idle int64
 	// Anew means that the standby was installed anew.
 	Anew  bool
 	Found []look.Difference
@@ -127,11 +129,14 @@ func (p *Pair) before(c *Comparison) Times {
 	return c.started()
 }
 
-// started returns when the group has started, or else the times of this look.
+// started returns the earliest start of the group that is known, or else the times of this look.
 func (c *Comparison) started() Times {
 	t := maps.Clone(c.At)
 	if c.Now.Started != 0 {
-		t[c.Holder], t[c.Standby] = c.Now.Started, c.At[c.Standby]-(c.At[c.Holder]-c.Now.Started)
+		t[c.Holder], t[c.Standby] = c.Now.Started, c.Now.Started+c.Ahead
+	}
+	if c.Ran != 0 && c.Ran < t[c.Standby] {
+		t[c.Holder], t[c.Standby] = c.Ran-c.Ahead, c.Ran
 	}
 	return t
 }
@@ -164,7 +169,7 @@ func (p *Pair) oneSided(c *Comparison, d *look.Difference, old *Record) bool {
 		}
 	}
 	here, there := d.Here.Changed > before[c.Standby], d.There.Changed > before[c.Holder]
-	apart := time.Duration((c.At[c.Standby] - d.Here.Changed) - (c.At[c.Holder] - d.There.Changed)).Abs()
+	apart := time.Duration(d.Here.Changed - c.Ahead - d.There.Changed).Abs()
 	if here && there {
 		return d.There.Digest == "" || apart > Together
 	}

@@ -43,7 +43,8 @@ func (w *world) expect(want State) {
 	d.Subject, d.Here, d.There, d.Weight, d.Timed = "/f", here, there, look.Likely, here.Digest != ""
 	d.ID = min(here.Digest, there.Digest) + " " + max(here.Digest, there.Digest)
 	w.pair = w.pair.Judge(&Comparison{Standby: w.standby, Holder: w.holder, At: Times{"a": w.clock("a"), "b": w.clock("b")}, Anew: w.anew,
-		Now: &look.Description{Files: []look.File{{Path: "/f"}}}, Found: []look.Difference{d}, Accepted: func(look.Difference) bool { return false }})
+		Ahead: w.clock(w.standby) - w.clock(w.holder),
+		Now:   &look.Description{Files: []look.File{{Path: "/f"}}}, Found: []look.Difference{d}, Accepted: func(look.Difference) bool { return false }})
 	if r, _ := w.pair.Find("/f"); r.State != want {
 		w.t.Fatalf("the file is %q, want %q", r.State, want)
 	}
@@ -146,6 +147,32 @@ func TestFileThatTheLastLookLeftOutIsTimedFromTheStart(t *testing.T) {
 			Accepted: func(look.Difference) bool { return false }})
 		if r, _ := next.Find("/f"); r.State != want {
 			t.Errorf("changed at %d: %q", changed, r.State)
+		}
+	}
+}
+
+// A change just after the start counted as an old one, because the holder's look was a second older than the standby's.
+func TestFirstComparisonTimesChangesFromTheEarliestStart(t *testing.T) {
+	const ahead = 5000 // the standby's clock
+	for name, c := range map[string]struct {
+		ran, here, there int64
+		want             State
+	}{
+		"both before the start":              {0, ahead + 99, 99, Unreviewed},
+		"the standby just after it":          {0, ahead + 101, 10, Drifted},
+		"the holder just after it":           {0, ahead + 10, 101, Drifted},
+		"both before the standby's own run":  {ahead + 50, ahead + 49, 49, Unreviewed},
+		"the standby between the two starts": {ahead + 50, ahead + 51, 10, Drifted},
+		"the holder between the two starts":  {ahead + 50, ahead + 10, 51, Drifted},
+	} {
+		for _, age := range []int64{-40, 0, 40} { // of the holder's look, against the standby's
+			next := new(Pair).Judge(&Comparison{Standby: "a", Holder: "b", At: Times{"a": ahead + 300, "b": 300 - age}, Ahead: ahead, Ran: c.ran,
+				Now: &look.Description{Started: 100}, Accepted: func(look.Difference) bool { return false },
+				Found: []look.Difference{{Subject: "/f", ID: "x", Weight: look.Likely, Timed: true,
+					Here: look.Version{Digest: "1", Changed: c.here}, There: look.Version{Digest: "2", Changed: c.there}}}})
+			if r, _ := next.Find("/f"); r.State != c.want {
+				t.Errorf("%s, with a look of age %d: %q", name, age, r.State)
+			}
 		}
 	}
 }
