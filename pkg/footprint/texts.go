@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/look"
-	"github.com/holdfast-ha/holdfast/pkg/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/secret"
 )
 
 const maxShownText, maxShownTexts = 256 << 10, 1 << 20
@@ -31,7 +31,7 @@ func (l *Look) texts(paths []string) map[string]look.Text {
 			out[path] = look.Text{Withheld: "it is too large"}
 		default:
 			text, err := l.text(e)
-			if out[path], left = (look.Text{Content: scrub.Line(string(text))}), left-e.size; err != nil {
+			if out[path], left = (look.Text{Content: secret.MaskConfiguration(string(text))}), left-e.size; err != nil {
 				out[path] = look.Text{Withheld: err.Error()}
 			}
 		}
