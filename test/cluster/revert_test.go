@@ -204,6 +204,8 @@ func TestColdStartWaitsForAMissingNodeOnlyAsLongAsItMust(t *testing.T) {
 
 // A takeover must not pay for restarts that came before it.
 func TestRestartsOneAfterAnotherOpenNoEra(t *testing.T) {
+	// A voter counts as restarted until its peers have confirmed it, and their links may first have to be dialled again.
+	const admitted = 30 * time.Second
 	for _, o := range []options{pairAndWitness, oneGroup, {nodes: 5}} {
 		inBubble(t, o, func(r *rig) {
 			first := era.Of(r.status().Cluster.Term)
@@ -211,12 +213,12 @@ func TestRestartsOneAfterAnotherOpenNoEra(t *testing.T) {
 				if n != r.status().Cluster.Leader { // a leader that is back at once stands in the election, and may open one
 					r.machines[n].kill9()
 					r.recover(time.Minute)
-					time.Sleep(8 * time.Second)
+					time.Sleep(admitted)
 				}
 				r.machines[n].crash()
 				r.await(time.Minute, "the others go on", r.settledBut(n))
 				r.recover(time.Minute)
-				time.Sleep(time.Second)
+				time.Sleep(admitted)
 			}
 			if now := era.Of(r.status().Cluster.Term); now != first {
 				t.Errorf("%d nodes: era %d has become %d", o.nodes, first, now)
