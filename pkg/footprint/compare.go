@@ -67,7 +67,7 @@ func (c *comparison) add(d Difference) {
 // what the holder uses.
 func (c *comparison) unequal(want, here File) Difference {
 	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
-		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config,
+		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config, Text: here.Form == formText,
 		Timed: here.Form == want.Form || want.Form == formMissing, OfNode: here.Form == want.Form && (want.Form == formPEM || ofOneNode.MatchString(want.Path))}
 	if d.Config {
 		d.Mark = c.mark(want, here)

@@ -137,6 +137,8 @@ type Difference struct {
 	// Timed means that only the times of the changes show whether it matters. OfNode means that each node may have its own
 	// version, and Own that the application may have written it.
 	Timed, OfNode, Own bool
+	// Text means that this node's version is one. Two builds of a binary file may differ and mean the same.
+	Text bool
 }
 
 // A Version is a file as one node has it.

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -101,4 +102,28 @@ func TestWarningOfLookBeforeStopOutlastsRounds(t *testing.T) {
 		r.change(func() { n1.unsampled = nil })
 		r.after(within)
 	})
+}
+
+// Both nodes got one change, and then the home node another. The fallback started the database without its data.
+func TestTextThatChangedSinceTheLastStartHoldsAFallback(t *testing.T) {
+	for _, startedSince := range []bool{false, true} {
+		inRig(t, func(r *rig) {
+			withRedis(r)
+			r.nodes["n2"].write(redisConf, durableRedis+"maxclients 99\n")
+			r.first = []string{"n2 not_reviewed"}
+		}, func(r *rig, n1, n2 *machine) {
+			run, want := lastRun{Generation: 1, At: time.Now().Add(-time.Hour)}, []string{"config_differs"}
+			if startedSince {
+				run.At, want = time.Now().Add(time.Hour), nil
+			}
+			n2.acceptance.started("shop", run)
+			var got []string
+			for _, found := range n1.LossesOfStop(r.t.Context(), map[string][]string{"n1": {"shop"}, "n2": {"shop"}}) {
+				got = append(got, found.Code)
+			}
+			if !slices.Equal(got, want) {
+				r.t.Errorf("started since: %v; found %v", startedSince, got)
+			}
+		})
+	}
 }

@@ -58,6 +58,8 @@ type finding struct {
 	accepted bool
 	// file means that the nodes have different versions of one, and copies that the cluster could copy it.
 	file, copies bool
+	// untried means that this node's text has changed since the group last started here.
+	untried bool
 
 	since  time.Time
 	lasted bool

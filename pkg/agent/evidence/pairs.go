@@ -73,8 +73,9 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 	if w.idle == 0 {
 		w.idle = c.At
 	}
+	ran := s.acceptance.lastStartOfFiles(group)
 	next := pair.Judge(&drift.Comparison{Standby: s.Name(), Holder: w.holder, At: drift.Times{s.Name(): c.At, w.holder: w.At},
-		Ahead: w.clockAhead, Ran: s.acceptance.lastStartOfFiles(group), Idle: w.idle,
+		Ahead: w.clockAhead, Ran: ran, Idle: w.idle,
 		Now: w.Description, Last: w.last, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
 	s.acceptance.keepPair(group, w.holder, next)
 	w.last, w.untold = w.Description, w.At != 0 && next.Revision != w.Pair.Revision
@@ -88,7 +89,7 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
 		case recorded && r.State == drift.Unreviewed:
-			x.kind, x.patience = cause.NotReviewed, 0
+			x.kind, x.patience, x.untried = cause.NotReviewed, 0, d.Text && ran != 0 && d.Here.Changed > ran
 		case recorded && r.State == drift.OfNode, !recorded && d.Weight == look.Note:
 			x.kind = nil
 		case recorded && r.State == drift.Drifted && r.Holder == s.Name():

@@ -125,7 +125,10 @@ func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *
 	sent := look.FileTime()
 	a, err := ask[answer](sight.ctx, s, w.holder, rpcDescribe, question{Group: group, Version: w.Version, Fresh: fresh, Now: now, Loaded: w.ahead, Pair: pair})
 	w.untold = false
-	switch w.current = err == nil && a.Version != 0; {
+	holder, _ := s.View().Group(group).Holder()
+	switch w.current = err == nil && a.Version != 0 && holder == w.holder; {
+	case holder != w.holder: // the answer has outlasted a takeover, so its times would be judged by the wrong start
+		return false
 	case errors.Is(err, peer.ErrUnknownMethod):
 		s.fail(k, "what it uses on "+w.holder+": "+olderDaemon, true)
 		return false
