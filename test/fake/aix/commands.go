@@ -69,7 +69,8 @@ func init() {
 			{"the guard is looked at before the log is replayed", "else it would protect nothing", Guessed},
 			{"a line of the table may end before the options", "github.com/IBM/ansible-power-aix/issues/588, a terminal of 7.3", Proven}}},
 		"umount": {play: umount, flags: "fsn:t:", usage: "umount [-fs] {-a|all|allr|device|directory}", from: []Belief{
-			{"0506-349 in a language, none in C", "ibm.com/support/pages/node/670501; by analogy with mount", Likely}}},
+			{"0506-349 in a language, none in C", "ibm.com/support/pages/node/670501; by analogy with mount", Likely},
+			{"-f unmounts a remote directory even if it is in use", ibmPage, Likely}}},
 		"fsck": {play: fsck, flags: "npyfd:i:o:t:V:", usage: "fsck [-fpn|y] [-o options] filesystem", status: 8, from: []Belief{
 			{"-f leaves out what looks as if it had been unmounted in order; -p repairs small things", ibmPage, Proven},
 			{"it does not clear the mount guard", "nothing published says that it does", Guessed},
@@ -86,7 +87,7 @@ func init() {
 		"crfs": {play: crfs, flags: "v:g:d:l:m:n:u:A:p:t:a:", usage: "crfs -v Vfs {-g Volumegroup | -d Device} -m Mountpoint [-A {yes|no}] [-p {ro|rw}] [-a Attribute=Value]", from: []Belief{
 			{"what it prints", "github.com/ansible/ansible/pull/30810, a terminal", Proven},
 			{"the log is a logical volume of its own, which is made if there is none", ibmPage, Proven}}},
-		"mklv":     {play: mklv, flags: "a:b:c:d:e:im:L:o:r:s:S:t:T:u:v:w:x:y:Y:U:G:P:", usage: "mklv [-y NewLVname] [-t Type] VGname NumberOfLPs [PVname...]", from: []Belief{{"it prints the name; a number with M is a size", ibmPage, Proven}}},
+		"mklv":     {play: mklv, flags: "a:b:c:d:e:im:L:o:p:r:s:S:t:T:u:v:w:x:y:Y:U:G:P:", usage: "mklv [-y NewLVname] [-t Type] VGname NumberOfLPs [PVname...]", from: []Belief{{"it prints the name; a number with M is a size", ibmPage, Proven}}},
 		"rmlv":     {play: rmlv, flags: "fBp:", usage: "rmlv [-f] LogicalVolume...", from: []Belief{{"without -f it asks", ibmPage, Proven}}},
 		"rmfs":     {play: rmfs, flags: "ri", usage: "rmfs [-r] [-i] FileSystem", from: []Belief{{"the logical volume goes with the file system", ibmPage, Proven}}},
 		"exportfs": {play: exportfs, flags: "aiuvVfFo:", usage: "exportfs [-aiuv] [-o options] [directory]", status: 2, from: []Belief{{"-i leaves /etc/exports alone", ibmPage, Proven}}},

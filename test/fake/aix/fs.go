@@ -84,6 +84,13 @@ func mount(c *call) int {
 	} else {
 		return c.complain(1, "0506-334 "+point+" is not a known file system.", point+" is not a known file system")
 	}
+	if server, dir, remote := strings.Cut(device, ":/"); remote { // only an entry in the table: no server is asked, and no file is served
+		if _, err := os.Stat(point); c.Config.Real && err != nil {
+			return c.cannot(device, point, "A file or directory in the path name does not exist.", "No such file or directory")
+		}
+		c.Run.Mounts = append(c.Run.Mounts, Mount{Node: server, Device: "/" + dir, Point: point, Vfs: "nfs3", Options: c.f['o'], At: time.Now()})
+		return 0
+	}
 	v, lv, on := c.volume(device)
 	if slices.Contains(options, "--") { // the tables show this for no options
 		return c.misused()
@@ -184,6 +191,10 @@ func umount(c *call) int {
 		return c.complain(1, "0506-347 Cannot find anything to unmount.", "Cannot find anything to unmount.")
 	}
 	m := c.Run.Mounts[at]
+	if m.Node != "" && c.f['f'] != "" {
+		c.Run.Mounts = slices.Delete(c.Run.Mounts, at, at+1)
+		return 0
+	}
 	busy := false
 	for _, o := range c.Run.Mounts[at+1:] { // assumed: a later mount is in the way if it lies inside this one, or hides it
 		busy = busy || strings.HasPrefix(o.Point, m.Point+"/") || strings.HasPrefix(m.Point, o.Point+"/")
@@ -194,7 +205,7 @@ func umount(c *call) int {
 	if len(c.users(m.Point)) > 0 {
 		busy = true
 	}
-	if !busy && c.Config.Real {
+	if !busy && c.Config.Real && m.Node == "" {
 		var err error
 		if busy, err = realUnmount(m.Point); err != nil && !busy {
 			return c.complain(1, fmt.Sprintf("0506-346 Cannot unmount %s: %v", m.Device, err), fmt.Sprintf("error unmounting %s: %v", m.Device, err))
@@ -499,12 +510,15 @@ func exportfs(c *call) int {
 	return 0
 }
 
-// mklv creates a logical volume with a size in megabytes.
+// mklv creates a logical volume with a size in partitions or megabytes.
 func mklv(c *call) int {
 	f, args := c.f, c.rest
 	var size int64
-	if len(args) == 2 && strings.HasSuffix(args[1], "M") {
-		size, _ = strconv.ParseInt(strings.TrimSuffix(args[1], "M"), 10, 64)
+	if len(args) >= 2 {
+		count, megabytes := strings.CutSuffix(args[1], "M")
+		if size, _ = strconv.ParseInt(count, 10, 64); !megabytes {
+			size *= partition / 2048
+		}
 	}
 	if size <= 0 || f['y'] == "" {
 		return c.misused()
@@ -515,13 +529,21 @@ func mklv(c *call) int {
 		return c.fail(1, "0516-306 mklv: Unable to find volume group %s in the Device Configuration Database.", args[0])
 	case c.Run.On[args[0]] != "active" && c.Run.On[args[0]] != "concurrent":
 		return c.fail(1, "0516-010 lqueryvg: Volume group must be varied on; use varyonvg command.")
-	case slices.Contains(k.Volumes, f['y']):
+	case c.groupOf(f['y']) != nil:
 		return c.fail(1, "0516-360 getname: The device name is already used; choose a different name.\n0516-822 mklv: Unable to create logical volume.")
 	}
-	if g.Volumes == nil {
-		g.Volumes = map[string]*Volume{}
+	v := &Volume{Type: cmp.Or(f['t'], "jfs"), Blocks: (size*2048 + partition - 1) / partition * partition, NoConsistency: f['w'] == "n"}
+	disks, _ := c.disks(g)
+	if len(args) > 2 {
+		disks = c.pvids(args[2:])
 	}
-	g.Volumes[f['y']] = &Volume{Type: f['t'], Blocks: (size*2048 + partition - 1) / partition * partition}
+	if copies, _ := strconv.Atoi(f['c']); copies > len(disks) {
+		return c.fail(1, "0516-404 allocp: This system cannot fulfill the allocation request.\n0516-822 mklv: Unable to create logical volume.") //nolint:misspell // AIX's spelling
+	} else if copies > 1 {
+		v.Copies = slices.Collect(slices.Chunk(disks[:copies], 1))
+	}
+	mk(&g.Volumes)
+	g.Volumes[f['y']] = v
 	g.Timestamp = c.stamp()
 	k.Timestamp, k.Volumes = g.Timestamp, keys(g.Volumes)
 	c.say("%s", f['y'])
@@ -535,6 +557,9 @@ func rmlv(c *call) int {
 	}
 	for _, n := range keys(c.ODM.Groups) {
 		if k, g := c.known(n); g != nil && len(args) == 1 && slices.Contains(k.Volumes, args[0]) {
+			if v, _, on := c.volume(args[0]); !on || c.open(v) {
+				return c.fail(1, "0516-1008 rmlv: Logical volume %s must be closed, and its volume group varied on.", args[0])
+			}
 			delete(g.Volumes, args[0])
 			g.Timestamp = c.stamp()
 			k.Timestamp, k.Volumes = g.Timestamp, keys(g.Volumes)
@@ -560,6 +585,7 @@ func rmfs(c *call) int {
 		k, g := c.known(n)
 		if lv := strings.TrimPrefix(device, "/dev/"); g != nil && slices.Contains(k.Volumes, lv) {
 			delete(g.Volumes, lv)
+			_ = os.RemoveAll(filepath.Join(c.Config.Shared, "lv", lv))
 			g.Timestamp = c.stamp()
 			k.Timestamp, k.Volumes = g.Timestamp, keys(g.Volumes)
 			c.say("rmlv: Logical volume %s is removed.", lv)
@@ -581,7 +607,16 @@ func crfs(c *call) int {
 	case c.ODM.FileSystems[f['m']] != nil:
 		return c.fail(1, "crfs: 0506-909 %s file system already exists.", f['m'])
 	}
-	v.Point, v.Inline = f['m'], f['a'] == "logname=INLINE"
+	for _, a := range c.every['a'] {
+		if name, _, _ := strings.Cut(a, "="); !slices.Contains(strings.Fields("agblksize ea efs logname logsize mountguard options quota size"), name) {
+			return c.misused()
+		}
+	}
+	v.Point, v.Inline, v.Guard = f['m'], slices.Contains(c.every['a'], "logname=INLINE"), slices.Contains(c.every['a'], "mountguard=yes")
+	c.groupOf(lv).Timestamp = c.stamp()
+	if name, k := c.groupOfVolume(lv); name != "" {
+		k.Timestamp = c.groupOf(lv).Timestamp
+	}
 	logs := c.logs(lv, v)
 	if len(logs) == 0 {
 		logs = []string{"/dev/" + c.makeLog(lv)}
@@ -589,6 +624,15 @@ func crfs(c *call) int {
 	c.ODM.FileSystems[f['m']] = &Stanza{Dev: "/dev/" + lv, Log: logs[0], Mount: map[bool]string{true: "true", false: "false"}[f['A'] == "yes"], Options: f['p'], Vfs: "jfs2"}
 	c.say("File system created successfully.\n%d kilobytes total disk space.\nNew File System size is %d", v.Blocks/2, v.Blocks)
 	return 0
+}
+
+func (c *call) groupOfVolume(lv string) (string, *Known) {
+	for _, name := range keys(c.ODM.Groups) {
+		if k := c.ODM.Groups[name]; slices.Contains(k.Volumes, lv) {
+			return name, k
+		}
+	}
+	return "", nil
 }
 
 // makeLog adds a log volume to the volume group of a logical volume.

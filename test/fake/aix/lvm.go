@@ -157,6 +157,8 @@ func lsvg(c *call) int {
 		return c.listPartitions(name, g, c.status(g))
 	case f['p'] != "":
 		return c.listDisks(name, g)
+	case f['P'] != "":
+		return c.listPools(g)
 	}
 	c.describe(name, k, g, state)
 	return 0
@@ -206,7 +208,7 @@ func (c *call) describe(name string, k *Known, g *Group, state string) {
 	row("DISK BLOCK SIZE:", "512", "CRITICAL VG:", "no")
 	row("FS SYNC OPTION:", "no", "CRITICAL PVs:", "no")
 	if !c.Config.before("7.3") {
-		c.say("ENCRYPTION:         no")
+		c.say("ENCRYPTION:         %s", map[bool]string{true: "yes", false: "no"}[g.Encrypted])
 	}
 }
 

@@ -17,9 +17,10 @@ import (
 type call struct {
 	*World
 	name     string
-	args     []string        // all arguments
-	f        map[byte]string // the options; "yes" for those without a value
-	rest     []string        // the arguments after the options
+	args     []string          // all arguments
+	f        map[byte]string   // the options; "yes" for those without a value
+	every    map[byte][]string // all values of an option that may be repeated
+	rest     []string          // the arguments after the options
 	usage    string
 	out, err io.Writer
 	again    bool // the command is waiting for a lock, and must be retried
@@ -54,7 +55,7 @@ func (c *call) misused() int { return c.fail(max(commands[c.name].status, 1), "U
 // options parses the options as getopt does. known lists the valid letters, with a colon after those that take a value.
 // An unknown option or a missing value is reported.
 func (c *call) options(known string) bool {
-	c.f, c.rest = map[byte]string{}, c.args
+	c.f, c.every, c.rest = map[byte]string{}, map[byte][]string{}, c.args
 	for len(c.rest) > 0 && strings.HasPrefix(c.rest[0], "-") && len(c.rest[0]) > 1 {
 		a := c.rest[0][1:]
 		c.rest = c.rest[1:]
@@ -79,6 +80,7 @@ func (c *call) options(known string) bool {
 				c.fail(0, "%s: The %c flag requires an argument.", c.name, a[i])
 				return false
 			}
+			c.every[a[i]] = append(c.every[a[i]], c.f[a[i]])
 			break
 		}
 	}

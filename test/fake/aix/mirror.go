@@ -16,7 +16,8 @@ func init() {
 	commands["syncvg"] = command{play: syncvg, flags: "fiHP:lpv", usage: "syncvg [-f] [-i] [-H] [-P NumParallelLps] {-l|-p|-v} Name...", from: []Belief{
 		{"it brings stale partitions up to date, and needs a good copy on an active disk", ibmPage, Proven},
 		{"it fails for partitions on a missing disk, and varyoffvg fails while it runs", fromMemory, Guessed}}}
-	commands["chpv"] = command{play: chpv, flags: "v:", usage: "chpv -v {a|r} PVname...", from: []Belief{
+	commands["chpv"] = command{play: chpv, flags: "v:p:P", usage: "chpv {-v {a|r} | -p MirrorPool | -P} PVname...", from: []Belief{
+		{"-p puts disks into a mirror pool, and -P takes them out", fromMemory, Likely},
 		{"-v r removes a disk; after -v a the next varyonvg makes it active", fromMemory, Likely}}}
 	commands["mirrorvg"] = command{play: mirrorvg, flags: "sS", usage: "mirrorvg [-S | -s] VGname PVname...", from: []Belief{
 		{"it adds a copy of each logical volume and switches quorum off; with -s the copy stays stale", fromMemory, Likely}}}
@@ -360,6 +361,7 @@ func syncvg(c *call) int {
 	if len(c.rest) == 0 || c.f['v'] == c.f['p'] {
 		return c.misused()
 	}
+	c.Run.SyncWidth = c.f['P']
 	name, disks := c.rest[0], c.pvids(c.rest)
 	if c.f['p'] != "" {
 		name, _ = c.groupOfDisk(disks[0])
@@ -391,6 +393,9 @@ func syncvg(c *call) int {
 }
 
 func chpv(c *call) int {
+	if c.f['p']+c.f['P'] != "" {
+		return c.setPool(c.f['p'])
+	}
 	if len(c.rest) == 0 || c.f['v'] != "a" && c.f['v'] != "r" {
 		return c.misused()
 	}

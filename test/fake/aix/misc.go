@@ -212,7 +212,16 @@ func uname(c *call) int {
 	return 0
 }
 
+// lslpp knows only bos.rte.
 func lslpp(c *call) int {
-	c.say("/usr/lib/objrepos:bos.rte:7.3.2.0::COMMITTED:I:Base Operating System Runtime:")
-	return 0
+	status := 0
+	for _, name := range c.rest {
+		if name != "bos.rte" && name != "all" {
+			status = c.fail(1, "lslpp: Fileset %s not installed.", name)
+		}
+	}
+	if len(c.rest) == 0 || slices.Contains(c.rest, "bos.rte") || slices.Contains(c.rest, "all") {
+		c.say("/usr/lib/objrepos:bos.rte:7.3.2.0::COMMITTED:I:Base Operating System Runtime:")
+	}
+	return status
 }

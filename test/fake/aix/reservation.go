@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// This file emulates reservations. The rules for keys and preempts are SCSI's (SPC-4); one path per node is assumed.
+// This file emulates reservations. The rules for keys and preempts are SCSI's (SPC-4).
 // Only LVM and dd meet a reservation: the bind mounts that stand for file systems do not.
 
 // bySpare settles the questions that need two hosts and a disk to write on.
@@ -27,6 +27,8 @@ func init() {
 	Questions = append(Questions,
 		Question{"pr-register", "how does a host register before a preempt?", []string{"action-6", "by-itself", "not-at-all"},
 			"IBM's page lists REGISTER AND IGNORE KEY, and the usage text on ahix.fr does not", bySpare},
+		Question{"pr-type", "which reservation does PR_exclusive take? Under the second, two paths register, and whoever has registered may write",
+			[]string{"exclusive-access", "registrants-only"}, "HP's 3PAR guide for AIX describes the second", bySpare},
 		Question{"pr-keys", "how does devrsrv write keys?", []string{"decimal", "hexadecimal"}, fromMemory, bySpare},
 		Question{"pr-reopen", "what does the driver do when it opens a disk that was taken from its host?", []string{"fails", "takes-it-back"},
 			"no source was found", bySpare},
@@ -37,7 +39,21 @@ func init() {
 }
 
 // reservedByOther reports whether the disk refuses to be opened by this node.
-func (c *call) reservedByOther(d *Disk) bool { return d.Reserve != "" && d.Reserve != c.Config.Node }
+func (c *call) reservedByOther(d *Disk) bool {
+	_, registered := d.Keys[c.Config.Node]
+	return d.Reserve != "" && d.Reserve != c.Config.Node && !(registered && c.admitsRegistrants())
+}
+
+func (c *call) admitsRegistrants() bool { return c.Config.answer("pr-type") == "registrants-only" }
+
+// PathReturns lets the node's driver register again with the disks that it has open, as after the repair of a path.
+func (w *World) PathReturns() {
+	for id, d := range w.Shared.Disks {
+		if d.WasTakenFrom == w.Config.Node {
+			d.Keys[w.Config.Node] = (&call{World: w}).key(id)
+		}
+	}
+}
 
 // refusesWrites reports whether the disk refuses this node's writes, although the node has it open.
 func (c *call) refusesWrites(d *Disk) bool {
@@ -146,11 +162,15 @@ func (c *call) showReservation(h string, d *Disk) {
 	line("Device Reservation State", state)
 	switch {
 	case d.Reserve != "" && persistent:
-		line("PR Type", "PR_EA (EXCLUSIVE ACCESS)")
+		kind, paths := "PR_EA (EXCLUSIVE ACCESS)", 1
+		if c.admitsRegistrants() {
+			kind, paths = "PR_EA_RO (EXCLUSIVE ACCESS, REGISTRANTS ONLY)", 2
+		}
+		line("PR Type", kind)
 		line("PR Holder Key Value", c.formatKey(d.Keys[d.Reserve]))
 		var registered []string
 		for _, node := range keys(d.Keys) {
-			registered = append(registered, c.formatKey(d.Keys[node]))
+			registered = append(registered, slices.Repeat([]string{c.formatKey(d.Keys[node])}, paths)...)
 		}
 		line("Registered PR Keys", strings.Join(registered, "\n"+strings.Repeat(" ", 35)))
 	case d.Reserve == c.Config.Node:
@@ -163,7 +183,7 @@ func (c *call) reserveOut(h string, d *Disk) int {
 	own, ok1 := parseKey(c.f['r'])
 	other, ok2 := parseKey(c.f['k'])
 	how, node := c.Config.answer("pr-register"), c.Config.Node
-	if !ok1 || !ok2 || c.f['t'] != "2" || c.f['s'] != "5" && (c.f['s'] != "6" || how != "action-6") {
+	if !ok1 || !ok2 || c.f['t'] != map[bool]string{false: "2", true: "4"}[c.admitsRegistrants()] || c.f['s'] != "5" && (c.f['s'] != "6" || how != "action-6") {
 		return c.misused()
 	}
 	mk(&d.Keys)

@@ -44,6 +44,9 @@ func lssrc(c *call) int {
 		if c.ODM.Subsystems[f['s']] == nil {
 			return c.fail(1, "0513-085 The %s Subsystem is not on file.", f['s'])
 		}
+		if f['l'] != "" && c.ODM.Subsystems[f['s']].Signals {
+			return c.fail(1, "0513-005 The Subsystem, %s, only supports signal communication.", f['s'])
+		}
 	}
 	c.say("Subsystem         Group            PID          Status ")
 	for _, n := range keys(c.ODM.Subsystems) {

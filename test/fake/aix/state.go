@@ -92,7 +92,8 @@ type Disk struct {
 	WasTakenFrom string            `json:"was_taken_from,omitempty"`
 	// Megabytes is the disk's size. If it is 0, partsOfDisk applies. Only a disk with a size has content and devices
 	// (cfgmgr).
-	Megabytes int64 `json:"megabytes,omitempty"`
+	Megabytes int64  `json:"megabytes,omitempty"`
+	Pool      string `json:"pool,omitempty"` // its mirror pool
 }
 
 // A Group is a volume group as its disks describe it.
@@ -101,6 +102,7 @@ type Group struct {
 	ID         string             `json:"id"`
 	Timestamp  string             `json:"timestamp"`
 	Quorum     bool               `json:"quorum"`
+	Encrypted  bool               `json:"encrypted,omitempty"`
 	Concurrent bool               `json:"concurrent,omitempty"` // enhanced concurrent capable
 	Volumes    map[string]*Volume `json:"volumes,omitempty"`
 	// On lists the nodes that have it varied on: node -> boot.
@@ -111,19 +113,20 @@ type Group struct {
 
 // A Volume is a logical volume.
 type Volume struct {
-	Type      string `json:"type"`            // jfs2, jfs2log
-	Point     string `json:"point,omitempty"` // its mount point, as its label says
-	Guard     bool   `json:"guard,omitempty"` // mount guard is switched on
-	Held      string `json:"held,omitempty"`  // the node that has it mounted, according to the guard
-	Dirty     bool   `json:"dirty,omitempty"`
-	Unclean   bool   `json:"unclean,omitempty"` // log replay is not enough; it must be checked before mounting
-	Broken    bool   `json:"broken,omitempty"`  // fsck -p cannot repair it
-	Inline    bool   `json:"inline,omitempty"`  // its log is inline
-	MountedBy string `json:"mounted_by,omitempty"`
-	MountBoot string `json:"mount_boot,omitempty"`
-	OpenRaw   bool   `json:"open_raw,omitempty"` // a process has the raw device open
-	Blocks    int64  `json:"blocks,omitempty"`   // of 512 bytes; defaultBlocks if 0
-	Block     string `json:"block,omitempty"`    // what dd has written
+	Type          string `json:"type"`            // jfs2, jfs2log
+	Point         string `json:"point,omitempty"` // its mount point, as its label says
+	Guard         bool   `json:"guard,omitempty"` // mount guard is switched on
+	Held          string `json:"held,omitempty"`  // the node that has it mounted, according to the guard
+	Dirty         bool   `json:"dirty,omitempty"`
+	Unclean       bool   `json:"unclean,omitempty"` // log replay is not enough; it must be checked before mounting
+	Broken        bool   `json:"broken,omitempty"`  // fsck -p cannot repair it
+	Inline        bool   `json:"inline,omitempty"`  // its log is inline
+	MountedBy     string `json:"mounted_by,omitempty"`
+	MountBoot     string `json:"mount_boot,omitempty"`
+	OpenRaw       bool   `json:"open_raw,omitempty"`       // a process has the raw device open
+	Blocks        int64  `json:"blocks,omitempty"`         // of 512 bytes; defaultBlocks if 0
+	Block         string `json:"block,omitempty"`          // what dd has written
+	NoConsistency bool   `json:"no_consistency,omitempty"` // mirror write consistency is off
 	// Copies has the PVIDs of each copy. If it is empty, one copy is spread over all disks of the volume group.
 	Copies [][]string `json:"copies,omitempty"`
 }
@@ -213,7 +216,8 @@ type Volatile struct {
 	Faults     []*Fault           `json:"faults,omitempty"`
 	ARP        map[string]bool    `json:"arp,omitempty"` // without Real: addresses whose owner is known
 	Busy       map[string][]int   `json:"busy,omitempty"`
-	LVM        []string           `json:"lvm,omitempty"` // LVM commands that run here, for ps
+	LVM        []string           `json:"lvm,omitempty"`        // LVM commands that run here, for ps
+	SyncWidth  string             `json:"sync_width,omitempty"` // -P of the last syncvg
 	Counter    int                `json:"counter,omitempty"`
 }
 
