@@ -20,6 +20,9 @@ voter_port: 6194
 # The address that Prometheus asks for metrics. off: there is none.
 metrics: 127.0.0.1:6193
 
+# How many partitions of a stale mirror are copied at once (syncvg -P), from 1 to 32. More is quicker, and loads the arrays more.
+# sync_partitions: 4
+
 # debug, info, warn or error.
 log_level: info
 

@@ -44,6 +44,10 @@ log_level: info
 
 # With system: aix, the only directory that is searched for its commands. Left out: where AIX has them.
 # command_dir: /opt/holdfast/commands
+# On AIX, how many partitions of a stale mirror are copied at once, from 1 to 32.
+# sync_partitions: 4
+# Only for the self-test: the nodes of the cluster share 127.0.0.1.
+# loopback: true
 
 # Who may use this node's socket besides root: users, or %groups as in sudoers. Each role includes the ones before it.
 access:

@@ -47,6 +47,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/look"
+	"github.com/holdfast-ha/holdfast/pkg/loopback"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
@@ -237,6 +238,10 @@ func New(opt Options) (*Agent, error) {
 		opt.ListenLocal = func() (net.Listener, error) {
 			return server.ListenLocal(filepath.Join(opt.Node.RunDir, "clstrmgrd.sock"), a.accounts.Access())
 		}
+	}
+	if opt.Node.Loopback {
+		opt.Network = &peer.Config{Dial: loopback.Dial, Listen: loopback.Listen}
+		opt.Gossip = gossip.Config{Dial: loopback.Dial, Listen: loopback.Listen, ListenPacket: loopback.ListenPacket}
 	}
 	if opt.StartVoter == nil {
 		opt.StartVoter = voter.StartChild(opt.NodeFile)

@@ -161,7 +161,7 @@ func (a *Agent) Status() api.Status {
 	m := a.current()
 	if m == nil {
 		return api.Status{Version: a.memberVersion() << 32, Instance: a.opt.instance, Cluster: api.Cluster{State: api.ClusterNotConfigured,
-			LocalNode: a.opt.Node.Name, ProductVersion: a.opt.Version}, Nodes: []api.Node{}, Groups: []api.Group{}}
+			LocalNode: a.opt.Node.Name, ProductVersion: a.opt.Version, OnAIX: a.opt.Node.OnAIX()}, Nodes: []api.Node{}, Groups: []api.Group{}}
 	}
 	s := m.shown.Status()
 	s.Version += a.memberVersion() << 32

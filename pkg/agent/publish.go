@@ -19,7 +19,7 @@ import (
 // openBoard wires up package status.
 func (m *member) openBoard() (err error) {
 	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName,
-		Instance: m.opt.instance, Version: m.opt.Version, LogDir: m.opt.Node.LogDir, Metrics: m.opt.Metrics,
+		Instance: m.opt.instance, Version: m.opt.Version, OnAIX: m.opt.Node.OnAIX(), LogDir: m.opt.Node.LogDir, Metrics: m.opt.Metrics,
 		Log: &m.raft, Links: &m.links, Keys: m.keys, Rings: &m.rings, Watchdog: m.watchdog,
 		Volume: &m.volume, Spares: m.volume.Spares})
 	return err

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func TestImportsOnlyStandardLibraryAndCauses(t *testing.T) {
+func TestImportsOnlyStandardLibraryAndTerms(t *testing.T) {
 	files, err := os.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestImportsOnlyStandardLibraryAndCauses(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, i := range p.Imports {
-			if strings.Contains(i.Path.Value, ".") && !strings.Contains(i.Path.Value, "holdfast/pkg/cause") {
+			if strings.Contains(i.Path.Value, ".") && !strings.Contains(i.Path.Value, "holdfast/pkg/cause") && !strings.Contains(i.Path.Value, "holdfast/pkg/lvm") {
 				t.Errorf("%s imports %s", f.Name(), i.Path.Value)
 			}
 		}

@@ -300,7 +300,7 @@ func (r *RemoteRequest) Permitted(who Caller) error {
 	case r.Command != nil:
 		return Errorf(CodeForbidden, "%s may not run free commands; only root and the users in access.command of this node's node.yaml may. Nothing was run", who)
 	case r.Collection != nil && r.Collection.CompareOnly, r.Account != nil && r.Account.Op == AccountQuery, r.Test != nil && r.Test.Action == TestLook,
-		r.Disks != nil:
+		r.Disks != nil, r.Volumes != nil:
 		return who.Need(RoleOperate)
 	}
 	return who.Need(RoleAdmin)
@@ -324,6 +324,10 @@ func (r *RemoteRequest) Record() string {
 		s = strings.TrimSpace("test " + string(r.Test.Action) + " " + Printable(bounded(r.Test.Object, 64)))
 	case r.Disks != nil:
 		s = "query physical_volume"
+	case r.Volumes != nil:
+		s = "query volume_group"
+	case r.Volume != nil:
+		s = Printable(bounded(r.Volume.String(), 400))
 	case r.Collection != nil:
 		s = "sync file_collection "
 		if r.Collection.CompareOnly {

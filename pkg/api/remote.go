@@ -5,10 +5,13 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
 )
 
 // A RemoteRequest starts one operation on several nodes. Sending it again with the same ID returns the operation that
-// already runs. Exactly one of Command, Collection, Account, Storage, Make, Destroy, Test and Disks is set.
+// already runs. Exactly one of Command, Collection, Account, Storage, Make, Destroy, Test, Disks, Volumes and
+// Volume is set.
 type RemoteRequest struct {
 	ID         string          `json:"id"`
 	Nodes      []string        `json:"nodes,omitempty"` // if empty, all nodes concerned
@@ -20,9 +23,15 @@ type RemoteRequest struct {
 	Destroy    *OldFileSystem  `json:"destroy,omitempty"`
 	Test       *NodeTest       `json:"test,omitempty"`
 	Disks      *DiskQuery      `json:"disks,omitempty"`
+	// Volumes asks AIX nodes for their volume groups, and Volume changes one.
+	Volumes *VolumeQuery      `json:"volumes,omitempty"`
+	Volume  *lvm.VolumeChange `json:"volume,omitempty"`
 	// Timeout is how long one node may take, in seconds; 0: DefaultRemoteTimeout.
 	Timeout int `json:"timeout,omitempty"`
 }
+
+// A VolumeQuery has no conditions.
+type VolumeQuery struct{}
 
 // A FreeCommand is a program with its arguments. It runs without a shell, unless Argv starts one.
 type FreeCommand struct {
@@ -87,6 +96,9 @@ type RemoteResult struct {
 	Device string `json:"device,omitempty"`
 	// Disks are those that the node sees, when it was asked for them.
 	Disks []Disk `json:"disks,omitempty"`
+	// VolumeGroups are those that the node knows, when it was asked for them. After a deletion, it has one that was only
+	// exported.
+	VolumeGroups []lvm.VolumeGroup `json:"volume_groups,omitempty"`
 }
 
 // A FileResult is one file of a collection on one node.
@@ -134,14 +146,15 @@ func (o *RemoteOperation) Failed() []string {
 // Check rejects a request that no node could carry out.
 func (r *RemoteRequest) Check() error {
 	kinds := 0
-	for _, there := range []bool{r.Command != nil, r.Collection != nil, r.Account != nil, r.Storage != nil, r.Make != nil, r.Destroy != nil, r.Test != nil, r.Disks != nil} {
+	for _, there := range []bool{r.Command != nil, r.Collection != nil, r.Account != nil, r.Storage != nil, r.Make != nil, r.Destroy != nil, r.Test != nil, r.Disks != nil,
+		r.Volumes != nil, r.Volume != nil} {
 		if there {
 			kinds++
 		}
 	}
 	switch {
 	case kinds != 1:
-		return Errorf(CodeMissing, "the request needs exactly one of: command, collection, account, storage, make, destroy, test, disks")
+		return Errorf(CodeMissing, "the request needs exactly one of: command, collection, account, storage, make, destroy, test, disks, volumes, volume")
 	case r.Timeout < 0 || r.Timeout > MaxRemoteTimeout:
 		return Errorf(CodeInvalid, "a time of %d s is not allowed; use 1 to %d", r.Timeout, MaxRemoteTimeout)
 	case len(r.Nodes) > 256:
@@ -158,8 +171,13 @@ func (r *RemoteRequest) Check() error {
 		return r.Destroy.check()
 	case r.Test != nil:
 		return r.Test.check()
-	case r.Disks != nil:
+	case r.Disks != nil, r.Volumes != nil:
 		return nil
+	case r.Volume != nil:
+		if err := r.Volume.Check(); err != nil {
+			return Errorf(CodeInvalid, "%s", Printable(strings.ReplaceAll(err.Error(), "\n", "; ")))
+		}
+		return checkDisks(r.Volume.Disks)
 	}
 	return r.Collection.check()
 }

@@ -163,9 +163,11 @@ type Cluster struct {
 	// CA is the cluster's CA.
 	CA Authority `json:"ca,omitzero"`
 	// Unsynced means that a staged definition waits for a sync; StagedVersion counts the changes of what is staged.
-	Unsynced        bool    `json:"unsynced,omitempty"`
-	StagedVersion   uint64  `json:"staged_version,omitempty"`
-	ProductVersion  string  `json:"product_version,omitempty"`
+	Unsynced       bool   `json:"unsynced,omitempty"`
+	StagedVersion  uint64 `json:"staged_version,omitempty"`
+	ProductVersion string `json:"product_version,omitempty"`
+	// OnAIX means that this node manages its resources with the commands of AIX.
+	OnAIX           bool    `json:"on_aix,omitempty"`
 	SettlingSeconds float64 `json:"settling_seconds,omitempty"`
 	// SlowSeconds is how long a start, stop or move may take before it is worth a warning.
 	SlowSeconds float64 `json:"slow_seconds,omitempty"`

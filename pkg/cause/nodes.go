@@ -133,6 +133,11 @@ var (
 		Meaning: "A bond that carries one of the cluster's networks has lost a link, and works on the rest.",
 		What:    "{bond} of {node} has lost a link to network {object}",
 		Advice:  "Check the cable, the switch port and the adapter. To see the links, run on {node}", Command: "ip link show master {bond}"})
+	UplinkUnknown = declare(Kind{Code: "uplink_unknown", Severity: Warning, Class: "network",
+		Meaning: "A virtual adapter of AIX does not say that the way out of its server is up. If it has said so before, and another node " +
+			"has its networks, that counts as a lost link.",
+		What: "{interface} of {node} may have lost its uplink to network {object}", Why: "its bridge status is {status}",
+		Advice: "Check the shared adapter of the Virtual I/O Server. To see the status, run on {node}", Command: "entstat -d {interface}"})
 
 	NodeShutIn = declare(Kind{Code: "node_shut_in", Severity: Warning, Class: "node",
 		Meaning: "A node can connect to the others, but none of them can connect to it.",

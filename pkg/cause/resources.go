@@ -53,6 +53,8 @@ var (
 		Meaning: "An application's monitor is suspended or broken, or its unit has no process to watch.",
 		What:    "the application {object} of {group} is not monitored on {node}",
 		Advice:  "Repair its monitor, because the cluster would not notice a failure of the application", Command: "clmgr explain {group}"})
+	MonitorsSuspended = NotMonitored.variant(Kind{Why: "its monitors are suspended",
+		Advice: "When the work on it is done", Command: "clmgr manage application_controller resume {object}"})
 	NoProcessWatched = NotMonitored.variant(Kind{What: "application {object} is not monitored on {node}",
 		Advice: "{advice}", Command: "{command}"})
 	MonitorUnproven = NotMonitored.variant(Kind{What: "monitor {monitor} of {object} fails on {node}, but restarts nothing, because its script may be at fault",

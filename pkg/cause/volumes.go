@@ -1,5 +1,8 @@
 package cause
 
+// CheckAllMounted is the check of a verification whose waiver also ends NotMounted.
+const CheckAllMounted = "V0417"
+
 // The disks of volume groups. The object of DiskMissing and DiskStale is the disk's ID, which is the same on all nodes.
 var (
 	DiskMissing = declare(Kind{Code: "vg_disk_missing", Severity: Warning, Class: "physical_volume", Quiet: true,
@@ -25,6 +28,12 @@ var (
 		Advice:  "Bring its disks back. The group does not start on a node that lacks them",
 		Command: "clmgr query physical_volume",
 		Meaning: "A logical volume has no complete current copy, or its volume group was closed."})
+	NotMounted = declare(Kind{Code: "vg_not_mounted", Severity: Warning, Class: "volume_group",
+		What: "nobody mounts {points} of volume group {object}", Why: "group {group} does not name it in FILESYSTEM",
+		Advice:  "An application may be writing to the system's own disk instead. Stop it and move such files away, then run",
+		Command: "clmgr modify resource_group {group} FILESYSTEM=ALL",
+		Meaning: "A volume group of a running group has a file system that is not mounted.",
+		Remedy:  "Name it in FILESYSTEM of the group, or use FILESYSTEM=ALL. If it is not needed, add a waiver for " + CheckAllMounted + "."})
 	MirrorRepairFailed = declare(Kind{Code: "vg_repair_failed", Severity: Warning, Class: "volume_group",
 		What:    "node {node} cannot repair the mirrors of volume group {object} now",
 		Advice:  "The cluster tries again every minute. Look for disk errors there",

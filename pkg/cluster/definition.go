@@ -195,6 +195,8 @@ type ApplicationController struct {
 	AssistantArgs        []string `json:"assistant_args,omitempty"`
 	StandbyAssistant     string   `json:"standby_assistant,omitempty"`
 	StandbyAssistantArgs []string `json:"standby_assistant_args,omitempty"`
+	// MonitorsSuspended means that nobody watches the running application. A start still uses its monitors.
+	MonitorsSuspended bool `json:"monitors_suspended,omitempty"`
 	// Detached means that the scripts only announce a start or a stop, as keepalived's notify scripts do. Nobody waits
 	// for their end, and what they start is left alone. Those with the same Sequence begin in order on a node; the
 	// default is the name of the application's group.
@@ -389,7 +391,12 @@ type Settings struct {
 	// NoPortProbes stops members from sending a SYN to the ports on which a group listens. They do so to see that no
 	// firewall closes them.
 	NoPortProbes bool `json:"no_port_probes,omitempty"`
+	// Dialect is DialectPowerHA, or empty. Only clmgr reads it.
+	Dialect string `json:"dialect,omitempty"`
 }
+
+// DialectPowerHA makes clmgr print and decide as PowerHA does, where Holdfast has a way of its own.
+const DialectPowerHA = "powerha"
 
 // A Repository is a repository volume: a file on a file system that all nodes share, or a raw device that all of them
 // see. The first volume in the list that is formatted and not lost is in use; the other such volumes are its backups,

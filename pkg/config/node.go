@@ -61,6 +61,10 @@ type Node struct {
 	// standard locations on AIX. If System differs from the machine's own, the directory holds an emulator of the
 	// commands.
 	CommandDir string `json:"command_dir"`
+	// SyncPartitions is how many partitions of a stale mirror AIX copies at once. 0 means the executors' default.
+	SyncPartitions int `json:"sync_partitions"`
+	// Loopback is for the self-test: the nodes of the cluster share 127.0.0.1 (package loopback).
+	Loopback bool `json:"loopback"`
 	// Witness makes the daemon a witness, which only votes. Deadman is ignored then, and Metrics defaults to off.
 	Witness bool `json:"witness"`
 }
@@ -315,6 +319,9 @@ func (n *Node) validate() []cluster.Problem {
 	enum(bad, "system", n.System, "", SystemLinux, SystemAIX)
 	if n.CommandDir != "" && n.System != SystemAIX {
 		bad("command_dir", "leave it out, or use system: aix", "command_dir is for AIX only")
+	}
+	if n.SyncPartitions < 0 || n.SyncPartitions > 32 {
+		bad("sync_partitions", "a number from 1 to 32", "syncvg cannot copy %d partitions at once", n.SyncPartitions)
 	}
 	enum(bad, "audit", n.Audit, "", AuditSyslog)
 	enum(bad, "log_level", n.LogLevel, "debug", "info", "warn", "error")

@@ -75,9 +75,10 @@ func parseStanzas(text string) ([]stanza, error) {
 
 // odm is an import under way.
 type odm struct {
-	d    *cluster.Definition
-	left []string
-	nets map[string]string // prefix length, as text, by PowerHA network name
+	named []string // the groups that name their file systems
+	d     *cluster.Definition
+	left  []string
+	nets  map[string]string // prefix length, as text, by PowerHA network name
 }
 
 func (o *odm) leave(s stanza, format string, args ...any) {
@@ -104,6 +105,10 @@ func ImportODM(b []byte) (d *cluster.Definition, left []string, err error) {
 				classes[class](s)
 			}
 		}
+	}
+	for i := range o.d.ResourceGroups { // as in PowerHA
+		g := &o.d.ResourceGroups[i]
+		g.AllFileSystems = len(g.VolumeGroups) > 0 && !slices.Contains(o.named, g.Name)
 	}
 	others := map[string]int{}
 	for _, s := range list {
@@ -321,9 +326,21 @@ func (o *odm) resource(s stanza) {
 		g.Applications = append(g.Applications, value)
 	case "FS_BEFORE_IPADDR":
 		g.FSBeforeIP = value == "true"
-	case "FILESYSTEM", "VOLUME_GROUP":
-		if value != "" {
-			o.leave(s, "group %s has %s = %q, but the snapshot does not contain its device and mount point; define a file_system", g.Name, key, value)
+	case "VOLUME_GROUP":
+		for _, name := range cluster.SplitList(value) {
+			if g.VolumeGroups = append(g.VolumeGroups, name); o.d.VolumeGroup(name) == nil {
+				o.d.VolumeGroups = append(o.d.VolumeGroups, cluster.VolumeGroup{Name: name})
+			}
+		}
+	case "FORCED_VARYON":
+		g.ForcedVaryon = value == "true"
+	case "VG_AUTO_IMPORT":
+		g.VGAutoImport = value == "true"
+	case "FILESYSTEM":
+		if value != "" && value != "ALL" {
+			o.named = append(o.named, g.Name)
+			o.leave(s, "group %s has FILESYSTEM = %q, but the snapshot does not contain its device. After the restore, run: "+
+				"clmgr modify resource_group %[1]s FILESYSTEM+=%[2]s", g.Name, value)
 		}
 	default:
 		if value != "" && value != "false" && value != "ignore" {

@@ -155,8 +155,11 @@ func TestImportODM(t *testing.T) {
 		len(g.ServiceIPs) != 1 || a == nil || a.StartScript != "/ha/start" || a.StartArgs[0] != "-v" || a.Monitors[0] != "app1_mon" || d.ApplicationMonitor("app1_mon").Type != "custom" {
 		t.Errorf("%+v", d)
 	}
+	if len(g.VolumeGroups) != 1 || g.VolumeGroups[0] != "datavg" || !g.AllFileSystems {
+		t.Errorf("the group would start without its data: %+v", g)
+	}
 	report := strings.Join(left, "\n")
-	for _, word := range []string{"2 of class HACMPevent", "datavg", "network net_rs232 is of kind rs232", "tty is on network"} {
+	for _, word := range []string{"2 of class HACMPevent", "network net_rs232 is of kind rs232", "tty is on network"} {
 		if !strings.Contains(report, word) {
 			t.Errorf("the report does not say %q:\n%s", word, report)
 		}

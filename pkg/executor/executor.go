@@ -95,6 +95,8 @@ type VolumeGroup struct {
 	Forced     bool // FORCED_VARYON: as a last resort, vary on despite missing disks
 	AutoImport bool // VG_AUTO_IMPORT: import it on nodes that do not know it
 	Preempt    bool // LOST_SERVER=take_disks: an exclusive reservation is passed on, and never cleared
+	// Creation has the flags with which a Sharer creates it. If it is nil, the system gets our defaults.
+	Creation []string
 }
 
 // AllFileSystems stands for the file systems of a volume group that are listed in the node's own table.

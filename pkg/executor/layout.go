@@ -40,3 +40,16 @@ type TableEntry struct {
 	// ReadOnly is set only for what is mounted.
 	ReadOnly bool `json:"-"`
 }
+
+// An UnmountedLister is an executor of volume groups that finds the file systems in them.
+type UnmountedLister interface {
+	// Unmounted lists those that are not in use, in a volume group that is active here. It names their mount points, or
+	// else their devices.
+	Unmounted(ctx context.Context, r Resource) ([]string, error)
+}
+
+// A RiskReader is an executor of volume groups that reads the settings which endanger a takeover.
+type RiskReader interface {
+	// Risks lists the mirrored logical volumes without write consistency, and says whether volumes may be encrypted.
+	Risks(ctx context.Context, r Resource) (inconsistent []string, encrypted bool, err error)
+}

@@ -15,6 +15,11 @@ type LinkEvent struct {
 	Carrier   bool           // the physical link is up, as far as the system can tell
 	Addresses []netip.Prefix // in a stable order
 
+	// Uplink is what a virtual adapter says of the way out of its server, if that is neither up nor down. UplinkWasUp means
+	// that it has said "up" before.
+	Uplink      string
+	UplinkWasUp bool
+
 	// How interfaces are stacked, where the system tells.
 	Parent   int  // the index of the interface that this one lies on, as a VLAN does; 0 if there is none
 	MemberOf int  // the index of its bond or bridge; 0 if there is none
@@ -24,7 +29,7 @@ type LinkEvent struct {
 
 func (e LinkEvent) same(other LinkEvent) bool {
 	return e.Interface == other.Interface && e.Up == other.Up && e.Carrier == other.Carrier && slices.Equal(e.Addresses, other.Addresses) &&
-		e.Parent == other.Parent && e.MemberOf == other.MemberOf && e.GivenUp == other.GivenUp
+		e.Parent == other.Parent && e.MemberOf == other.MemberOf && e.GivenUp == other.GivenUp && e.Uplink == other.Uplink
 }
 
 // Links holds the states that a watch has reported so far, by index.

@@ -25,6 +25,13 @@ type DiskTaker interface {
 	Preempt(ctx context.Context, r Resource, found []Reservation) error
 }
 
+// A KeyKeeper is a DiskTaker that can remove the keys which other hosts have registered since.
+type KeyKeeper interface {
+	// ExpelOthers does so on the disks that this node holds, and returns those that had such a key. It never takes a disk
+	// from its holder.
+	ExpelOthers(ctx context.Context, r Resource) (disks []string, err error)
+}
+
 // A TrialStep is one node's part in the trial of a spare disk.
 type TrialStep string
 

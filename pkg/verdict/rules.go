@@ -287,7 +287,11 @@ func notMonitored(j *judge) {
 			if (a.State != api.AppMonFailed && a.State != api.AppSuspended) || g.Suspended || j.reported(aApp, a.Name) {
 				continue
 			}
-			j.add(cause.NotMonitored.About(a.Name).In(g.Name).On(a.Node).Because(a.Reason)).Since = a.Since
+			kind := cause.NotMonitored
+			if a.State == api.AppSuspended {
+				kind = cause.MonitorsSuspended
+			}
+			j.add(kind.About(a.Name).In(g.Name).On(a.Node).Because(a.Reason)).Since = a.Since
 		}
 	}
 }

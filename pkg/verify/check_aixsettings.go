@@ -18,3 +18,11 @@ func checkCriticalRoot(in *Input, h *hits) {
 		}
 	})
 }
+
+func checkFileSizeLimit(in *Input, h *hits) {
+	in.each(nil, func(n *cluster.Node, f *Facts) {
+		if f.FileSizeLimit != 0 {
+			h.add(n.Name, "node "+n.Name, "the daemon and what it starts can write no file beyond %d MiB", f.FileSizeLimit>>20)
+		}
+	})
+}

@@ -40,3 +40,45 @@ func checkMountGuards(in *Input, h *hits) {
 		}
 	})
 }
+
+// VolumeDoubts is what the holder of a volume group has found in it.
+type VolumeDoubts struct {
+	Unmounted    []string `json:"unmounted,omitempty"`    // file systems
+	Inconsistent []string `json:"inconsistent,omitempty"` // mirrored logical volumes without write consistency
+	Encrypted    bool     `json:"encrypted,omitempty"`
+}
+
+// eachVolumeGroup calls check for each volume group with doubts. Holders know only the active definition.
+func eachVolumeGroup(in *Input, check func(node, object string, v VolumeDoubts)) {
+	in.each(nil, func(n *cluster.Node, f *Facts) {
+		for _, name := range slices.Sorted(maps.Keys(f.Volumes)) {
+			if in.Active {
+				check(n.Name, "volume_group "+name, f.Volumes[name])
+			}
+		}
+	})
+}
+
+func checkUnmounted(in *Input, h *hits) {
+	eachVolumeGroup(in, func(node, object string, v VolumeDoubts) {
+		if len(v.Unmounted) > 0 {
+			h.add(node, object, "nobody mounts %s", strings.Join(v.Unmounted, ", "))
+		}
+	})
+}
+
+func checkWriteConsistency(in *Input, h *hits) {
+	eachVolumeGroup(in, func(node, object string, v VolumeDoubts) {
+		if len(v.Inconsistent) > 0 {
+			h.add(node, object, "mirror write consistency is off for %s", strings.Join(v.Inconsistent, ", "))
+		}
+	})
+}
+
+func checkEncrypted(in *Input, h *hits) {
+	eachVolumeGroup(in, func(node, object string, v VolumeDoubts) {
+		if v.Encrypted {
+			h.add(node, object, "its logical volumes may be encrypted")
+		}
+	})
+}

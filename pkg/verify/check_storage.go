@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
@@ -46,6 +47,15 @@ var storageChecks = []Check{
 	{ID: "V0416", Severity: api.SeverityWarning, Title: "shared file systems on AIX have a mount guard", run: checkMountGuards, Needs: []string{"mount guards"},
 		Why: "nothing stops an administrator from mounting it on a second node, which destroys it",
 		Fix: "run this on the node that has it mounted: chfs -a mountguard=yes MOUNTPOINT"},
+	{ID: cause.CheckAllMounted, Severity: api.SeverityWarning, Title: "the file systems of a group's volume groups are mounted", run: checkUnmounted,
+		Why: "an application would not find its data, and could write to the system's own disk instead",
+		Fix: "run clmgr modify resource_group GROUP FILESYSTEM=ALL, or name the file system in FILESYSTEM"},
+	{ID: "V0418", Severity: api.SeverityWarning, Title: "mirrors on AIX are consistent after a crash", run: checkWriteConsistency,
+		Why: "after a takeover the two copies may differ, until somebody runs syncvg -f",
+		Fix: "run this while the logical volume is closed: chlv -w y VOLUME"},
+	{ID: "V0419", Severity: api.SeverityInfo, Title: "every node can unlock the encrypted volumes of AIX", run: checkEncrypted,
+		Why: "a node without a key cannot start the group, and Holdfast cannot see the keys",
+		Fix: "give each node a key with hdcryptmgr, and move the group to each node once"},
 }
 
 // A claim is one device of one group.

@@ -24,6 +24,9 @@ var systemChecks = []Check{
 	{ID: "V0506", Severity: api.SeverityWarning, Title: "AIX stops when it loses rootvg", run: checkCriticalRoot,
 		Why: "a node that has lost rootvg runs on, but may be unable to stop its groups or halt itself",
 		Fix: "run this on the node: chvg -r y rootvg"},
+	{ID: "V0507", Severity: api.SeverityWarning, Title: "the size of files is not limited", run: checkFileSizeLimit,
+		Why: "backups and applications fail when a file reaches the limit",
+		Fix: "on AIX, run chuser fsize=-1 fsize_hard=-1 root and reboot. On Linux, remove LimitFSIZE from the unit, and restart the daemon"},
 }
 
 var addressChecks = []Check{

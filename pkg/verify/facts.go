@@ -57,11 +57,16 @@ type Facts struct {
 	Layouts []LayoutFinding `json:"layouts,omitempty"`
 	// Unguarded lists the mount points without AIX's mount guard, by the volume groups that the node holds.
 	Unguarded map[string][]string `json:"unguarded,omitempty"`
+	// Volumes has what is doubtful in those volume groups.
+	Volumes map[string]VolumeDoubts `json:"volumes,omitempty"`
 
 	// UnpolledAdapters lists AIX's virtual adapters on the cluster's networks that have poll_uplink=no.
 	UnpolledAdapters []string `json:"unpolled_adapters,omitempty"`
 	// RootNotCritical means that AIX says that rootvg is not a critical volume group.
 	RootNotCritical bool `json:"root_not_critical,omitempty"`
+
+	// FileSizeLimit is the size in bytes at which the files of the daemon and its children end, or 0.
+	FileSizeLimit uint64 `json:"file_size_limit,omitempty"`
 
 	// Worker says why clworker cannot be run. It is empty if it can, or if the daemon is older.
 	Worker string `json:"worker,omitempty"`

@@ -143,6 +143,10 @@ var plants = map[string]plant{
 		d.Nodes, n.Targets = d.Nodes[:2], map[string]string{"net1": "no probe target answers", "net2": ""}
 	}},
 	"V0208": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.UnpolledAdapters = []string{"ent0"} }},
+	"V0507": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.FileSizeLimit = 1 << 30 }},
+	"V0417": {"n2", doubts(verify.VolumeDoubts{Unmounted: []string{"/data"}})},
+	"V0418": {"n2", doubts(verify.VolumeDoubts{Inconsistent: []string{"datalv"}})},
+	"V0419": {"n2", doubts(verify.VolumeDoubts{Encrypted: true})},
 	"V0506": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.RootNotCritical = true }},
 	"V0301": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) { n.Definition = 6 }},
 	"V0302": {"", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
@@ -720,5 +724,11 @@ func TestClusterPortOutsideClusterNetworks(t *testing.T) {
 	n.Daemon.ListensAnywhere = false
 	if r := verify.Run(in); len(r.Findings) != 0 {
 		t.Errorf("it listens at its own addresses: %+v", r.Findings)
+	}
+}
+
+func doubts(v verify.VolumeDoubts) func(*verify.Input, *cluster.Definition, *verify.Facts) {
+	return func(in *verify.Input, _ *cluster.Definition, n *verify.Facts) {
+		in.Active, n.Volumes = true, map[string]verify.VolumeDoubts{"datavg": v}
 	}
 }

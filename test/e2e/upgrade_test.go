@@ -43,6 +43,13 @@ var needFormat11 = [][]string{
 	{"clmgr", "add", "application_controller", "told", "STARTSCRIPT=/usr/bin/true", "STOPSCRIPT=/usr/bin/true", "DETACHED=true", "SEQUENCE=vrrp"},
 }
 
+// needFormat12 are changes that no release knows.
+var needFormat12 = [][]string{
+	{"clmgr", "modify", "cluster", "DIALECT=powerha"},
+	{"clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=true"},
+	{"clmgr", "modify", "application_controller", "demo", "ASSISTANT=/usr/bin/true", "STANDBY_ASSISTANT=/usr/bin/true"},
+}
+
 // oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
 const oldClmgr = "/root/old/clmgr"
 
@@ -101,9 +108,9 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	var refused [][]string
+	refused := slices.Clone(needFormat12)
 	if !hasFormat11 {
-		refused = slices.Clone(needFormat11)
+		refused = append(refused, needFormat11...)
 	}
 	if from.Format < compat.Third.Format {
 		refused = append(refused, needsFormat10, replicatesData)
@@ -149,6 +156,10 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	if got := n2.must("cat", "/run/shop-node"); strings.TrimSpace(got) != "node2 node2" { // its node file has no name
 		t.Errorf("the start script's HOLDFAST_NODE and LOCALNODENAME are %q", got)
 	}
+	for _, change := range needFormat12 {
+		n1.must(change...)
+	}
+	n1.mustHaveFormat(12)
 	if twice := n1.twice(); twice != "" {
 		t.Errorf("the application ran twice: %s", twice)
 	}

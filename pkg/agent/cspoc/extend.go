@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
@@ -44,17 +45,7 @@ type storageAsk struct {
 }
 
 func (q *storageAsk) request() *api.RemoteRequest {
-	return &api.RemoteRequest{Storage: q.Storage, Make: q.Make, Destroy: q.Destroy}
-}
-
-func (q *storageAsk) what() string {
-	switch {
-	case q.Make != nil:
-		return q.Make.String()
-	case q.Destroy != nil:
-		return q.Destroy.String()
-	}
-	return q.Storage.String()
+	return &api.RemoteRequest{Storage: q.Storage, Make: q.Make, Destroy: q.Destroy, Timeout: q.Timeout}
 }
 
 // where finds the resource group whose node performs the operation.
@@ -136,7 +127,7 @@ func (ops *Operations) planStorage(def *cluster.Definition, who api.Caller, r ap
 	if len(r.Nodes) > 0 && !slices.Equal(r.Nodes, []string{node}) {
 		return "", nil, nil, api.Errorf(api.CodeRefused, "group %s is online on node %s, and this is done there; nothing was done", g.Name, node)
 	}
-	return q.what(), []string{node}, func(ctx context.Context, op *remoteOp) {
+	return r.Record(), []string{node}, func(ctx context.Context, op *remoteOp) {
 		ops.onEach(op, []string{node}, func(node string) {
 			op.set(node, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
 			ops.awaitRun(ctx, op, node, method, q)
@@ -150,23 +141,25 @@ func (ops *Operations) serveStorage(ctx context.Context, from string, q storageA
 		return commandAnswer{}, errUnreadable
 	}
 	q.Who = ops.caller(q.Who, from)
-	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult { return ops.storageHere(q) })
+	return ops.runOnce(ctx, from, q.Who, q.ID, q, func() api.RemoteResult {
+		return ops.checkedHere(q.Who, q.request(), func(ctx context.Context) api.RemoteResult { return ops.storage(ctx, &q) })
+	})
 }
 
-// storageHere checks and runs the request on this node, and records it.
-func (ops *Operations) storageHere(q storageAsk) api.RemoteResult {
+// checkedHere checks and runs a change of storage on this node, and records it.
+func (ops *Operations) checkedHere(who api.Caller, q *api.RemoteRequest, do func(context.Context) api.RemoteResult) api.RemoteResult {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ops.ctx, time.Duration(max(q.Timeout, 1))*time.Second)
 	defer cancel()
 	r := api.RemoteResult{State: api.RemoteRefused, Exit: -1}
-	if err := q.request().Check(); err != nil {
+	if err := q.Check(); err != nil {
 		r.Detail = err.Error()
-	} else if !q.Who.Role.Allows(api.RoleAdmin) {
-		r.Detail = q.Who.String() + " does not have the role " + string(api.RoleAdmin)
+	} else if !who.Role.Allows(api.RoleAdmin) {
+		r.Detail = who.String() + " does not have the role " + string(api.RoleAdmin)
 	} else {
-		r = ops.storage(ctx, &q)
+		r = do(ctx)
 	}
-	ops.auditRemote(q.Who, q.what(), string(r.State), r.Detail, time.Since(began))
+	ops.auditRemote(who, q.Record(), string(r.State), r.Detail, time.Since(began))
 	return r
 }
 
@@ -174,10 +167,13 @@ func (ops *Operations) storageHere(q storageAsk) api.RemoteResult {
 type storage struct {
 	*member.Member
 	needs *Needs
+	// borrowing is held during a change of a volume group that no running group has.
+	borrowing sync.Mutex
 }
 
 func newStorage(own *member.Member, needs *Needs) *storage {
-	m := &storage{own, needs}
+	m := &storage{Member: own, needs: needs}
+	member.Serve(own, rpcInventory, m.serveInventory)
 	member.Serve(own, rpcDisks, m.serveDisks)
 	return m
 }

@@ -126,6 +126,7 @@ func take(to, from *api.RemoteResult) {
 	to.State, to.Exit, to.Detail = from.State, from.Exit, text.Bounded(from.Detail, 1000)
 	to.Output = from.Output[:min(len(from.Output), api.MaxRemoteOutput)]
 	to.Accounts, to.Storage, to.Device = from.Accounts, from.Storage, text.Bounded(from.Device, 1000)
+	to.VolumeGroups = from.VolumeGroups
 }
 
 // serveCommand handles a command request on this node. It answers when the command finishes, or with the current state

@@ -34,6 +34,10 @@ type learnGroup struct {
 	VolumeGroup string   `json:"volume_group"`
 	Disks       []string `json:"disks"`
 	Forget      bool     `json:"forget,omitempty"`
+	Major       int      `json:"major,omitempty"`
+	// Refresh only reads the changes of a volume group that the node knows.
+	Refresh bool   `json:"refresh,omitempty"`
+	Index   uint64 `json:"index,omitempty"` // of the asking node's log
 }
 
 type learnAnswer struct {
@@ -43,17 +47,21 @@ type learnAnswer struct {
 
 func (q *learnGroup) resource() executor.Resource {
 	return executor.Resource{Kind: executor.KindVolumeGroup, Name: q.VolumeGroup, Group: q.Group, VolumeGroup: &executor.VolumeGroup{
-		VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup, PhysicalVolumes: q.Disks, Mode: cluster.VolumeGroupExclusive}}}
+		VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup, PhysicalVolumes: q.Disks, MajorNumber: q.Major, Mode: cluster.VolumeGroupExclusive}}}
 }
 
 // learnGroup handles the request on the importing node.
 func (st *storage) learnGroup(ctx context.Context, q *learnGroup) learnAnswer {
 	ctx, cancel := context.WithTimeout(ctx, learnLimit)
 	defer cancel()
+	st.awaitLog(ctx, q.Index)
 	r := q.resource()
 	k, ok := st.needs.VolumeGroups.(executor.Sharer)
 	def := st.View().Definition
-	switch {
+	switch x, manages := k.(executor.VolumeManager); {
+	case manages && q.Refresh:
+		x.Refresh(ctx, r)
+		return learnAnswer{}
 	case !ok:
 		return learnAnswer{Error: "this system has to learn of no volume group"}
 	case def == nil || def.VolumeGroup(q.VolumeGroup) != nil:
@@ -90,14 +98,14 @@ type newGroup struct {
 	know []string
 }
 
-// make creates the volume group, has the other nodes import it, and leaves it varied on here.
-func (g *newGroup) make(ctx context.Context) error {
+// share creates the volume group, and has the other nodes import it. It is varied off everywhere then.
+func (g *newGroup) share(ctx context.Context) error {
 	r := g.resource
 	if err := g.sharer.Create(ctx, r, g.disks); err != nil {
 		return err
 	}
 	for _, node := range g.others {
-		off, err := g.ask(ctx, node, learnGroup{Group: r.Group, VolumeGroup: r.Name, Disks: g.disks})
+		off, err := g.ask(ctx, node, learnGroup{Group: r.Group, VolumeGroup: r.Name, Disks: g.disks, Major: r.VolumeGroup.MajorNumber})
 		switch {
 		case err != nil && off:
 			return errors.Join(err, g.undo(ctx))
@@ -106,6 +114,15 @@ func (g *newGroup) make(ctx context.Context) error {
 				err, node, r.Name, r.Name, r.Name)
 		}
 		g.know = append(g.know, node)
+	}
+	return nil
+}
+
+// make shares the volume group, and leaves it varied on here.
+func (g *newGroup) make(ctx context.Context) error {
+	r := g.resource
+	if err := g.share(ctx); err != nil {
+		return err
 	}
 	if res := g.executor.Start(ctx, r); res.Status != executor.Running {
 		return errors.Join(fmt.Errorf("use the new volume group %s: %s", r.Name, res.Detail), g.undo(ctx))
@@ -139,12 +156,7 @@ func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x
 	volumes := *r.VolumeGroup
 	volumes.PhysicalVolumes = n.Disks
 	r.VolumeGroup = &volumes
-	g := newGroup{executor: x, sharer: s, resource: r, disks: n.Disks, ask: st.askToLearn}
-	for _, node := range def.Group(r.Group).Nodes {
-		if v := st.View().Node(node); node != st.Name() && (v == nil || v.Dead == nil) { // a dead node imports it at takeover (vg_auto_import)
-			g.others = append(g.others, node)
-		}
-	}
+	g := newGroup{executor: x, sharer: s, resource: r, disks: n.Disks, ask: st.askToLearn, others: st.livingOthers(def.Group(r.Group).Nodes)}
 	if err := g.make(ctx); err != nil {
 		return "", err
 	}
@@ -156,11 +168,20 @@ func (st *storage) makeWithGroup(ctx context.Context, def *cluster.Definition, x
 	return device, nil
 }
 
+// livingOthers leaves out this node and the dead, which import a volume group at a takeover (vg_auto_import).
+func (st *storage) livingOthers(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
+		n := st.View().Node(node)
+		return node == st.Name() || n != nil && n.Dead != nil
+	})
+}
+
 // askToLearn sends the request to one node. off is true if the volume group is certainly not varied on there.
 func (st *storage) askToLearn(ctx context.Context, node string, q learnGroup) (off bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, learnWait)
 	defer cancel()
 	var a learnAnswer
+	q.Index = st.View().Index
 	if a, err = member.Ask[learnAnswer](ctx, st.Member, node, rpcDisks, disksRequest{Learn: &q}); err != nil {
 		remote := (*peer.RemoteError)(nil) // the request was not understood, or did not arrive
 		return errors.As(err, &remote) || errors.Is(err, peer.ErrUnreachable) || errors.Is(err, peer.ErrUnknownMethod), err

@@ -73,7 +73,7 @@ func TestNewVolumeGroupIsActiveOnOneNodeAtATime(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("failing=", c.failing), func(t *testing.T) {
 			s := &sharedGroup{knows: map[string]bool{}, failing: c.failing}
-			g := newGroup{executor: s, sharer: s, resource: executor.Resource{Name: "newvg"}, disks: []string{"00f6f42a8bd9ee03"}, others: []string{"n2", "n3"}, ask: s.ask}
+			g := newGroup{executor: s, sharer: s, resource: (&learnGroup{VolumeGroup: "newvg"}).resource(), disks: []string{"00f6f42a8bd9ee03"}, others: []string{"n2", "n3"}, ask: s.ask}
 			err := g.make(t.Context())
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, wanted %q", err, c.want)

@@ -162,6 +162,7 @@ func New(own *member.Member, needs Needs) *Operations {
 	member.Serve(own, rpcNodeTest, d.serveTest)
 	member.Serve(own, rpcExtend, d.serveStorage)
 	member.Serve(own, rpcStorage, d.serveStorage)
+	member.Serve(own, rpcVolume, d.serveVolume(st))
 	return d
 }
 
@@ -289,7 +290,7 @@ func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequ
 		op.end(time.Now())
 		s, _ := op.snapshot()
 		byItself := who.UID < 0 && who.Node == "" && !who.Remote()
-		if (byItself || quietTest(r.Test)) && len(s.Failed()) == 0 && !anyChange(&s) || r.Account != nil && r.Account.Op == api.AccountQuery || r.Disks != nil {
+		if (byItself || quietTest(r.Test)) && len(s.Failed()) == 0 && !anyChange(&s) || r.Account != nil && r.Account.Op == api.AccountQuery || r.Disks != nil || r.Volumes != nil {
 			return // nothing changed, or it was only a query: nothing to report
 		}
 		ops.Log().Info("an operation on nodes has ended", "id", s.ID, "by", s.By, "what", s.What, "failed", strings.Join(s.Failed(), ","))
@@ -401,6 +402,12 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 	}
 	if r.Disks != nil {
 		return ops.planDisks(def, r)
+	}
+	if r.Volumes != nil {
+		return ops.planInventory(def, r)
+	}
+	if r.Volume != nil {
+		return ops.planVolume(def, who, r)
 	}
 	if r.Storage != nil || r.Make != nil || r.Destroy != nil {
 		return ops.planStorage(def, who, r)

@@ -41,9 +41,16 @@ func (p *vgRepair) wait() {
 	}
 }
 
-// repairMirrors writes to the disks, so it first asks the loop whether this node still holds the group under a lease.
-// A node that wakes from a hang must not take back the disks that it has lost.
+// repairMirrors writes to the disks. A node that wakes from a hang must not take back those that it has lost.
 func (gs *Groups) repairMirrors(ctx context.Context, x executor.MirrorKeeper, r executor.Resource, generation uint64) error {
+	if !gs.mayChangeDisks(ctx, r, generation) {
+		return nil
+	}
+	return x.RepairMirrors(executor.WithGeneration(ctx, generation), r)
+}
+
+// mayChangeDisks asks the loop whether this node still holds the group under a lease.
+func (gs *Groups) mayChangeDisks(ctx context.Context, r executor.Resource, generation uint64) bool {
 	allowed := make(chan bool, 1)
 	gs.OnLoop(func() {
 		i := gs.View().Instance(r.Group, gs.Name())
@@ -52,10 +59,8 @@ func (gs *Groups) repairMirrors(ctx context.Context, x executor.MirrorKeeper, r 
 	})
 	select {
 	case ok := <-allowed:
-		if ok {
-			return x.RepairMirrors(executor.WithGeneration(ctx, generation), r)
-		}
+		return ok
 	case <-ctx.Done():
+		return false
 	}
-	return nil
 }

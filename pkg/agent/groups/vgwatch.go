@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
@@ -101,6 +102,14 @@ func (gs *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWa
 	w := &vgWatcher{cancel: cancel, done: make(chan struct{})}
 	gs.Go(func(context.Context) {
 		defer close(w.done)
+		if keeper, ok := x.(executor.KeyKeeper); ok && r.VolumeGroup.Preempt {
+			var guard sync.WaitGroup
+			defer guard.Wait()
+			guard.Go(func() {
+				defer gs.Recover()
+				gs.keepKeys(ctx, keeper, r, generation)
+			})
+		}
 		gs.checkVolumeGroup(ctx, x, r, generation)
 	})
 	return w
@@ -110,6 +119,7 @@ func (gs *Groups) watchVolumeGroup(r executor.Resource, generation uint64) *vgWa
 func (gs *Groups) checkVolumeGroup(ctx context.Context, x executor.Watcher, r executor.Resource, generation uint64) {
 	var watch vgWatch
 	var repair vgRepair
+	var unmounted unmountedWatch
 	defer repair.wait()
 	defer gs.Losses.unanswered.forget(func(o executor.Resource) bool { return lookKey(o) == lookKey(r) })
 	timer := time.NewTimer(vgLookEvery)
@@ -145,7 +155,9 @@ func (gs *Groups) checkVolumeGroup(ctx context.Context, x executor.Watcher, r ex
 			repair.err = nil
 		}
 		found := findingsOf(r, gs.Name(), is, res, mirrors, repair.err)
-		found.generation = generation
+		if found.generation = generation; is != vgLost {
+			found.general = append(found.general, unmounted.concerns(ctx, gs, r)...)
+		}
 		gs.OnLoop(func() {
 			gs.vgConcerns.record(r.Name, found)
 			if fresh {

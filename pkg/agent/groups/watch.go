@@ -86,7 +86,7 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 		}
 		switch {
 		case r.App != nil && len(p.monitors) == 0:
-		case w.suspended && r.App != nil:
+		case r.App != nil && (w.suspended || r.App.MonitorsSuspended):
 			w.apps[r.Name] = AppStatus{Group: group, State: api.AppSuspended}
 			g.memoryOf(key).LookAway()
 		case w.suspended:

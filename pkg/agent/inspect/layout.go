@@ -2,10 +2,12 @@ package inspect
 
 import (
 	"context"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
@@ -60,5 +62,41 @@ func (ins *Inspection) inspectGuards(ctx context.Context, d *cluster.Definition)
 			f.Missed["mount guards"] = err.Error()
 		}
 		f.Unguarded = unguarded
+	}
+}
+
+// inspectVolumes begins to look into the volume groups that are online here. The function that it returns adds the doubts
+// to the facts. A look that fails adds none, because other checks report such a volume group.
+func (ins *Inspection) inspectVolumes(ctx context.Context, d *cluster.Definition) func(*verify.Facts) {
+	lister, lists := ins.needs.Executors[executor.KindVolumeGroup].(executor.UnmountedLister)
+	reader, reads := ins.needs.Executors[executor.KindVolumeGroup].(executor.RiskReader)
+	found := map[string]verify.VolumeDoubts{}
+	var looks sync.WaitGroup
+	looks.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, resourcesLimit)
+		defer cancel()
+		for i := range d.ResourceGroups {
+			g := &d.ResourceGroups[i]
+			if own := ins.View().Instance(g.Name, ins.Name()); !own.Held || own.State != state.Online || len(own.Changes) > 0 {
+				continue
+			}
+			list, _ := resources.VolumeGroupsOf(d, g)
+			for _, r := range list {
+				var v verify.VolumeDoubts
+				if lists && !g.AllFileSystems {
+					v.Unmounted, _ = lister.Unmounted(ctx, r)
+				}
+				if reads {
+					v.Inconsistent, v.Encrypted, _ = reader.Risks(ctx, r)
+				}
+				if len(v.Unmounted)+len(v.Inconsistent) > 0 || v.Encrypted {
+					found[r.Name] = v
+				}
+			}
+		}
+	})
+	return func(f *verify.Facts) {
+		looks.Wait()
+		f.Volumes = found
 	}
 }

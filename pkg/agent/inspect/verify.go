@@ -242,7 +242,7 @@ func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.
 		return ins.inspectWitness(ctx, d)
 	}
 	began := time.Now()
-	addAgents, addGuards := ins.inspectAgents(ctx, ask, d), ins.inspectGuards(ctx, d)
+	addAgents, addGuards, addVolumes := ins.inspectAgents(ctx, ask, d), ins.inspectGuards(ctx, d), ins.inspectVolumes(ctx, d)
 	f := ins.inspectMember(ctx, d, []string{"holdfast.service", "holdfast-deadman.service"})
 	ins.inspectDeadman(f)
 	inspectSecrets(d, f)
@@ -251,6 +251,7 @@ func (ins *Inspection) inspect(ctx context.Context, ask inspectRequest) *verify.
 	ins.inspectMirrors(ctx, d, f)
 	addAgents(f)
 	addGuards(f)
+	addVolumes(f)
 	if !ask.Quick {
 		if judge, ok := ins.needs.Fencer.(fencing.Judge); ok {
 			for _, x := range judge.Faults(ctx, d.FenceDevices, ins.Name()) {

@@ -49,16 +49,17 @@ type Network struct {
 // A netWatcher tracks this node's interfaces in one goroutine, from the system's link state and the neighbours that
 // they hear. It posts changes, but first steers routes away from a failed interface.
 type netWatcher struct {
-	m      *NICs
-	table  *nicTable
-	up     map[string]bool   // network -> as last posted
-	failed map[string]string // interface -> why, as last posted
-	asking map[string]bool   // network -> a round is in progress
-	rounds chan nicRound
-	asked  map[string]lease.Instant
-	here   []string // the cluster's addresses on this node, with their interfaces
-	steer  bool     // routes were steered, or should be
-	source bool     // routes have, or may still have, a chosen source address
+	m       *NICs
+	table   *nicTable
+	uplinks uplinks
+	up      map[string]bool   // network -> as last posted
+	failed  map[string]string // interface -> why, as last posted
+	asking  map[string]bool   // network -> a round is in progress
+	rounds  chan nicRound
+	asked   map[string]lease.Instant
+	here    []string // the cluster's addresses on this node, with their interfaces
+	steer   bool     // routes were steered, or should be
+	source  bool     // routes have, or may still have, a chosen source address
 }
 
 // nicRound is the result of one probe on each interface of a network.
@@ -140,7 +141,7 @@ func (ni *NICs) watch(ctx context.Context) {
 		return
 	}
 	w := &netWatcher{m: ni, table: newNICTable(ni.Name(), ni.Now()), up: map[string]bool{}, failed: map[string]string{},
-		asking: map[string]bool{}, rounds: make(chan nicRound, 8), asked: map[string]lease.Instant{},
+		asking: map[string]bool{}, rounds: make(chan nicRound, 8), asked: map[string]lease.Instant{}, uplinks: uplinks{},
 		source: true} // an earlier daemon may have left routes behind
 	w.table.stay = !ni.needs.Moves
 	timer := time.NewTimer(0)
@@ -153,7 +154,7 @@ func (ni *NICs) watch(ctx context.Context) {
 			if !ok {
 				return
 			}
-			w.table.recordEvent(e)
+			w.table.recordEvent(w.uplinks.judge(e))
 			ni.setPlugged(w.table.plugged())
 		case r := <-w.rounds:
 			w.take(r)
@@ -181,6 +182,9 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 			next = t
 		}
 	}
+	if w.uplinks.review(w.m.View(), w.table) {
+		sooner(askEvery)
+	}
 	if again := w.table.follow(d, now); again != 0 {
 		sooner(again.Sub(now))
 	}
@@ -200,6 +204,7 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 	}
 	w.report(now)
 	w.m.Concerns.Raise("bonds", w.table.weakBonds())
+	w.m.Concerns.Raise("uplinks", w.table.doubtfulUplinks())
 	for name, n := range w.table.networks {
 		// A single interface shares the state of its network, which probes.go tracks. Pings follow the routes, so they
 		// cannot tell one interface from another.

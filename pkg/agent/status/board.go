@@ -64,6 +64,7 @@ type Needs struct {
 	ClusterUUID, ClusterName string
 	Instance                 string // identifies this run of the daemon
 	Version                  string // of the product
+	OnAIX                    bool
 	LogDir                   string
 
 	Metrics  EventCounter // may be nil

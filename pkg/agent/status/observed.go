@@ -20,7 +20,8 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 		g := &s.Groups[k]
 		for x := range g.Applications {
 			if a := &g.Applications[x]; a.State != api.Unknown {
-				sayApplication(a, view.Instance(g.Name, a.Node), g.Suspended)
+				defined := view.Definition.ApplicationController(a.Name)
+				sayApplication(a, view.Instance(g.Name, a.Node), g.Suspended || defined != nil && defined.MonitorsSuspended)
 			}
 		}
 		for _, node := range g.Nodes {

@@ -82,7 +82,7 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.StaleAfter().Seconds(),
 		Profile: bd.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
 		GossipKeys: view.GossipKeyNumbers(), CA: bd.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
-		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, Findings: []api.Problem{}}
+		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, OnAIX: bd.needs.OnAIX, Findings: []api.Problem{}}
 	if view.Definition != nil {
 		set := &view.Definition.Settings
 		c.Name, c.SettlingSeconds, c.SlowSeconds = view.Definition.Name, set.SettlingTime.Seconds(), (set.MaxEventTime + set.MaxGroupTime).Seconds()

@@ -82,7 +82,7 @@ func Of(node *config.Node, run *executor.Runner, replicas replica.Arbiter, worke
 		}
 	}
 	if node.OnAIX() {
-		sys := aix.New(aix.Options{Runner: run, CommandDir: node.CommandDir, Logger: log})
+		sys := aix.New(aix.Options{Runner: run, CommandDir: node.CommandDir, SyncPartitions: node.SyncPartitions, Logger: log})
 		list := append(sys.Executors(), script.New(scripts),
 			absent{executor.KindPromotable}, absent{executor.KindMirroredDisk})
 		return System{Executors: executor.NewRegistry(list...), ErrorLog: sys.LogError, WatchLinks: sys.WatchLinks,

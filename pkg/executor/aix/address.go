@@ -73,7 +73,7 @@ func (x *Addresses) interfaces(ctx context.Context, r executor.Resource) ([]*net
 // look fills in the interface's link state. If entstat cannot tell, the state is unknown and counts as up.
 func (x *Addresses) look(ctx context.Context, r executor.Resource, i *netif) {
 	if o := x.sys.ask(ctx, r, "entstat", "-d", i.name); o.Err == nil {
-		i.link = parseEntstat(o.Output)
+		i.link, i.uplink = parseEntstat(o.Output), parseUplink(o.Output)
 	}
 }
 

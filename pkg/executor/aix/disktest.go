@@ -27,6 +27,8 @@ const (
 	// leastSilence is how long a command must have had before its disk counts as silent.
 	leastSilence = 500 * time.Millisecond
 	pathsLimit   = 3 * time.Second
+	// testEnds is how long a start waits for a test that is under way.
+	testEnds = 3 * time.Second
 )
 
 // A testedDisk is a disk with the way in which a standby tests it.
@@ -96,6 +98,26 @@ func (s *System) disksOf(ctx context.Context, r executor.Resource, list func(con
 	return nil, err
 }
 
+// holdTests keeps devrsrv from a resource's disks until release is called. With reserve_policy=single_path it opens a disk
+// exclusively even with -e, which would make a varyon fail.
+func (s *System) holdTests(ctx context.Context, r executor.Resource) (release func()) {
+	ctx, cancel := context.WithTimeout(ctx, testEnds)
+	defer cancel()
+	v, _ := s.diskLists.Load(executor.ScopeOf(r).String())
+	l, _ := v.(diskList)
+	var releases []func()
+	for _, d := range l.disks {
+		if !d.readable {
+			releases = append(releases, s.tests.Hold(ctx, d.name))
+		}
+	}
+	return func() {
+		for _, release := range releases {
+			release()
+		}
+	}
+}
+
 // testDisks tests one disk after the other, because a volume group may have hundreds. It ends at the first silent one.
 func (s *System) testDisks(ctx context.Context, r executor.Resource, open bool, list func(context.Context) ([]testedDisk, error)) (out []executor.DiskTest) {
 	disks, err := s.disksOf(ctx, r, list)
@@ -104,7 +126,7 @@ func (s *System) testDisks(ctx context.Context, r executor.Resource, open bool, 
 	}
 	for _, d := range disks {
 		t := executor.DiskTest{Disk: d.name, Look: "lspath -l " + d.name}
-		command := []string{"devrsrv", "-c", "query", "-l", d.name}
+		command := []string{"devrsrv", "-c", "query", "-e", "-l", d.name}
 		if open || d.readable {
 			command = []string{"lqueryvg", "-p", d.name, "-T"}
 		}
@@ -118,6 +140,8 @@ func (s *System) testDisks(ctx context.Context, r executor.Resource, open bool, 
 		switch pending := errors.Is(err, flight.ErrPending); {
 		case err == nil:
 			t.Answer = executor.DiskAnswers
+		case errors.Is(err, flight.ErrHeld):
+			t.Why = "the disk is being opened"
 		case pending && time.Since(began) >= leastSilence:
 			t.Answer, t.Why = executor.DiskSilent, "a request does not return"
 		case pending:

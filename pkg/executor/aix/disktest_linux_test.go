@@ -72,3 +72,20 @@ func TestOnlyFailedAndMissingPathsAreLost(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// devrsrv may open a disk exclusively, which would make a varyon fail.
+func TestStartHoldsDiskTestsBack(t *testing.T) {
+	m := machines(t, 1)[0]
+	m.change(func(w *fake.World) { w.Shared.Disks[pvid(0)].Policy = "single_path" })
+	disk := m.sys.VolumeGroups().TestDisks(t.Context(), vg(0), executor.DiskIdle)[0].Disk
+	release, ran := m.sys.holdTests(t.Context(), vg(0)), false
+	test := func() error { ran = true; return nil }
+	brief, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	if err := m.sys.tests.Do(brief, disk, test); err == nil || ran {
+		t.Error("a test has run during a start")
+	}
+	if release(); m.sys.tests.Do(t.Context(), disk, test) != nil || !ran {
+		t.Error("no test runs after the start")
+	}
+}

@@ -16,12 +16,14 @@ const blockSize = 512
 // Extend grows the file system and its logical volume; chfs does both online. chfs can also shrink a JFS2, so the
 // current size is checked first.
 func (x *FileSystems) Extend(ctx context.Context, r executor.Resource, g executor.Growth) (executor.Extension, error) {
-	var e executor.Extension
-	f := r.FileSystem
 	if seen := x.Probe(ctx, r); seen.Status != executor.Running {
-		return e, fmt.Errorf("file system %s cannot be extended: %s", r.Name, seen.Detail)
+		return executor.Extension{}, fmt.Errorf("file system %s cannot be extended: %s", r.Name, seen.Detail)
 	}
-	var err error
+	return x.grow(ctx, r, g)
+}
+
+func (x *FileSystems) grow(ctx context.Context, r executor.Resource, g executor.Growth) (e executor.Extension, err error) {
+	f := r.FileSystem
 	if e.Before, err = x.size(ctx, r); err != nil {
 		return e, err
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // FileSystems is the executor of file systems: JFS2 on a logical volume of a volume group that has already been varied
-// on.
+// on, or a directory of an NFS server.
 //
 // If a file system was not unmounted, mount replays its log, or it is checked in preen mode when mount asks for that. A
 // mount guard that is still set means that another node may have it mounted. The guard is overridden (noguard) only
@@ -43,9 +43,12 @@ func (x *FileSystems) Validate(_ context.Context, r executor.Resource) error {
 	if f == nil {
 		return errMissing("file system")
 	}
+	if isRemote(f) {
+		return x.sys.need("mount", "umount", "fuser")
+	}
 	errs := []error{executor.CheckMountPoint(f), x.sys.need("mount", "umount", "fsck", "fuser")}
 	if !strings.HasPrefix(f.Device, "/dev/") {
-		errs = append(errs, fmt.Errorf("device %q of file system %s is not a logical volume in /dev", f.Device, f.Name))
+		errs = append(errs, fmt.Errorf("device %q of file system %s is not a logical volume in /dev, or SERVER:/DIRECTORY with the type nfs", f.Device, f.Name))
 	}
 	if f.Check != "" && f.Check != "fsck" && f.Check != "none" {
 		errs = append(errs, fmt.Errorf("check %q of file system %s is unknown; use fsck or none", f.Check, f.Name))
@@ -83,7 +86,7 @@ func (x *FileSystems) find(ctx context.Context, r executor.Resource) (finding, e
 	for i := range all {
 		m := &all[i]
 		on := m.point == point || m.point == f.MountPoint // it is unknown whether the table resolves links
-		same := m.node == "" && (m.device == f.Device || m.device == device || behind(m.device) == device)
+		same := m.node == "" && (m.device == f.Device || m.device == device || behind(m.device) == device) || on && m.mountsRemote(f)
 		switch {
 		case on && same:
 			if d.here == nil {
@@ -360,7 +363,11 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 				return busy(at.point)
 			}
 		}
-		o := x.sys.do(ctx, r, "umount", "umount", at.point)
+		args := []string{at.point}
+		if at.mountsRemote(r.FileSystem) {
+			args = []string{"-f", at.point} // or it would wait for a server that is away
+		}
+		o := x.sys.do(ctx, r, "umount", "umount", args...)
 		switch {
 		case o.Err == nil && more:
 			last = nil

@@ -33,7 +33,7 @@ type heldMount struct {
 func mountKey(f *cluster.FileSystem) string { return f.Device + " on " + f.MountPoint }
 
 func named(f *cluster.FileSystem) heldMount {
-	return heldMount{Device: behind(f.Device), Point: behind(f.MountPoint), ReadOnly: contains(optionsOf(f.Options), "ro")}
+	return heldMount{Device: behind(f.Device), Point: placeOf(f), ReadOnly: contains(optionsOf(f.Options), "ro")}
 }
 
 func (x *FileSystems) record(f *cluster.FileSystem, h heldMount) {
@@ -71,6 +71,9 @@ func (x *FileSystems) identify(ctx context.Context, f *cluster.FileSystem, all [
 // Strayed reports which names of a mounted file system no longer resolve to it.
 func (x *FileSystems) Strayed(_ context.Context, r executor.Resource) []string {
 	f := r.FileSystem
+	if isRemote(f) {
+		return nil
+	}
 	h, _, _ := x.sys.mounts.Load(mountKey(f)) // the probe reports any error
 	if _, err := safepath.ResolveBeneath(f.MountPoint, func(p string) bool { return p == h.Point }); err != nil {
 		return []string{err.Error()}

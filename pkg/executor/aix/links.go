@@ -27,7 +27,7 @@ func (s *System) WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 		tick := time.NewTicker(s.o.WatchEvery)
 		defer tick.Stop()
 		for {
-			if all, err := s.links(ctx); err == nil && !known.Report(ctx, out, linkEvents(all, numbers)) {
+			if all, err := s.links(ctx); err == nil && !known.Report(ctx, out, s.linkEvents(all, numbers)) {
 				return
 			}
 			select {
@@ -56,14 +56,20 @@ func (s *System) links(ctx context.Context) ([]*netif, error) {
 }
 
 // linkEvents returns an event for each interface. A new interface gets the next number.
-func linkEvents(all []*netif, numbers map[string]int) []LinkEvent {
+func (s *System) linkEvents(all []*netif, numbers map[string]int) []LinkEvent {
 	var out []LinkEvent
 	for _, i := range all {
 		if numbers[i.name] == 0 {
 			numbers[i.name] = len(numbers) + 1
 		}
-		out = append(out, LinkEvent{Interface: i.name, Index: numbers[i.name], Present: true, Up: i.up && !i.quorumOff, Carrier: i.link != linkDown,
-			Addresses: i.addresses})
+		e := LinkEvent{Interface: i.name, Index: numbers[i.name], Present: true, Up: i.up && !i.quorumOff, Carrier: i.link != linkDown, Addresses: i.addresses}
+		switch wasUp, _, _ := s.uplinks.Load(i.name); { // without a record, a status is only reported
+		case i.uplink == uplinkUp && !wasUp:
+			s.uplinks.Save(i.name, true)
+		case i.uplink != uplinkUp && i.uplink != "" && e.Carrier:
+			e.Uplink, e.UplinkWasUp = i.uplink, wasUp
+		}
+		out = append(out, e)
 	}
 	return out
 }

@@ -30,22 +30,36 @@ func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor
 	if seen := x.Probe(ctx, r); seen.Status != executor.Running {
 		return "", fmt.Errorf("no file system was created in volume group %s: %s", g.Name, seen.Detail)
 	}
-	megabytes := (n.Bytes + 1<<20 - 1) >> 20 // mklv allocates whole partitions
-	if o := x.sys.do(ctx, r, "mklv", "mklv", "-y", n.Name, "-t", "jfs2", g.Name, strconv.FormatInt(megabytes, 10)+"M"); o.Err != nil {
-		return "", fmt.Errorf("create the logical volume %s in %s: %w", n.Name, g.Name, failed(o))
+	if err := x.makeWithVolume(ctx, r, n.Name, n.MountPoint, n.Bytes, []string{"-p", "rw"}); err != nil {
+		return "", err
 	}
-	o := x.sys.do(ctx, r, "crfs", "crfs", "-v", "jfs2", "-d", n.Name, "-m", n.MountPoint, "-A", "no", "-p", "rw")
-	if o.Err == nil {
-		return "/dev/" + n.Name, nil
+	return "/dev/" + n.Name, nil
+}
+
+// makeWithVolume leaves no logical volume behind if the file system cannot be made. flags go to crfs.
+func (x *VolumeGroups) makeWithVolume(ctx context.Context, r executor.Resource, name, point string, bytes int64, flags []string) error {
+	megabytes := (bytes + 1<<20 - 1) >> 20 // mklv allocates whole partitions
+	if o := x.sys.do(ctx, r, "mklv", "mklv", "-y", name, "-t", "jfs2", r.VolumeGroup.Name, strconv.FormatInt(megabytes, 10)+"M"); o.Err != nil {
+		return fmt.Errorf("create the logical volume %s in %s: %w", name, r.VolumeGroup.Name, failed(o))
 	}
-	err := fmt.Errorf("create a file system on %s: %w", n.Name, failed(o))
+	err := x.format(ctx, r, name, point, flags)
+	if err == nil {
+		return nil
+	}
 	if ctx.Err() != nil {
-		return "", fmt.Errorf("%w; the logical volume %s was left without a file system: remove it (rmlv) before you try again", err, n.Name)
+		return fmt.Errorf("%w; the logical volume %s was left without a file system: remove it (rmlv) before you try again", err, name)
 	}
-	if o := x.sys.do(ctx, r, "rmlv", "rmlv", "-f", n.Name); o.Err != nil {
-		err = fmt.Errorf("%w; the logical volume %s was left without a file system: %w", err, n.Name, failed(o))
+	if o := x.sys.do(ctx, r, "rmlv", "rmlv", "-f", name); o.Err != nil {
+		err = fmt.Errorf("%w; the logical volume %s was left without a file system: %w", err, name, failed(o))
 	}
-	return "", err
+	return err
+}
+
+func (x *VolumeGroups) format(ctx context.Context, r executor.Resource, name, point string, flags []string) error {
+	if o := x.sys.do(ctx, r, "crfs", "crfs", append([]string{"-v", "jfs2", "-d", name, "-m", point, "-A", "no"}, flags...)...); o.Err != nil {
+		return fmt.Errorf("create a file system on %s: %w", name, failed(o))
+	}
+	return nil
 }
 
 // Unmake removes a file system with its logical volume and its entry in the node's table.

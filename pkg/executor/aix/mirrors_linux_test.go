@@ -2,6 +2,7 @@ package aix
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -167,6 +168,18 @@ func TestMirrorsAreReleasedDuringSync(t *testing.T) {
 		cancel()
 		if err, res := <-done, x.Stop(t.Context(), vg(0)); err != nil || res.Status != executor.Stopped {
 			t.Errorf("%v, %+v", err, res)
+		}
+	})
+}
+
+func TestMirrorsAreCopiedInParallel(t *testing.T) {
+	withMirrors(t, "forced-state", func(t *testing.T, m *machine, x *VolumeGroups) {
+		m.onlyFailed("B")
+		started(t, x, forcible(0))
+		started(t, m.sys.FileSystems(), m.fs(0))
+		m.onlyFailed("")
+		if repairs(t, x, executor.Running); see(m, func(w *fake.World) string { return fmt.Sprint(w.Run.SyncWidth) }) != "4" {
+			t.Error("syncvg did not get -P 4")
 		}
 	})
 }

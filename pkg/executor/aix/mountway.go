@@ -46,6 +46,9 @@ func (w mountWay) arguments(more string) []string {
 func (x *FileSystems) ways(ctx context.Context, r executor.Resource) ([]mountWay, error) {
 	f := r.FileSystem
 	options := optionsOf(f.Options)
+	if isRemote(f) {
+		return []mountWay{{vfs: f.Type, device: f.Device, point: placeOf(f), options: options}}, nil
+	}
 	// lsfs fails for a missing entry. An unreadable table is treated as empty.
 	if list, err := parseStanzas(x.sys.ask(ctx, r, "lsfs", "-c", f.MountPoint).Output); err == nil {
 		for _, s := range list {

@@ -85,7 +85,11 @@ func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []
 	if err != nil {
 		return fmt.Errorf("create volume group %s: %w", g.Name, err)
 	}
-	args := []string{"-S", "-n", "-y", g.Name}
+	args := []string{"-S"}
+	if g.Creation != nil {
+		args = slices.Clone(g.Creation)
+	}
+	args = append(args, "-n", "-y", g.Name)
 	if g.MajorNumber > 0 {
 		args = append(args, "-V", strconv.Itoa(g.MajorNumber))
 	}

@@ -21,6 +21,7 @@ type netif struct {
 	quorumOff bool // QUORUMLOSS: taken down by a cluster's quorum
 	addresses []netip.Prefix
 	link      linkState
+	uplink    string // see parseUplink
 }
 
 type linkState int
@@ -130,7 +131,7 @@ func parseEntstat(text string) linkState {
 
 // parseAdapter returns the link state of one adapter. Virtual Ethernet has no link of its own, and reports "LAN State:
 // Operational" or "LAN state(14): LAN_OPERATIONAL" instead. With poll_uplink=yes it also reports the way out of its server.
-// Only "Down" counts there, so that a word that we do not know moves no healthy group.
+// Only "Down" is certain there; parseUplink has the other words.
 func parseAdapter(text string) linkState {
 	state := linkUnknown
 	for line := range strings.Lines(text) {
@@ -150,6 +151,23 @@ func parseAdapter(text string) linkState {
 		}
 	}
 	return state
+}
+
+const uplinkUp = "Up"
+
+var bridgeStatus = regexp.MustCompile(`(?im)^[ \t]*Bridge Status[ \t]*:[ \t]*(\S+)`)
+
+// parseUplink returns the best bridge status of the adapters in entstat -d, or "" if none polls its uplink.
+func parseUplink(text string) (status string) {
+	for _, m := range bridgeStatus.FindAllStringSubmatch(text, -1) {
+		if strings.EqualFold(m[1], uplinkUp) {
+			return uplinkUp
+		}
+		if status == "" || strings.EqualFold(status, "down") {
+			status = m[1]
+		}
+	}
+	return status
 }
 
 func better(old linkState, up bool) linkState {
@@ -181,6 +199,7 @@ func parseARP(text string) map[netip.Addr]string {
 type vgInfo struct {
 	name, id, state, permission, quorum string
 	total, active, stale, open          int
+	partition                           int // megabytes
 	autoOn                              bool
 	enhanced                            bool   // Enhanced-Capable
 	mode                                string // "Concurrent", or ""
@@ -209,7 +228,8 @@ func parseLsvg(text string) (*vgInfo, error) {
 	}
 	g := &vgInfo{name: v["VOLUME GROUP"], id: v["VG IDENTIFIER"], state: v["VG STATE"], permission: v["VG PERMISSION"], quorum: v["QUORUM"],
 		total: number(v["TOTAL PVs"]), active: number(v["ACTIVE PVs"]), stale: number(v["STALE PVs"]), open: number(v["OPEN LVs"]),
-		autoOn: v["AUTO ON"] == "yes", enhanced: v["Concurrent"] == "Enhanced-Capable", mode: v["VG Mode"]}
+		partition: number(strings.TrimSuffix(v["PP SIZE"], " megabyte(s)")),
+		autoOn:    v["AUTO ON"] == "yes", enhanced: v["Concurrent"] == "Enhanced-Capable", mode: v["VG Mode"]}
 	if g.name == "" || g.state == "" {
 		return nil, errors.New("lsvg does not describe a volume group")
 	}
@@ -228,7 +248,10 @@ func number(text string) int {
 type lvInfo struct {
 	name, kind, point string
 	open, stale       bool
+	logical, physical int // partitions
 }
+
+func (lv lvInfo) copies() int { return max(lv.physical, 0) / max(lv.logical, 1) }
 
 // parseVolumes reads lsvg -l VG.
 func parseVolumes(text string) []lvInfo {
@@ -243,7 +266,7 @@ func parseVolumes(text string) []lvInfo {
 			if !ok || state != "open" && state != "closed" {
 				continue
 			}
-			lv := lvInfo{name: f[0], kind: f[1], open: state == "open", stale: sync == "stale"}
+			lv := lvInfo{name: f[0], kind: f[1], open: state == "open", stale: sync == "stale", logical: number(f[2]), physical: number(f[3])}
 			if i+1 < len(f) && f[i+1] != "N/A" {
 				lv.point = f[i+1]
 			}

@@ -120,7 +120,7 @@ ENCRYPTION:         no
 func TestParseLsvg(t *testing.T) {
 	g, err := parseLsvg(lsvgText)
 	want := &vgInfo{name: "testvg", id: "00f6f42a00004c000000017a0bd88942", state: "active", permission: "read/write", quorum: "2 (Enabled)",
-		total: 2, active: 2, stale: 0, open: 0, autoOn: true, enhanced: true, mode: "Concurrent"}
+		total: 2, active: 2, stale: 0, open: 0, partition: 16, autoOn: true, enhanced: true, mode: "Concurrent"}
 	if err != nil || !reflect.DeepEqual(g, want) {
 		t.Errorf("%+v, %v", g, err)
 	}
@@ -146,7 +146,8 @@ hd5                 boot       1       1       1    closed/syncd  N/A
 hd8                 jfs2log    1       1       1    open/syncd    N/A
 hd4                 jfs2       106     106     1    open/stale    /
 `)
-	want := []lvInfo{{name: "hd5", kind: "boot"}, {name: "hd8", kind: "jfs2log", open: true}, {name: "hd4", kind: "jfs2", open: true, stale: true, point: "/"}}
+	want := []lvInfo{{name: "hd5", kind: "boot", logical: 1, physical: 1}, {name: "hd8", kind: "jfs2log", open: true, logical: 1, physical: 1},
+		{name: "hd4", kind: "jfs2", open: true, stale: true, point: "/", logical: 106, physical: 106}}
 	if !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}

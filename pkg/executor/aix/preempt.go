@@ -2,6 +2,7 @@ package aix
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -15,13 +16,19 @@ import (
 // With reserve_policy=PR_exclusive, the driver registers the host's key and reserves a disk when it opens it. devrsrv
 // cannot reserve, but a preempt passes an existing reservation on, so the disk is never free in between.
 
-var _ executor.DiskTaker = (*VolumeGroups)(nil)
+var (
+	_ executor.DiskTaker = (*VolumeGroups)(nil)
+	_ executor.KeyKeeper = (*VolumeGroups)(nil)
+)
 
 // Service actions of PERSISTENT RESERVE OUT.
 const (
 	preemptAndAbort   = "5"
 	registerAndIgnore = "6"
 )
+
+// kindKeys is the scope of ExpelOthers. In the volume group's own scope it would make probes inconclusive.
+const kindKeys executor.Kind = "disk_keys"
 
 // exclusiveTypes has devrsrv's numbers, which differ from SCSI's, for the types that only their holder can write under
 // once all other keys are gone.
@@ -197,13 +204,38 @@ func (x *VolumeGroups) Preempt(ctx context.Context, r executor.Resource, found [
 	return nil
 }
 
+func (x *VolumeGroups) reserveOut(ctx context.Context, r executor.Resource, f executor.Reservation, action, key, other string) executor.Outcome {
+	return x.sys.run(ctx, step{r: r, op: "devrsrv", timeout: 3 * x.sys.o.QueryTimeout, command: "devrsrv",
+		args: []string{"-c", "prout", "-s", action, "-r", key, "-k", other, "-t", strconv.Itoa(f.Type), "-l", f.Disk}})
+}
+
+// ExpelOthers implements executor.KeyKeeper. It does not register, so it fails once this node has been preempted itself.
+func (x *VolumeGroups) ExpelOthers(ctx context.Context, r executor.Resource) (disks []string, err error) {
+	own, err := x.ownDisks(ctx, r)
+	r.Kind = kindKeys
+	for _, p := range own {
+		rep, unread := x.queryReservation(ctx, r, p.disk)
+		key := keyValue(rep.own)
+		if err = errors.Join(err, unread); key == 0 || keyValue(rep.holder) != key {
+			continue
+		}
+		for _, other := range slices.Compact(slices.Sorted(slices.Values(rep.registered))) { // each path has an entry
+			if keyValue(other) == key {
+				continue
+			}
+			disks = append(disks, p.disk)
+			if o := x.reserveOut(ctx, r, executor.Reservation{Disk: p.disk, Type: exclusiveTypes[rep.kind]}, preemptAndAbort, rep.own, other); o.Err != nil {
+				err = errors.Join(err, fmt.Errorf("remove the key %s from disk %s: %w", other, p.disk, failed(o)))
+			}
+		}
+	}
+	return slices.Compact(disks), err
+}
+
 // preemptDisk names the holder's key, so it fails if the disk has changed hands since it was read. It preempts this
 // node's own key too, because a cloned partition may have the same.
 func (x *VolumeGroups) preemptDisk(ctx context.Context, r executor.Resource, f executor.Reservation) error {
-	order := func(action, key, other string) executor.Outcome {
-		return x.sys.run(ctx, step{r: r, op: "devrsrv", timeout: 3 * x.sys.o.QueryTimeout, command: "devrsrv",
-			args: []string{"-c", "prout", "-s", action, "-r", key, "-k", other, "-t", strconv.Itoa(f.Type), "-l", f.Disk}})
-	}
+	order := func(action, key, other string) executor.Outcome { return x.reserveOut(ctx, r, f, action, key, other) }
 	x.sys.log.Warn("taking a disk from another node", "disk", f.Disk, "volume_group", r.VolumeGroup.Name, "key", f.Holder)
 	// IBM's page lists this action, but the usage text does not. A devrsrv without it may register by itself.
 	registered := order(registerAndIgnore, "0", f.Own)

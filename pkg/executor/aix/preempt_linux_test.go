@@ -152,3 +152,21 @@ func TestStartPassesTheReservationOnWithoutClearingIt(t *testing.T) {
 		t.Errorf("the holders are %s", ms[2].holders())
 	}
 }
+
+func TestLoserThatRegistersAgainIsExpelled(t *testing.T) {
+	ms := reserving(t, 2, "pr-type", "registrants-only")
+	if err := ms[1].take(vg(0)); err != nil { // the loser hangs, so its LVM notices nothing
+		t.Fatalf("%v; the holders are %s", err, ms[1].holders())
+	}
+	if ms[0].change((*fake.World).PathReturns); !ms[0].writes() {
+		t.Fatal("the emulator does not admit the loser again")
+	}
+	if disks, _ := ms[0].sys.VolumeGroups().ExpelOthers(t.Context(), vg(0)); disks != nil {
+		t.Errorf("the loser has taken %v", disks)
+	}
+	for _, want := range []int{2, 0} {
+		if disks, err := ms[1].sys.VolumeGroups().ExpelOthers(t.Context(), vg(0)); err != nil || len(disks) != want || ms[0].writes() {
+			t.Errorf("%v, %v; the holders are %s", disks, err, ms[1].holders())
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -92,7 +93,7 @@ func (x *VolumeGroups) synchronise(ctx context.Context, r executor.Resource, arg
 	if err != nil {
 		return err
 	}
-	r.Kind = kindSync
+	r.Kind, args = kindSync, append([]string{"-P", strconv.Itoa(x.sys.o.SyncPartitions)}, args...)
 	o := x.sys.o.Runner.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: "syncvg", Path: path, Args: args, Trusted: true, NeverDetaches: true,
 		KillSignal: int(syscall.SIGTERM), KillGrace: syncGrace,
 		Warn: func(executor.Command, time.Duration) {}}) // hours are usual, and hold nothing up

@@ -28,6 +28,7 @@ const (
 	DefaultStartTimeout   = 60 * time.Second // of a subsystem
 	DefaultStopTimeout    = 60 * time.Second
 	DefaultWatchEvery     = 2 * time.Second // between polls of the interfaces
+	DefaultSyncPartitions = 4
 )
 
 // commandDirs are the directories that hold AIX's commands.
@@ -44,6 +45,8 @@ type Options struct {
 	// without checking.
 	ProbeWait  time.Duration
 	WatchEvery time.Duration
+	// SyncPartitions is how many partitions syncvg copies at once.
+	SyncPartitions int
 	// DeviceDir holds the disks' devices, and defaults to /dev. RawDiskDir holds the links for applications, and
 	// defaults to cluster.RawDiskDir.
 	DeviceDir, RawDiskDir string
@@ -60,6 +63,7 @@ type System struct {
 	mounts  *executor.Holdings[heldMount]
 	disks   *executor.Holdings[heldDisk]
 	exports *executor.Holdings[string]
+	uplinks *executor.Holdings[bool] // the interfaces whose uplink was up in this boot
 
 	tests     flight.Group // the commands that test disks, by disk
 	diskLists sync.Map     // a diskList for each resource
@@ -71,6 +75,7 @@ func New(o Options) *System {
 	def(&o.LockTimeout, DefaultLockTimeout)
 	def(&o.ProbeWait, DefaultProbeWait)
 	def(&o.WatchEvery, DefaultWatchEvery)
+	def(&o.SyncPartitions, DefaultSyncPartitions)
 	def(&o.DeviceDir, "/dev")
 	def(&o.RawDiskDir, cluster.RawDiskDir)
 	if o.Poke == nil {
@@ -82,6 +87,7 @@ func New(o Options) *System {
 	return &System{o: o, log: o.Logger.With("component", "aix"),
 		mounts:  executor.NewHoldings[heldMount](o.Runner, executor.KindFileSystem, o.Logger),
 		disks:   executor.NewHoldings[heldDisk](o.Runner, executor.KindRawDisk, o.Logger),
+		uplinks: executor.NewHoldings[bool](o.Runner, "uplink", o.Logger),
 		exports: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger)}
 }
 

@@ -214,6 +214,7 @@ func (x *VolumeGroups) Start(ctx context.Context, r executor.Resource) executor.
 			return because(before, err)
 		}
 	}
+	defer x.sys.holdTests(ctx, r)()
 	fail := func(err error) executor.Result { return because(x.Probe(context.WithoutCancel(ctx), r), err) }
 	known, err := x.known(ctx, r)
 	how := ""

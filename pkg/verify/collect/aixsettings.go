@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
-// lookAIXSettings finds the settings with which AIX hides a failure from the cluster.
+// lookAIXSettings finds the settings with which AIX hides a failure from the cluster, or causes one.
 func lookAIXSettings(ctx context.Context, l *looker) error {
+	l.set(func(f *verify.Facts) { f.FileSizeLimit = host.FileSizeLimit() })
 	if !host.OnAIX() || l.o.Definition == nil {
 		return nil
 	}

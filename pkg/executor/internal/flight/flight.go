@@ -4,11 +4,15 @@ package flight
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 )
 
 // ErrPending means that the call has not returned yet. It goes on.
 var ErrPending = errors.New("there is no answer yet")
+
+// ErrHeld means that the call was not made, because a Hold has lasted too long. It is also an ErrPending.
+var ErrHeld = fmt.Errorf("other work comes first: %w", ErrPending)
 
 // A Group holds the calls that have not returned. The zero value is ready, and safe for concurrent use.
 type Group struct {
@@ -59,6 +63,9 @@ func (g *Group) Do(ctx context.Context, key string, f func() error) error {
 				return c.err
 			}
 		case <-ctx.Done():
+			if c.hold {
+				return ErrHeld
+			}
 			return ErrPending
 		}
 	}
