@@ -14,6 +14,9 @@ GOLANGCI := $(CACHE)/golangci-lint-$(GOLANGCI_VERSION)
 PLATFORMS := linux/amd64 linux/ppc64le linux/ppc64 aix/ppc64
 LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp clverify clsnapshot lscluster clcmd cl_nodecmd clsmit \
   clfindres cllsclstr cllsnode cllscf cllsserv cllsfs cllsvg cllsgrp cllsres halevel
+# These lie only below PowerHA's directory, where scripts call them.
+PLACES  := $(addprefix utilities/,cldare clstop clruncmd get_local_nodename clnodename clgetaddr clgetactivenodes clcheck_server cllssite) \
+  sbin/cl_rc.cluster sbin/cl_clstop cspoc/cl_rc.cluster cspoc/cl_clstop cspoc/fix_args cspoc/cli_chfs etc/rc.cluster
 NFPM_VERSION := v2.45.0
 NFPM    := $(CACHE)/nfpm-$(NFPM_VERSION)
 # The Go that builds packages: one with the standard library's newest security fixes. The go command downloads and verifies it.
@@ -41,7 +44,7 @@ build: ## build all binaries into bin/
 	umask 022; $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/ $(addprefix ./cmd/,$(CMDS))
 	@ln -sf cllab $(BIN)/fence_cllab
 	@ln -sf cllab $(BIN)/fence_cllab_disks
-	@for n in $(LINKS); do ln -sf clmgr $(BIN)/$$n; done
+	@for n in $(LINKS) $(notdir $(PLACES)); do ln -sf clmgr $(BIN)/$$n; done
 
 have_release_go = GOTOOLCHAIN=$(RELEASE_GO) $(GO) version >/dev/null || \
   { echo "Could not get $(RELEASE_GO). RELEASE_GO=local takes the installed Go, which may have known vulnerabilities." >&2; exit 1; }
@@ -57,11 +60,11 @@ packages: $(if $(LINUX_FORMATS),$(NFPM)) ## packages into dist/: FORMATS="deb rp
 ifneq ($(LINUX_FORMATS),)
 	@for a in $(PACKAGE_PLATFORMS); do \
 	  $(call package_programs,linux,$$a,$(CACHE)/package/$$a,$(CMDS)) && \
-	  NFPM=$(NFPM) LINKS='$(LINKS)' ./deploy/package/build.sh $(CACHE)/package/$$a $(DIST) $(PACKAGE_VERSION) $$a $(LINUX_FORMATS) || exit 1; done
+	  NFPM=$(NFPM) LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/build.sh $(CACHE)/package/$$a $(DIST) $(PACKAGE_VERSION) $$a $(LINUX_FORMATS) || exit 1; done
 endif
 ifneq ($(filter aix,$(FORMATS)),)
 	@$(call package_programs,aix,ppc64,$(CACHE)/package/aix,$(filter-out cllab,$(CMDS))) && \
-	  LINKS='$(LINKS)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
+	  LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
 endif
 	@ls $(DIST)
 
@@ -77,7 +80,7 @@ vuln: $(GOVULNCHECK) ## known vulnerabilities in what the packages link, with RE
 nfpm: $(NFPM) ## the program that makes packages
 
 package-built: $(NFPM) ## packages of the programs that are in BIN already, for tests
-	@NFPM=$(NFPM) LINKS='$(LINKS)' ./deploy/package/build.sh $(BIN) $(DIST) $(PACKAGE_VERSION) $(PACKAGE_PLATFORMS) $(FORMATS)
+	@NFPM=$(NFPM) LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/build.sh $(BIN) $(DIST) $(PACKAGE_VERSION) $(PACKAGE_PLATFORMS) $(FORMATS)
 
 demo: build ## a cluster of three nodes on this machine, a crash, and a client that goes on
 	@./test/e2e/demo.sh

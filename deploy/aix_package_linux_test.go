@@ -36,7 +36,7 @@ func (l *lpar) pack(version string) {
 	}
 	l.archives, l.version = l.t.TempDir(), version
 	c := exec.Command("package/aix.sh", bin, l.archives, version)
-	c.Env = append(os.Environ(), "LINKS=clRGinfo lscluster clsmit halevel")
+	c.Env = append(os.Environ(), "LINKS=clRGinfo lscluster clsmit halevel", "PLACES=cspoc/cl_clstop")
 	if out, err := c.CombinedOutput(); err != nil {
 		l.t.Fatalf("%v: %s", err, out)
 	}
@@ -114,10 +114,11 @@ func TestAIXPackage(t *testing.T) {
 			l.run(false, filepath.Join(dir, "install.sh"), "install")
 			installed(t, l.cfg, filepath.Join(l.root, "opt/holdfast/sbin"))
 			for name, want := range map[string]string{"usr/bin/clmgr": "clmgr 1.0", "usr/bin/clRGinfo": "clmgr 1.0", "usr/es/sbin/cluster/utilities/clRGinfo": "clmgr 1.0",
-				"usr/es/sbin/cluster/utilities/clmgr": "clmgr 1.0", "usr/es/sbin/cluster/clstat": "clstat 1.0", "usr/sbin/lscluster": "of AIX"} {
+				"usr/es/sbin/cluster/utilities/clmgr": "clmgr 1.0", "usr/es/sbin/cluster/clstat": "clstat 1.0", "usr/sbin/lscluster": "of AIX",
+				"usr/es/sbin/cluster/utilities/lscluster": "clmgr 1.0", "usr/es/sbin/cluster/cspoc/cl_clstop": "clmgr 1.0"} {
 				l.says(name, want)
 			}
-			for _, none := range []string{"usr/bin/lscluster", "usr/es/sbin/cluster/utilities/lscluster", "usr/es/sbin/cluster/utilities/clsmit"} {
+			for _, none := range []string{"usr/bin/lscluster", "usr/bin/cl_clstop", "usr/es/sbin/cluster/utilities/clsmit"} {
 				if _, err := os.Lstat(filepath.Join(l.root, none)); err == nil {
 					t.Errorf("%s is there", none)
 				}

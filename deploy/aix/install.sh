@@ -106,10 +106,12 @@ links() {
     for name in clmgr $(cat "$PREFIX/names"); do
         # lscluster and clcmd are AIX's own where CAA is installed.
         [ -e "$ROOT/usr/sbin/$name" ] || link "$PREFIX/bin/clmgr" "$ROOT/usr/bin/$name"
-        case $name in
-        lscluster | clcmd | clsmit) ;;
-        *) link "$PREFIX/bin/clmgr" "$POWERHA/utilities/$name" ;;
-        esac
+        [ "$name" = clsmit ] || link "$PREFIX/bin/clmgr" "$POWERHA/utilities/$name"
+    done
+    # shellcheck disable=SC2013 # a list of words
+    for place in $(cat "$PREFIX/places"); do
+        mkdir -p "$POWERHA/${place%/*}" || die "cannot make $POWERHA/${place%/*}"
+        link "$PREFIX/bin/clmgr" "$POWERHA/$place"
     done
     for section in 1 5 8; do
         mkdir -p "$ROOT/usr/share/man/man$section"
@@ -122,10 +124,11 @@ links() {
 
 # unlink_all removes links that lead to our files, and directories that are empty then.
 unlink_all() {
-    for file in "$ROOT"/usr/bin/cl* "$ROOT"/usr/bin/halevel "$ROOT"/usr/bin/lscluster "$POWERHA"/* "$POWERHA"/utilities/* "$ROOT"/usr/share/man/man*/*; do
+    for file in "$ROOT"/usr/bin/cl* "$ROOT"/usr/bin/halevel "$ROOT"/usr/bin/lscluster "$POWERHA"/* "$POWERHA"/utilities/* "$POWERHA"/sbin/* "$POWERHA"/cspoc/* "$POWERHA"/etc/* \
+        "$ROOT"/usr/share/man/man*/*; do
         ! ours_link "$file" || rm -f "$file"
     done
-    rmdir "$POWERHA/utilities" "$POWERHA" "$ROOT/usr/es/sbin" "$ROOT/usr/es" 2>/dev/null
+    rmdir "$POWERHA/utilities" "$POWERHA/sbin" "$POWERHA/cspoc" "$POWERHA/etc" "$POWERHA" "$ROOT/usr/es/sbin" "$ROOT/usr/es" 2>/dev/null
 }
 
 remove_files() {

@@ -1,6 +1,7 @@
 #!/bin/sh
 # aix.sh BIN OUT VERSION: archives of the aix/ppc64 programs in BIN: one for a node, one with the commands alone. Each has an install.sh.
-# LINKS names the names under which clmgr is called as well, GZIP_LEVEL how hard to compress (1 to 9).
+# LINKS names the names under which clmgr is called as well, PLACES those below PowerHA's directory,
+# GZIP_LEVEL how hard to compress (1 to 9).
 set -eu
 bin=$1 out=$2 version=$3
 cd "$(dirname "$0")/../.."
@@ -38,6 +39,8 @@ for package in holdfast holdfast-client; do
     fi
     # shellcheck disable=SC2086 # a list of words
     printf '%s\n' $LINKS >"$top/names"
+    # shellcheck disable=SC2086 # the same
+    printf '%s\n' ${PLACES:-} >"$top/places"
     # What install.sh compares before it changes anything, and the list of what it installs.
     (cd "$top" && find . -type f | sed 's|^\./||' | LC_ALL=C sort | xargs sha256sum | sed 's/  */ /') >"$work/sums"
     mv "$work/sums" "$top/$package.sha256"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # build.sh BIN OUT VERSION ARCH FORMAT...: packages the programs in BIN for a Linux machine of GOARCH into OUT, as deb or rpm.
-# NFPM names the packager, LINKS the names under which clmgr is called as well.
+# NFPM names the packager, LINKS the names under which clmgr is called as well, PLACES those below PowerHA's directory.
 set -eu
 bin=$1 out=$2 version=$3 arch=$4
 shift 4
@@ -14,10 +14,13 @@ for name in $LINKS; do
 done >"$work/links"
 for name in $LINKS; do
     case $name in
-    lscluster | clcmd | clsmit) ;; # not PowerHA's, or not below its directory
+    clsmit) ;; # not PowerHA's
     *) printf '  - {src: /usr/bin/clmgr, dst: /usr/es/sbin/cluster/utilities/%s, type: symlink}\n' "$name" ;;
     esac
 done >"$work/powerha"
+for place in ${PLACES:-}; do
+    printf '  - {src: /usr/bin/clmgr, dst: /usr/es/sbin/cluster/%s, type: symlink}\n' "$place"
+done >>"$work/powerha"
 ./deploy/package/sbom.sh "$version" "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" \
     "$bin/clmgr" "$bin/clstat" "$bin/cllab" >"$work/sbom.cdx.json"
 for package in holdfast-client holdfast holdfast-lab holdfast-powerha-names; do

@@ -28,5 +28,8 @@ ${POWERHA_LINKS}
   - {dst: /usr/es/sbin, type: dir, file_info: {mode: 0755}}
   - {dst: /usr/es/sbin/cluster, type: dir, file_info: {mode: 0755}}
   - {dst: /usr/es/sbin/cluster/utilities, type: dir, file_info: {mode: 0755}}
+  - {dst: /usr/es/sbin/cluster/sbin, type: dir, file_info: {mode: 0755}}
+  - {dst: /usr/es/sbin/cluster/cspoc, type: dir, file_info: {mode: 0755}}
+  - {dst: /usr/es/sbin/cluster/etc, type: dir, file_info: {mode: 0755}}
   - {dst: /usr/share/doc/holdfast-powerha-names, type: dir, file_info: {mode: 0755}}
   - {src: LICENSE, dst: /usr/share/doc/holdfast-powerha-names/copyright, file_info: {mode: 0644}}

@@ -135,7 +135,10 @@ func clusterClass() Class {
 		boolean(Attribute{Name: "PORT_PROBES", Default: "true",
 			Doc: "whether members send a SYN to the ports on which a group listens, to see that no firewall closes them"},
 			func(d *cluster.Definition) bool { return !d.Settings.NoPortProbes },
-			func(d *cluster.Definition, v bool) { d.Settings.NoPortProbes = !v }))
+			func(d *cluster.Definition, v bool) { d.Settings.NoPortProbes = !v }),
+		enum(Attribute{Name: "DIALECT", Values: []string{"holdfast", cluster.DialectPowerHA}, Default: "holdfast",
+			Doc: "powerha: clmgr and its tools use PowerHA's layouts and defaults where ours differ"},
+			func(d *cluster.Definition) *string { return &d.Settings.Dialect }, map[string]string{"holdfast": ""}))
 	c := Class{Name: "cluster", Aliases: []string{"cl"}, Singleton: true, Doc: "the cluster itself"}
 	c.names = func(d *cluster.Definition) []string {
 		if d.Name == "" {

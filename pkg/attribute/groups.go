@@ -90,7 +90,8 @@ func groupClass() Class {
 func fileSystemsOfGroup() field[cluster.ResourceGroup] {
 	const all = "ALL"
 	f := names(Attribute{Name: "FILESYSTEM", Aliases: []string{"FILESYSTEMS", "FILE_SYSTEM", "FILE_SYSTEMS"}, Refers: "file_system",
-		Doc: "its file systems; ALL: all of its volume groups that are in the node's own table (/etc/fstab, /etc/filesystems)"},
+		Doc: "its file systems; ALL: all of its volume groups that are in the node's own table (/etc/fstab, /etc/filesystems). " +
+			"On AIX, ALL is the default with a new VOLUME_GROUP, and NONE turns that off"},
 		func(g *cluster.ResourceGroup) *[]string { return &g.FileSystems })
 	read, write := f.read, f.write
 	f.read = func(d *cluster.Definition, g *cluster.ResourceGroup) string {
@@ -104,7 +105,7 @@ func fileSystemsOfGroup() field[cluster.ResourceGroup] {
 			return errors.New("ALL cannot be combined with names of file systems; give the whole list")
 		}
 		g.AllFileSystems = strings.EqualFold(v, all) && d.FileSystem(v) == nil // a file system with that name takes precedence
-		if g.AllFileSystems {
+		if g.AllFileSystems || strings.EqualFold(v, "NONE") && d.FileSystem(v) == nil {
 			v = ""
 		}
 		return write(d, g, v)

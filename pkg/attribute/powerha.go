@@ -26,15 +26,16 @@ type Foreign struct {
 const (
 	byProfile  = "use TOLERANCE, the whole time for which a node may be silent, or PROFILE"
 	noSites    = "Holdfast does not support sites yet"
-	noCSPOC    = "clmgr add file_system NAME VOLUME_GROUP=... PHYSICAL_VOLUMES=... creates a volume group with its first file system and the system's defaults; here you only name an existing one"
-	byDefaults = "a new file system gets the system's defaults; for other values create it with the system's own commands, and name its DEVICE"
+	noCSPOC    = "it is possible only when clmgr add volume_group creates one on AIX; change an existing one with chvg"
+	byDefaults = "it is possible only when clmgr add file_system creates one on AIX; change an existing one with chfs"
+	noJFS      = "Holdfast creates only JFS2, which does not have it"
+	noKeys     = "each node needs its keys first, so use the system's own commands"
 	byMetrics  = "read the processor use from /metrics"
 	byProof    = "the majority decides, and with two nodes a witness or the repository volume has the third vote. Groups of the other side start only when it is certain that they have stopped there"
 	noNotice   = "the majority decides at a split, and an operator can confirm a failed node with clmgr confirm node_down"
 	noNFS      = "use a file on a hard NFS mount as a repository volume (clmgr add repository)"
 	noCloud    = "use a third node or a repository volume instead of a tie-breaker in a cloud"
 	noReserve  = "use a fence_device with STORAGE=yes for each node to reserve disks, and one without STORAGE to switch nodes off"
-	byExport   = "add an nfs_export, and name it in NFS_EXPORT of the group"
 	alwaysThat = "Holdfast always works this way"
 )
 
@@ -44,7 +45,7 @@ var foreign = []Foreign{
 	{Scopes: []string{"cluster"}, Name: "HEARTBEAT_TYPE", Taken: true, Values: []string{"unicast"}, Why: "heartbeats are unicast"},
 	{Scopes: []string{"manage"}, Name: "RSCT_LOGS", Taken: true, Why: "there is no RSCT"},
 	{Scopes: []string{"cluster"}, Name: "CLUSTER_IP", Taken: true, Why: "heartbeats are unicast, so there is no group address"},
-	{Scopes: []string{"cluster"}, Name: "GRACE_PERIOD", Why: byProfile},
+	{Scopes: []string{"cluster"}, Name: "GRACE_PERIOD", Why: "it works only together with HEARTBEAT_FREQUENCY, and their sum is TOLERANCE"},
 	{Scopes: []string{"cluster"}, Name: "NETWORK_FAILURE_DETECTION_TIME", Why: byProfile},
 	{Scopes: []string{"cluster"}, Name: "HEARTBEAT_FREQUENCY_DURING_LPM", Why: "clmgr start migration gives a node 120 s, and on AIX each migration runs it"},
 	{Scopes: []string{"cluster"}, Name: "SITE_HEARTBEAT_CYCLE", Why: noSites},
@@ -91,7 +92,7 @@ var foreign = []Foreign{
 	{Scopes: []string{"cluster"}, Name: "VERIFICATION_DEBUGGING", Taken: true, Why: "clverify.log contains every report"},
 	{Scopes: []string{"cluster"}, Name: "REPOSITORIES", Why: "use clmgr add repository NAME DEVICE=..., then clmgr format repository NAME"},
 	{Scopes: []string{"cluster"}, Name: "SITES", Why: noSites},
-	{Scopes: []string{"cluster", "volume_group"}, Name: "LVM_PREFERRED_READ", Why: noCSPOC},
+	{Scopes: []string{"cluster", "volume_group"}, Name: "LVM_PREFERRED_READ", Taken: true, Values: []string{"roundrobin"}, Why: "AIX reads from all copies, unless you use chlv -R"},
 
 	{Scopes: []string{"node"}, Name: "RUN_DISCOVERY", Taken: true, Why: "Holdfast needs no discovery"},
 	{Scopes: []string{"node"}, Name: "PERSISTENT_IP", Why: "add a persistent_ip with NODE="},
@@ -109,16 +110,12 @@ var foreign = []Foreign{
 	{Scopes: []string{"resource_group"}, Name: "SITE_POLICY", Taken: true, Values: []string{"ignore"}, Why: noSites},
 	{Scopes: []string{"resource_group"}, Name: "SECONDARYNODES", Why: noSites},
 	{Scopes: []string{"resource_group"}, Name: "SHARED_TAPE_RESOURCES", Why: "Holdfast does not support tapes"},
-	{Scopes: []string{"resource_group"}, Name: "EXPORT_FILESYSTEM", Why: byExport},
-	{Scopes: []string{"resource_group"}, Name: "EXPORT_FILESYSTEM_V4", Why: byExport},
 	{Scopes: []string{"resource_group"}, Name: "STABLE_STORAGE_PATH", Why: "use an application controller with AGENT=user:nfs_state to keep the state of NFSv4 clients; see docs/tasks/nfs.md"},
-	{Scopes: []string{"resource_group"}, Name: "MOUNT_FILESYSTEM", Why: "add a file_system with TYPE=nfs and DEVICE=SERVICE_IP:/directory, and put it into a resource_group with STARTUP=OAAN"},
-	{Scopes: []string{"resource_group"}, Name: "NFS_NETWORK", Why: "NFS uses the network of the group's service IP"},
 	{Scopes: []string{"resource_group"}, Name: "WPAR_NAME", Why: "Holdfast does not support workload partitions"},
 	{Scopes: []string{"resource_group"}, Name: "MIRROR_GROUP", Why: "Holdfast does not control storage replication yet"},
 	{Scopes: []string{"resource_group"}, Name: "USERDEFINED_RESOURCES", Why: "use an application controller with AGENT=user:TYPE for your own resource type"},
 	{Scopes: []string{"resource_group"}, Name: "DISK_FENCING", Taken: true, Values: []string{"false", "no"}, Why: noReserve},
-	{Scopes: []string{"resource_group"}, Name: "FSCHECK_TOOL", Why: "set it for the file system: clmgr modify file_system NAME CHECK=fsck"},
+	{Scopes: []string{"resource_group"}, Name: "FSCHECK_TOOL", Taken: true, Values: []string{"fsck", "logredo"}, Why: "fsck replays the log, and checks more only if that is needed"},
 	{Scopes: []string{"resource_group"}, Name: "MISC_DATA", Why: "give it to the scripts as arguments (STARTSCRIPT='/ha/start text'), or to an agent as PARAMS"},
 
 	{Scopes: []string{"application_controller"}, Name: "CPU_USAGE_MONITOR", Taken: true, Values: []string{"no", "false"}, Why: byMetrics},
@@ -131,17 +128,22 @@ var foreign = []Foreign{
 	{Scopes: []string{"volume_group"}, Name: "TYPE", Why: noCSPOC},
 	{Scopes: []string{"volume_group"}, Name: "PPART_SIZE", Why: noCSPOC},
 	{Scopes: []string{"volume_group"}, Name: "ACTIVATE_ON_RESTART", Taken: true, Values: []string{"false", "no"}, Why: "a volume group of the cluster is never activated at boot"},
-	{Scopes: []string{"volume_group"}, Name: "QUORUM_NEEDED", Why: noCSPOC},
+	{Scopes: []string{"volume_group"}, Name: "QUORUM_NEEDED", Taken: true, Values: []string{"false", "no"}, Why: "quorum is off, and the cluster itself checks that a whole copy of the data is there"},
 	{Scopes: []string{"volume_group"}, Name: "LTG_SIZE", Why: noCSPOC},
-	{Scopes: []string{"volume_group"}, Name: "MIGRATE_FAILED_DISKS", Why: noCSPOC},
+	{Scopes: []string{"volume_group"}, Name: "MIGRATE_FAILED_DISKS", Taken: true, Values: []string{"false", "no"}, Why: "set hot spares with chvg -h"},
 	{Scopes: []string{"volume_group"}, Name: "MAX_PHYSICAL_PARTITIONS", Why: noCSPOC},
 	{Scopes: []string{"volume_group"}, Name: "MAX_LOGICAL_VOLUMES", Why: noCSPOC},
 	{Scopes: []string{"volume_group"}, Name: "STRICT_MIRROR_POOLS", Why: noCSPOC},
 	{Scopes: []string{"volume_group"}, Name: "MIRROR_POOL_NAME", Why: noCSPOC},
-	{Scopes: []string{"volume_group"}, Name: "ENABLE_LV_ENCRYPTION", Why: noCSPOC},
+	{Scopes: []string{"volume_group", "logical_volume"}, Name: "ENABLE_LV_ENCRYPTION", Taken: true, Values: []string{"false", "no"}, Why: noKeys},
+	{Scopes: []string{"logical_volume"}, Name: "AUTH_METHOD", Why: noKeys},
+	{Scopes: []string{"logical_volume"}, Name: "ALLOCATION_MAP", Why: "name the disks in PHYSICAL_VOLUMES"},
+	{Scopes: []string{"logical_volume", "volume_group"}, Name: "NODE", Taken: true, Why: "disks are found by their PVID, so no node is the reference"},
+	{Scopes: []string{"mirror_pool"}, Name: "MODE", Taken: true, Values: []string{"sync"}, Why: "mirrors are always written together"},
+	{Scopes: []string{"interface"}, Name: "TYPE", Taken: true, Values: []string{"ether"}, Why: "all networks are Ethernet"},
 	{Scopes: []string{"volume_group"}, Name: "NOTIFYMETHOD", Why: "add a command for the event: clmgr add event vg_lost NOTIFY=..."},
 	{Scopes: []string{"file_system"}, Name: "VOLUME_GROUP", Why: "it is possible only when clmgr add file_system creates a new file system; an existing one has a DEVICE"},
-	{Scopes: []string{"file_system"}, Name: "LOGICAL_VOLUME", Why: "use DEVICE=/dev/LV"},
+	{Scopes: []string{"file_system"}, Name: "LOGICAL_VOLUME", Why: byDefaults},
 	{Scopes: []string{"file_system"}, Name: "UNITS", Why: "it is possible only for a new file system; to enlarge one: clmgr extend file_system NAME SIZE=+10G"},
 	{Scopes: []string{"file_system"}, Name: "SIZE_PER_UNIT", Why: "it is possible only for a new file system; to enlarge one: clmgr extend file_system NAME SIZE=+10G"},
 	{Scopes: []string{"file_system"}, Name: "PERMISSIONS", Why: "use OPTIONS=rw or OPTIONS=ro"},
@@ -149,14 +151,17 @@ var foreign = []Foreign{
 	{Scopes: []string{"file_system"}, Name: "LV_FOR_LOG", Why: byDefaults},
 	{Scopes: []string{"file_system"}, Name: "EXT_ATTR_FORMAT", Why: byDefaults},
 	{Scopes: []string{"file_system"}, Name: "QUOTA", Why: byDefaults},
-	{Scopes: []string{"file_system"}, Name: "EFS", Why: byDefaults},
+	{Scopes: []string{"file_system"}, Name: "EFS", Taken: true, Values: []string{"false", "no"}, Why: noKeys},
+	{Scopes: []string{"file_system"}, Name: "FRAGMENT_SIZE", Why: noJFS},
+	{Scopes: []string{"file_system"}, Name: "BYTES_PER_INODE", Why: noJFS},
+	{Scopes: []string{"file_system"}, Name: "ALLOC_GROUP_SIZE", Why: noJFS},
 	{Scopes: []string{"file_system"}, Name: "DISK_ACCOUNTING", Why: byDefaults},
 
 	{Scopes: []string{"online", "offline"}, Name: "BROADCAST", Taken: true, Why: "Holdfast sends no messages to terminals"},
 	{Scopes: []string{"online"}, Name: "CLINFO", Taken: true, Why: "the status API is part of the daemon"},
 	{Scopes: []string{"online"}, Name: "START_CAA", Taken: true, Values: []string{"yes", "no", "true", "false"}, Why: "there is no CAA to start"},
 	{Scopes: []string{"online"}, Name: "FORCE", Taken: true, Why: "a start runs no verification, so no errors have to be ignored"},
-	{Scopes: []string{"online"}, Name: "FIX", Taken: true, Values: []string{"no", "false"}, Why: "use clmgr verify cluster FIX=yes to repair"},
+	{Scopes: []string{"online"}, Name: "FIX", Taken: true, Why: "a start runs no verification; clmgr verify cluster FIX=yes repairs"},
 	{Scopes: []string{"offline"}, Name: "STOP_CAA", Taken: true, Values: []string{"no", "false"}, Why: "the daemon stays a member of the cluster; to stop it, stop its systemd unit"},
 	{Scopes: []string{"move", "online", "offline"}, Name: "SITE", Why: noSites},
 	{Scopes: []string{"move", "online", "offline"}, Name: "SECONDARY", Why: noSites},

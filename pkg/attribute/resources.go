@@ -106,6 +106,9 @@ func controllerClass() Class {
 		command(Attribute{Name: "STANDBY_ASSISTANT", Doc: "the same for each standby, where the application does not run"},
 			func(a *cluster.ApplicationController) *string { return &a.StandbyAssistant },
 			func(a *cluster.ApplicationController) *[]string { return &a.StandbyAssistantArgs }),
+		boolean(Attribute{Name: "MONITORS_SUSPENDED", Default: "false", Doc: "its monitors do not watch it while it runs, so that you can work on it"},
+			func(a *cluster.ApplicationController) bool { return a.MonitorsSuspended },
+			func(a *cluster.ApplicationController, v bool) { a.MonitorsSuspended = v }),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)

@@ -11,7 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/imports"
 	"github.com/holdfast-ha/holdfast/pkg/cli/lock"
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
+	"github.com/holdfast-ha/holdfast/pkg/cli/powerha"
 	"github.com/holdfast-ha/holdfast/pkg/cli/replicated"
+	"github.com/holdfast-ha/holdfast/pkg/cli/scriptcheck"
 )
 
 // The table is built in init because help refers back to it, which would be an initialisation cycle in a variable.
@@ -21,7 +23,8 @@ func init() {
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
 		replicated.Commands(), differences.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
-		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands())
+		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands(), powerha.Commands(), scriptcheck.Commands())
+	powerha.Translate(grammar.Actions)
 }
 
 // commands holds the operations of one subject, by the name of their action. A new operation sets Since, so that it
@@ -96,6 +99,8 @@ func actions() []grammar.Action {
 		{Name: "move", Aliases: []string{"mv"}, Doc: "move groups"},
 		restartAction(),
 		{Name: "clear", Doc: "clear errors"},
+		{Name: "recover", Since: grammar.Release5, Doc: "clear the errors of all groups"},
+		{Name: "discover", Since: grammar.Release5, Doc: "nothing, because the nodes are always asked"},
 		{Name: "suspend", Doc: "maintenance of single groups"},
 		{Name: "resume", Doc: "end the maintenance of single groups"},
 		{Name: "unmanage", Doc: "stop managing groups, but leave them running"},

@@ -21,7 +21,7 @@ func clusterCommands() commands {
 		"add": {
 			{Class: "cluster", Usage: "[NAME] [NODES=...] [WITNESS=node] [REPOSITORIES=path,...] [ADDRESSES=...] | FILE=cluster.yaml", Names: grammar.NamesOptional, Run: define.AddCluster,
 				Doc: "create a cluster with this node as its first member, and print a join token for each other node",
-				Attrs: []grammar.Argument{
+				Attrs: append([]grammar.Argument{
 					{"NODES", "node[,node]", "the nodes of the cluster, including this one (default: only this node, by its host name)"},
 					{"REPOSITORIES", "path,...", "the shared disk or file that gives two nodes a third vote; further ones are backups. Nothing is " +
 						"written to them yet: run clmgr format repository when the other node has joined. REPOSITORY is the same"},
@@ -31,7 +31,7 @@ func clusterCommands() commands {
 					{"FILE", "path", "read everything from this cluster file (YAML) instead"},
 					{"TTL", "SECONDS", "how long the join tokens are valid"},
 					{"WITNESS", "node", "a further machine that only votes, and gives two nodes a third vote without a shared disk"},
-				}},
+				}, define.FirstSettings()...)},
 			{Class: "node", Usage: "NAME ADDRESS=network:address/prefix ...", Names: grammar.NamesOne, Run: define.AddNode, Sets: true,
 				Doc: "add a node to the definition and print a one-time token for it. Then run clmgr join cluster on the new node"},
 			{Class: "token", Usage: "NODE", Names: grammar.NamesOne, Run: define.AddToken, Doc: "print a new one-time token for a node that is in the definition",
@@ -427,12 +427,12 @@ func lockCommands() commands {
 }
 
 func startAttrs(more ...grammar.Argument) []grammar.Argument {
-	return append(more, grammar.Argument{"WHEN", "now", "only now is possible. To start services at boot, set START_ON_BOOT of the node"},
+	return append(more, grammar.Argument{"WHEN", "now|restart|both", "restart: only set START_ON_BOOT=true of the nodes; both: also start now (default now)"},
 		grammar.Argument{"MANAGE", "auto|manual", "manual: do not start any groups (default auto)"}, grammar.TimeoutAttr)
 }
 
 func stopAttrs(more ...grammar.Argument) []grammar.Argument {
-	return append(more, grammar.Argument{"WHEN", "now", "only now is possible"},
+	return append(more, grammar.Argument{"WHEN", "now|restart|both", "restart: only set START_ON_BOOT=false of the nodes; both: also stop now (default now)"},
 		grammar.Argument{"MANAGE", "offline|move|unmanage", "offline: stop the groups; move: move them to other nodes; unmanage: leave them " +
 			"running, unmanaged (default offline)"},
 		grammar.TimeoutAttr)

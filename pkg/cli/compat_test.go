@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -229,5 +230,22 @@ func TestMonitoringScripts(t *testing.T) {
 		if err != nil || string(out) != m.want {
 			t.Errorf("%s\n%v, got\n%s\nwant\n%s", m.script, err, out, m.want)
 		}
+	}
+}
+
+// The packages get their links from the Makefile.
+func TestMakefileHasTheToolsBelowPowerHAsDirectory(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "make", "-s", "-C", "../..", "--no-print-directory", "--eval", "places: ; @echo $(PLACES)", "places").Output()
+	if err != nil {
+		t.Skipf("GNU make is needed: %v", err)
+	}
+	var want []string
+	for _, x := range compat.Tools {
+		for _, dir := range x.In {
+			want = append(want, dir+"/"+x.Name())
+		}
+	}
+	if got := slices.Sorted(slices.Values(strings.Fields(string(out)))); !slices.Equal(got, slices.Compact(slices.Sorted(slices.Values(want)))) {
+		t.Errorf("PLACES is %v, and the tools are %v", got, want)
 	}
 }

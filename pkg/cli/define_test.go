@@ -73,7 +73,7 @@ func TestInvalidDefinitionInput(t *testing.T) {
 		want   string
 	}{
 		{"add resource_group", exit.Missing, "needs a name"},
-		{"add resource_group rg9", exit.Missing, "NODES is required"},
+		{"add resource_group rg9 NODES=", exit.Missing, "NODES"},
 		{"add resource_group rg1 NODES=node1", exit.Failed, "it already exists"},
 		{"add resource_group rg9 NODES=node9", exit.NotFound, "node9"},
 		{"add resource_group rg9 NODES=node1 SERVICE_LABEL=nosuch", exit.NotFound, "nosuch"},

@@ -174,7 +174,7 @@ func TestActionTableIsConsistent(t *testing.T) {
 			continue
 		}
 		for _, x := range live {
-			if c.Attribute(x.Name) != nil || x.Doc == "" {
+			if a := c.Attribute(x.Name); a != nil && (a.Name == x.Name || x.Get != nil) || x.Doc == "" { // an alias may be shown too
 				t.Errorf("%s: the live attribute %s is one of the definition's too, or has no help", class, x.Name)
 			}
 		}

@@ -65,34 +65,11 @@ func understood(t *testing.T, line string) (string, error) {
 		return "", err
 	}
 	c, err := session.Parse(words[1:])
-	if err != nil || c.Help || len(c.Words) == 0 || grammar.IsHelp(c.Words[0]) {
+	if err != nil {
 		return "", err
 	}
 	var notices strings.Builder
-	s := &session.Session{Command: c, Env: session.Env{Stderr: &notices}}
-	a, err := grammar.FindAction(c.Words[0])
-	if err != nil {
-		return "", err
-	}
-	a.TakeListChanges(c)
-	tg, err := a.Target(c.Words[1:])
-	if err != nil {
-		return "", err
-	}
-	if err := grammar.ForeignAttributes(s, tg); err != nil {
-		return "", err
-	}
-	if err := grammar.CheckOptions(s, tg); err != nil {
-		return "", err
-	}
-	if tg.SetsAttributes() && tg.Class != nil && a.Name != "query" {
-		if a.Name == "modify" && tg.Class.Name == "resource_group" {
-			for _, word := range []string{"CHECK", "PORT", "URL"} {
-				s.Take(word) // as ModifyObject does: it stands for a condition or a monitor
-			}
-		}
-		err = tg.KnownAttributes(s.Set)
-	}
+	_, err = grammar.Understand(&session.Session{Command: c, Env: session.Env{Stderr: &notices}})
 	return notices.String(), err
 }
 

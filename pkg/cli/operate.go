@@ -20,13 +20,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
-func whenNow(s *session.Session) error {
-	if v, ok := s.Take("WHEN"); ok && !strings.EqualFold(v, "now") {
-		return exit.Fail(exit.Incorrect, "WHEN=%s: only now is possible. To start services at boot, set START_ON_BOOT of the node", v)
-	}
-	return nil
-}
-
 func oneOf(attr, v string, allowed ...string) (string, error) {
 	for _, a := range allowed {
 		if strings.EqualFold(v, a) {
@@ -55,9 +48,6 @@ func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target, op
 
 func startServices(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	r := api.Request{Op: api.OpStart, Manage: api.ManageAuto}
-	if err := whenNow(s); err != nil {
-		return err
-	}
 	if v, ok := s.Take("MANAGE"); ok {
 		m, err := oneOf("MANAGE", v, api.ManageAuto, api.ManageManual)
 		if err != nil {
@@ -101,9 +91,6 @@ func warnUnformatted(ctx context.Context, s *session.Session) {
 
 func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	r := api.Request{Op: api.OpStop, Manage: api.ManageOffline}
-	if err := whenNow(s); err != nil {
-		return err
-	}
 	v, byAttr := s.Take("MANAGE")
 	if byAttr {
 		m, err := oneOf("MANAGE", v, api.ManageOffline, api.ManageMove, api.ManageUnmanage)

@@ -94,7 +94,7 @@ func TestStopAndStartModes(t *testing.T) {
 		"off no node1 WHEN=now MANAGE=offlin": "",
 		"stop cluster -m nicely":              "",
 		"stop cluster -m forced MANAGE=move":  "",
-		"stop cluster WHEN=restart":           "",
+		"stop cluster WHEN=someday":           "",
 		"start cluster -o manual":             api.ManageManual,
 		"start cluster MANAGE=manual":         api.ManageManual,
 		"start cluster -o somewhere":          "",

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
+	"github.com/holdfast-ha/holdfast/pkg/cli/powerha"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
@@ -38,20 +40,18 @@ func queryObjects(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
-	all := t.Class.Names(d)
-	names := t.Names
-	if len(names) == 0 {
-		names = all
-	}
+	bare := len(t.Names) == 0 && !t.Class.Singleton && !s.Verbose && len(s.Attrs) == 0 && len(s.Set) == 0
+	view := powerha.NewView(ctx, s, d, &st, t, bare)
+	all, names := t.Class.Names(d), view.Names
 	objects := newCatalogue(d, &st, t.Class, all)
+	objects.view = view
 	for _, n := range names {
 		if _, ok := objects.place[n]; !ok {
-			return exit.Fail(exit.NotFound, "there is no %s %q%s", t.Class.Name, n, cluster.DidYouMean(n, all))
+			return exit.Fail(exit.NotFound, "there is no %s %q%s", t.Class.Name, n, cmp.Or(view.Doubt, cluster.DidYouMean(n, all)))
 		}
 	}
-	bare := len(t.Names) == 0 && !t.Class.Singleton && !s.Verbose && len(s.Attrs) == 0 && len(s.Set) == 0
 	if bare && s.Form != session.FormJSON {
-		return s.PrintNames(t.Class.Name, names)
+		return s.PrintNames(t.Class.Name, view.Listed())
 	}
 	list, err := matching(s, objects, names, columns)
 	if err != nil {
@@ -108,7 +108,8 @@ type catalogue struct {
 	d      *cluster.Definition
 	st     *api.Status
 	class  *attribute.Class
-	place  map[string]int         // in the class's names
+	place  map[string]int // in the class's names
+	view   *powerha.View
 	groups map[string][]api.Group // the groups that are the object or contain it
 }
 
@@ -142,11 +143,13 @@ func (c *catalogue) record(name string) session.Record {
 		r = append(r, session.Pair{c.class.Attributes[i].Name, v})
 		if i == 0 {
 			for _, l := range grammar.LiveAttributes[c.class.Name] {
-				r = append(r, session.Pair{l.Name, l.Get(&st, name)})
+				if l.Get != nil {
+					r = append(r, session.Pair{l.Name, l.Get(&st, name)})
+				}
 			}
 		}
 	}
-	return r
+	return c.view.Complete(name, r)
 }
 
 func canonical(c *attribute.Class, name string) string {

@@ -143,7 +143,7 @@ func TestForeignTableIsConsistent(t *testing.T) {
 			switch {
 			case c != nil && c.Attribute(f.Name) != nil:
 				t.Errorf("%s has %s itself", scope, f.Name)
-			case c == nil && !slices.Contains([]string{"snapshot", "user", "group"}, scope) && !slices.Contains(actions, scope):
+			case c == nil && !slices.Contains([]string{"snapshot", "user", "group", "logical_volume", "mirror_pool", "interface"}, scope) && !slices.Contains(actions, scope):
 				t.Errorf("%s: no class or action %s", f.Name, scope)
 			}
 		}
@@ -180,12 +180,13 @@ func TestPowerHAWordsAreAcceptedOrRefused(t *testing.T) {
 	}{
 		{"modify cluster HEARTBEAT_TYPE=Unicast MAX_EVENT_TIME=200", exit.OK, "NOTICE: modify cluster: HEARTBEAT_TYPE has no effect: heartbeats are unicast"},
 		{"modify cluster HEARTBEAT_TYPE=multicast", exit.Incorrect, "only HEARTBEAT_TYPE=unicast is accepted"},
-		{"modify cluster GRACE_PERIOD=10", exit.NotFound, "use TOLERANCE"},
+		{"modify cluster GRACE_PERIOD=10", exit.NotFound, "their sum is TOLERANCE"},
 		{"modify rg rg1 MISC_DATA=x", exit.NotFound, "give it to the scripts as arguments"},
 		{"modify rg rg1 SITE_POLICY=ignore PRIORITY=3", exit.OK, "SITE_POLICY has no effect"},
-		{"query site", exit.NotFound, "the class site of PowerHA does not work here: sites are not supported yet"},
-		{"ls tape", exit.NotFound, "the class tape of PowerHA does not work here"},
-		{"discover cluster", exit.NotFound, "the action discover of PowerHA does not exist here"},
+		{"query site", exit.OK, "there is no site"},
+		{"add site b", exit.NotFound, "the class site of PowerHA does not work here: sites are not supported yet"},
+		{"add tape t1", exit.NotFound, "the class tape of PowerHA does not work here"},
+		{"discover cluster", exit.OK, ""},
 		{"mv sip svc1 INTERFACE=en1", exit.NotFound, "move service_ip of PowerHA does not exist here"},
 		{"manage logs collect RSCT_LOGS=yes DIRECTORY=/nonexistent/x", exit.NotFound, "NOTICE: manage logs: RSCT_LOGS has no effect: there is no RSCT"},
 		{"modify ev node_up COMMAND=/x", exit.NotFound, "COMMAND is an attribute of PowerHA: the work of an event cannot be replaced"},

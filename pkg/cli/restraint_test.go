@@ -28,6 +28,17 @@ var (
 		"delete":             "delete resource_group rg2",
 		"delete file_system": "delete file_system fs1 -f",
 		"apply":              "apply -f -",
+
+		"add interface":              "add interface 10.1.1.21 NETWORK=net1 NODE=node1 INTERFACE=eth1",
+		"add volume_group":           "add volume_group vg2",
+		"add application_controller": "add application_controller app2 STARTSCRIPT=/ha/start STOPSCRIPT=/ha/stop",
+		"modify resource_group":      "modify resource_group rg1 PRIORITY=7",
+		"modify volume_group":        "modify volume_group vg1 CRITICAL=yes",
+		"modify file_system":         "modify file_system fs1 OPTIONS=noatime",
+		"delete interface":           "delete interface 10.1.2.1",
+		"delete resource_group":      "delete resource_group rg2",
+		"delete volume_group":        "delete volume_group vg1",
+		"delete application_monitor": "delete application_monitor mon1",
 	}
 	restrainedOperations = map[string]string{
 		"add node":               "add node node4 ADDRESS=net1:10.1.1.4/24",
@@ -50,6 +61,9 @@ var (
 
 func planningLab(t *testing.T, refusal string) *lab {
 	l := newLab(t)
+	l.succeeds(t, "add volume_group vg1")
+	l.succeeds(t, "add network net2 PREFIX=24")
+	l.succeeds(t, "add interface 10.1.2.1 NETWORK=net2 NODE=node1")
 	l.backend.OnDiff = func(api.DefinitionText) (api.Diff, error) {
 		return api.Diff{Changes: []api.Change{{Op: "delete", Class: "service_ip", Name: "svc1"}}, Disruptive: []string{"stop rg1 on node1"}}, nil
 	}

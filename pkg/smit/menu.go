@@ -20,7 +20,7 @@ type entry struct{ to, title string }
 // menus is the menu tree, with the root first. The order follows PowerHA's menus.
 var menus = []menu{
 	{"sysmirror", "Holdfast", list("@nodes @resources @services @verification @move @cspoc @status @snapshots @backups @problems @custom")},
-	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @network @persistent_ip @repository @fence_device @fence_agent")},
+	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @network @interface @persistent_ip @repository @fence_device @fence_agent")},
 	{"resources", "Cluster Applications and Resources",
 		list("@resource_group @dependency @policies @service_ip @application_controller @application_monitor @condition @agent @volume_group @file_system @nfs_export @raw_disk @mirrored_disk @fallback_timer")},
 	{"policies", "Startup, Fallover and Fallback Policies", []entry{{to: "set startup"}, {to: "set failover"}, {to: "set fallback"}, {to: "unset priority"}}},
@@ -32,13 +32,13 @@ var menus = []menu{
 	{"move", "Move and Maintain Resource Groups", []entry{{to: "move resource_group"}, {to: "online resource_group"}, {to: "offline resource_group"},
 		{to: "unset priority"}, {to: "suspend resource_group"}, {to: "resume resource_group"}, {to: "unmanage resource_group"}, {to: "manage resource_group"},
 		{to: "explain"}}},
-	{"cspoc", "System Management (C-SPOC)", append(list("@services @move @user @group @file_collection @lock"), entry{to: "query physical_volume"})},
+	{"cspoc", "System Management (C-SPOC)", append(list("@services @move @user @group @file_collection @lock @logical_volume @mirror_pool"), entry{to: "query physical_volume"})},
 	{"status", "Status and History", []entry{{to: "check"}, {"!clRGinfo -v", "Show Resource Groups"}, {"!clRGinfo -m", "Show Applications"}, {"!cltopinfo", "Show Cluster Topology"},
 		{"!clshowres", "Show Resources"}, {"!cldump", "Show All of the Cluster's State"}, {to: "explain"}, {to: "query event"}, {to: "query timeline"}, {to: "query audit"}, {to: "query notification"},
 		{to: "query lock"}, {to: "query status"}, {to: "view log"}, {to: "view report"},
 		{to: "view subsystem"}}},
 	{"snapshots", "Snapshots and Cluster Files", []entry{{to: "@snapshot"}, {to: "export"}, {to: "diff"}, {to: "apply"},
-		{to: "import pacemaker"}, {to: "import keepalived"}}},
+		{to: "verify script"}, {to: "import pacemaker"}, {to: "import keepalived"}}},
 	{"backups", "Backups and Updates", list("@backup @image @store @rebuild @rescue_iso @network_boot @update @nim")},
 	{"nim", "Network Installation of AIX (NIM)", []entry{{to: "verify nim"}, {to: "@nim_resource"}, {to: "@nim_client"},
 		{to: "add nim_master"}, {to: "@nim_peer"}, {to: "@nim_outpost"}}},
@@ -64,6 +64,8 @@ var elsewhere = map[string]string{
 	"completion":        "for a shell",
 	"lock":              "runs another command, which needs the terminal",
 	"smit":              "is this",
+	"discover cluster":  "only for PowerHA's scripts",
+	"manage cluster":    "only for PowerHA's scripts",
 	"console":           "serves a browser until somebody ends it",
 	"modify dependency": "a dependency cannot be changed; remove it and add another",
 

@@ -231,7 +231,7 @@ func TestEveryFormMakesACommand(t *testing.T) {
 				t.Errorf("%s: the field %q (%s) does not fit", o, x.Name, x.Doc)
 			}
 			values[i] = x.Value
-			if x.Required {
+			if x.Required && x.Value == "" {
 				values[i] = "1"
 			}
 		}
@@ -276,7 +276,7 @@ func TestAddAGroup(t *testing.T) {
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	for range 20 { // skip the fields of the short form
+	for range 24 { // skip the fields of the short forms
 		x.press(tcell.KeyDown)
 	}
 	x.until("[OHN")

@@ -17,7 +17,7 @@ import (
 const module = "github.com/holdfast-ha/holdfast/"
 
 // leaves have small pure functions that every package may import, so that an import is cheaper than a copy.
-var leaves = []string{"pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellquote", "pkg/internal/unset"}
+var leaves = []string{"pkg/lvm", "pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellquote", "pkg/internal/unset"}
 
 // helpers may be imported by every package outside the core, so that none needs its own copy.
 var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath", "pkg/internal/ondisk", "pkg/internal/proc", "pkg/internal/wakeup",
@@ -42,6 +42,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Terms: Definitions and arithmetic, without I/O, clock, goroutines or randomness"},
 	{causes + "/...", ""},
 	{"pkg/era", ""},
+	{"pkg/lvm", ""},
 	{"pkg/lease", "pkg/era"},
 	{"pkg/secret", ""},
 	{"pkg/zone", ""},
@@ -130,6 +131,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/look/drift", "pkg/look"},
 	{"pkg/shellscript", "pkg/host"},
 	{"pkg/identity", "pkg/durable"},
+	{"pkg/loopback", ""},
 	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 
 	{layer, "Daemon: `agent` has the loop and connects the parts below it, which all use `agent/member`"},
@@ -179,7 +181,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/accounts", parts + " pkg/config pkg/server"},
 	{"pkg/agent/addresses", parts + " pkg/config"},
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
-	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/executor pkg/executor/account pkg/peer pkg/repository"},
+	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/agent/resources pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/agent/resources pkg/executor pkg/executor/fence pkg/peer"},
 	{"pkg/agent/status", parts + " pkg/cluster/shellwords pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
 	{"pkg/agent/scripts", parts + " pkg/executor"},
@@ -206,7 +208,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/archive/listing", ""},
 	{"pkg/archive/answer", "pkg/api pkg/archive/seal pkg/backup pkg/archive/catalog"},
 	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
-	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/look pkg/scrub pkg/shellscript"},
+	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/look pkg/secret pkg/shellscript"},
 	{"pkg/firewall", "pkg/host pkg/look"},
 	{"pkg/assistant", "pkg/look pkg/scrub pkg/worker"},
 	{"pkg/assistant/shipped", "pkg/assistant pkg/look"},
@@ -256,6 +258,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/imports", "pkg/importer/... " + cliBase},
 	{"pkg/cli/replicated", "pkg/api pkg/client pkg/verdict " + cliBase},
 	{"pkg/cli/differences", "pkg/api pkg/cluster pkg/cli/cspoc " + cliBase},
+	{"pkg/cli/powerha", "pkg/api pkg/attribute pkg/cluster pkg/cli/cspoc pkg/cli/define " + cliBase},
+	{"pkg/cli/scriptcheck", "pkg/attribute pkg/cluster pkg/shellscript pkg/cli/compat " + cliBase},
 	{"pkg/cli/foretell", "pkg/verdict pkg/api " + cliBase},
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
 	{"pkg/cli/drill", "pkg/verdict pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
@@ -287,7 +291,7 @@ var importers = map[string][]string{
 	"github.com/hashicorp/go-hclog":       {"pkg/consensus"},
 	"github.com/hashicorp/memberlist":     {"pkg/gossip"},
 	"github.com/hashicorp/go-metrics":     {"pkg/gossip", "pkg/consensus"}, // its sink is process-wide; both silence it
-	"github.com/goccy/go-yaml":            {"pkg/config"},
+	"github.com/goccy/go-yaml":            {"pkg/config", "pkg/cli/scriptcheck"},
 	"github.com/prometheus/client_golang": {"pkg/metrics"},
 	"github.com/prometheus/procfs":        {"pkg/internal/proc"},
 	"github.com/vishvananda/netlink":      {"pkg/executor/linux", "cmd/cllab"}, // the lab builds networks; the executor sets addresses
@@ -320,7 +324,7 @@ var importers = map[string][]string{
 }
 
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
-var core = []string{"pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
+var core = []string{"pkg/lvm", "pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	"pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellquote", "pkg/internal/unset", causes, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
 	"pkg/internal/gate", "pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
@@ -549,7 +553,8 @@ func measures(f *ast.FuncDecl) bool {
 // processes, may really sleep. All of test/cluster runs in fake-time bubbles, which one of its files sets up.
 func TestNoTestSleepsInRealTime(t *testing.T) {
 	for _, s := range sources(t) {
-		if !s.test || s.pkg == "test/e2e" || s.pkg == "test/cluster" || strings.HasSuffix(s.path, "/bench_test.go") || slices.Contains(s.imports(), "testing/synctest") {
+		if !s.test || slices.Contains([]string{"test/e2e", "test/takeover", "test/cluster"}, s.pkg) || strings.HasSuffix(s.path, "/bench_test.go") ||
+			slices.Contains(s.imports(), "testing/synctest") {
 			continue
 		}
 		if strings.HasSuffix(s.path, "pkg/archive/openssh_linux_test.go") {

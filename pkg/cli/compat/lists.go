@@ -108,6 +108,8 @@ func listNodes(ctx context.Context, t *ToolCall) error {
 		case only != "" && n.Name != only:
 		case t.has('c'):
 			t.interfaceLine(append([]string{n.Name}, rows[n.Name]...))
+		case d.Settings.Dialect == cluster.DialectPowerHA:
+			t.nodeInterfaces(d, n.Name)
 		default:
 			t.topNode(d, n)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
 
 // The tools with which PowerHA's administrators inspect its daemons: lssrc, clshowsrv and halevel. Holdfast has one
@@ -38,13 +39,13 @@ func subsystemTools(help grammar.Argument) map[string]Tool {
 			{"a", "", "the subsystems here"}, {"v", "", "the services of each node, and the subsystems here"}}},
 		"lssrc": {Usage: "lssrc {[-l] -s clstrmgrES | -g cluster | -a}", blind: true, Run: lssrc, Doc: "AIX's command, for scripts on Linux that ask for PowerHA's subsystems",
 			Options: []grammar.Argument{help, {"l", "", "with -s: the state of the cluster manager"}, {"s", "subsystem", "this one"}, {"g", "group", "those of the group"}, {"a", "", "all"}}},
-		"halevel": {Usage: "halevel [-s]", blind: true, Run: halevel, Doc: "the version of this program", Options: []grammar.Argument{help, {"s", "", "the same"}}},
+		"halevel": {Usage: "halevel [-s]", blind: true, Run: halevel, Doc: "the version of this program", Options: []grammar.Argument{help, {"s", "", "with the word GA in place of PowerHA's service pack"}}},
 	}
 }
 
 // halevel works without a daemon, because scripts use it to find out what is installed.
 func halevel(_ context.Context, t *ToolCall) error {
-	t.line("%s", console.OrUnknown(t.Env.Version))
+	t.line("%s%s", console.OrUnknown(t.Env.Version), phrase.If(t.has('s'), " GA"))
 	return nil
 }
 

@@ -30,6 +30,12 @@ type Tool struct {
 	Defined bool
 	Run     func(ctx context.Context, t *ToolCall) error
 
+	// In has the directories below PowerHA's own in which a tool lies that is only there. The others are in /usr/bin and
+	// in its directory utilities.
+	In []string
+	// words rewrites the options that have more than one letter.
+	words func(args []string) ([]string, error)
+
 	Flags string // the letters; one followed by ':' takes a value
 
 	// NodeFile locates the stored definition. If empty, the system's node file is used.
@@ -90,6 +96,8 @@ func init() {
 	}
 	maps.Copy(Tools, listTools(help))
 	maps.Copy(Tools, subsystemTools(help))
+	maps.Copy(Tools, serviceTools(help))
+	maps.Copy(Tools, nodeTools(help))
 	for name, x := range Tools {
 		for _, o := range x.Options {
 			x.Flags += o.Name
@@ -103,6 +111,14 @@ func init() {
 
 // Name returns the tool's name in its usual spelling.
 func (x Tool) Name() string { return strings.Fields(x.Usage)[0] }
+
+// Places returns the directories below PowerHA's own that have the tool.
+func (x Tool) Places() []string {
+	if len(x.In) == 0 {
+		return []string{"utilities"}
+	}
+	return x.In
+}
 
 // FlagValue describes the value that an option takes.
 func (x Tool) FlagValue(letter string) string {
@@ -180,7 +196,17 @@ func (t *ToolCall) showUsage(x Tool) {
 	}
 }
 
-func (t *ToolCall) parse(x Tool, args []string) error {
+// Understand checks the options of a call, and runs nothing.
+func (x Tool) Understand(args []string) error {
+	return (&ToolCall{Name: x.Name(), Flags: map[rune]string{}}).parse(x, args)
+}
+
+func (t *ToolCall) parse(x Tool, args []string) (err error) {
+	if x.words != nil {
+		if args, err = x.words(args); err != nil {
+			return err
+		}
+	}
 	for i := 0; i < len(args); i++ {
 		a := args[i]
 		if a == "--" {

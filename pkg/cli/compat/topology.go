@@ -24,7 +24,9 @@ func topinfo(ctx context.Context, t *ToolCall) error {
 	if all || t.has('c') {
 		t.topCluster(d)
 	}
-	if t.has('i') {
+	if t.has('i') && d.Settings.Dialect == cluster.DialectPowerHA {
+		t.topInterfaces(d)
+	} else if t.has('i') {
 		t.interfaceTable(d)
 	}
 	if all || t.has('n') {
@@ -83,6 +85,30 @@ func (t *ToolCall) topNode(d *cluster.Definition, n *cluster.Node) {
 		address, _ := splitPrefix(own)
 		t.line("                %s%s", Column(t.bootLabel(n.Name, w.Name), 16), address)
 	}
+}
+
+// topInterfaces is cltopinfo -i in PowerHA's layout.
+func (t *ToolCall) topInterfaces(d *cluster.Definition) {
+	rows := [][]string{{"=========", "=======", "====", "====", "=======", "====", "=======", "============="}}
+	t.eachInterface(d, func(c []string) { rows = append(rows, []string{c[0], c[2], c[3], c[5], c[6], c[8], c[10], c[12]}) })
+	plain := &ToolCall{Session: t.Session} // -c means the cluster here
+	plain.columnsOf([]string{"IP Label", "Network", "Type", "Node", "Address", "If", "Netmask", "Prefix Length"}, rows)
+}
+
+// nodeInterfaces is a node of cllsnode in PowerHA's layout.
+func (t *ToolCall) nodeInterfaces(d *cluster.Definition, node string) {
+	t.line("NODE %s:", node)
+	network := ""
+	t.eachInterface(d, func(c []string) {
+		if c[5] != node {
+			return
+		}
+		if c[2] != network {
+			network = c[2]
+			t.line("        Interfaces to network %s", network)
+		}
+		t.line("                Communication Interface: Name %s, Attribute %s, IP address %s", c[0], c[4], c[6])
+	})
 }
 
 // bootLabel names a node's own address, which has no name in the definition, as the status does.

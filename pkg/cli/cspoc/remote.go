@@ -47,7 +47,9 @@ func collections(ctx context.Context, s *session.Session, t *grammar.Target, com
 		}
 	}
 	r := api.RemoteRequest{Collection: &api.CollectionSync{Names: names, CompareOnly: compare}}
-	r.Collection.Source, _ = s.Take("SOURCE")
+	if r.Collection.Source, _ = s.Take("SOURCE"); r.Collection.Source == "" && !compare && len(t.Names) > 0 {
+		r.Collection.Source = localSource(ctx, s, names)
+	}
 	if v, ok := s.Take("NODES"); ok {
 		if r.Nodes = cluster.SplitList(v); len(r.Nodes) == 0 {
 			return exit.Fail(exit.Missing, "NODES= is empty; name at least one node")
@@ -132,4 +134,22 @@ func SyncWithCluster(ctx context.Context, s *session.Session) error {
 		return exit.Fail(exit.Failed, "the definition is active, but: %w", err)
 	}
 	return err
+}
+
+// localSource returns this node if none of the collections has a source, as PowerHA copies from where it is called.
+// A client on another machine is on no node.
+func localSource(ctx context.Context, s *session.Session, names []string) string {
+	ctx, cancel := s.Limited(ctx)
+	defer cancel()
+	d, _, err := s.Definition(ctx)
+	if err != nil || s.Client.OverNetwork() ||
+		slices.ContainsFunc(d.FileCollections, func(c cluster.FileCollection) bool { return c.Source != "" && slices.Contains(names, c.Name) }) {
+		return ""
+	}
+	st, err := s.Client.Status(ctx)
+	if err != nil {
+		return ""
+	}
+	s.Notice("there is no SOURCE, so the files of this node (%s) are copied", st.Cluster.LocalNode)
+	return st.Cluster.LocalNode
 }

@@ -52,10 +52,10 @@ func ModifyObject(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if t.Name() == "" && !t.Class.Singleton {
 		return exit.Fail(exit.Missing, "%s needs a name; usage: %s", t.What(), t.Usage())
 	}
-	if len(s.Set) == 0 && s.Foreign > 0 { // only attributes without effect were given, as the notices say
+	if len(s.Set) == 0 && s.Amend == nil && s.Foreign > 0 { // only attributes without effect were given, as the notices say
 		return s.Changed(ctx, strings.TrimSpace(t.What()+" "+t.Name()), api.Reply{Already: true, Sentence: "nothing changes"}, "nothing changes")
 	}
-	if len(s.Set) == 0 {
+	if len(s.Set) == 0 && s.Amend == nil {
 		return exit.Fail(exit.Missing, "%s needs ATTR=VALUE; usage: %s", t.What(), t.Usage())
 	}
 	if t.Class.Name == "resource_group" {

@@ -12,8 +12,10 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
@@ -75,10 +77,13 @@ func clusterFromNodes(ctx context.Context, s *session.Session, c *api.CreateClus
 		again := "clmgr add cluster " + c.Name + " NODES=" + serving
 		return exit.Fail(exit.Failed, "add cluster %s: %s", c.Name, cluster.ThirdVotes(again+" WITNESS=HOST", again+" REPOSITORIES="))
 	}
+	if err := firstSettings(s, d); err != nil {
+		return err
+	}
 	if err := session.Problems(d); err != nil {
 		return err
 	}
-	if len(volumes) == 0 && witness == "" {
+	if len(volumes) == 0 && witness == "" && len(s.Set) == 0 {
 		return nil
 	}
 	text, err := session.Encode(d)
@@ -209,7 +214,7 @@ func findAddresses(ctx context.Context, s *session.Session, self string, names [
 			continue
 		}
 		missing = append(missing, n)
-		list, err := lookUp(ctx, s, n)
+		list, err := LookUp(ctx, s, n)
 		if n != self {
 			if err != nil {
 				return exit.Fail(exit.Missing, "node %s has no address, and its name could not be resolved here (%w). Add the name to /etc/hosts, or "+
@@ -302,4 +307,26 @@ func ownPrefixes() []netip.Prefix {
 		}
 	}
 	return out
+}
+
+// FirstSettings lists the cluster's attributes that add cluster takes too, as in PowerHA.
+func FirstSettings() (list []grammar.Argument) {
+	for _, name := range []string{"FC_SYNC_INTERVAL", "RG_SETTLING_TIME", "MAX_EVENT_TIME", "MAX_RG_PROCESSING_TIME", "DAILY_VERIFICATION",
+		"VERIFICATION_HOUR", "HEARTBEAT_FREQUENCY", "DIALECT"} {
+		list = append(list, grammar.Argument{name, "value", "as in modify cluster"})
+	}
+	return append(list, grammar.Argument{"TYPE", "NSC", "PowerHA's word for a cluster without sites. It sets DIALECT=powerha"})
+}
+
+// firstSettings sets the attributes that are left in the command.
+func firstSettings(s *session.Session, d *cluster.Definition) error {
+	class := grammar.ClassNamed("cluster")
+	if isSet(class, s.Set, "TYPE") && !isSet(class, s.Set, "DIALECT") {
+		s.Set = append(s.Set, attribute.Assignment{Attribute: "DIALECT", Value: cluster.DialectPowerHA})
+		s.Notice("TYPE sets DIALECT=powerha, so clmgr uses PowerHA's layouts and defaults. For our own: clmgr modify cluster DIALECT=holdfast")
+	}
+	if len(s.Set) == 0 {
+		return nil
+	}
+	return class.Modify(d, "", s.Set)
 }

@@ -3,7 +3,6 @@ package define
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/netip"
 	"os"
 	"slices"
@@ -165,7 +164,7 @@ func AddNode(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	}
 	what := "add node " + t.Name()
 	s.Live = true // only a node of the active definition can get a token
-	byName, lookup := lookUp(ctx, s, t.Name())
+	byName, lookup := LookUp(ctx, s, t.Name())
 	reply, err := s.Edit(ctx, what, func(d *cluster.Definition) error {
 		if err := canBeJoined(d); err != nil {
 			return err
@@ -212,7 +211,7 @@ func networkInUse(d *cluster.Definition) string {
 func resolveCommPath(ctx context.Context, s *session.Session) {
 	for i := range s.Set {
 		if a := &s.Set[i]; strings.EqualFold(a.Attribute, "COMMPATH") && !isAddress(a.Value) {
-			if list, err := lookUp(ctx, s, a.Value); err == nil && len(list) > 0 {
+			if list, err := LookUp(ctx, s, a.Value); err == nil && len(list) > 0 {
 				a.Value = list[0].String()
 			}
 		}
@@ -239,10 +238,8 @@ func canBeJoined(d *cluster.Definition) error {
 
 // changedQuietly waits like changed, but leaves the final message to the caller.
 func changedQuietly(ctx context.Context, s *session.Session, what string, reply api.Reply) error {
-	quiet := *s
-	c := *s.Command
-	c.Form = session.FormText
-	quiet.Command, quiet.Out = &c, io.Discard
+	quiet := s.Quiet()
+	quiet.NoWait = s.NoWait
 	return quiet.Changed(ctx, what, reply, "")
 }
 

@@ -39,7 +39,7 @@ func AddFileSystem(ctx context.Context, s *session.Session, t *grammar.Target) e
 	volumes, made := s.Take("VOLUME_GROUP")
 	disks, fresh := s.Take("PHYSICAL_VOLUMES")
 	group, grouped := s.Take("RESOURCE_GROUP")
-	bytes, sized, err := newSize(s)
+	bytes, sized, err := NewSize(s)
 	switch {
 	case err != nil:
 		return err
@@ -77,8 +77,8 @@ func AddFileSystem(ctx context.Context, s *session.Session, t *grammar.Target) e
 	return makeFileSystem(ctx, s, t, n)
 }
 
-// newSize takes SIZE, or UNITS and SIZE_PER_UNIT.
-func newSize(s *session.Session) (int64, bool, error) {
+// NewSize takes SIZE, or UNITS and SIZE_PER_UNIT.
+func NewSize(s *session.Session) (int64, bool, error) {
 	size, sized := s.Take("SIZE")
 	count, counted := s.Take("UNITS")
 	unit, united := s.Take("SIZE_PER_UNIT")

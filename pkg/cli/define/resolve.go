@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
 
-// lookUp resolves a name to addresses that other machines can use. It returns none, without an error, if the name
+// LookUp resolves a name to addresses that other machines can use. It returns none, without an error, if the name
 // resolves only to this machine itself, as a host's own name often does in /etc/hosts.
-func lookUp(ctx context.Context, s *session.Session, name string) ([]netip.Addr, error) {
+func LookUp(ctx context.Context, s *session.Session, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	list, err := s.Env.Lookup(ctx, "ip", name)
@@ -50,7 +50,7 @@ func addressByName(ctx context.Context, s *session.Session, t *grammar.Target) s
 	if _, err := netip.ParseAddr(t.Name()); err == nil {
 		return ""
 	}
-	list, err := lookUp(ctx, s, t.Name())
+	list, err := LookUp(ctx, s, t.Name())
 	switch {
 	case err != nil:
 		return fmt.Sprintf("; its name could not be resolved here (%v)", err)

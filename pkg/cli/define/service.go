@@ -216,7 +216,7 @@ func resolveAddress(ctx context.Context, s *session.Session, word string) (servi
 	if a, err := netip.ParseAddr(word); err == nil {
 		return serviceAddress{addr: a}, nil
 	}
-	list, err := lookUp(ctx, s, word)
+	list, err := LookUp(ctx, s, word)
 	if err != nil {
 		return serviceAddress{}, exit.Fail(exit.Incorrect, "ADDRESS=%s: this is not an address, and it could not be resolved as a name (%w)",
 			console.Printable(word), err)

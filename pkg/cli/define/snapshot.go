@@ -61,6 +61,11 @@ func snapshotFile(s *session.Session, name string) (string, error) {
 	for _, l := range left {
 		s.Warn("not imported from %s: %s", text.File, l)
 	}
+	for i := range d.ResourceGroups {
+		if g := &d.ResourceGroups[i]; g.AllFileSystems {
+			s.Notice("%s gets FILESYSTEM=ALL, as in PowerHA: it mounts every file system of %s", g.Name, console.Join(g.VolumeGroups))
+		}
+	}
 	if err := session.Problems(d); err != nil {
 		return "", err
 	}

@@ -151,10 +151,23 @@ func hasPrefix(list []string, w string) bool {
 
 // Dispatch finds the operation and validates its arguments.
 func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []string) error {
-	t, err := a.Target(words)
+	t, err := a.read(s, words)
 	if err != nil {
 		return err
 	}
+	return t.run(ctx, s)
+}
+
+// read checks what it can without the cluster.
+func (a *Action) read(s *session.Session, words []string) (*Target, error) {
+	t, err := a.Target(words)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.readArguments(s)
+}
+
+func (t *Target) readArguments(s *session.Session) error {
 	if t.node != "" {
 		if slices.ContainsFunc(s.Set, func(a attribute.Assignment) bool { return strings.EqualFold(a.Attribute, "NODE") }) {
 			return exit.Fail(exit.Incorrect, "%s: unexpected word %q (separate several names by commas only); usage: %s", t.What(), t.node, t.Usage())
@@ -171,9 +184,10 @@ func (a *Action) Dispatch(ctx context.Context, s *session.Session, words []strin
 	if err := CheckOptions(s, t); err != nil {
 		return err
 	}
-	if err := checkRestraint(s, t); err != nil {
-		return err
-	}
+	return checkRestraint(s, t)
+}
+
+func (t *Target) run(ctx context.Context, s *session.Session) error {
 	idleOptions(s, t)
 	warnOfJoinedParams(s, t)
 	if t.Operation.Verbatim {
@@ -266,6 +280,9 @@ func (t *Target) Find(a *Action, word string) error {
 			return t.bind(a, c.Name, word)
 		}
 	}
+	if t.Operation = queryOfNone(a, word); t.Operation != nil {
+		return nil
+	}
 	if err := foreignClass(a, word); err != nil {
 		return err
 	}
@@ -280,6 +297,9 @@ func (t *Target) Find(a *Action, word string) error {
 	case 1:
 		return t.bind(a, could[0], word)
 	case 0:
+		if class := looselyNamed(a, w); class != "" {
+			return t.bind(a, class, word)
+		}
 		if near := cluster.DidYouMean(w, a.ClassNames()); near != "" {
 			return exit.Fail(exit.NotFound, "%s does not work with the class %q%s", a.Name, word, near)
 		}

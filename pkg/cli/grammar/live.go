@@ -22,15 +22,19 @@ func DiskName(device string) string { return strings.TrimPrefix(device, "/dev/")
 type liveAttribute struct {
 	Name string
 	Doc  string
-	Get  func(st *api.Status, object string) string
+	Get  func(st *api.Status, object string) string // nil if package powerha works it out
 }
 
 // Appended names, by class, the attributes that a query shows after all others, in this order. Scripts count the fields
 // of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
 // definition, if the class has a list.
 var Appended = map[string][]string{
-	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES"},
-	"resource_group": {"COPIES"},
+	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES", "DIALECT"},
+	"resource_group": {"COPIES", "EXPORT_FILESYSTEM", "EXPORT_FILESYSTEM_V4", "MOUNT_FILESYSTEM", "NFS_NETWORK"},
+	"service_ip":     {"IPADDR"},
+	"persistent_ip":  {"IPADDR"},
+	"volume_group":   {"RESOURCE_GROUP", "NODES", "PPART_SIZE", "LOGICAL_VOLUMES"},
+	"file_system":    {"RESOURCE_GROUP", "VOLUME_GROUP", "LOGICAL_VOLUME"},
 }
 
 // LiveAttributes lists the live attributes by class. They precede the definition's own, because people look for them
@@ -102,13 +106,18 @@ var LiveAttributes = map[string][]liveAttribute{
 		}
 		return api.Unknown
 	}}},
-	"repository":             {{"CONDITION", "the state as this node sees it: the node that runs its voter, and whether the volume can be reached", repositoryCondition}},
-	"service_ip":             {{"CURRENT_NODE", "the node that has it", holder("service_ip")}, {"STATE", "running, stopped, degraded, unknown", held("service_ip")}},
-	"volume_group":           {{"CURRENT_NODE", "the node where it is varied on", holder("volume_group")}, {"STATE", "running, stopped, degraded, unknown", held("volume_group")}},
-	"raw_disk":               {{"CURRENT_NODE", "the node whose application uses it", holder("raw_disk")}, {"STATE", "running, stopped, degraded, unknown", held("raw_disk")}},
-	"mirrored_disk":          {{"CURRENT_NODE", "the node that writes to it", holder("mirrored_disk")}, {"STATE", "running, stopped, degraded, unknown", held("mirrored_disk")}},
-	"nfs_export":             {{"CURRENT_NODE", "the node that exports it", holder("nfs_export")}, {"STATE", "running, stopped, degraded, unknown", held("nfs_export")}},
-	"file_system":            {{"CURRENT_NODE", "the node that has it", holder("file_system")}, {"STATE", "running, stopped, degraded, unknown", held("file_system")}},
+	"repository": {{"CONDITION", "the state as this node sees it: the node that runs its voter, and whether the volume can be reached", repositoryCondition}},
+	"service_ip": {{"CURRENT_NODE", "the node that has it", holder("service_ip")}, {"STATE", "running, stopped, degraded, unknown", held("service_ip")},
+		{"IPADDR", "PowerHA's name for ADDRESS", nil}},
+	"persistent_ip": {{"IPADDR", "PowerHA's name for ADDRESS", nil}},
+	"volume_group": {{"CURRENT_NODE", "the node where it is varied on", holder("volume_group")}, {"STATE", "running, stopped, degraded, unknown", held("volume_group")},
+		{"RESOURCE_GROUP", "the group that has it", nil}, {"NODES", "AIX: the nodes that know it", nil},
+		{"PPART_SIZE", "AIX: the megabytes of a partition, while it is varied on", nil}, {"LOGICAL_VOLUMES", "AIX: its logical volumes", nil}},
+	"raw_disk":      {{"CURRENT_NODE", "the node whose application uses it", holder("raw_disk")}, {"STATE", "running, stopped, degraded, unknown", held("raw_disk")}},
+	"mirrored_disk": {{"CURRENT_NODE", "the node that writes to it", holder("mirrored_disk")}, {"STATE", "running, stopped, degraded, unknown", held("mirrored_disk")}},
+	"nfs_export":    {{"CURRENT_NODE", "the node that exports it", holder("nfs_export")}, {"STATE", "running, stopped, degraded, unknown", held("nfs_export")}},
+	"file_system": {{"CURRENT_NODE", "the node that has it", holder("file_system")}, {"STATE", "running, stopped, degraded, unknown", held("file_system")},
+		{"RESOURCE_GROUP", "the group that has it", nil}, {"VOLUME_GROUP", "AIX: its volume group", nil}, {"LOGICAL_VOLUME", "AIX: its logical volume", nil}},
 	"application_controller": {{"CURRENT_NODE", "the node that has it", holder("application")}, {"STATE", "the state that clRGinfo -m shows", AppState}},
 	"resource_group": {
 		{"CURRENT_NODE", "the nodes where it is ONLINE", ofGroup(func(g *api.Group) string { return strings.Join(g.OnlineOn(), ",") })},
@@ -141,6 +150,8 @@ var LiveAttributes = map[string][]liveAttribute{
 			}
 			return strings.Join(out, ",")
 		})},
+		{"EXPORT_FILESYSTEM", "the directories of its NFS exports", nil}, {"EXPORT_FILESYSTEM_V4", "those that ask for version 4", nil},
+		{"MOUNT_FILESYSTEM", "what its nodes mount of them: MOUNT_POINT;DIRECTORY", nil}, {"NFS_NETWORK", "the network of these mounts", nil},
 	},
 }
 

@@ -1,7 +1,9 @@
 package grammar
 
 import (
+	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
@@ -19,8 +21,6 @@ type ForeignWord struct {
 
 // ForeignActions are actions of PowerHA that do not exist here.
 var ForeignActions = []ForeignWord{
-	{"discover", []string{"di"}, "it is not needed. Set the addresses of a node with its attribute ADDRESSES"},
-	{"recover", nil, "use clmgr clear resource_group RG to let the cluster try again"},
 	{"reset", nil, "it is not needed, because there are no locks to reset. To discard staged changes, use clmgr undo"},
 	{"unlock", nil, "it is not needed, because there are no locks to reset. To discard staged changes, use clmgr undo"},
 	{"copy", nil, "use clmgr export, edit the file, then clmgr apply -f FILE"},
@@ -36,13 +36,13 @@ const noMigration = "there is no clmgr lpm; nothing was done. A migration can pa
 // ForeignClasses has classes that do not exist here with any action, and, below, those that exist with other actions only.
 var ForeignClasses = []ForeignWord{
 	{"site", []string{"st"}, "sites are not supported yet. Use the attribute SITE of a node to note its place"},
-	{"interface", []string{"in", "if"}, "interfaces follow from ADDRESSES of the nodes; cllsif and clmgr query node show them"},
+	{"interface", []string{"in", "if"}, "interfaces can only be added, deleted and queried. Change ADDRESSES or INTERFACES of the node"},
 	{"tape", []string{"tp"}, "tapes are not supported"},
 	{"report", []string{"re"}, "use clmgr view report"},
-	{"logical_volume", []string{"lv"}, "create logical volumes with the commands of the system (mklv, lvcreate). clmgr extend file_system " +
+	{"logical_volume", []string{"lv"}, "logical volumes can only be added, deleted and queried. clmgr extend file_system " +
 		"makes one larger, together with its file system"},
 	{"physical_volume", []string{"pv", "disk"}, "disks can only be queried. To use them, set PHYSICAL_VOLUMES in add file_system and extend volume_group"},
-	{"mirror_pool", []string{"mp"}, "create mirror pools with the commands of the system"},
+	{"mirror_pool", []string{"mp"}, "mirror pools can only be added, deleted and queried"},
 	{"mirror_group", []string{"mg"}, "storage replication is not supported yet"},
 	{"storage_agent", nil, "storage replication is not supported yet"},
 	{"storage_system", nil, "storage replication is not supported yet"},
@@ -63,17 +63,68 @@ var ForeignClasses = []ForeignWord{
 var ForeignOperations = []struct{ Action, Class, Why string }{
 	{"move", "service_ip", "an address moves with its group. To use another interface, set INTERFACE= of the service_ip"},
 	{"move", "persistent_ip", "delete it and add it on the other node"},
-	{"manage", "cluster", "it is not needed, because there is nothing to discover or unlock, and TLS is always on"},
 	{"manage", "node", "use clmgr clear node NODE to end a quarantine, and clmgr online or offline for the cluster services"},
 	{"manage", "network", "it is not needed, because there is nothing to discover"},
-	{"manage", "application_controller", "use clmgr suspend resource_group RG. The cluster then only watches the group"},
-	{"manage", "application_monitor", "use clmgr suspend resource_group RG. The cluster then only watches the group"},
 	{"modify", "log", "set the directory and level of the logs in node.yaml of each node"},
 	{"modify", "snapshot", "a snapshot cannot be changed. Add a new one, and delete this one"},
 	{"delete", "event", "it is not needed, because the cluster limits its history itself"},
 	{"online", "site", "sites are not supported yet"},
 	{"offline", "site", "sites are not supported yet"},
 	{"query", "log", "use clmgr view log"},
+}
+
+// absentClasses are the ForeignClasses of which PowerHA's clusters usually have no objects either.
+var absentClasses = []string{"site", "tape", "mirror_group", "storage_agent", "storage_system", "hmc", "cod"}
+
+// queryOfNone returns the query of such a class, or nil. Scripts ask for sites to find out that there are none.
+func queryOfNone(a *Action, word string) *Operation {
+	f := findForeign(ForeignClasses, word)
+	if a.Name != "query" || f == nil || !slices.Contains(absentClasses, f.Name) {
+		return nil
+	}
+	return &Operation{Class: f.Name, Names: NamesListOpt, Doc: "there are none: " + f.Why, Run: func(_ context.Context, s *session.Session, t *Target) error {
+		if len(t.Names) > 0 {
+			return exit.Fail(exit.NotFound, "there is no %s %q: %s", f.Name, t.Name(), f.Why)
+		}
+		s.Notice("there is no %s: %s", f.Name, f.Why)
+		return s.PrintNames(f.Name, nil)
+	}}
+}
+
+// sameBeginning is how many letters of a misspelt class are enough for a query.
+const sameBeginning = 5
+
+// looselyNamed returns the class that PowerHA would understand, or "". It ignores underscores and a plural. For a query,
+// which can do no harm, the beginning decides, as it does there.
+func looselyNamed(a *Action, word string) string {
+	plain := func(s string) string {
+		return strings.TrimSuffix(strings.NewReplacer("_", "", "-", "").Replace(s), "s")
+	}
+	could := slices.DeleteFunc(a.ClassNames(), func(name string) bool { return plain(name) != plain(word) })
+	if len(could) == 0 && a.Name == "query" && len(word) > sameBeginning {
+		could = slices.DeleteFunc(a.ClassNames(), func(name string) bool { return !strings.HasPrefix(name, word[:sameBeginning]) })
+	}
+	if len(could) != 1 {
+		return ""
+	}
+	return could[0]
+}
+
+// addGracePeriod makes one tolerance of PowerHA's two waits.
+func addGracePeriod(s *session.Session) {
+	at := func(name string) (int, int) {
+		i := slices.IndexFunc(s.Set, func(a attribute.Assignment) bool { return strings.EqualFold(a.Attribute, name) })
+		if i < 0 {
+			return 0, 0
+		}
+		n, _ := strconv.Atoi(s.Set[i].Value) // other values are refused later
+		return i, n
+	}
+	i, silence := at("HEARTBEAT_FREQUENCY")
+	if _, grace := at("GRACE_PERIOD"); silence > 0 && grace > 0 {
+		s.Set[i].Value = strconv.Itoa(silence + grace)
+		s.Take("GRACE_PERIOD")
+	}
 }
 
 func findForeign(list []ForeignWord, word string) *ForeignWord {
@@ -129,6 +180,9 @@ func ForeignAttributes(s *session.Session, t *Target) error {
 	if t.Class != nil {
 		class = t.Class.Name
 	}
+	if class == "cluster" {
+		addGracePeriod(s)
+	}
 	keep := s.Set[:0:0]
 	for _, a := range s.Set {
 		if one, ok := plural[strings.ToUpper(a.Attribute)]; ok && !t.knows(a.Attribute) && t.knows(one) {
@@ -138,6 +192,8 @@ func ForeignAttributes(s *session.Session, t *Target) error {
 		switch {
 		case f == nil || t.knows(a.Attribute):
 			keep = append(keep, a)
+		case a.Value == "" && !f.Later && (t.Action.Name == "add" || t.Action.modifies()): // generated scripts name all attributes
+			s.Foreign++
 		case f.Takes(a.Value):
 			s.Foreign++
 			s.Notice("%s: %s has no effect: %s", t.What(), f.Name, f.Why)

@@ -17,7 +17,8 @@ var (
 	reading = []string{"query", "describe", "explain", "view", "diff", "export", "import", "compare", "check", "verify", "simulate", "completion"}
 	// editing lists the commands that change only the definition, besides those for any class. They take both options.
 	editing = []string{"add resource_group", "add repository", "add file_system", "delete file_system", "set failover", "set fallback",
-		"set startup", "apply"}
+		"set startup", "apply", "modify resource_group", "delete resource_group", "add volume_group", "modify volume_group", "delete volume_group",
+		"modify file_system", "add application_controller", "delete application_monitor", "add interface", "delete interface"}
 	// planning lists the other commands that take --plan.
 	planning = []string{"add node", "manage snapshot", "online cluster", "online node", "online resource_group", "offline cluster",
 		"offline node", "offline resource_group", "move resource_group", "restart resource_group", "suspend resource_group",

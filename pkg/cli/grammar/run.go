@@ -87,3 +87,26 @@ func Smit(ctx context.Context, s *session.Session, t *Target) error {
 	}
 	return nil
 }
+
+// Understand checks all words of a command line, and runs nothing. It does not look at the values of the definition. Help
+// has no target.
+func Understand(s *session.Session) (*Target, error) {
+	if s.Help || s.Version || len(s.Words) == 0 || IsHelp(s.Words[0]) {
+		return nil, nil
+	}
+	a, err := FindAction(s.Words[0])
+	if err != nil {
+		return nil, err
+	}
+	a.TakeListChanges(s.Command)
+	t, err := a.read(s, s.Words[1:])
+	if err != nil || !t.SetsAttributes() || t.Class == nil || a.Name == "query" {
+		return t, err
+	}
+	if s.Take("TIMEOUT"); a.modifies() && t.Class.Name == "resource_group" {
+		for _, word := range []string{"CHECK", "PORT", "URL"} {
+			s.Take(word) // it stands for a condition or a monitor
+		}
+	}
+	return t, t.KnownAttributes(s.Set)
+}

@@ -129,7 +129,13 @@ func (f *Form) names() {
 	for w := range strings.FieldsSeq(t.Operation.Usage) {
 		label := strings.Trim(w, "[]")
 		label, _, many := strings.Cut(label, "[,")
-		switch {
+		switch verbs := strings.Split(w, "|"); {
+		case w == "suspend|resume":
+			f.Fields = append(f.Fields, Field{Name: "ACTION", Doc: "suspend or resume", Required: true, Choice: true, Value: verbs[0], place: atName,
+				attribute: "ACTION", write: func(v string) []string { return []string{v} }, choices: func(*Completion) []string { return verbs }})
+			continue
+		case w == "NAME|ALL":
+			label = "NAME"
 		case strings.ContainsAny(w, "=|-"):
 			return
 		case label == strings.ToLower(label):
@@ -268,7 +274,8 @@ func (f *Form) general() {
 	if !own && slices.Contains([]string{"modify", "delete", "online", "offline", "move", "apply", "replace"}, t.Action.Name) {
 		flag("force", "override refusals where this is possible; with delete, also remove the references to the object")
 	}
-	if t.Class != nil && (t.Operation == t.Action.AnyClass || t.Operation.Class == "file_system" || t.Operation.Class == "resource_group") && slices.Contains([]string{"add", "modify", "delete"}, t.Action.Name) {
+	if t.Class != nil && (t.Operation == t.Action.AnyClass || slices.Contains([]string{"file_system", "resource_group", "volume_group",
+		"application_controller", "application_monitor"}, t.Operation.Class)) && slices.Contains([]string{"add", "modify", "delete"}, t.Action.Name) {
 		flag("stage", "stage the change until the next synchronisation")
 	}
 }

@@ -42,6 +42,9 @@ func (s *Session) Definition(ctx context.Context) (*cluster.Definition, uint64, 
 // Edit reads the definition, changes it, and sends it with its base version. It retries if that version is no longer
 // the newest.
 func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.Definition) error) (api.Reply, error) {
+	if own := change; s.Amend != nil {
+		change = func(d *cluster.Definition) error { return s.Amend(d, own) }
+	}
 	var last *edited
 	for attempt := 1; ; attempt++ {
 		reply, mine, err := s.tryEdit(ctx, what, change, last)

@@ -85,6 +85,8 @@ type Session struct {
 	Staged bool        // this change was staged
 	// Subject is what the command is about.
 	Subject Subject
+	// Amend, if it is set, runs a command's change of the definition, and adds its own before or after it.
+	Amend func(d *cluster.Definition, change func(*cluster.Definition) error) error
 	// Foreign counts the PowerHA attributes that were accepted without effect.
 	Foreign int
 	// Began is the time from which the timeout counts.
@@ -299,4 +301,12 @@ func (s *Session) flush() {
 	if w, ok := s.Out.(*console.Screen); ok {
 		_ = w.Flush() // a closed terminal cannot be reported
 	}
+}
+
+// Quiet returns a session for a step of a command. It has no assignments, and does not print its result.
+func (s *Session) Quiet() *Session {
+	quiet, c := *s, *s.Command
+	c.Form, c.Set, c.NoWait = FormText, nil, false
+	quiet.Command, quiet.Out, quiet.Amend = &c, io.Discard, nil
+	return &quiet
 }

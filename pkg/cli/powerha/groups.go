@@ -1,0 +1,189 @@
+package powerha
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/attribute"
+	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
+	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
+)
+
+// A groupEdit is one add or modify of a resource group. It changes the assignments, and defines the objects that they
+// name and that AIX knows.
+type groupEdit struct {
+	s      *session.Session
+	t      *grammar.Target
+	before cluster.ResourceGroup // empty for a new one
+
+	volumeGroups []cluster.VolumeGroup
+	rawDisks     []cluster.RawDisk
+	fileSystems  []lvm.LogicalVolume
+}
+
+func editGroup(ctx context.Context, s *session.Session, t *grammar.Target, own command) error {
+	if t.Name() == "" || t.Action.Name == "modify" && len(s.Set) == 0 {
+		return own(ctx, s, t)
+	}
+	d, err := editable(ctx, s)
+	if err != nil {
+		return err
+	}
+	e, nfs := &groupEdit{s: s, t: t}, takeNFS(s)
+	if g := d.Group(t.Name()); g != nil {
+		e.before = *g
+	} else if t.Action.Name == "modify" {
+		if len(s.Set) == 0 {
+			set(s, "NAME", t.Name())
+		}
+		return own(ctx, s, t) // it says that there is none
+	}
+	short := slices.ContainsFunc(s.Set, func(a attribute.Assignment) bool { return t.Class.Attribute(a.Attribute) == nil })
+	if t.Action.Name == "add" && valueOf(s, t, "NODES") == nil && !short {
+		set(s, "NODES", strings.Join(d.ServingNodes(), ","))
+		s.Notice("%s has all nodes, with %s as its home node", t.Name(), d.ServingNodes()[0])
+	}
+	if valueOf(s, t, "VOLUME_GROUP") != nil || valueOf(s, t, "FILESYSTEM") != nil || valueOf(s, t, "RAW_DISK") != nil {
+		if nfs.onAIX, err = e.translateStorage(ctx, d, short); err != nil {
+			return err
+		}
+	}
+	if err := nfs.prepare(ctx, s, d, t.Name()); err != nil {
+		return err
+	}
+	s.Amend = func(d *cluster.Definition, change func(*cluster.Definition) error) error {
+		e.define(d)
+		if err := change(d); err != nil {
+			return err
+		}
+		name := t.Name()
+		if at := slices.IndexFunc(s.Set, func(a attribute.Assignment) bool { return strings.EqualFold(a.Attribute, "NAME") }); at >= 0 && d.Group(name) == nil {
+			name = strings.TrimSpace(s.Set[at].Value)
+		}
+		return nfs.apply(d, name)
+	}
+	return own(ctx, s, t)
+}
+
+// define adds the objects that the definition lacks.
+func (e *groupEdit) define(d *cluster.Definition) {
+	for _, v := range e.volumeGroups {
+		if d.VolumeGroup(v.Name) == nil {
+			d.VolumeGroups = append(d.VolumeGroups, v)
+		}
+	}
+	for _, r := range e.rawDisks {
+		if d.RawDisk(r.Name) == nil {
+			d.RawDisks = append(d.RawDisks, r)
+		}
+	}
+	for i := range e.fileSystems {
+		adopt(d, &e.fileSystems[i])
+	}
+}
+
+// each replaces the elements of a list in the command.
+func (e *groupEdit) each(name string, replace func(element string) (string, error)) (err error) {
+	for i := range e.s.Set {
+		a := &e.s.Set[i]
+		if c := e.t.Class.Attribute(a.Attribute); c == nil || c.Name != name {
+			continue
+		}
+		list := cluster.SplitList(a.Value)
+		for k := range list {
+			if list[k], err = replace(list[k]); err != nil {
+				return err
+			}
+		}
+		a.Value = strings.Join(list, ",")
+	}
+	return nil
+}
+
+// translateStorage works on a copy of the definition, which it changes as define will.
+func (e *groupEdit) translateStorage(ctx context.Context, d *cluster.Definition, short bool) (onAIX bool, err error) {
+	st, err := e.s.Look(ctx, nil, nil)
+	if err != nil {
+		return false, err
+	}
+	onAIX = st.Cluster.OnAIX
+	ask := sync.OnceValues(func() (*inventory, error) { return askInventory(ctx, e.s, e.t.WhatOf("")) })
+	err = errors.Join(
+		e.each("VOLUME_GROUP", func(name string) (string, error) {
+			if !onAIX || d.VolumeGroup(name) != nil {
+				return name, nil
+			}
+			inv, err := ask()
+			if err != nil {
+				return "", err
+			}
+			g, err := inv.group(name)
+			if err == nil {
+				e.volumeGroups = append(e.volumeGroups, cluster.VolumeGroup{Name: name, PhysicalVolumes: g.Disks})
+			}
+			return name, err
+		}),
+		e.each("FILESYSTEM", func(point string) (string, error) {
+			if name := mountedOn(d, point); name != "" || !onAIX || !isMountPoint(point) {
+				return cmp.Or(name, point), nil
+			}
+			inv, err := ask()
+			if err != nil {
+				return "", err
+			}
+			_, v, err := inv.volume(point)
+			if err != nil {
+				return "", err
+			}
+			e.fileSystems = append(e.fileSystems, *v)
+			return adopt(d, v), nil
+		}),
+		e.each("RAW_DISK", func(id string) (string, error) {
+			if at := slices.IndexFunc(d.RawDisks, func(r cluster.RawDisk) bool { return r.Device == id }); at >= 0 && d.RawDisk(id) == nil {
+				return d.RawDisks[at].Name, nil
+			}
+			if onAIX && api.IsPVID(id) {
+				e.rawDisks = append(e.rawDisks, cluster.RawDisk{Name: id, Device: id})
+			}
+			return id, nil
+		}))
+	if err == nil && !short {
+		e.defaultFileSystems(onAIX)
+	}
+	return onAIX, err
+}
+
+// defaultFileSystems gives a group all file systems with a new volume group, as PowerHA does, and takes them away with
+// its last one.
+func (e *groupEdit) defaultFileSystems(onAIX bool) {
+	volumes, named := valueOf(e.s, e.t, "VOLUME_GROUP"), valueOf(e.s, e.t, "FILESYSTEM")
+	if volumes == nil || named != nil && (named.Value != "" || named.Op != "") {
+		return
+	}
+	list, had := cluster.SplitList(volumes.Value), e.before.VolumeGroups
+	outside := func(list, other []string) bool {
+		return slices.ContainsFunc(list, func(name string) bool { return !slices.Contains(other, name) })
+	}
+	switch removes := volumes.Op == attribute.OpRemove; {
+	case e.before.AllFileSystems && named == nil && (removes && !outside(had, list) || volumes.Op == "" && len(list) == 0):
+		set(e.s, "FILESYSTEM", "")
+	case !onAIX || removes || len(list) == 0:
+	case named != nil && (e.before.AllFileSystems || outside(list, had)):
+		named.Value = "ALL"
+		tellOfAll(e.s, e.t.Name())
+	case named == nil && outside(list, had) && len(e.before.FileSystems) == 0 && !e.before.AllFileSystems:
+		set(e.s, "FILESYSTEM", "ALL")
+		tellOfAll(e.s, e.t.Name())
+	}
+}
+
+func tellOfAll(s *session.Session, group string) {
+	s.Notice("%s gets FILESYSTEM=ALL, as in PowerHA: it mounts every file system of its volume groups. To mount none, use FILESYSTEM=NONE", group)
+}

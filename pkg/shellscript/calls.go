@@ -1,0 +1,57 @@
+package shellscript
+
+import (
+	"bytes"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// Unknown stands in a word for a value that only a run would show.
+const Unknown = unknown
+
+// maxSkippedLines bounds the work on a text that is no shell script.
+const maxSkippedLines = 2000
+
+// A Call is one simple command, with the line on which it begins.
+type Call struct {
+	Line  int
+	Words []string
+}
+
+// Calls lists the commands of a text, also those in functions and substitutions. skipped has the lines that the parser
+// refuses; it goes on behind each.
+func Calls(text []byte) (calls []Call, skipped []int) {
+	r, before := &reader{Script: &Script{}, values: map[string]string{}}, 0
+	visit := func(node syntax.Node) bool {
+		switch n := node.(type) {
+		case *syntax.Assign:
+			if n.Name != nil && n.Value != nil {
+				r.values[n.Name.Value] = r.word(n.Value)
+			}
+		case *syntax.CallExpr:
+			if len(n.Args) > 0 {
+				c := Call{Line: before + int(n.Args[0].Pos().Line())} //nolint:gosec // the text is short
+				for _, w := range n.Args {
+					c.Words = append(c.Words, r.word(w))
+				}
+				calls = append(calls, c)
+			}
+		}
+		return true
+	}
+	for len(text) > 0 {
+		understood := 0
+		if len(skipped) < maxSkippedLines && syntax.NewParser(syntax.Variant(syntax.LangBash)).Stmts(bytes.NewReader(text), func(s *syntax.Stmt) bool {
+			understood = int(s.End().Offset()) //nolint:gosec // the text is short
+			syntax.Walk(s, visit)
+			return true
+		}) == nil {
+			break
+		}
+		rest := bytes.TrimLeft(text[min(understood, len(text)):], " \t\n;&")
+		before += bytes.Count(text[:len(text)-len(rest)], []byte("\n")) + 1
+		skipped = append(skipped, before)
+		_, text, _ = bytes.Cut(rest, []byte("\n"))
+	}
+	return calls, skipped
+}
