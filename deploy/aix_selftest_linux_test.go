@@ -72,14 +72,16 @@ echo "172.20.31.5.22 ::ffff:172.20.31.6 [2001:db8:77::5]:22 fa:16:3e:5a:6b:20 fa
 		w.Run.Interfaces[0].Addresses = []string{"172.20.31.5/24", "2001:db8:77::5/64"}
 		w.ODM.Inittab = append(w.ODM.Inittab, "agent:2:once:/opt/agent --password=s3cr3t")
 		w.Run.Exports["/data"] = "rw,access=client7:client8"
-		w.Run.Mounts = []fake.Mount{{Node: "nfsbox", Device: "/export", Point: "/mnt", Vfs: "nfs3", Options: "rw"}}
+		w.Run.Mounts = []fake.Mount{{Node: "nfsbox", Device: "/export", Point: "/mnt", Vfs: "nfs3", Options: "rw"},
+			{Device: "/dev/fslv00", Point: "/home/account17", Vfs: "jfs2", Options: "rw"}}
 	})
+	write(t, filepath.Join(s.dir, "etc/passwd"), "root:!:0:0::/:/usr/bin/ksh\naccount17:!:217:1::/home/account17:/usr/bin/ksh\n", 0o644)
 	before := state(t, s.cfg)
 	if out, err := s.run("205", ""); err != nil || !strings.Contains(out, "have failed") || state(t, s.cfg) != before {
 		t.Fatalf("%v: %s", err, out)
 	}
 	text := strings.ToLower(read(t, s.file))
-	for _, private := range []string{"lpar1", "dbhost", "corp", "other.", "nfsbox", "client7", "client8", "172.20", "db8", "5a:6b", "5a.6b", "s3cr3t"} {
+	for _, private := range []string{"lpar1", "dbhost", "corp", "other.", "nfsbox", "client7", "client8", "172.20", "db8", "5a:6b", "5a.6b", "s3cr3t", "account17", "established"} {
 		if at := strings.Index(text, private); at >= 0 {
 			t.Errorf("the file has %q: %s", private, text[max(at-60, 0):at+20])
 		}

@@ -59,7 +59,7 @@ missing_releases() {
 can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true 2>/dev/null || { [ "$(id -u)" = 0 ] && unshare --mount --net --pid --fork true 2>/dev/null; }; }
 
 # These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
-machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|promotable/postgres|script|systemd)(/.*)?)?|pkg/assistant/shipped|pkg/netboot|test/runner)$'
+machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|promotable/postgres|script|systemd)(/.*)?)?|pkg/assistant/shipped|pkg/netboot|test/(runner|takeover))$'
 # These tests take several seconds each, in packages that are quick otherwise.
 slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
 # These go through all agents of this machine, so their result depends on what is installed.
@@ -161,6 +161,7 @@ repeat) repeat "${2:-origin/main}" "${3:-10}" ;;
 ci)
   missing_tools
   missing_releases
+  make -s build # for test/takeover
   # In one run, so that the packages that wait share the cores with those that compute.
   tests ci -short -timeout 30m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim $(packages | grep -E "$machine")
   tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/cli/discover ./pkg/config ./pkg/secret ./pkg/server ./pkg/webconsole
@@ -179,6 +180,7 @@ all) # It is long, so it goes on after a failure.
   ;;
 all-cross) make -s cross ;;
 all-packages) # test/cluster takes longest, on one core, so it begins first.
+  make -s build # for test/takeover
   tests all -count=1 -timeout 60m ./test/cluster $(packages | grep -v '/test/cluster$') ;;
 all-bigendian) GO=$GO test/bigendian.sh -count=1 ;;
 all-firmware)

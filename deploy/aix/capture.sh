@@ -15,8 +15,8 @@
 # removes both, and tries raw I/O. It refuses a disk that is in use or has known content. -m names a second spare disk, which is destroyed
 # too: the volume group is mirrored to it, and it is unconfigured for a moment, as if its array had failed.
 #
-# In FILE, addresses and the host names that this machine's files know are replaced. Serial numbers, the names of volume groups and file systems,
-# and what the error log says are not: read it before you give it away.
+# In FILE, addresses and the names of hosts and users that this machine's files know are replaced, and other users' processes and connections
+# are left out. Serial numbers, the names of volume groups and file systems, and what the error log says stay: read it before you give it away.
 #
 # One command's record in FILE:
 #
@@ -101,7 +101,7 @@ fi
 
 umask 077
 WORK=${TMPDIR:-/tmp}/hfwork.$$
-mkdir "$WORK" || die "cannot make $WORK. Set TMPDIR to a directory with 500 MB free"
+mkdir "$WORK" || die "cannot make $WORK. Set TMPDIR to a directory with 700 MB free"
 if ! (set -C && : >"$FILE"); then
     rmdir "$WORK"
     die "cannot make $FILE"
@@ -176,13 +176,13 @@ run uname -a
 run oslevel -s
 run getconf KERNEL_BITMODE
 run lslpp -Lqc bos.rte bos.rte.lvm bos.net.tcp.client bos.net.nfs.client rsct.core.rmc rsct.basic.rte bos.cluster.rte cluster.es.server.rte
+# Processes of other users are left out, and so are arguments and environments, which may hold passwords.
+ME=$(id -u)
+KEEP='NR <= 3 || /<defunct>/ && n++ < 1 {print}' # the first ones are the kernel's
 run ps -e -o comm
-# Arguments and environments of other programs may hold passwords, so they are left out.
-# shellcheck disable=SC2016
-KEEP='{print $1, ($2 ~ /^\/usr\// ? $2 : "")}'
 run ps -e -o args
 # shellcheck disable=SC2016
-KEEP='NF > 6 && match($0, /^ *[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+/) {$0 = substr($0, 1, RLENGTH)} {print}'
+KEEP="(\$2 == 0 || \$2 == $ME || /<defunct>/) && n++ < 60"' {if (NF > 6 && match($0, /^ *[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+ +[^ ]+/)) $0 = substr($0, 1, RLENGTH); print}'
 run ps -e -o pid= -o uid= -o stat= -o etime= -o comm= -o args=
 env -i HOLDFAST_CAPTURE=1 sleep 5 </dev/null >/dev/null 2>&1 4>&- &
 KEEP="NR == 1 || \$1 == $! {print}"
@@ -211,7 +211,9 @@ run /bin/sh -c 'set -u; echo "[$@]"; echo $((1 + 1))'
 run sh -c 'ulimit -a; ulimit -Ha'
 run lssec -f /etc/security/limits -s default -a fsize -a fsize_hard -a data -a nofiles
 run lsuser -a fsize fsize_hard data nofiles root
-run ps -e -o pid= -o ppid= -o nice= -o pri= -o comm=
+KEEP="\$1 == 0 || \$1 == $ME {print}"
+run ps -e -o uid= -o pid= -o ppid= -o nice= -o pri= -o comm=
+KEEP='{print}'
 run nice -n 5 sh -c 'ps -o nice= -p $$'
 
 # The cost of listing all processes: the second line of "times" is for ten listings.
@@ -227,7 +229,11 @@ run env -i PATH="$PATH" LC_ALL=C lsattr -El sys0 -a realmem
 run ifconfig -a
 run netstat -in
 run netstat -idn
+# The system's own ports, and for root one connection.
+# shellcheck disable=SC2016
+KEEP='NR <= 2 || $1 ~ /^(tcp|udp)/ && ($5 == "*.*" && $4 ~ /\.[0-9]?[0-9]?[0-9]$/ || $6 == "ESTABLISHED" && '"$ME"' == 0 && n++ < 1) {print}'
 run netstat -an
+KEEP='{print}'
 run netstat -rn
 run arp -an
 run ndp -an
@@ -256,6 +262,7 @@ for g in $(words lsvg); do
     run lsvg -L "$g"
     run lsvg -l "$g"
     run lsvg -L -l "$g"
+    run lsvg -L -P "$g"
     run lsvg -p "$g"
     KEEP='NR <= 20 || /stale|-/ && n++ < 20 {print}'
     run lsvg -L -M "$g"
@@ -266,6 +273,7 @@ for g in $(words lsvg); do
     run getlvodm -T "$g"
     for v in $(lsvg -L -l "$g" 2>/dev/null | awk '$2 == "jfs2" && n++ < 3 {print $1}'); do
         run getlvcb -AT "$v"
+        run lslv -L "$v"
     done
 done
 run lsvg -L rootvg # is it a critical volume group?
@@ -316,8 +324,8 @@ run lssrc -g nfs # does the server run without /etc/exports?
 run lssrc -s portmap
 run rpcinfo -p
 run grep -n -e exports -e nfsd -e mountd /etc/rc.nfs
-run fuser -xuc /home
-run fuser -u /dev/null
+run fuser -xuc /hfnosuchpoint # of a real one, it would name other users
+run fuser -u "$WORK/records"
 
 # The System Resource Controller, inittab and error log.
 run lssrc -a
@@ -522,6 +530,7 @@ fi
 
 # Holdfast's own tests. They use the loopback interface, and files below WORK.
 LIMIT=1000
+[ "$ME" != 0 ] || chmod 711 "$WORK" # the cluster of the takeover then runs as nobody
 for program in "$TESTS"/*.test; do
     [ -f "$program" ] || continue
     echo "${0##*/}: running ${program##*/}, which may take some minutes" >&2
@@ -642,7 +651,12 @@ FNR == NR {
 /^@ / {command = $2; print "@ " command addresses(names(substr($0, length(command) + 3))); next}
 {text = names(substr($0, 3)); print substr($0, 1, 2) (command ~ /^(lslpp|emgr|installp|nim|lsmksysb)$/ && /^O / ? text : addresses(text))} # versions look like addresses
 '
-host_names >"$WORK/names" 2>/dev/null
+# user_names prints those of people, which may be in mount points and the names of volumes. The system's own have ids below 200.
+user_names() {
+    awk -F: '$3 >= 200 && $1 !~ /^(nobody|lpd)$/ {print $1}' "${HOLDFAST_ROOT:-}/etc/passwd"
+    for home in "${HOLDFAST_ROOT:-}"/home/*; do echo "${home##*/}"; done
+}
+{ host_names; user_names; } >"$WORK/names" 2>/dev/null
 awk "$REPLACE" "$WORK/names" "$WORK/records" >"$FILE" || give_up
 rm -rf "$WORK"
 failed=$(awk '/^@ / {name = $2} name ~ /\.test$|^spare_test$/ && /^O @rc [1-9]/ {printf " %s", name}' "$FILE")

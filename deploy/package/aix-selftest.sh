@@ -1,5 +1,5 @@
 #!/bin/sh
-# aix-selftest.sh OUT VERSION: an archive with tests that are built for AIX, and the script that runs them there (docs/guides/aix-first-run.md).
+# aix-selftest.sh OUT VERSION: an archive with tests and programs that are built for AIX, and the script that runs them there (docs/guides/aix-first-run.md).
 # GO names the go command. TARGET is another system than aix/ppc64, and PACKAGES are others than the usual ones, to try the archive here.
 set -eu
 mkdir -p "$1"
@@ -8,13 +8,16 @@ cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 umask 022
-mkdir -p "$work/$name/tests"
+mkdir -p "$work/$name/tests" "$work/$name/bin"
+export GOOS="${target%/*}" GOARCH="${target#*/}" CGO_ENABLED=0
 
 # The packages that call the system themselves: processes and users, flushes and locks, the log's store, direct I/O.
 for package in ${PACKAGES:-host durable consensus repository}; do
-    GOOS=${target%/*} GOARCH=${target#*/} CGO_ENABLED=0 ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/$package.test" "./pkg/$package"
+    ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/$package.test" "./pkg/$package"
     [ ! -d "pkg/$package/testdata" ] || cp -R "pkg/$package/testdata" "$work/$name/tests/"
 done
+${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/takeover.test" ./test/takeover
+${GO:-go} build -trimpath -ldflags "-X main.version=$2" -o "$work/$name/bin/" ./cmd/clstrmgrd ./cmd/cldeadman ./cmd/clmgr ./cmd/clworker
 install -m 755 deploy/aix/capture.sh "$work/$name/selftest.sh"
 install -m 644 LICENSE docs/guides/aix-first-run.md "$work/$name/"
 archive=$out/$name.${target%/*}.${target#*/}.tar.gz
