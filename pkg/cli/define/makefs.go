@@ -89,7 +89,7 @@ func NewSize(s *session.Session) (int64, bool, error) {
 		return 0, false, exit.Fail(exit.Missing, "SIZE_PER_UNIT needs UNITS")
 	case counted:
 		n, err := strconv.ParseInt(strings.TrimSpace(count), 10, 64)
-		of := map[string]int64{"": 1 << 20, "megabytes": 1 << 20, "gigabytes": 1 << 30, "512bytes": 512}[strings.ToLower(unit)]
+		of := map[string]int64{"": 1 << 20, "m": 1 << 20, "megabytes": 1 << 20, "g": 1 << 30, "gigabytes": 1 << 30, "512bytes": 512}[strings.ToLower(unit)]
 		if err != nil || n <= 0 || of == 0 || n > api.MaxStorageBytes/of {
 			return 0, false, exit.Fail(exit.Incorrect, "UNITS=%s SIZE_PER_UNIT=%s: use a whole number, and megabytes, gigabytes or 512bytes", console.Printable(count), console.Printable(unit))
 		}

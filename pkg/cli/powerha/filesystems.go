@@ -170,24 +170,24 @@ func (x *storage) addFileSystem(ctx context.Context, t *grammar.Target, c *lvm.V
 	return nil
 }
 
-// byName replaces the mount points in the command by the names of their objects. It reports whether all have one.
-func byName(ctx context.Context, s *session.Session, t *grammar.Target) (all bool, err error) {
+// byName replaces the mount points in the command by the names of their objects.
+func byName(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if !slices.ContainsFunc(t.Names, isMountPoint) {
-		return true, nil
+		return nil
 	}
 	d, err := editable(ctx, s)
 	if err != nil {
-		return false, err
+		return err
 	}
 	for i, name := range t.Names {
 		t.Names[i] = cmp.Or(mountedOn(d, name), name)
 	}
-	return !slices.ContainsFunc(t.Names, isMountPoint), nil
+	return nil
 }
 
 func modifyFileSystem(ctx context.Context, s *session.Session, t *grammar.Target, own command) error {
 	if !has(s, "UNITS", "SIZE_PER_UNIT") {
-		if _, err := byName(ctx, s, t); err != nil {
+		if err := byName(ctx, s, t); err != nil {
 			return err
 		}
 		return own(ctx, s, t)
@@ -204,13 +204,16 @@ func modifyFileSystem(ctx context.Context, s *session.Session, t *grammar.Target
 	return extendFileSystem(ctx, s, t, cspoc.ExtendFileSystem)
 }
 
-// extendFileSystem also extends one of AIX that has no object.
+// extendFileSystem also extends one of AIX that no group lists.
 func extendFileSystem(ctx context.Context, s *session.Session, t *grammar.Target, own command) error {
-	defined, err := byName(ctx, s, t)
-	if err != nil {
+	typed := t.Name()
+	if err := byName(ctx, s, t); err != nil {
 		return err
 	}
-	if st, err := s.Look(ctx, nil, nil); defined || err != nil || !st.Cluster.OnAIX {
+	if st, err := s.Look(ctx, nil, nil); !isMountPoint(typed) || err != nil || !st.Cluster.OnAIX {
+		return own(ctx, s, t)
+	}
+	if d, err := editable(ctx, s); err != nil || len(d.Users("file_system", t.Name())) > 0 {
 		return own(ctx, s, t)
 	}
 	size, _ := s.Take("SIZE")
@@ -223,7 +226,7 @@ func extendFileSystem(ctx context.Context, s *session.Session, t *grammar.Target
 	if err != nil {
 		return err
 	}
-	g, v, err := x.volume(t.Name())
+	g, v, err := x.volume(typed)
 	if err != nil {
 		return err
 	}
@@ -251,7 +254,7 @@ func deleteFileSystems(ctx context.Context, s *session.Session, t *grammar.Targe
 		return err
 	}
 	if !st.Cluster.OnAIX || given && !destroy || mountedOn(d, t.Name()) != "" && !destroy && !speaksPowerHA(d) {
-		if _, err := byName(ctx, s, t); err != nil {
+		if err := byName(ctx, s, t); err != nil {
 			return err
 		}
 		s.Set = typed

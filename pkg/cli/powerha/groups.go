@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
+	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -26,6 +29,10 @@ type groupEdit struct {
 	volumeGroups []cluster.VolumeGroup
 	rawDisks     []cluster.RawDisk
 	fileSystems  []lvm.LogicalVolume
+	// needed has the volume groups of the file systems that the command names by their mount points.
+	needed []string
+	onAIX  bool
+	ask    func() (*inventory, error)
 }
 
 func editGroup(ctx context.Context, s *session.Session, t *grammar.Target, own command) error {
@@ -37,6 +44,7 @@ func editGroup(ctx context.Context, s *session.Session, t *grammar.Target, own c
 		return err
 	}
 	e, nfs := &groupEdit{s: s, t: t}, takeNFS(s)
+	e.ask = sync.OnceValues(func() (*inventory, error) { return askInventory(ctx, s, t.WhatOf("")) })
 	if g := d.Group(t.Name()); g != nil {
 		e.before = *g
 	} else if t.Action.Name == "modify" {
@@ -58,6 +66,7 @@ func editGroup(ctx context.Context, s *session.Session, t *grammar.Target, own c
 	if err := nfs.prepare(ctx, s, d, t.Name()); err != nil {
 		return err
 	}
+	e.onAIX = nfs.onAIX
 	s.Amend = func(d *cluster.Definition, change func(*cluster.Definition) error) error {
 		e.define(d)
 		if err := change(d); err != nil {
@@ -66,6 +75,10 @@ func editGroup(ctx context.Context, s *session.Session, t *grammar.Target, own c
 		name := t.Name()
 		if at := slices.IndexFunc(s.Set, func(a attribute.Assignment) bool { return strings.EqualFold(a.Attribute, "NAME") }); at >= 0 && d.Group(name) == nil {
 			name = strings.TrimSpace(s.Set[at].Value)
+		}
+		e.settle(d, name)
+		if err := e.checkExports(d, name, nfs); err != nil {
+			return err
 		}
 		return nfs.apply(d, name)
 	}
@@ -87,6 +100,82 @@ func (e *groupEdit) define(d *cluster.Definition) {
 	for i := range e.fileSystems {
 		adopt(d, &e.fileSystems[i])
 	}
+}
+
+// settle gives the group the volume groups of its file systems. In PowerHA's dialect nobody knows of the objects for
+// file systems, so those that the group has dropped go too.
+func (e *groupEdit) settle(d *cluster.Definition, group string) {
+	for _, name := range e.needed {
+		if g := d.Group(group); g != nil && ownerOf(d, name) == nil {
+			g.VolumeGroups = append(g.VolumeGroups, name)
+		}
+	}
+	if e.onAIX && speaksPowerHA(d) {
+		deleteUnused(d, "file_system", e.before.FileSystems)
+	}
+}
+
+// checkExports refuses a new export outside the group's file systems, because a typing error would fail its next start.
+func (e *groupEdit) checkExports(d *cluster.Definition, group string, nfs *nfsWords) error {
+	g, dirs := d.Group(group), slices.Concat(nfs.list("EXPORT_FILESYSTEM", nil), nfs.list("EXPORT_FILESYSTEM_V4", nil))
+	if g == nil || len(dirs) == 0 || g.AllFileSystems && !e.onAIX {
+		return nil
+	}
+	points, err := e.mountPoints(d, g)
+	if err != nil {
+		return err
+	}
+	for _, dir := range dirs {
+		if !slices.ContainsFunc(points, func(point string) bool { return strings.HasPrefix(path.Clean(dir)+"/", point+"/") }) &&
+			!slices.ContainsFunc(d.NFSExports, func(x cluster.NFSExport) bool { return x.Directory == path.Clean(dir) }) {
+			return exit.Fail(exit.NotFound, "%s is in no file system of group %s%s; nothing was changed", console.Printable(dir), group, cluster.DidYouMean(dir, points))
+		}
+	}
+	return nil
+}
+
+func (e *groupEdit) mountPoints(d *cluster.Definition, g *cluster.ResourceGroup) (points []string, err error) {
+	for _, name := range g.FileSystems {
+		if f := d.FileSystem(name); f != nil {
+			points = append(points, f.MountPoint)
+		}
+	}
+	if !g.AllFileSystems {
+		return points, nil
+	}
+	inv, err := e.ask()
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range inv.shared() {
+		for _, lv := range v.Volumes {
+			if lv.MountPoint != "" && slices.Contains(g.VolumeGroups, v.Name) {
+				points = append(points, lv.MountPoint)
+			}
+		}
+	}
+	return points, nil
+}
+
+// fileSystemAt returns the name of the object for a mount point of AIX.
+func (e *groupEdit) fileSystemAt(d *cluster.Definition, point string) (string, error) {
+	inv, err := e.ask()
+	if err != nil {
+		return "", err
+	}
+	name := mountedOn(d, point)
+	g, v, err := inv.volume(point)
+	if err != nil && name != "" {
+		return name, nil //nolint:nilerr // the definition has one that is on no logical volume
+	} else if err != nil {
+		return "", err
+	}
+	if owner := ownerOf(d, g.Name); owner != nil && owner.Name != e.t.Name() {
+		return "", exit.Fail(exit.Dependency, "%s is in volume group %s, which belongs to group %s; nothing was changed", point, g.Name, owner.Name)
+	}
+	e.volumeGroups = append(e.volumeGroups, cluster.VolumeGroup{Name: g.Name, PhysicalVolumes: g.Disks})
+	e.needed, e.fileSystems = append(e.needed, g.Name), append(e.fileSystems, *v)
+	return adopt(d, v), nil
 }
 
 // each replaces the elements of a list in the command.
@@ -114,13 +203,12 @@ func (e *groupEdit) translateStorage(ctx context.Context, d *cluster.Definition,
 		return false, err
 	}
 	onAIX = st.Cluster.OnAIX
-	ask := sync.OnceValues(func() (*inventory, error) { return askInventory(ctx, e.s, e.t.WhatOf("")) })
 	err = errors.Join(
 		e.each("VOLUME_GROUP", func(name string) (string, error) {
 			if !onAIX || d.VolumeGroup(name) != nil {
 				return name, nil
 			}
-			inv, err := ask()
+			inv, err := e.ask()
 			if err != nil {
 				return "", err
 			}
@@ -131,19 +219,11 @@ func (e *groupEdit) translateStorage(ctx context.Context, d *cluster.Definition,
 			return name, err
 		}),
 		e.each("FILESYSTEM", func(point string) (string, error) {
-			if name := mountedOn(d, point); name != "" || !onAIX || !isMountPoint(point) {
-				return cmp.Or(name, point), nil
+			removes := valueOf(e.s, e.t, "FILESYSTEM").Op == attribute.OpRemove
+			if !onAIX || !isMountPoint(point) || removes {
+				return cmp.Or(mountedOn(d, point), point), nil
 			}
-			inv, err := ask()
-			if err != nil {
-				return "", err
-			}
-			_, v, err := inv.volume(point)
-			if err != nil {
-				return "", err
-			}
-			e.fileSystems = append(e.fileSystems, *v)
-			return adopt(d, v), nil
+			return e.fileSystemAt(d, point)
 		}),
 		e.each("RAW_DISK", func(id string) (string, error) {
 			if at := slices.IndexFunc(d.RawDisks, func(r cluster.RawDisk) bool { return r.Device == id }); at >= 0 && d.RawDisk(id) == nil {
@@ -164,7 +244,14 @@ func (e *groupEdit) translateStorage(ctx context.Context, d *cluster.Definition,
 // its last one.
 func (e *groupEdit) defaultFileSystems(onAIX bool) {
 	volumes, named := valueOf(e.s, e.t, "VOLUME_GROUP"), valueOf(e.s, e.t, "FILESYSTEM")
-	if volumes == nil || named != nil && (named.Value != "" || named.Op != "") {
+	if named != nil && (named.Value != "" || named.Op != "") {
+		return
+	}
+	if volumes == nil {
+		if onAIX && named != nil && len(e.before.VolumeGroups) > 0 {
+			named.Value = "ALL"
+			tellOfAll(e.s, e.t.Name())
+		}
 		return
 	}
 	list, had := cluster.SplitList(volumes.Value), e.before.VolumeGroups
@@ -175,7 +262,7 @@ func (e *groupEdit) defaultFileSystems(onAIX bool) {
 	case e.before.AllFileSystems && named == nil && (removes && !outside(had, list) || volumes.Op == "" && len(list) == 0):
 		set(e.s, "FILESYSTEM", "")
 	case !onAIX || removes || len(list) == 0:
-	case named != nil && (e.before.AllFileSystems || outside(list, had)):
+	case named != nil:
 		named.Value = "ALL"
 		tellOfAll(e.s, e.t.Name())
 	case named == nil && outside(list, had) && len(e.before.FileSystems) == 0 && !e.before.AllFileSystems:

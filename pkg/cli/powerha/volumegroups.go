@@ -125,7 +125,8 @@ func createVolumeGroup(ctx context.Context, s *session.Session, t *grammar.Targe
 		node = x.st.Cluster.LocalNode
 	}
 	if _, err = x.change(ctx, node, c); err == nil {
-		s.Notice("volume group %s was created on %s for %s", c.VolumeGroup, console.Count(len(c.Disks), "disk"), console.Join(c.Nodes))
+		s.Notice("volume group %s was created on %s. To see which nodes know it: clmgr -a NODES query volume_group %[1]s", c.VolumeGroup,
+			console.Count(len(c.Disks), "disk"))
 	}
 	s.Began = time.Now()
 	return err
@@ -186,6 +187,9 @@ func deleteVolumeGroups(ctx context.Context, s *session.Session, t *grammar.Targ
 	if err := change(ctx, s.Quiet(), x.what, "", func(d *cluster.Definition) (err error) {
 		for _, name := range t.Names {
 			if t.Class.Has(d, name) && err == nil {
+				if g := ownerOf(d, name); g != nil && len(g.VolumeGroups) == 1 && s.Force {
+					g.AllFileSystems = false
+				}
 				err = t.Class.Delete(d, name, s.Force)
 			}
 		}

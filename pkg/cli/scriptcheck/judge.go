@@ -143,6 +143,8 @@ func judgeClmgr(args []string) string {
 		return ""
 	case ofCluster("delete") && !s.Force:
 		return "it removes only this node, and asks first. Run this on each node: clmgr -f delete cluster"
+	case t.Class != nil && t.Class.Name == "file_system" && t.Action.Name == "delete" && !s.Force:
+		return "it asks first if the file system is mounted and has files. In a script, use: clmgr -f delete file_system"
 	case t.Class == nil || !t.SetsAttributes() && !ofCluster("add") || t.Action.Name == "query":
 		return ""
 	}

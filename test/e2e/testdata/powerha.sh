@@ -79,6 +79,16 @@ change() {
     says pool1 clmgr query mirror_pool
 }
 
+# Each of these mistakes would cost the application its files, at once or at its next start.
+mistakes() {
+    says 'belongs to group rg1' clmgr add resource_group rg2 NODES=node1,node2 FILESYSTEM=/ora
+    says 'in no file system of group rg1' clmgr modify resource_group rg1 EXPORT_FILESYSTEM=/arc
+    says 'gets FILESYSTEM=ALL' clmgr modify resource_group rg1 FILESYSTEM=
+    says ' /ora ' mount
+    says '^start start $' cat /ora/starts
+    cli_chfs -a size=+64M /ora
+}
+
 pause() {
     clmgr manage application_controller suspend ora
     says SUSPENDED clRGinfo -m
@@ -104,6 +114,15 @@ borrow() {
     clmgr add logical_volume spare VOLUME_GROUP=oravg LOGICAL_PARTITIONS=1
     lacks oravg lsvg -o
     says 'STATE="OFFLINE"' clmgr query resource_group rg1
+}
+
+# A file system brings its volume group with it, and leaves no object behind.
+listed() {
+    clmgr modify resource_group rg1 VOLUME_GROUP=
+    clmgr modify resource_group rg1 FILESYSTEM=/ora
+    says 'VOLUME_GROUP="oravg"' clmgr query resource_group rg1
+    clmgr modify resource_group rg1 FILESYSTEM=ALL
+    lacks /dev/oralv clmgr export
 }
 
 hold() { varyonvg oravg; }
