@@ -105,24 +105,22 @@ func TestWarningOfLookBeforeStopOutlastsRounds(t *testing.T) {
 }
 
 // Both nodes got one change, and then the home node another. The fallback started the database without its data.
-func TestTextThatChangedSinceTheLastStartHoldsAFallback(t *testing.T) {
-	for _, startedSince := range []bool{false, true} {
+func TestTextThatNoStartHasTriedHoldsAFallback(t *testing.T) {
+	for start, want := range map[time.Duration][]string{0: {"config_differs"}, -time.Hour: {"config_differs"}, time.Hour: nil} {
 		inRig(t, func(r *rig) {
 			withRedis(r)
 			r.nodes["n2"].write(redisConf, durableRedis+"maxclients 99\n")
 			r.first = []string{"n2 not_reviewed"}
 		}, func(r *rig, n1, n2 *machine) {
-			run, want := lastRun{Generation: 1, At: time.Now().Add(-time.Hour)}, []string{"config_differs"}
-			if startedSince {
-				run.At, want = time.Now().Add(time.Hour), nil
+			if start != 0 { // otherwise the node has failed before it could record one
+				n2.acceptance.started("shop", lastRun{Generation: 1, At: time.Now().Add(start)})
 			}
-			n2.acceptance.started("shop", run)
 			var got []string
 			for _, found := range n1.LossesOfStop(r.t.Context(), map[string][]string{"n1": {"shop"}, "n2": {"shop"}}) {
 				got = append(got, found.Code)
 			}
 			if !slices.Equal(got, want) {
-				r.t.Errorf("started since: %v; found %v", startedSince, got)
+				r.t.Errorf("with a start in %v, found %v", start, got)
 			}
 		})
 	}

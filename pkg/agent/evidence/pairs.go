@@ -89,7 +89,7 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
 		case recorded && r.State == drift.Unreviewed:
-			x.kind, x.patience, x.untried = cause.NotReviewed, 0, d.Text && ran != 0 && d.Here.Changed > ran
+			x.kind, x.patience, x.untried = cause.NotReviewed, 0, d.Text && d.Here.Changed > ran
 		case recorded && r.State == drift.OfNode, !recorded && d.Weight == look.Note:
 			x.kind = nil
 		case recorded && r.State == drift.Drifted && r.Holder == s.Name():
