@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cause/objection"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -82,14 +81,7 @@ func (e *Evidence) doubtsOfStart(ctx context.Context, groups []string) (doubts c
 			continue
 		}
 		f := *seen
-		f.findings = slices.Clone(f.findings)
-		for i := range f.findings {
-			// A change on both nodes may hide a second one here, and any setting may choose other data.
-			if x := &f.findings[i]; x.untried {
-				x.kind = cause.ConfigDiffers
-			}
-		}
-		f.findings = slices.DeleteFunc(f.findings, func(x finding) bool { return !x.alarms() || objection.SortOf(x.kind.Code, false) != objection.Advice })
+		f.findings = slices.DeleteFunc(slices.Clone(f.findings), func(x finding) bool { return !x.alarms() || objection.SortOf(x.kind.Code, false) != objection.Advice })
 		for i := range f.findings {
 			f.findings[i].lasted = true
 		}

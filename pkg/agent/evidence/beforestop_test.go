@@ -1,10 +1,10 @@
 package evidence
 
 import (
-	"slices"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -106,22 +106,19 @@ func TestWarningOfLookBeforeStopOutlastsRounds(t *testing.T) {
 
 // Both nodes got one change, and then the home node another. The fallback started the database without its data.
 func TestTextThatNoStartHasTriedHoldsAFallback(t *testing.T) {
-	for start, want := range map[time.Duration][]string{0: {"config_differs"}, -time.Hour: {"config_differs"}, time.Hour: nil} {
+	for start, want := range map[time.Duration]string{0: "config_differs", -time.Hour: "config_differs", time.Hour: "not_reviewed"} {
 		inRig(t, func(r *rig) {
 			withRedis(r)
 			r.nodes["n2"].write(redisConf, durableRedis+"maxclients 99\n")
 			r.first = []string{"n2 not_reviewed"}
-		}, func(r *rig, n1, n2 *machine) {
+		}, func(r *rig, _, n2 *machine) {
 			if start != 0 { // otherwise the node has failed before it could record one
 				n2.acceptance.started("shop", lastRun{Generation: 1, At: time.Now().Add(start)})
 			}
-			var got []string
-			for _, found := range n1.LossesOfStop(r.t.Context(), map[string][]string{"n1": {"shop"}, "n2": {"shop"}}) {
-				got = append(got, found.Code)
-			}
-			if !slices.Equal(got, want) {
-				r.t.Errorf("with a start in %v, found %v", start, got)
-			}
+			g := r.definition.Group("shop")
+			g.Nodes, g.Fallback = []string{"n2", "n1"}, cluster.FallbackToHigherPriority
+			r.show()
+			r.after(within, "n2 "+want)
 		})
 	}
 }

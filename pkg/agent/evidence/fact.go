@@ -58,8 +58,6 @@ type finding struct {
 	accepted bool
 	// file means that the nodes have different versions of one, and copies that the cluster could copy it.
 	file, copies bool
-	// untried means that no start of the group with this node's text is known. A node may fail before it has recorded one.
-	untried bool
 
 	since  time.Time
 	lasted bool

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -181,7 +182,7 @@ func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding)
 	}
 	uses = &look.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
 	uses.Applications = append(uses.Applications, s.namedByCommands(view.Definition, g, uses.Applications)...)
-	began := h.since
+	var began time.Time
 	for i := range uses.Applications {
 		a := &uses.Applications[i]
 		if a.Processes != nil && s.needs.Processes != nil {
@@ -189,10 +190,14 @@ func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding)
 		} else {
 			a.Commands, a.Running.Users = s.commandsOf(s.ctx, a)
 		}
-		if a.Launched = s.launchedBy(a); !a.Everywhere && !a.Running.Began.IsZero() && a.Running.Began.Before(began) {
-			began = a.Running.Began
+		a.Launched = s.launchedBy(a)
+		for _, at := range []time.Time{a.Started, a.Running.Began} {
+			if !a.Everywhere && !at.IsZero() && at.Before(cmp.Or(began, h.since)) {
+				began = at
+			}
 		}
 	}
+	began = cmp.Or(began, h.since.Add(-holderEvery)) // too late a time would count a later change as tried
 	if s.err != nil {
 		return
 	}

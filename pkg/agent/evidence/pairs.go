@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/look/drift"
@@ -73,7 +74,7 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 	if w.idle == 0 {
 		w.idle = c.At
 	}
-	ran := s.acceptance.lastStartOfFiles(group)
+	ran, home := s.acceptance.lastStartOfFiles(group), dataFallsBack(s.View().Definition, group, w.holder, s.Name())
 	next := pair.Judge(&drift.Comparison{Standby: s.Name(), Holder: w.holder, At: drift.Times{s.Name(): c.At, w.holder: w.At},
 		Ahead: w.clockAhead, Ran: ran, Idle: w.idle,
 		Now: w.Description, Last: w.last, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
@@ -88,8 +89,11 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		}
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
+		case recorded && r.State == drift.Unreviewed && home && d.Text && d.Here.Changed > ran:
+			// No start is known to have tried it. A change on both nodes may hide a second one here, which may choose other data.
+			x.kind, x.patience = cause.ConfigDiffers, 0
 		case recorded && r.State == drift.Unreviewed:
-			x.kind, x.patience, x.untried = cause.NotReviewed, 0, d.Text && d.Here.Changed > ran
+			x.kind, x.patience = cause.NotReviewed, 0
 		case recorded && r.State == drift.OfNode, !recorded && d.Weight == look.Note:
 			x.kind = nil
 		case recorded && r.State == drift.Drifted && r.Holder == s.Name():
@@ -108,6 +112,15 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		found = append(found, x)
 	}
 	return found
+}
+
+// dataFallsBack reports whether a group with disks would go from one node to the other without being asked.
+func dataFallsBack(d *cluster.Definition, group, from, to string) bool {
+	if !hasData(d, group) {
+		return false
+	}
+	g := d.Group(group)
+	return g.Fallback == cluster.FallbackToHigherPriority && slices.Index(g.Nodes, to) < slices.Index(g.Nodes, from)
 }
 
 // runsWithOtherFiles warns of the files that had drifted when the group came here, until their other node compares itself
