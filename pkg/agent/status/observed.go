@@ -20,8 +20,7 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 		g := &s.Groups[k]
 		for x := range g.Applications {
 			if a := &g.Applications[x]; a.State != api.Unknown {
-				defined := view.Definition.ApplicationController(a.Name)
-				sayApplication(a, view.Instance(g.Name, a.Node), g.Suspended || defined != nil && defined.MonitorsSuspended)
+				sayApplication(a, view.Instance(g.Name, a.Node), g.Suspended || monitorsSuspended(view, a.Name))
 			}
 		}
 		for _, node := range g.Nodes {
@@ -122,4 +121,12 @@ func (bd *Board) forgetGroup(g *api.Group, here, when string) {
 			a.State, a.Reason = api.Unknown, ""
 		}
 	}
+}
+
+func monitorsSuspended(view *state.State, application string) bool {
+	if view.Definition == nil {
+		return false
+	}
+	a := view.Definition.ApplicationController(application)
+	return a != nil && a.MonitorsSuspended
 }
