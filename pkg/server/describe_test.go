@@ -36,7 +36,24 @@ type words struct {
 func readWords(t *testing.T) words {
 	t.Helper()
 	w := words{map[string]string{}, map[string]string{}, map[string][]struct{ v, d string }{}}
-	files, err := os.ReadDir("../api")
+	w.read(t, "../api/", "")
+	w.read(t, "../lvm/", lvmPrefix)
+	return w
+}
+
+// lvmPrefix keeps the types of package lvm apart from those of api with the same names.
+const lvmPrefix = "LVM"
+
+func nameOf(t reflect.Type) string {
+	if strings.HasSuffix(t.PkgPath(), "/pkg/lvm") {
+		return lvmPrefix + t.Name()
+	}
+	return t.Name()
+}
+
+func (w words) read(t *testing.T, dir, prefix string) {
+	t.Helper()
+	files, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +61,7 @@ func readWords(t *testing.T) words {
 		if !strings.HasSuffix(file.Name(), ".go") || strings.HasSuffix(file.Name(), "_test.go") {
 			continue
 		}
-		f, err := parser.ParseFile(token.NewFileSet(), "../api/"+file.Name(), nil, parser.ParseComments)
+		f, err := parser.ParseFile(token.NewFileSet(), dir+file.Name(), nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,11 +73,11 @@ func readWords(t *testing.T) words {
 			for _, s := range g.Specs {
 				switch s := s.(type) {
 				case *ast.TypeSpec:
-					w.types[s.Name.Name] = plain(g.Doc, s.Doc)
+					w.types[prefix+s.Name.Name] = plain(g.Doc, s.Doc)
 					if st, ok := s.Type.(*ast.StructType); ok {
 						for _, field := range st.Fields.List {
 							for _, n := range field.Names {
-								w.fields[s.Name.Name+"."+n.Name] = plain(field.Doc, field.Comment)
+								w.fields[prefix+s.Name.Name+"."+n.Name] = plain(field.Doc, field.Comment)
 							}
 						}
 					}
@@ -68,14 +85,13 @@ func readWords(t *testing.T) words {
 					if kind, ok := s.Type.(*ast.Ident); ok && g.Tok == token.CONST {
 						if lit, ok := s.Values[0].(*ast.BasicLit); ok && lit.Kind == token.STRING {
 							v, _ := strconv.Unquote(lit.Value)
-							w.enums[kind.Name] = append(w.enums[kind.Name], struct{ v, d string }{v, plain(s.Doc, s.Comment)})
+							w.enums[prefix+kind.Name] = append(w.enums[prefix+kind.Name], struct{ v, d string }{v, plain(s.Doc, s.Comment)})
 						}
 					}
 				}
 			}
 		}
 	}
-	return w
 }
 
 func plain(groups ...*ast.CommentGroup) string {
@@ -123,21 +139,21 @@ func (d *describer) schema(t reflect.Type, asked bool) object {
 		}
 		return object{"type": []string{"object", "null"}, "additionalProperties": d.schema(t.Elem(), asked)}
 	case reflect.String:
-		values := d.words.enums[t.Name()]
+		values := d.words.enums[nameOf(t)]
 		if t.PkgPath() == "" || len(values) == 0 {
 			return object{"type": "string"}
 		}
-		if _, ok := d.schemas[t.Name()]; !ok {
-			list, text := []string{}, d.words.types[t.Name()]
+		if _, ok := d.schemas[nameOf(t)]; !ok {
+			list, text := []string{}, d.words.types[nameOf(t)]
 			for _, v := range values {
 				list = append(list, v.v)
 				if v.d != "" {
 					text += fmt.Sprintf("\n- %q: %s", v.v, v.d)
 				}
 			}
-			d.schemas[t.Name()] = object{"type": "string", "enum": list, "description": text}
+			d.schemas[nameOf(t)] = object{"type": "string", "enum": list, "description": text}
 		}
-		return d.ref(t.Name())
+		return d.ref(nameOf(t))
 	case reflect.Bool:
 		return object{"type": "boolean"}
 	case reflect.Float64:
@@ -151,15 +167,15 @@ func (d *describer) schema(t reflect.Type, asked bool) object {
 }
 
 func (d *describer) named(t reflect.Type, asked bool) object {
-	if known, ok := d.schemas[t.Name()]; ok {
-		if d.asked[t.Name()] != asked && known != nil {
-			panic(t.Name() + " is both asked with and answered: an answer may grow, a request may not")
+	if known, ok := d.schemas[nameOf(t)]; ok {
+		if d.asked[nameOf(t)] != asked && known != nil {
+			panic(nameOf(t) + " is both asked with and answered: an answer may grow, a request may not")
 		}
-		return d.ref(t.Name())
+		return d.ref(nameOf(t))
 	}
-	d.asked[t.Name()] = asked
-	d.schemas[t.Name()] = nil // being made: types may hold themselves
-	s := object{"type": "object", "description": d.words.types[t.Name()]}
+	d.asked[nameOf(t)] = asked
+	d.schemas[nameOf(t)] = nil // being made: types may hold themselves
+	s := object{"type": "object", "description": d.words.types[nameOf(t)]}
 	props, required := object{}, []string{}
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {
@@ -170,7 +186,7 @@ func (d *describer) named(t reflect.Type, asked bool) object {
 				continue
 			}
 			p := d.schema(f.Type, asked)
-			if text := d.words.fields[t.Name()+"."+f.Name]; text != "" {
+			if text := d.words.fields[nameOf(t)+"."+f.Name]; text != "" {
 				p["description"] = text
 			}
 			props[tag] = p
@@ -184,8 +200,8 @@ func (d *describer) named(t reflect.Type, asked bool) object {
 	if asked {
 		s["additionalProperties"] = false
 	}
-	d.schemas[t.Name()] = s
-	return d.ref(t.Name())
+	d.schemas[nameOf(t)] = s
+	return d.ref(nameOf(t))
 }
 
 // describe makes the document.
@@ -315,7 +331,7 @@ func table() string {
 			question = c.Question().Name()
 		}
 		for _, t := range c.Answers() {
-			answers = append(answers, cmp.Or(t.Name(), "object"))
+			answers = append(answers, cmp.Or(nameOf(t), "object"))
 		}
 		if c.Text != "" {
 			answers = []string{"text"}

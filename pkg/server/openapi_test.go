@@ -276,6 +276,7 @@ func askable(v any) {
 		r.Confirm = slices.Concat(r.Dead, r.Lost)
 	case *api.RemoteRequest:
 		r.ID, r.Command, r.Account, r.Storage, r.Make, r.Destroy, r.Test, r.Disks = strings.Repeat("a", 16), nil, nil, nil, nil, nil, nil, nil
+		r.Volumes, r.Volume = nil, nil
 		if r.Collection != nil {
 			r.Collection.Group = ""
 		}
@@ -328,7 +329,7 @@ func (f filler) fill(v reflect.Value) {
 		v.SetMapIndex(reflect.ValueOf("k").Convert(v.Type().Key()), e)
 	case reflect.String:
 		v.SetString("x")
-		if values := f.words.enums[v.Type().Name()]; v.Type().PkgPath() != "" && len(values) > 0 {
+		if values := f.words.enums[nameOf(v.Type())]; v.Type().PkgPath() != "" && len(values) > 0 {
 			v.SetString(values[len(values)-1].v)
 		}
 	case reflect.Bool:

@@ -24,8 +24,8 @@ import (
 
 const module = "github.com/holdfast-ha/holdfast/"
 
-// promised lists the public packages that other people's programs import.
-var promised = []string{module + "pkg/api", module + "pkg/client"}
+// promised lists the public packages that other people's programs import. Package api exposes the terms of lvm.
+var promised = []string{module + "pkg/api", module + "pkg/client", module + "pkg/lvm"}
 
 // namedBreaks lists the known breaking changes between the releases themselves. Each is in CHANGELOG.md.
 var namedBreaks = map[Release][]string{
@@ -84,6 +84,9 @@ func TestBreakingAPIChangesAreDetected(t *testing.T) {
 func incompatible(t *testing.T, old, now *tree) []string {
 	var out []string
 	for _, path := range promised {
+		if !old.has(path) {
+			continue
+		}
 		for _, c := range apidiff.Changes(old.must(t, path), now.must(t, path)).Changes {
 			if !c.Compatible {
 				out = append(out, filepath.Base(path)+": "+c.Message)
@@ -146,7 +149,7 @@ func foreignTypes(t *testing.T, in *tree) []string {
 			visit(typ.Elem())
 		}
 	}
-	for _, path := range promised {
+	for _, path := range slices.DeleteFunc(slices.Clone(promised), func(path string) bool { return !in.has(path) }) {
 		scope := in.must(t, path).Scope()
 		for _, name := range scope.Names() {
 			visitExported(scope.Lookup(name))
@@ -182,6 +185,11 @@ type tree struct {
 }
 
 func newTree(root string) *tree { return &tree{root, map[string]*types.Package{}} }
+
+func (tr *tree) has(path string) bool {
+	_, err := os.Stat(filepath.Join(tr.root, strings.TrimPrefix(path, module)))
+	return err == nil
+}
 
 func (tr *tree) must(t *testing.T, path string) *types.Package {
 	t.Helper()
