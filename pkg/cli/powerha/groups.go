@@ -265,7 +265,7 @@ func (e *groupEdit) defaultFileSystems(onAIX bool) {
 	case named != nil:
 		named.Value = "ALL"
 		tellOfAll(e.s, e.t.Name())
-	case named == nil && outside(list, had) && len(e.before.FileSystems) == 0 && !e.before.AllFileSystems:
+	case outside(list, had) && len(e.before.FileSystems) == 0 && !e.before.AllFileSystems:
 		set(e.s, "FILESYSTEM", "ALL")
 		tellOfAll(e.s, e.t.Name())
 	}
