@@ -67,8 +67,11 @@ func (c *comparison) add(d Difference) {
 // what the holder uses.
 func (c *comparison) unequal(want, here File) Difference {
 	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
-		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config, Text: here.Form == formText,
+		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config,
 		Timed: here.Form == want.Form || want.Form == formMissing, OfNode: here.Form == want.Form && (want.Form == formPEM || ofOneNode.MatchString(want.Path))}
+	if e := c.at(want.Path); here.Form == formText {
+		d.Written = max(e.changed, e.linked, e.moved)
+	}
 	if d.Config {
 		d.Mark = c.mark(want, here)
 	} else if here.Form != want.Form {

@@ -41,6 +41,7 @@ type entry struct {
 	stamp
 	modified int64
 	linked   int64           // when the newest link on the way was made
+	moved    int64           // when a directory on the way may last have been renamed
 	through  []*entry        // the directories that the path needs
 	entered  map[uint32]bool // by user
 }
@@ -78,7 +79,7 @@ func (l *Look) follow(path string, links int) *entry {
 	e := &entry{real: path}
 	if parent := filepath.Dir(path); parent != path {
 		dir := l.follow(parent, links)
-		e = &entry{real: filepath.Join(dir.real, filepath.Base(path)), place: dir.place, linked: dir.linked, through: []*entry{dir}}
+		e = &entry{real: filepath.Join(dir.real, filepath.Base(path)), place: dir.place, linked: dir.linked, moved: dir.moved, through: []*entry{dir}}
 		if p, mounted := l.places[e.real]; mounted && dir.place != away {
 			e.place = p
 		}
@@ -89,7 +90,9 @@ func (l *Look) follow(path string, links int) *entry {
 	var st unix.Stat_t
 	if e.place != away && unix.Lstat(l.m.Root+e.real, &st) == nil {
 		e.exists, e.stamp = true, stamp{st.Ino, st.Size, st.Ctim.Nano(), uint32(st.Mode), st.Uid, st.Gid} //nolint:unconvert // not on all systems
-		e.modified = st.Mtim.Nano()
+		if e.modified = st.Mtim.Nano(); e.is(unix.S_IFDIR) && e.changed != e.modified {                   // a new file in it sets both
+			e.moved = max(e.moved, e.changed)
+		}
 	}
 	if e.is(unix.S_IFLNK) {
 		l.seen[path] = &entry{real: e.real, place: e.place, link: true} // a loop ends here
@@ -108,7 +111,7 @@ func (l *Look) behind(link *entry, links int) *entry {
 		target = filepath.Join(filepath.Dir(link.real), target)
 	}
 	e := *l.follow(filepath.Clean(target), links+1)
-	e.entered = nil
+	e.entered, e.moved = nil, max(e.moved, link.moved)
 	e.link, e.through, e.linked = true, slices.Concat(link.through, e.through), max(e.linked, link.linked, link.changed)
 	return &e
 }

@@ -2,10 +2,13 @@ package footprint
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Each component of a path that is followed costs a copy of that path.
@@ -42,5 +45,20 @@ func TestTextThatOnlyLooksLikePathIsNotFollowed(t *testing.T) {
 				t.Errorf("the nodes are equal, but: %.200v", d)
 			}
 		})
+	}
+}
+
+// A directory that is swapped in brings files that are older than the last start.
+func TestRenamedDirectoryCountsAsWritten(t *testing.T) {
+	root := t.TempDir()
+	long := time.Now().Add(-time.Hour)
+	if err := errors.Join(os.Mkdir(root+"/old", 0o755), os.WriteFile(root+"/old/app.conf", []byte("data b\n"), 0o644),
+		os.Chtimes(root+"/old", long, long), os.Rename(root+"/old", root+"/etc")); err != nil {
+		t.Fatal(err)
+	}
+	c := &comparison{Look: &Look{m: &Machine{Root: root}, seen: map[string]*entry{}}}
+	here := File{Path: "/etc/app.conf", Form: formText}
+	if d, dir := c.unequal(here, here), c.at("/etc"); d.Written < dir.changed || c.at(here.Path).moved != dir.changed {
+		t.Errorf("written at %d, and renamed at %d", d.Written, dir.changed)
 	}
 }

@@ -137,8 +137,9 @@ type Difference struct {
 	// Timed means that only the times of the changes show whether it matters. OfNode means that each node may have its own
 	// version, and Own that the application may have written it.
 	Timed, OfNode, Own bool
-	// Text means that this node's version is one. Two builds of a binary file may differ and mean the same.
-	Text bool
+	// Written is the last time at which the path may have got another text on this node, even if only for a moment. It is 0
+	// unless this node's version is a text, because two builds of a binary file may differ and mean the same.
+	Written int64
 }
 
 // A Version is a file as one node has it.

@@ -89,7 +89,7 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		}
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
-		case recorded && r.State == drift.Unreviewed && home && d.Text && d.Here.Changed > ran:
+		case recorded && r.State == drift.Unreviewed && home && d.Written > ran:
 			// No start is known to have tried it. A change on both nodes may hide a second one here, which may choose other data.
 			x.kind, x.patience = cause.ConfigDiffers, 0
 		case recorded && r.State == drift.Unreviewed:
