@@ -26,7 +26,11 @@ func TestOperationsOnAllNodes(t *testing.T) {
 	w.expect("off by default", w.run("node1", "clcmd", "touch", "/shared/ran"), 1, "free commands are off", "nothing was run")
 	w.clmgr("node1", "modify", "cluster", "FREE_COMMANDS=yes")
 	w.clmgr("node1", "add", "file_collection", "conf", "FILES=/ha/conf")
-	w.refused("node1", 3, []string{"has no source node"}, "sync", "file_collection", "conf")
+	w.must("node1", "sh", "-c", "echo mine >/ha/own")
+	w.clmgr("node1", "add", "file_collection", "own", "FILES=/ha/own")
+	w.expect("without a source, this node is it", w.run("node1", "clmgr", "sync", "file_collection", "own", "NODES=node1,node2"), 0, "this node (node1)")
+	w.must("node2", "grep", "mine", "/ha/own")
+	w.clmgr("node1", "delete", "file_collection", "own")
 	w.expect("a comparison needs no source", w.run("node2", "clmgr", "verify", "file_collection", "conf"), 1, "/ha/conf")
 
 	t.Run("all well", func(t *testing.T) {
