@@ -313,6 +313,10 @@ func TestHostileArguments(t *testing.T) {
 					if a.Name == "query" && x.Name == "STORE" && !strings.Contains(v, "/") {
 						continue // an ordinary name; the daemon looks for it
 					}
+					if o.Class == "resource_group" && len(cluster.SplitList(v)) == 0 && slices.Contains(strings.Fields(
+						"EXPORT_FILESYSTEM EXPORT_FILESYSTEM_V4 MOUNT_FILESYSTEM NFS_NETWORK"), x.Name) {
+						continue // an empty list
+					}
 					if got.status == exit.OK && a.Name != "view" && a.Name != "verify" && a.Name != "sync" && a.Name != "add" && a.Name != "join" {
 						t.Errorf("%s %s %s=%q is done", a.Name, o.Class, x.Name, v)
 					}

@@ -64,6 +64,9 @@ func (w *nfsWords) list(name string, old []string) []string {
 
 // prepare reads the options of new exports. It also stops the group of the mounts, if the command removes them all.
 func (w *nfsWords) prepare(ctx context.Context, s *session.Session, d *cluster.Definition, group string) error {
+	if name, networks := w.values["NFS_NETWORK"], grammar.ClassNamed("network").Names(d); name != "" && !slices.Contains(networks, name) {
+		return exit.Fail(exit.NotFound, "NFS_NETWORK: there is no network %q%s; nothing was changed", name, cluster.DidYouMean(name, networks))
+	}
 	if exported := slices.Concat(w.list("EXPORT_FILESYSTEM", nil), w.list("EXPORT_FILESYSTEM_V4", nil)); len(exported) > 0 {
 		st, err := s.Look(ctx, nil, nil)
 		if err != nil {
