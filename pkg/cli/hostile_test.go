@@ -313,7 +313,7 @@ func TestHostileArguments(t *testing.T) {
 					if a.Name == "query" && x.Name == "STORE" && !strings.Contains(v, "/") {
 						continue // an ordinary name; the daemon looks for it
 					}
-					if o.Class == "resource_group" && len(cluster.SplitList(v)) == 0 && slices.Contains(strings.Fields(
+					if o.Class == "resource_group" && len(cluster.SplitList(strings.TrimSpace(v))) == 0 && slices.Contains(strings.Fields(
 						"EXPORT_FILESYSTEM EXPORT_FILESYSTEM_V4 MOUNT_FILESYSTEM NFS_NETWORK"), x.Name) {
 						continue // an empty list
 					}
