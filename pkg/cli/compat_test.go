@@ -237,7 +237,7 @@ func TestMonitoringScripts(t *testing.T) {
 func TestMakefileHasTheToolsBelowPowerHAsDirectory(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "make", "-s", "-C", "../..", "--no-print-directory", "--eval", "places: ; @echo $(PLACES)", "places").Output()
 	if err != nil {
-		t.Skipf("GNU make is needed: %v", err)
+		t.Fatalf("ask the Makefile: %v", err)
 	}
 	var want []string
 	for _, x := range compat.Tools {

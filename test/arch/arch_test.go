@@ -553,7 +553,7 @@ func measures(f *ast.FuncDecl) bool {
 // processes, may really sleep. All of test/cluster runs in fake-time bubbles, which one of its files sets up.
 func TestNoTestSleepsInRealTime(t *testing.T) {
 	for _, s := range sources(t) {
-		if !s.test || slices.Contains([]string{"test/e2e", "test/takeover", "test/cluster"}, s.pkg) || strings.HasSuffix(s.path, "/bench_test.go") ||
+		if !s.test || slices.Contains([]string{"test/e2e", "test/cluster"}, s.pkg) || strings.HasSuffix(s.path, "/bench_test.go") ||
 			slices.Contains(s.imports(), "testing/synctest") {
 			continue
 		}

@@ -12,8 +12,8 @@ import (
 
 // The nodes share one emulated machine, as they share the real one.
 func TestTakeoverOnEmulator(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds the emulator, so it needs the source")
+	if _, err := os.Stat("../fake/aix/aixemu"); err != nil {
+		t.Skip("the self-test's archive lacks the emulator's source")
 	}
 	s := &site{t: t}
 	programs(t)

@@ -146,12 +146,11 @@ func (s *site) command(ctx context.Context, program string, args ...string) *exe
 
 func (s *site) await(what string, check func() error) {
 	s.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
+	again, end := time.Tick(200*time.Millisecond), time.After(patience)
+	for err := check(); err != nil; err = check() {
+		select {
+		case <-again:
+		case <-end:
 			s.t.Fatalf("after %v, this is not so: %s: %v", patience, what, err)
 		}
 	}
