@@ -86,6 +86,10 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 		}
 		switch {
 		case r.App != nil && len(p.monitors) == 0:
+			// No monitor is left that could take its verdict back, and a wrong verdict is a reason to delete one.
+			if _, watched := before[r.Name]; watched && g.Apps[r.Name] != nil && g.Apps[r.Name].Is == state.TroubleFailed {
+				delete(g.Apps, r.Name)
+			}
 		case r.App != nil && (w.suspended || r.App.MonitorsSuspended):
 			w.apps[r.Name] = AppStatus{Group: group, State: api.AppSuspended}
 			g.memoryOf(key).LookAway()

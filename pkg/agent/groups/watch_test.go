@@ -17,3 +17,21 @@ func TestFileSystemsOfAnAdoptedGroupAreCheckedAtOnce(t *testing.T) {
 		t.Errorf("a check was requested for %v, want both kinds of file systems", kinds)
 	}
 }
+
+func TestVerdictGoesWithTheLastMonitor(t *testing.T) {
+	for _, hadMonitor := range []bool{true, false} {
+		view := oneGroup()
+		n := newNode(t, view, &unlicensed{})
+		n.Losses.found.open()
+		n.beginWatch(view, "rg", 1, true)
+		g := n.Get("rg")
+		if hadMonitor {
+			g.Watch.apps["app"] = AppStatus{Group: "rg"}
+		}
+		g.trouble("app", appTrouble{Is: state.TroubleFailed, why: "it does not run"})
+		n.fitWatch(view, "rg", nothingStarted)
+		if forgotten := g.Apps["app"] == nil; forgotten != hadMonitor {
+			t.Errorf("it had a monitor: %v; its fault is forgotten: %v", hadMonitor, forgotten)
+		}
+	}
+}
