@@ -36,7 +36,7 @@ func queryObjects(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
-	columns, err := chosenAttributes(t.Class, s.Attrs)
+	columns, err := grammar.ChosenAttributes(t.Class, s.Attrs)
 	if err != nil {
 		return err
 	}
@@ -67,14 +67,16 @@ func queryObjects(ctx context.Context, s *session.Session, t *grammar.Target) er
 func matching(s *session.Session, objects *catalogue, names, columns []string) ([]session.Record, error) {
 	c := objects.class
 	for _, cond := range s.Set {
-		if _, err := chosenAttributes(c, []string{cond.Attribute}); err != nil {
+		if _, err := grammar.ChosenAttributes(c, []string{cond.Attribute}); err != nil {
 			return nil, err
 		}
 	}
 	var list []session.Record
 	for _, n := range names {
 		all := objects.record(n)
-		if !slices.ContainsFunc(s.Set, func(a attribute.Assignment) bool { return !matches(a.Value, all.Value(canonical(c, a.Attribute))) }) {
+		if !slices.ContainsFunc(s.Set, func(a attribute.Assignment) bool {
+			return !matches(a.Value, all.Value(grammar.Canonical(c, a.Attribute)))
+		}) {
 			r := make(session.Record, 0, len(columns))
 			for _, col := range columns {
 				r = append(r, session.Pair{col, all.Value(col)})
@@ -150,38 +152,6 @@ func (c *catalogue) record(name string) session.Record {
 		}
 	}
 	return c.view.Complete(name, r)
-}
-
-func canonical(c *attribute.Class, name string) string {
-	if a := c.Attribute(name); a != nil {
-		return a.Name
-	}
-	return strings.ToUpper(name)
-}
-
-// chosenAttributes resolves -a, where NAME means the object's own name in every class. Without -a it returns all
-// attributes.
-func chosenAttributes(c *attribute.Class, names []string) ([]string, error) {
-	all := grammar.AttributeNames(c)
-	if len(names) == 0 {
-		return all, nil
-	}
-	var out []string
-	for _, n := range names {
-		can := canonical(c, n)
-		if can == "NAME" && !slices.Contains(all, can) {
-			can = all[0]
-		}
-		if !slices.Contains(all, can) {
-			if f := attribute.FindForeign(can, c.Name); f != nil {
-				return nil, exit.Fail(exit.NotFound, "%s does not have PowerHA's attribute %s: %s", c.Name, f.Name, f.Why)
-			}
-			return nil, exit.Fail(exit.NotFound, "%s has no attribute %s%s; it has: %s", c.Name, strings.ToUpper(n),
-				cluster.DidYouMean(strings.ToUpper(n), all), strings.Join(all, ", "))
-		}
-		out = append(out, can)
-	}
-	return out, nil
 }
 
 // queryStatus shows everything that the node knows.

@@ -25,6 +25,11 @@ clmgr add site b # !
 clmgr modify resource_group rg1 STARTUP=never # !
 /usr/es/sbin/cluster/utilities/cllsnw # !
 clmgr $action rg1 # ?
+clRGmove -g rg1 -n b -m
+clRGmove -g rg1 -n b -x # !
+clmgr -cSa STATE query resource_group rg1
+clmgr -cSa STATE,COLOUR query resource_group rg1 # !
+chcluster -m +b # !
 `,
 	"tasks.yml": `- name: odmget HACMPcluster is only a name here
   ansible.builtin.shell: clmgr query resource_group {{ item }}

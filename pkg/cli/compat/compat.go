@@ -28,6 +28,16 @@ func (t *ToolCall) clmgr(ctx context.Context, args ...string) error {
 	return grammar.Run(ctx, &s)
 }
 
+func withoutSites(t *ToolCall) error {
+	switch {
+	case t.has('x'):
+		return exit.Fail(exit.Incorrect, "clRGmove: -x: sites are not supported yet")
+	case t.has('s') && !strings.EqualFold(t.Flags['s'], "false"):
+		return exit.Fail(exit.Incorrect, "clRGmove: -s %s: there are no secondary instances, because sites are not supported yet", t.Flags['s'])
+	}
+	return nil
+}
+
 // rgmove implements clRGmove.
 func rgmove(ctx context.Context, t *ToolCall) error {
 	groups := cluster.SplitList(t.Flags['g'])
@@ -39,10 +49,6 @@ func rgmove(ctx context.Context, t *ToolCall) error {
 	}
 	node := t.Flags['n']
 	switch {
-	case t.has('x'):
-		return exit.Fail(exit.Incorrect, "clRGmove: -x: sites are not supported yet")
-	case t.has('s') && !strings.EqualFold(t.Flags['s'], "false"):
-		return exit.Fail(exit.Incorrect, "clRGmove: -s %s: there are no secondary instances, because sites are not supported yet", t.Flags['s'])
 	case len(t.args) > 0:
 		return exit.Fail(exit.Incorrect, "clRGmove: unexpected word %q; usage: %s", t.args[0], Tools["clrgmove"].Usage)
 	case len(groups) == 0:

@@ -35,6 +35,8 @@ type Tool struct {
 	In []string
 	// words rewrites the options that have more than one letter.
 	words func(args []string) ([]string, error)
+	// allows refuses the options that work in no cluster.
+	allows func(t *ToolCall) error
 
 	Flags string // the letters; one followed by ':' takes a value
 
@@ -60,7 +62,7 @@ func init() {
 				{"i", "", "sites: no effect, because sites are not supported yet"}}},
 		"clfindres": {Usage: "clfindres [-s|-c] [group ...]", Names: "resource_group", Run: rginfo, Doc: "the state of resource groups on their nodes: the old name of clRGinfo",
 			Options: []grammar.Argument{help, {"s", "", "for programs, as clRGinfo -s"}, {"c", "", "the same as -s"}}},
-		"clrgmove": {Usage: "clRGmove -g RG[,RG] {-n NODE [-m|-u|-d] | -r | -a -u|-d} [-i] [-s false]", blind: true, Run: rgmove,
+		"clrgmove": {Usage: "clRGmove -g RG[,RG] {-n NODE [-m|-u|-d] | -r | -a -u|-d} [-i] [-s false]", blind: true, Run: rgmove, allows: withoutSites,
 			Doc: "move groups, bring them online or offline", Options: []grammar.Argument{help,
 				{"g", "RG[,RG]", "the groups"}, {"n", "node", "the node"}, {"m", "", "move the groups to the node (the default)"},
 				{"u", "", "bring them online on the node, or with -a where their policies say"}, {"d", "", "bring them offline on the node, or with -a on all nodes"},
@@ -211,7 +213,7 @@ func (t *ToolCall) parse(x Tool, args []string) (err error) {
 		a := args[i]
 		if a == "--" {
 			t.args = append(t.args, args[i+1:]...)
-			return nil
+			break
 		}
 		if len(a) < 2 || a[0] != '-' {
 			t.args = append(t.args, a)
@@ -240,6 +242,9 @@ func (t *ToolCall) parse(x Tool, args []string) (err error) {
 			t.Flags[r] = v
 			break
 		}
+	}
+	if x.allows != nil {
+		return x.allows(t)
 	}
 	return nil
 }

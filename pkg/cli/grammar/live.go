@@ -12,7 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 // DiskName is a disk as AIX's commands name it: without its directory.
@@ -402,4 +404,37 @@ func ofPatience(get func(*api.Patience) string) func(*api.Status, string) string
 		}
 		return get(st.Cluster.Patience)
 	}
+}
+
+// Canonical returns the name under which a query shows an attribute.
+func Canonical(c *attribute.Class, name string) string {
+	if a := c.Attribute(name); a != nil {
+		return a.Name
+	}
+	return strings.ToUpper(name)
+}
+
+// ChosenAttributes resolves -a, where NAME means the object's own name in every class. Without -a it returns all
+// attributes.
+func ChosenAttributes(c *attribute.Class, names []string) ([]string, error) {
+	all := AttributeNames(c)
+	if len(names) == 0 {
+		return all, nil
+	}
+	var out []string
+	for _, n := range names {
+		can := Canonical(c, n)
+		if can == "NAME" && !slices.Contains(all, can) {
+			can = all[0]
+		}
+		if !slices.Contains(all, can) {
+			if f := attribute.FindForeign(can, c.Name); f != nil {
+				return nil, exit.Fail(exit.NotFound, "%s does not have PowerHA's attribute %s: %s", c.Name, f.Name, f.Why)
+			}
+			return nil, exit.Fail(exit.NotFound, "%s has no attribute %s%s; it has: %s", c.Name, strings.ToUpper(n),
+				cluster.DidYouMean(strings.ToUpper(n), all), strings.Join(all, ", "))
+		}
+		out = append(out, can)
+	}
+	return out, nil
 }

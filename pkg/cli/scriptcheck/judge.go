@@ -32,7 +32,8 @@ var missing = map[string]string{
 	"cl_chfs": "cli_chfs", "cl_extendvg": "clmgr extend volume_group", "cli_extendvg": "clmgr extend volume_group",
 	"cli_rmfs": "clmgr delete file_system", "cli_rmlv": "clmgr delete logical_volume", "cl_mkuser": "clmgr add user", "cl_chuser": "clmgr modify user",
 	"cl_chpasswd": "clmgr modify user NAME PASSWORD=ask", "cl_rsh": "ssh", "cli_on_cluster": "cl_nodecmd", "cli_on_node": "cl_nodecmd -n NODE",
-	"clfileprop": "clmgr sync file_collection",
+	"clfileprop": "clmgr sync file_collection", "mkcluster": "clmgr add cluster", "chcluster": "clmgr modify cluster",
+	"rmcluster": "clmgr delete cluster",
 }
 
 // classes has the commands that show what PowerHA keeps in the ODM.
@@ -145,6 +146,11 @@ func judgeClmgr(args []string) string {
 		return "it removes only this node, and asks first. Run this on each node: clmgr -f delete cluster"
 	case t.Class != nil && t.Class.Name == "file_system" && t.Action.Name == "delete" && !s.Force:
 		return "it asks first if the file system is mounted and has files. In a script, use: clmgr -f delete file_system"
+	case t.Class != nil && t.Action.Name == "query" && t.Operation == t.Action.AnyClass:
+		if _, err := grammar.ChosenAttributes(t.Class, s.Attrs); err != nil {
+			return err.Error()
+		}
+		return ""
 	case t.Class == nil || !t.SetsAttributes() && !ofCluster("add") || t.Action.Name == "query":
 		return ""
 	}
