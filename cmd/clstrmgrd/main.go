@@ -193,6 +193,7 @@ func (l *launch) serve(stderr io.Writer) error {
 		// The live heap is only a few MiB, so more frequent collections would cost more than they save.
 		debug.SetGCPercent(200)
 		stayResident(log.Logger)
+		stall.WatchOwnTime()
 		stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
 		diskprobe.UseHelper(disksCommand)
 		stall.Delegate(diskprobe.Touch)

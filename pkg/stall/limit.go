@@ -2,7 +2,8 @@
 //
 // A storage path needs up to a minute to fail over. A monitor or script that waits for it has not failed, and neither a
 // restart nor a stop could work meanwhile. So slow work triggers a test of the disks, and the time during which they do
-// not answer is not counted. As long as all work is quick, no disk is touched.
+// not answer is not counted. As long as all work is quick, no disk is touched. Nor does time count in which the
+// daemon crowds the work out (processor.go).
 //
 // No lease or proof depends on these timeouts.
 package stall
@@ -73,10 +74,14 @@ func count(ctx context.Context, limit, step time.Duration) bool {
 		if passed = min(left, step); left <= 0 {
 			return true
 		}
+		crowded := crowding()
 		select {
 		case <-ctx.Done():
 			return !time.Now().Before(latest)
 		case <-time.After(passed):
+		}
+		if crowded() {
+			passed = 0
 		}
 	}
 }

@@ -107,3 +107,27 @@ func TestTouchLeavesNoFile(t *testing.T) {
 		t.Errorf("%v, %v", left, err)
 	}
 }
+
+func TestTimeThatTheDaemonTakesDoesNotCount(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct{ percent, until, expiry time.Duration }{
+		"a busy daemon":           {20, time.Hour, 10 * s},
+		"a starved half a minute": {50, 32 * s, 40 * s},
+		"always starved":          {50, time.Hour, NodeLimit + 10*s},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				ownTime.Store(new(func() time.Duration { return min(time.Since(began), c.until) * c.percent / 100 }))
+				defer ownTime.Store(nil)
+				d, _ := stalling(t, NodeLimit, 0, 0, 0)
+				ctx, cancel := WithTimeout(With(t.Context(), d), 10*s)
+				defer cancel()
+				<-ctx.Done()
+				if took := time.Since(began); took < c.expiry || took > c.expiry+testEvery {
+					t.Errorf("it expired after %v, want %v", took, c.expiry)
+				}
+			})
+		})
+	}
+}
