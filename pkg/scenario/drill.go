@@ -25,11 +25,19 @@ type Loss struct {
 	Failing []string
 	// Stopped says that an operator wants the group offline.
 	Stopped bool
+	// Restarts says that the group would stop, and start again where it runs now.
+	Restarts bool
 }
 
 // Drill simulates the death of each living node of a running cluster in turn, and reports the outcome for each affected
 // group: those on the node, and those that end up elsewhere. It does not change the cluster.
 func Drill(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
+	all, err := Effects(st, now, votes)
+	return slices.DeleteFunc(all, func(l Loss) bool { return l.Restarts }), err
+}
+
+// Effects is like Drill, but also reports the groups that would restart.
+func Effects(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be tried")
 	}
@@ -75,10 +83,17 @@ func lossOf(st *state.State, now time.Time, votes *Votes, node string, on map[st
 		if s.NoMajority != "" && !slices.Contains(on[g], node) && len(whereIs(w.s, g, false)) > 0 {
 			continue // it is unmanaged, or on a silent node
 		}
-		if len(on[g]) == 0 || strings.Join(to, " ") == strings.Join(on[g], " ") {
+		if len(on[g]) == 0 {
 			continue
 		}
 		l := Loss{Group: g, On: on[g], Node: node, To: to}
+		if slices.Equal(to, on[g]) {
+			if at := slices.IndexFunc(s.Decisions, func(d Decision) bool { return d.Group == g && d.Op == string(scheduler.OpRelease) }); at >= 0 {
+				l.Restarts, l.Why = true, s.Decisions[at].Reason
+				out = append(out, l)
+			}
+			continue
+		}
 		for _, d := range s.Decisions {
 			if d.Group == g && d.Op == string(scheduler.OpAcquire) {
 				l.Why = d.Reason

@@ -324,7 +324,7 @@ func (p *parser) wait(args []string) action {
 	if !p.count(args, 1, 1, "wait DURATION, for example: wait 10m") {
 		return nil
 	}
-	d, err := cluster.ParseDuration(args[0])
+	d, err := cluster.ParseSeconds(args[0])
 	if err != nil {
 		return p.fail("%v", err)
 	}

@@ -239,10 +239,43 @@ func (m *model) admitDependencies(g *group, move bool) Admission {
 		return Admission{}
 	}
 	a := m.admitStop(g, "moved")
-	if a.Refused != "" {
-		a.Refused += stopFirst(m, g)
+	if a.Refused == "" {
+		return a
 	}
-	return a
+	named := true
+	for _, i := range stoppedWith(m, g) {
+		o := &m.groups[i]
+		if !m.isOnline(o) && !m.isActive(o) {
+			continue
+		}
+		if !move || o.st.Suspended || !m.isActive(o) { // the cluster may not stop it
+			return refused(a.Refused, stopFirst(m, g))
+		}
+		named = named && slices.Contains(m.among, o.def.Name)
+	}
+	if named {
+		return Admission{} // the plan stops them first, and starts them again afterwards
+	}
+	return refused(a.Refused, ". To restart ", inTheWay(m, g), " for this, add CHILDREN=restart")
+}
+
+// WithDependants returns the groups, followed by those that run and must stop before one of them does. A move that is
+// admitted among all of these may restart them.
+func WithDependants(v *state.State, groups []string, now time.Time) []string {
+	if v == nil || v.Definition == nil {
+		return groups
+	}
+	m, out := newModel(v, now), slices.Clone(groups)
+	for _, name := range groups {
+		if at, ok := m.grpIdx[name]; ok {
+			for _, i := range stoppedWith(m, &m.groups[at]) {
+				if o := &m.groups[i]; m.isActive(o) && !slices.Contains(out, o.def.Name) {
+					out = append(out, o.def.Name)
+				}
+			}
+		}
+	}
+	return out
 }
 
 // stopFirst returns the commands that make way for a group's move, and that undo this afterwards.

@@ -87,7 +87,7 @@ func TestFallbackSparesSuspendedDescendant(t *testing.T) {
 func TestRefusedMoveOfParentNamesCommandsThatWork(t *testing.T) {
 	w := newPlanWorld(t, diamonds(3, "n1", "n2"))
 	w.settle()
-	move := state.Command{MoveGroup: &state.MoveGroup{Group: "a0", Node: "n2"}}
+	move := state.Command{OnlineGroup: &state.OnlineGroup{Group: "a0", Node: "n2"}}
 	_, advice, _ := strings.Cut(Admit(w.s, &move, start).Refused, "clmgr offline resource_group ")
 	list, _, _ := strings.Cut(advice, ";")
 	names := strings.Split(list, ",")

@@ -202,25 +202,24 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 	}
 	here := m.nodes[g.holder].name
 	var out []string
-	members := []int{g.index}
-	m.unreserve(g, g.holder)
-	c := m.choose(members, intent{phase: state.PhaseRecover, fallover: g.def.Fallover, lead: g, displace: true}, g.holder)
-	m.reserve(g, g.holder)
+	end := afterDeath(m.v, m.now, m.nodes[g.holder].st, nil)
+	to, why := end.place(g.def.Name)
 	if lack := m.votes.Without(here); lack != "" {
 		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+record.Then(m.votes.Remedy))
-	} else if lack := missingFirst(m, g); lack != "" {
+	} else if lack := missingFirst(m, g); lack != "" && to == "" {
 		out = append(out, "if "+here+" fails, no other node takes it over, because "+lack)
-	} else if c.node >= 0 && unfit.doomed(g, m.nodes[c.node].name) != "" {
-		out = append(out, "if "+here+" fails, the cluster tries "+m.nodes[c.node].name+" first, but "+unfit.doomed(g, m.nodes[c.node].name))
-	} else if c.node >= 0 {
-		s := "if " + here + " fails, it moves to " + m.nodes[c.node].name
+	} else if to != "" && unfit.doomed(g, to) != "" {
+		out = append(out, "if "+here+" fails, the cluster tries "+to+" first, but "+unfit.doomed(g, to))
+	} else if to != "" {
+		s := "if " + here + " fails, it moves to " + to
 		v := NodeVerdict{Can: true}
-		if m.checks.judge(g, c.node, &v); !v.Can {
+		if m.checks.judge(g, m.nodeIdx[to], &v); !v.Can {
 			s += " as a last resort"
 		}
-		out = append(out, s+" ("+c.why+")"+proof.Caveat(m.v, m.nodes[g.holder].st, g.inst))
+		out = append(out, s+" ("+why+")"+proof.Caveat(m.v, m.nodes[g.holder].st, g.inst))
 	} else {
-		out = append(out, "if "+here+" fails, it stays offline, because "+c.why)
+		gap, _ := (&gapFinder{before: m, unfit: unfit}).explain(end.last, &end.last.groups[g.index], g.holder)
+		out = append(out, "if "+here+" fails, it stays offline, because "+gap.Why)
 	}
 	switch {
 	case g.def.Fallback == cluster.NeverFallback:

@@ -11,19 +11,13 @@ import (
 type Outlook struct {
 	v       *state.State
 	now     time.Time
-	present *model            // the current plan
-	ends    map[string]ending // by silent node
-}
-
-// An ending is the plan after a node's death is proven, or the reason why the state would refuse the proof.
-type ending struct {
-	plan    *model
-	refused string
+	present *model                // the current plan
+	ends    map[string]*aftermath // by silent node
 }
 
 // NewOutlook returns an outlook, which is not safe for concurrent use.
 func NewOutlook(v *state.State, now time.Time) *Outlook {
-	return &Outlook{v: v, now: now, ends: map[string]ending{}}
+	return &Outlook{v: v, now: now, ends: map[string]*aftermath{}}
 }
 
 // Forecast is Outlook.Forecast for one group.
@@ -66,28 +60,12 @@ func (o *Outlook) Forecast(name string) string {
 	return name + " will start on " + to + " " + when
 }
 
-// after plans as if the node's death were proven, and returns where the group would start or why it could not.
+// after returns where the group would start once the node's death is proven, or why it could not.
 func (o *Outlook) after(n *state.Node, group string) (to, why string) {
-	end, known := o.ends[n.Name]
-	if !known {
-		next, res := state.Apply(o.v, state.Entry{Index: o.v.Index + 1, Term: o.v.Term, Command: &state.Command{At: o.now,
-			Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}})
-		if end.refused = res.Refused; end.refused == "" {
-			end.plan = newModel(next, o.now)
-			end.plan.checks.hasty = true
-			end.plan.decide()
-		}
-		o.ends[n.Name] = end
+	if o.ends[n.Name] == nil {
+		o.ends[n.Name] = new(afterDeath(o.v, o.now, n, nil))
 	}
-	if end.refused != "" {
-		return "", end.refused
-	}
-	m := end.plan
-	g := &m.groups[m.grpIdx[group]]
-	if g.target < 0 {
-		return "", g.wait
-	}
-	return m.nodes[g.target].name, g.why
+	return o.ends[n.Name].place(group)
 }
 
 // Verdicts says whether each node of a defined group could take it, as Explain does.

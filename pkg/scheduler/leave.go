@@ -544,7 +544,7 @@ func (m *model) together() {
 	for i := range m.groups {
 		if g := &m.groups[i]; g.leave.cause == "" && interrupted(m.v, g) {
 			for _, c := range g.children {
-				m.drag(&m.groups[c], state.CauseParent, state.DueToParentOffline, "a change interrupts its parent "+g.def.Name)
+				m.drag(&m.groups[c], state.CauseParent, state.DueToParentOffline, "a change to its parent "+g.def.Name)
 			}
 		}
 	}

@@ -460,6 +460,8 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 			case first == in.override:
 			case first == in.from && in.lead.st.Intent != nil && in.lead.st.Intent.Cause == state.CauseCondition:
 				why = first + " passes its required conditions again"
+			case first == in.from:
+				why = "it restarts where it ran"
 			default:
 				why = "it has left " + in.from + " for this"
 			}

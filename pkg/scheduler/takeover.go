@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/proof"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -71,19 +70,19 @@ type gapFinder struct {
 // crash finds the gaps that the crash of one node shows.
 func (f *gapFinder) crash(k int) {
 	n := f.before.nodes[k].st
-	r := rehearsal.Run{State: f.before.v, Now: f.before.now}
-	r.Apply(state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "rehearsal"}})
-	after := newModel(r.State, r.Now)
 	// A node is no standby if it fails a condition that the crashed node passed, even though it would take the group.
-	after.checks.hasty, after.checks.insist = true, map[string]bool{}
-	for i := range after.def.Conditions {
-		result, _ := f.before.v.ConditionOn(&after.def.Conditions[i], n.Name)
-		after.checks.insist[after.def.Conditions[i].Name] = result.Passing
+	insist := map[string]bool{}
+	for i, c := range f.before.def.Conditions {
+		result, _ := f.before.v.ConditionOn(&f.before.def.Conditions[i], n.Name)
+		insist[c.Name] = result.Passing
 	}
-	for i := range after.groups {
-		f.excludeUnfit(after, &after.groups[i])
-	}
-	after.decide()
+	end := afterDeath(f.before.v, f.before.now, n, func(m *model) {
+		m.checks.insist = insist
+		for i := range m.groups {
+			f.excludeUnfit(m, &m.groups[i])
+		}
+	})
+	after := end.last
 	for i := range after.groups {
 		was, g := &f.before.groups[i], &after.groups[i]
 		if was.def.Concurrent() || was.status != online || was.st.Suspended || was.st.Offline {
@@ -92,10 +91,10 @@ func (f *gapFinder) crash(k int) {
 		_, known := f.gaps[g.def.Name]
 		switch {
 		case was.holder != k:
-			if g.leave.cause == state.CauseDisplaced && g.leave.to < 0 && !known {
-				f.gaps[g.def.Name] = Gap{Node: n.Name, Why: g.leave.why, ByDesign: true}
+			if why := end.displaced[g.def.Name]; why != "" && end.nodeOf(g) < 0 && !known {
+				f.gaps[g.def.Name] = Gap{Node: n.Name, Why: why, ByDesign: true}
 			}
-		case g.target < 0:
+		case end.nodeOf(g) < 0:
 			if gap, lasts := f.explain(after, g, k); lasts {
 				f.gaps[g.def.Name] = gap
 			}
@@ -174,9 +173,14 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
 	gap := Gap{Node: crashed, Why: g.wait}
 	for _, i := range slices.Backward(slices.Concat(g.parents, g.targets)) {
-		if up := &m.groups[i]; g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() && f.before.groups[i].status == online {
+		up := &m.groups[i]
+		if up.status == unknown {
+			gap.Obstacles = append(gap.Obstacles, Obstacle{"node", m.nodes[up.holder].name})
+		}
+		if g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() && f.before.groups[i].status == online {
 			cause, _ := f.explain(m, up, m.nodeIdx[crashed])
 			gap.Why, gap.ByDesign = "it needs "+up.def.Name+", which would run nowhere", cause.ByDesign
+			gap.Obstacles, gap.Advice, gap.Command = cause.Obstacles, cause.Advice, cause.Command
 			break // one chain is enough; there may be far more chains than groups
 		}
 	}

@@ -57,6 +57,10 @@ func (r *Run) Finish() {
 	}
 }
 
+// Rounds returns how many plans can follow each other. In the longest chain each group stops after the one before it, and
+// then starts after it.
+func (r *Run) Rounds() int { return 2*len(r.State.Definition.ResourceGroups) + 2 }
+
 // A Start is a pending start of a group.
 type Start struct {
 	Node   string
@@ -67,8 +71,7 @@ type Start struct {
 // group. waits says what the groups wait for now.
 func (r *Run) Starts(decisions []decision.Decision, waits map[string]string, plan func(*state.State) []decision.Decision) map[string]Start {
 	out := map[string]Start{}
-	// In the longest chain each group stops after the one before it, and then starts after it.
-	for range 2*len(r.State.Definition.ResourceGroups) + 2 {
+	for range r.Rounds() {
 		before := r.State
 		for _, d := range decisions {
 			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == decision.Acquire && !known {
