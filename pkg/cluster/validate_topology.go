@@ -258,7 +258,7 @@ func (v topologyRules) inSubnet(path string, a netip.Addr, own int, network stri
 		}
 		p = p.Masked()
 		if p.Contains(a) {
-			if a.Is4() && p.Bits() < 31 && (a == p.Addr() || !p.Contains(a.Next())) {
+			if isEdge(a, p) {
 				v.add(path, "an address between them", "%s is the first or last address of %s, so a machine cannot have it", a, p)
 			}
 			return

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ import (
 
 // ParseSeconds reads a time as clmgr takes it: a plain number of seconds (30, 0.5), or a duration (500ms, 2m, 1d12h).
 func ParseSeconds(s string) (time.Duration, error) {
-	if f, err := strconv.ParseFloat(s, 64); err == nil {
+	if f, err := strconv.ParseFloat(strings.TrimSpace(s), 64); err == nil {
 		if math.IsNaN(f) || f < 0 || f > float64(math.MaxInt64)/float64(time.Second) {
 			return 0, fmt.Errorf("the time %q is not allowed", s)
 		}
@@ -29,11 +30,25 @@ func ParseSeconds(s string) (time.Duration, error) {
 	return d, nil
 }
 
+var (
+	unitWord    = regexp.MustCompile(` *[A-Za-z]+ *`)
+	unitLetters = map[string]string{"ms": "ms", "msec": "ms", "s": "s", "sec": "s", "secs": "s", "second": "s", "seconds": "s",
+		"min": "m", "mins": "m", "minute": "m", "minutes": "m", "h": "h", "hour": "h", "hours": "h",
+		"d": "d", "day": "d", "days": "d", "w": "w", "week": "w", "weeks": "w"}
+)
+
 // ParseDuration parses a Go duration, plus weeks and days (1w2d12h). It rejects negative durations and plain numbers
-// other than 0. Units may be upper case, except M, which could mean months. It also accepts min and sec.
+// other than 0. Units may be upper case, except M, which could mean months. They may be
+// written out, and follow a blank: 5 s, 1 hour 30 min.
 func ParseDuration(s string) (time.Duration, error) {
 	bad := fmt.Errorf("%q is not a duration; use a number with a unit, for example 500ms, 30s, 5m, 2h or 1d", s)
-	s = strings.NewReplacer("min", "m", "MIN", "m", "sec", "s", "SEC", "s", "MS", "ms", "S", "s", "H", "h", "D", "d", "W", "w").Replace(s)
+	s = unitWord.ReplaceAllStringFunc(strings.TrimSpace(s), func(word string) string {
+		word = strings.TrimSpace(word)
+		if unit := unitLetters[strings.ToLower(word)]; unit != "" {
+			return unit
+		}
+		return word
+	})
 	rest, days := s, time.Duration(0)
 	for _, unit := range []struct {
 		letter string

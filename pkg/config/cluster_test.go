@@ -171,8 +171,7 @@ func TestClusterFileFaults(t *testing.T) {
 		{"number", base + "resource_groups:\n  - {name: g, nodes: [node1], priority: high}\n", []string{`f:4:41: resource_groups[0].priority: this is "high", but it must be a whole number`}},
 		{"boolean", base + "settings: {last_standing: maybe}\n", []string{`f:3:27: settings.last_standing: this is "maybe", but it must be true or false`}},
 		{"boolean for text", "name: true\nnodes: [node1]\n", []string{"f:1:7: name: this is the boolean true, but it must be text"}},
-		{"duration without unit", base + "settings: {settling_time: 30}\n", []string{"f:3:27: settings.settling_time: the duration 30 has no unit; write 30s"}},
-		{"duration", base + "settings: {settling_time: soon}\n", []string{`f:3:27: settings.settling_time: "soon" is not a duration`}},
+		{"duration", base + "settings: {settling_time: soon}\n", []string{`f:3:27: settings.settling_time: "soon" is not a time`}},
 		{"zero duration", base + "settings: {failure_window: 0s}\n", []string{"f:3:28: settings.failure_window: it must be above 0"}},
 		{"missing value", base + "settings:\n  profile:\n", []string{"f:4:3: settings.profile: the value is missing"}},
 		{"empty text", base + "settings: {profile: ''}\n", []string{"f:3:21: settings.profile: the text is empty"}},
@@ -279,7 +278,7 @@ resource_groups:
     fallover: FNPN
     priority: x
 settings:
-  settling_time: 5
+  settling_time: soon
 `))
 	var last int
 	var faults Faults
@@ -397,6 +396,15 @@ func TestHostileFiles(t *testing.T) {
 		t.Logf("%-40q %7d bytes: %v, %d MiB allocated in all", name, len(text), took.Round(time.Millisecond), mib)
 		if len(err.Error()) > 300_000 {
 			t.Errorf("%s: an answer of %d bytes", name, len(err.Error()))
+		}
+	}
+}
+
+func TestFilesTakeWhatCommandsTake(t *testing.T) {
+	for _, text := range []string{`90`, `"90"`, `90 s`, `1 min 30 sec`, `1.5 Minutes`} {
+		d, err := DecodeCluster("f", []byte("name: c\nnodes: [{name: n1, capacity: \"10\"}]\nsettings: {settling_time: "+text+"}\n"))
+		if err != nil || d.Settings.SettlingTime != 90*time.Second || d.Nodes[0].Capacity != 10 {
+			t.Errorf("%s: %+v, %v", text, d, err)
 		}
 	}
 }

@@ -286,7 +286,7 @@ func (r *report) fillScalar(n *node, v reflect.Value, path string) {
 		v.SetBool(b)
 	case reflect.Int:
 		i, err := strconv.ParseInt(n.text, 10, 64)
-		if err != nil || !n.plain {
+		if err != nil {
 			r.wrong(n, path, describe(v.Type()))
 			return
 		}
@@ -319,12 +319,8 @@ func (r *report) fillDuration(n *node, v reflect.Value, path string) {
 		r.wrong(n, path, describe(durationType))
 		return
 	}
-	d, err := cluster.ParseDuration(n.text)
+	d, err := cluster.ParseSeconds(n.text)
 	if err != nil {
-		if _, number := strconv.ParseFloat(n.text, 64); number == nil && !strings.HasPrefix(n.text, "-") && len(n.text) < 20 {
-			r.spoil(n.at, path, "the duration %s has no unit; write %ss for seconds, or use ms, m, h or d", n.text, n.text)
-			return
-		}
 		r.spoil(n.at, path, "%v", err)
 		return
 	}

@@ -71,7 +71,7 @@ func TestNodeFileFaults(t *testing.T) {
 		"listen: [10.1.1.1, 10.1.1.1]\n":        "f:1:20: listen[1]: ...twice",
 		"log_level: verbose\n":                  "f:1:12: log_level: ...debug, info, warn, error",
 		"deadman: {backend: watchdgo}\n":        `f:1:20: deadman.backend: ...did you mean "watchdog"`,
-		"deadman: {watchdog_timeout: 5}\n":      "f:1:29: deadman.watchdog_timeout: the duration 5 has no unit; write 5s",
+		"deadman: {watchdog_timeout: -5}\n":     "f:1:29: deadman.watchdog_timeout: the time \"-5\" is not allowed",
 		"deadman: {watchdog_timeout: 1500ms}\n": "f:1:29: deadman.watchdog_timeout: ...whole seconds",
 		"deadman: {backend: lab}\n":             "f:1:...deadman.device: ...needs a device",
 		"deadman: watchdog\n":                   "f:1:10: deadman: ...must be a mapping",

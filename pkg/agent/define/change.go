@@ -90,6 +90,9 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // a definition that already has it still loads
 		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
 	}
+	if problems := d.EdgeAddresses(view.Definition); len(problems) > 0 {
+		return problemsError(problems)
+	}
 	answers := func(node string) bool { return view.Node(node).Alive() }
 	if err := keepsVotes(view.Definition, d, defs.Servers(), answers); err != nil {
 		return err

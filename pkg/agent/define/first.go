@@ -28,6 +28,9 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 			return nil, problemsError(problems)
 		}
 	}
+	if problems := d.EdgeAddresses(nil); len(problems) > 0 {
+		return nil, problemsError(problems)
+	}
 	if err := keepSecrets(&state.State{}, d, false); err != nil {
 		return nil, err
 	}

@@ -130,7 +130,7 @@ func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject,
 	}
 	d = d.Clone()
 	d.Defaults()
-	for _, p := range d.Validate() {
+	for _, p := range append(d.Validate(), d.EdgeAddresses(ins.View().Definition)...) {
 		in.Faults = append(in.Faults, api.Fault{Key: p.Path, Message: p.Sentence()})
 	}
 	if p, err := timings.Of(d); err == nil {
