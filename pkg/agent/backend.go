@@ -30,6 +30,7 @@ func (a *Agent) Answers() []api.Answer {
 		operations  = func(m *member) *operate.Operations { return m.operations }
 		remote      = func(m *member) *cspoc.Operations { return m.cspoc }
 		seen        = func(m *member) *evidence.Evidence { return m.evidence }
+		inspection  = func(m *member) *inspect.Inspection { return m.inspection }
 		lock        = func(m *member) *locks.Locks { return m.locks }
 	)
 	simulator := whatif.New()
@@ -37,7 +38,8 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallExplain.By(by(a, board, (*status.Board).Explain)),
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
 		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
-		api.CallLastVerification.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).LastVerification)),
+		api.CallLastVerification.By(by(a, inspection, (*inspect.Inspection).LastVerification)),
+		api.CallGroupLog.By(by(a, inspection, (*inspect.Inspection).GroupLog)),
 		api.CallEvidence.By(by(a, seen, (*evidence.Evidence).Ask)),
 		api.CallDifferences.By(by(a, seen, (*evidence.Evidence).Differences)),
 		api.CallAccept.By(by(a, seen, (*evidence.Evidence).Accept)),

@@ -47,6 +47,7 @@ const (
 	PathPreview     = "/v1/preview"              // POST PreviewRequest -> Preview (a read: changes nothing)
 	PathDifferences = "/v1/differences"          // GET ?group=NAME -> Differences; POST Acceptance -> Accepted
 	PathEvidence    = "/v1/evidence"             // GET ?group=NAME -> Evidence
+	PathGroupLog    = "/v1/group-log"            // GET ?group=NAME&node=NAME -> GroupLog
 	PathWhatIf      = "/v1/what-if"              // GET -> WhatIf
 	PathCluster     = "/v1/cluster"              // POST CreateCluster -> CreateClusterReply; DELETE -> Reply (this node leaves)
 	PathTokens      = "/v1/tokens"               // POST NewToken -> JoinToken

@@ -15,11 +15,13 @@ type PreviewRequest struct {
 	Node   string   `json:"node,omitempty"`
 	Nodes  []string `json:"nodes,omitempty"` // with OpStart and OpStop; none: all
 	Manage string   `json:"manage,omitempty"`
+	// RestartChildren is for OpMove.
+	RestartChildren bool `json:"restart_children,omitempty"`
 }
 
 // Request returns the operation to be previewed.
 func (q PreviewRequest) Request() Request {
-	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage}
+	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage, RestartChildren: q.RestartChildren}
 }
 
 // Previewed lists the operations that the console previews, and that its logins may run.

@@ -83,6 +83,8 @@ type Request struct {
 	Manage       string   `json:"manage,omitempty"`
 	Placement    string   `json:"placement,omitempty"` // with OpStart
 	Force        bool     `json:"force,omitempty"`
+	// RestartChildren lets OpMove stop the groups that depend on the moved ones, and start them again afterwards.
+	RestartChildren bool `json:"restart_children,omitempty"`
 	// Strict refuses the request if a warning speaks against a move that it causes. Otherwise the reply only has the warning.
 	Strict bool `json:"strict,omitempty"`
 	// Repository and Overwrite are for OpFormat, and Repository for OpReplace: the volume's name in the definition, and

@@ -99,6 +99,8 @@ type Status struct {
 	Concerns []Problem `json:"concerns,omitempty"`
 	// Conditions are in the definition's order.
 	Conditions []Condition `json:"conditions,omitempty"`
+	// Dependencies are in the definition's order. Older daemons leave them out.
+	Dependencies []Dependency `json:"dependencies,omitempty"`
 }
 
 // Node returns the named node, or nil if there is none.

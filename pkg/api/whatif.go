@@ -3,6 +3,8 @@ package api
 // WhatIf is the result of a simulation in which each living node fails in turn.
 type WhatIf struct {
 	Losses []Loss `json:"losses"`
+	// Restarts has the groups that would stop and start again where they run, such as the children of one that moves.
+	Restarts []Loss `json:"restarts,omitempty"`
 }
 
 // A Loss describes what would happen to a running group if a node failed now.

@@ -205,6 +205,11 @@ func (c *Client) LastVerification(ctx context.Context) (api.LastVerification, er
 	return invoke(ctx, c, api.CallLastVerification, api.Nothing{})
 }
 
+// GroupLog returns what a node has logged of a group.
+func (c *Client) GroupLog(ctx context.Context, group, node string) (api.GroupLog, error) {
+	return invoke(ctx, c, api.CallGroupLog, api.GroupLogQuery{Group: group, Node: node})
+}
+
 // Evidence returns what the nodes have seen of a group, or of all groups if the name is empty.
 func (c *Client) Evidence(ctx context.Context, group string) (api.Evidence, error) {
 	return invoke(ctx, c, api.CallEvidence, api.EvidenceQuery{Group: group})

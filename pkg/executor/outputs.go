@@ -44,6 +44,17 @@ const (
 	tailEvery   = time.Second           // minimum interval between saves of one file's tail
 )
 
+// OutputsOf lists the files in a directory that have the output of a group's applications.
+func OutputsOf(dir, group string) (paths []string) {
+	entries, _ := os.ReadDir(dir) // there is none before the first start
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), escape(group)+".") && strings.HasSuffix(e.Name(), outputName) && e.Type().IsRegular() {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths
+}
+
 // openOutput opens the file for an application's output. If there is no room or no directory, the application is still
 // started and its output is discarded.
 func (r *Runner) openOutput(a *action) error {

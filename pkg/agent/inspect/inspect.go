@@ -139,6 +139,7 @@ func New(own *member.Member, needs Needs) *Inspection {
 	member.Serve(own, rpcRepair, m.serveRepair)
 	member.Serve(own, rpcVerified, m.takeVerified)
 	member.Serve(own, rpcLastVerification, m.lastHere)
+	member.Serve(own, rpcGroupLog, m.groupLogHere)
 	member.Serve(own, rpcLookAgain, func(context.Context, string, struct{}) (struct{}, error) {
 		m.standing.asked.Store(true)
 		return struct{}{}, nil

@@ -45,7 +45,7 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	if out.Refused, out.Warnings = cmp.Or(out.Refused, advice.Refused), advice.Warnings; out.Refused != "" {
 		return out, nil
 	}
-	p, err := scenario.Foresee(view, o.Wall(), commands, r.Groups...)
+	p, err := scenario.Foresee(view, o.Wall(), commands, among(view, r, o.Wall())...)
 	if err != nil {
 		return out, err
 	}

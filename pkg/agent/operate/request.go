@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -86,7 +87,7 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			return reply, nil
 		}
 		view.SetAnew(c)
-		v := scheduler.Admit(view, c, o.Wall(), r.Groups...)
+		v := scheduler.Admit(view, c, o.Wall(), among(view, r, o.Wall())...)
 		if v.Refused != "" && !r.Force {
 			reply.Refused = v.Refused
 			return reply, nil
@@ -139,6 +140,14 @@ func (o *Operations) stopSuspended(ctx context.Context, nodes []string) error {
 	return nil
 }
 
+// among returns the groups that a request is about.
+func among(view *state.State, r api.Request, now time.Time) []string {
+	if r.Op == api.OpMove && r.RestartChildren {
+		return scheduler.WithDependants(view, r.Groups, now)
+	}
+	return r.Groups
+}
+
 // inOrder sorts interdependent groups into start order or stop order.
 func inOrder(view *state.State, r api.Request) []string {
 	if view.Definition == nil || r.Op != api.OpOnline && r.Op != api.OpOffline {
@@ -169,7 +178,7 @@ func (o *Operations) refusesAny(who api.Caller, r api.Request, commands []*state
 	for _, c := range commands {
 		trial := *c
 		v.SetAnew(&trial)
-		a := scheduler.Admit(v, &trial, o.Wall(), r.Groups...)
+		a := scheduler.Admit(v, &trial, o.Wall(), among(v, r, o.Wall())...)
 		if a.Refused != "" {
 			return a.Refused
 		}

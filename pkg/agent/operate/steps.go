@@ -26,7 +26,7 @@ func unforcedSteps(view *state.State, r api.Request, now time.Time) (steps []con
 		return nil // the request itself reports it
 	}
 	var anyway []scenario.Decision
-	planned, after := releases(view, now, commands, r.Groups)
+	planned, after := releases(view, now, commands, among(view, r, now))
 	if len(planned) > 0 {
 		anyway, _ = releases(view, now, nil, nil)
 	}

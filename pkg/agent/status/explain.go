@@ -3,6 +3,7 @@ package status
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -17,7 +18,7 @@ import (
 // explained returns the explanation for one group.
 func (bd *Board) explained(view *state.State, group string) scheduler.Explanation {
 	stalls, unready := bd.stalls(), concern.Board(blocking(bd.Concerns.All(view))).Unready()
-	return scheduler.ExplainKnowing(view, group, bd.Wall(), bd.countVotes(view), func(group, node string) string {
+	e := scheduler.ExplainKnowing(view, group, bd.Wall(), bd.countVotes(view), func(group, node string) string {
 		for i, s := range stalls.Stores {
 			if member.NodeOf(s.Server) == node {
 				return node + " is not ready: " + stalledDisks(stalls.Stores[i:i+1])
@@ -25,6 +26,18 @@ func (bd *Board) explained(view *state.State, group string) scheduler.Explanatio
 		}
 		return unready(group, node)
 	})
+	for k, sentence := range e.Sentences { // what led to a start is over, and must not read as a fact of today
+		for _, n := range e.Nodes {
+			is := group + " is " + api.GroupOnline + " on " + n.Node
+			if why, ok := strings.CutPrefix(sentence, is+": "); ok {
+				if since := bd.history.times.of(view.Instance(group, n.Node).Since); since != nil {
+					is += " since " + since.UTC().Format(time.RFC3339)
+				}
+				e.Sentences[k] = is + ". The reason for that start was: " + why
+			}
+		}
+	}
+	return e
 }
 
 // countVotes returns the status's quorum in the form that the planner's explanations need.

@@ -36,7 +36,33 @@ func services(view *state.State, now time.Time) map[string]api.Span {
 		}
 		out[def.Name] = span
 	}
+	followParents(view.Definition, out)
 	return out
+}
+
+// followParents makes the stop of a child an outage if one of its ancestors has failed. Otherwise it is planned.
+func followParents(def *cluster.Definition, spans map[string]api.Span) {
+	decide := func(name string, is api.SpanState) bool {
+		s := spans[name]
+		if s.State != spanWithParent {
+			return false
+		}
+		s.State = is
+		spans[name] = s
+		return true
+	}
+	for changed := true; changed; { // each pass decides a child, or is the last
+		changed = false
+		for i := range def.Dependencies {
+			d := &def.Dependencies[i]
+			if is := spans[d.Parent].State; is == api.SpanOutage || is == api.SpanSilent {
+				changed = decide(d.Child, api.SpanOutage) || changed
+			}
+		}
+	}
+	for name := range spans {
+		decide(name, api.SpanPlanned)
+	}
 }
 
 // running returns the span of a group that the log has online or unmanaged somewhere. Its best instance counts.
@@ -136,6 +162,8 @@ func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func(
 		return api.Span{State: spanFirstStart, Why: g.LastReason}
 	case cause == "":
 		return api.Span{State: spanStarting, Why: cmp.Or(g.Freed, g.LastReason)}
+	case cause == state.CauseParent:
+		return api.Span{State: spanWithParent, Why: g.LastReason}
 	case slices.Contains(plannedCauses, cause):
 		return api.Span{State: api.SpanPlanned, Why: g.LastReason}
 	}

@@ -14,6 +14,7 @@ type spans []api.Span
 const (
 	spanStarting   api.SpanState = "starting"
 	spanFirstStart api.SpanState = "first start" // it has never run, so nothing is interrupted
+	spanWithParent api.SpanState = "with parent" // it depends on the parent's span instead
 	spanNoNode     api.SpanState = "no node"     // an outage, unless nodes are switched off after the group was stopped
 )
 

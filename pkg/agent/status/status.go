@@ -50,7 +50,7 @@ func (bd *Board) Status() api.Status {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
 	s.Conditions = conditions(view, bd.missing.of(view, now), now)
-	s.Fences = fencing.Status(view)
+	s.Fences, s.Dependencies = fencing.Status(view), dependencies(d)
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {

@@ -38,14 +38,17 @@ func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Stat
 	if s.view == view && reflect.DeepEqual(s.votes, votes) && time.Since(s.made) < keptFor {
 		return s.answer, nil
 	}
-	losses, err := scenario.Drill(view, time.Now().UTC(), votes)
+	losses, err := scenario.Effects(view, time.Now().UTC(), votes)
 	if err != nil {
 		return api.WhatIf{}, err
 	}
 	out := api.WhatIf{Losses: []api.Loss{}}
 	for _, l := range losses {
-		if l.Node != "" { // the others are about groups that run nowhere now
-			out.Losses = append(out.Losses, api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why})
+		switch loss := (api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why}); {
+		case l.Restarts:
+			out.Restarts = append(out.Restarts, loss)
+		case l.Node != "": // the others are about groups that run nowhere now
+			out.Losses = append(out.Losses, loss)
 		}
 	}
 	s.view, s.votes, s.made, s.answer = view, votes, time.Now(), out
