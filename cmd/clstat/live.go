@@ -66,6 +66,7 @@ func follow(ctx context.Context, s tcell.Screen, c *client.Client, o options, no
 	clock := time.NewTicker(time.Second)
 	defer clock.Stop()
 	d := &display{screen: s, ascii: o.ascii, colours: newPalette(o.ascii)}
+	d.view.summary = o.summary
 	for {
 		d.view.now = now()
 		d.draw()
@@ -187,6 +188,8 @@ func (d *display) handle(e tcell.Event, refresh chan<- struct{}) bool {
 			d.top += page
 		case e.Key() == tcell.KeyPgUp, e.Rune() == 'b', e.Rune() == 'B':
 			d.top -= page
+		case e.Rune() == 's', e.Rune() == 'S':
+			d.view.summary, d.top = !d.view.summary, 0
 		case e.Key() == tcell.KeyDown:
 			d.top++
 		case e.Key() == tcell.KeyUp:

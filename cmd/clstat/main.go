@@ -23,20 +23,21 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 )
 
-const usage = `clstat [-a] [-o] [-c id | -n name] [-r seconds] [--socket path | --connect host[,host] | --access file]
+const usage = `clstat [-a] [-o] [--summary] [-c id | -n name] [-r seconds] [--socket path | --connect host[,host] | --access file]
 clstat -o json
   -a        ASCII: no attributes of the terminal are used
   -o        once: print the state and end; with json, all of it in JSON
+  --summary the tables of clmgr status instead of PowerHA's layout
   -c, -n    the cluster's id or name: an error if this node belongs to another
   -r        how often to ask again when nothing changes, in seconds (default 10); a change is shown at once
-keys: f forward, b back, r refresh, q quit`
+keys: f forward, b back, r refresh, s summary, q quit`
 
 // options holds the command-line options.
 type options struct {
-	once, json, ascii, help bool
-	id, name                string
-	where                   client.Where
-	refresh                 time.Duration
+	once, json, ascii, help, summary bool
+	id, name                         string
+	where                            client.Where
+	refresh                          time.Duration
 }
 
 func main() {
@@ -86,6 +87,8 @@ func parse(args []string) (options, error) {
 		switch a := args[i]; a {
 		case "-h", "--help":
 			o.help = true
+		case "--summary":
+			o.summary = true
 		case "-a":
 			o.ascii = true
 		case "-ao", "-oa":
@@ -152,7 +155,12 @@ func showOnce(ctx context.Context, c *client.Client, o options, w io.Writer) err
 		e.SetIndent("", "  ")
 		return e.Encode(st)
 	}
-	for _, l := range (view{status: &st, now: time.Now()}).lines() {
+	v := view{status: &st, now: time.Now(), summary: o.summary}
+	lines := v.lines()
+	if o.summary {
+		lines = v.live(pictureCols - 1)
+	}
+	for _, l := range lines {
 		fmt.Fprintln(w, l.text)
 	}
 	return nil

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/verdict/overview"
 )
 
 // The live display has the cluster's verdict on its first line, then PowerHA's layout, then the problems and what to do
@@ -31,8 +33,11 @@ func (v view) live(width int) []line {
 		if old := v.age(); v.err != nil {
 			j = verdict.Unknown(verdict.NotKnown, old)
 		}
+		if v.summary {
+			return v.overview(&j, width)
+		}
 		all := j.Lines(width, time.Local, v.now)
-		first := len((&verdict.Verdict{Headline: j.Headline}).Lines(width, time.Local, v.now))
+		first := len(j.Heading(width))
 		for _, l := range all[:first] {
 			p.lines = append(p.lines, line{l.Text, true, j.Severity})
 		}
@@ -52,6 +57,18 @@ func (v view) live(width int) []line {
 		p.lines = append(p.lines, line{text: l.Text})
 	}
 	return p.lines
+}
+
+// overview returns the lines of clmgr status.
+func (v view) overview(j *verdict.Verdict, width int) (out []line) {
+	for _, l := range (overview.Screen{Width: width, Place: time.Local, Now: v.now}).Lines(v.status, j) {
+		out = append(out, line{text: l.Text})
+	}
+	out[0].marked, out[0].severity = true, j.Severity
+	if v.err != nil {
+		out = slices.Insert(out, 1, line{text: j.Detail}.fold(width)...)
+	}
+	return out
 }
 
 // fold wraps a long line, aligning the continuation with its last column.

@@ -11,11 +11,12 @@ import (
 
 // A view is the data to display at one moment.
 type view struct {
-	status *api.Status // the last one seen; nil before the first
-	seen   time.Time   // when it was seen, by this machine's clock; zero: just now
-	err    error       // why there is no newer one
-	now    time.Time
-	events []api.Event // the newest, oldest first
+	status  *api.Status // the last one seen; nil before the first
+	seen    time.Time   // when it was seen, by this machine's clock; zero: just now
+	err     error       // why there is no newer one
+	now     time.Time
+	events  []api.Event // the newest, oldest first
+	summary bool        // the overview instead of PowerHA's layout
 }
 
 // A line is one row of the screen. Marked lines must stand out at a glance; their words carry the meaning too, because

@@ -123,6 +123,7 @@ var (
 		Meaning: "A node has lost a network, and cannot run the groups that have an address there.",
 		What:    "network {object} is down on {node}",
 		Advice:  "Check the cables, switches and interfaces of {node}", Command: "clmgr query node {node}"})
+	NetworkDownUnderGroups = NetworkDown.variant(Kind{What: "network {object} is down on {node}, so clients there cannot reach {groups}"})
 
 	NetworkSilent = declare(Kind{Code: "network_silent", Severity: Warning, Class: "network", Quiet: true,
 		Meaning: "A node has a link, but its probes get no answers, while those of another node do.",

@@ -85,10 +85,12 @@ func actions() []grammar.Action {
 		{Name: "accept", Since: grammar.Release5, Doc: "accept differences between the nodes of a group"},
 
 		// Inspect.
+		statusAction(),
 		check.Action(),
 		{Name: "describe", Since: grammar.Release3, Doc: "show an agent with its parameters"},
-		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE]", Names: grammar.NamesUpToTwo, Run: explainGroupOrCode,
+		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE] | NODE", Names: grammar.NamesUpToTwo, Run: explainGroupOrCode,
 			Doc: "show why a group runs where it does. With NODE, show why it does or does not run on that node. " +
+				"With a node alone, show what it runs and what its failure would do. " +
 				"With a problem code such as group_error in place of GROUP, show its meaning and remedy"}},
 		{Name: "view", Aliases: []string{"vi", "cat"}, Doc: "show a log"},
 		consoleAction(),
@@ -137,6 +139,9 @@ func actions() []grammar.Action {
 				"nodes together. Other exit statuses: 123 the lock was lost and the command was ended, 124 the lock was not free (-E changes " +
 				"this), 125 clmgr could not request the lock, 126 the command cannot be run, 127 the command was not found"}},
 		{Name: "release", Doc: "release a lock by force"},
+
+		{Name: "version", Since: grammar.Release5, Doc: "the version of clmgr", Bare: &grammar.Operation{Names: grammar.NamesNone,
+			Run: grammar.ShowVersion, Doc: "print the version of clmgr, as --version does"}},
 
 		// Shells and menus.
 		{Name: "completion", Doc: "completion for a shell", Bare: &grammar.Operation{Usage: "bash|zsh|ksh", Names: grammar.NamesOne, Run: manual.CompletionScript, Verbatim: true,

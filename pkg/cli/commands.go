@@ -106,8 +106,9 @@ func groupCommands() commands {
 		},
 		"move": {
 			{Class: "resource_group", Usage: "RG[,RG] NODE=node", Names: grammar.NamesList, Run: moveGroups,
-				Doc:   "move groups to a node. The node is their first priority until you run clmgr unset priority RG",
-				Attrs: []grammar.Argument{{"NODE", "node", "the node to move them to"}, grammar.TimeoutAttr}},
+				Doc: "move groups to a node. The node is their first priority until you run clmgr unset priority RG",
+				Attrs: []grammar.Argument{{"NODE", "node", "the node to move them to"},
+					{"CHILDREN", "restart", "stop the groups that depend on them first, and start those again afterwards"}, grammar.TimeoutAttr}},
 		},
 		"set": {
 			{Class: "failover", Aliases: []string{"fallover"}, Usage: "-g RG -m MODE", Names: grammar.NamesNone, Run: define.SetFallover, Doc: "where a group goes when its node fails",
@@ -287,8 +288,9 @@ func historyCommands() commands {
 	return commands{
 		"query": {
 			{Class: "event", Aliases: []string{"events", "ev"}, Names: grammar.NamesNone, Run: queryEvents, Doc: "the cluster's history, oldest first",
-				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100)"}, {"SINCE", "id", "only events after this id"}, {"NODE", "node", "only events of this " +
-					"node"},
+				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100)"},
+					{"SINCE", "2h|14:30|date|id", "only events of this last period, since this time, or after this id"}, {"NODE", "node", "only events of this " +
+						"node"},
 					{"GROUP", "group", "only events of this group"}, {"KIND", "name", "for example node_down"},
 					{"FOLLOW", "yes|no", "keep showing new events until you press Ctrl-C. With -o json, each event is one line (default no)"}}},
 			{Class: "notification", Aliases: []string{"notifications"}, Usage: "[METHOD[,METHOD]]", Names: grammar.NamesListOpt, Run: queryNotifications,

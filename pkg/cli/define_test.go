@@ -91,7 +91,7 @@ func TestInvalidDefinitionInput(t *testing.T) {
 		{"delete file_system fs9", exit.NotFound, "fs9"},
 		{"delete service_ip", exit.Missing, "needs a name"},
 		{"delete nosuch x", exit.NotFound, "does not work with the class"},
-		{"status", exit.NotFound, "for example: clmgr query status"},
+		{"events", exit.NotFound, "for example: clmgr query events"},
 		{"rg", exit.NotFound, "for example: clmgr query rg"},
 		{"set failover -g rg1", exit.Missing, "-m MODE (next, dynamic, offline)"},
 		{"set failover -m next", exit.Missing, "-g RG"},

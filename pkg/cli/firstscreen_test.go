@@ -76,7 +76,7 @@ func typed(t *testing.T, line string) (*session.Command, *grammar.Target) {
 func TestHelpForClasses(t *testing.T) {
 	l := newLab(t)
 	for line, want := range map[string]string{
-		"help rg": "resource_group (", "help RESOURCE_GROUP": "NODES=node[,node]", "help application_c": "clmgr add application_controller db START_SCRIPT=",
+		"help rg": "resource_group (", "help RESOURCE_GROUP": "NODES=node[,node]", "help application_c": "Example: clmgr add application_controller db",
 		"help snapshot": "clmgr manage snapshot", "help classes": "service_ip (", "help actions": "verify (ve)", "help options": "--no-wait",
 		"help rg fallback": "FALLBACK=", "help ac start_script": "STARTSCRIPT=", "": "clmgr help classes",
 	} {

@@ -90,7 +90,7 @@ func TestBadGrammar(t *testing.T) {
 		{[]string{"move", "rg", "rg1", "rg2", "NODE=node2"}, exit.Incorrect, "unexpected word"},
 		{[]string{"online", "rg", "rg1", "node2"}, exit.Incorrect, "clmgr online resource_group rg1 NODE=node2"},
 		{[]string{"move", "rg1", "node9"}, exit.NotFound, `no node "node9"`},
-		{[]string{"move", "rg1"}, exit.NotFound, "use one of: resource_group"},
+		{[]string{"move", "rg1"}, exit.Missing, "needs NODE=node"},
 		{[]string{"move", "rg", "rg1", "NOD=node2"}, exit.NotFound, `NOD (did you mean "NODE"?)`},
 		{[]string{"move", "rg", "rg1", "NODE=node2", "node=node1"}, exit.Incorrect, "given twice"},
 		{[]string{"move", "rg", "rg1", "NODE=node2", "-m", "x"}, exit.NotFound, "has no option -m"},
@@ -211,7 +211,7 @@ func TestHelpForEveryActionClassAndAttribute(t *testing.T) {
 			continue
 		}
 		for _, class := range a.ClassNames() {
-			if out := ask(a.Name, class, "-h"); !strings.HasPrefix(out, "clmgr "+a.Name+" "+class) {
+			if out := ask(a.Name, class, "-h"); !strings.HasPrefix(out, "Example: clmgr "+a.Name+" "+class) {
 				t.Errorf("help of %s %s begins with %q", a.Name, class, console.FirstLine(out))
 			}
 		}

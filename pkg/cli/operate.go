@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 func oneOf(attr, v string, allowed ...string) (string, error) {
@@ -150,16 +151,22 @@ func onlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) er
 }
 
 func moveGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	_, node, err := groupsAndNode(ctx, s, t)
+	children, restart := s.Take("CHILDREN")
+	if restart {
+		if _, err := oneOf("CHILDREN", children, "restart"); err != nil {
+			return err
+		}
+	}
+	st, node, err := groupsAndNode(ctx, s, t)
 	if err != nil {
 		return err
 	}
 	if node == "" {
 		return exit.Fail(exit.Missing, "%s needs NODE=node; usage: %s", t.What(), t.Usage())
 	}
-	r := api.Request{Op: api.OpMove, Groups: t.Names, Node: node}
+	r := api.Request{Op: api.OpMove, Groups: t.Names, Node: node, RestartChildren: restart}
 	session.Announce(ctx, s, r)
-	return s.Do(ctx, t.WhatOf(node), r, goal.OnlineGoal(t.Names, node))
+	return s.Do(ctx, t.WhatOf(node), r, goal.MoveGoal(st, t.Names, node))
 }
 
 func offlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {
@@ -331,6 +338,9 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 			names = names[1:]
 		}
 	}
+	if n := st.Node(names[len(names)-1]); n != nil && st.Group(names[0]) == nil && (len(names) == 1 || strings.EqualFold(names[0], "node")) {
+		return explainNode(ctx, s, st, n)
+	}
 	group, node := names[0], ""
 	var nodes []string
 	if len(names) == 2 {
@@ -350,8 +360,15 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if st.Cluster.Stale() {
 		s.Warn("%s", goal.Staleness(&st.Cluster))
 	}
+	said := ""
+	say := func(line string) {
+		if !s.Verbose {
+			line, said = verdict.Once(said, line), said+line+"\n"
+		}
+		fmt.Fprintln(s.Out, line)
+	}
 	for _, sentence := range e.Sentences {
-		fmt.Fprintln(s.Out, s.Env.Sentence(sentence))
+		say(s.Env.Sentence(sentence))
 	}
 	width := 10
 	if g := st.Group(group); g != nil && g.Copies != nil {
@@ -368,7 +385,7 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 				state = i.Text()
 			}
 		}
-		fmt.Fprintf(s.Out, "  %-15s %-*s %s%s\n", v.Node, width, state, can, goal.InBrackets(s.Env.Sentence(v.Reason)))
+		say(fmt.Sprintf("  %-15s %-*s %s%s", v.Node, width, state, can, goal.InBrackets(s.Env.Sentence(v.Reason))))
 		if v.Copy != "" && v.Reason != v.Copy {
 			fmt.Fprintf(s.Out, "  %-15s %-*s %s\n", "", width, "", s.Env.Sentence(v.Copy))
 		}

@@ -176,11 +176,10 @@ func queryEvents(ctx context.Context, s *session.Session, _ *grammar.Target) err
 		tail = n
 	}
 	if v, ok := s.Take("SINCE"); ok {
-		n, err := strconv.ParseUint(v, 10, 64)
-		if err != nil {
-			return exit.Fail(exit.Incorrect, "SINCE=%s: use the id of an event", v)
+		var err error
+		if since, err = eventBefore(ctx, s, v); err != nil {
+			return err
 		}
-		since = n
 	}
 	if v, ok := s.Take("FOLLOW"); ok {
 		var err error

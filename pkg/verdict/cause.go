@@ -25,7 +25,7 @@ func (c *Cause) Worst() *api.Problem {
 
 // Causes groups the problems of a status by their causes, the worst first. Each problem is in exactly one.
 func Causes(st *api.Status, problems []api.Problem) []Cause {
-	parent := map[int]int{}
+	parent, firstLike := map[int]int{}, map[string]int{}
 	root := func(i int) int {
 		for next, ok := parent[i]; ok; next, ok = parent[i] {
 			i = next
@@ -40,11 +40,12 @@ func Causes(st *api.Status, problems []api.Problem) []Cause {
 				break
 			}
 		}
-		if _, explained := parent[i]; !explained {
-			k := slices.IndexFunc(problems[:i], func(earlier api.Problem) bool { return alike(&earlier, p) })
-			if k >= 0 && root(k) != i {
-				parent[i] = k
-			}
+		_, explained := parent[i]
+		kind := likeness(st, p)
+		if k, seen := firstLike[kind]; !seen && kind != "" {
+			firstLike[kind] = i
+		} else if seen && !explained && root(k) != i {
+			parent[i] = k
 		}
 	}
 	effects := map[int][]api.Problem{}
@@ -74,7 +75,12 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 	case cause.AddressConflict.Code:
 		return effect.Code == cause.ServiceUnreachable.Code && effect.Group == root.Group
 	case cause.NetworkDown.Code:
+		if n := st.Node(effect.Object); effect.Code == cause.NodeDown.Code { // a node without a link sees all others so
+			return n != nil && n.State == api.NodeIsolated && root.Node == st.Cluster.LocalNode && hasNoLink(st.Node(root.Node))
+		}
 		return lacks(st, effect, aNetwork, root.Object)
+	case cause.NotReady.Code:
+		return slices.Contains(afterNotReady, effect.Code) && effect.Group == root.Group && sharesCause(effect.Why, root.Why)
 	case cause.ConditionFailed.Code, cause.ConditionUnmet.Code, cause.ConditionUnknown.Code:
 		return lacks(st, effect, aCondition, root.Object)
 	case cause.StandbyFailed.Code, cause.CopyKept.Code:
@@ -84,6 +90,9 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 	}
 	return false
 }
+
+// afterNotReady has the problems of a group that may quote what a node lacks for it.
+var afterNotReady = []string{cause.GroupError.Code, cause.GroupRecovering.Code, cause.GroupNowhere.Code, cause.NoTakeover.Code}
 
 func followsFromNode(st *api.Status, node string, p *api.Problem) bool {
 	switch n, r := st.Node(node), st.Cluster.Repository; p.Code {
@@ -143,16 +152,21 @@ func hinders(st *api.Status, g *api.Group, reason, class, name string) bool {
 	return slices.Contains(g.Obstacles, api.Obstacle{Class: class, Name: name})
 }
 
-// alike reports whether two problems say the same about different objects, or about one network on different nodes.
-func alike(a, b *api.Problem) bool {
-	if a.Code != b.Code || a.Severity != b.Severity {
-		return false
+// likeness is the same for the problems that say the same about different groups, or about one network on different
+// nodes. It is empty for a problem that is like no other.
+func likeness(st *api.Status, p *api.Problem) string {
+	kind, g := p.Code+" "+string(p.Severity)+" ", st.Group(p.Group)
+	switch {
+	case p.Code == cause.NetworkDown.Code:
+		return p.Code + " " + p.Object
+	case p.Group == "":
+		return ""
+	case p.Why != "":
+		return kind + pattern(st, g, p.What+"\n"+p.Why)
+	case p.Command != "":
+		return kind + p.Node + " " + pattern(st, g, p.What+"\n"+p.Command)
 	}
-	if a.Code == cause.NetworkDown.Code {
-		return a.Object == b.Object
-	}
-	sameRemedy := a.Command != "" && a.Command == b.Command
-	return a.Group != "" && b.Group != "" && a.Group != b.Group && a.Node == b.Node && (a.Why != "" && a.Why == b.Why || sameRemedy)
+	return ""
 }
 
 // GroupsOf lists the groups that a problem affects.

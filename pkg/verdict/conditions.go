@@ -61,12 +61,12 @@ func conditionUnmet(j *judge) {
 		}
 		failing := union(slices.Clone(holders), slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return !failsOnAll(c, []string{n}) })...)
 		kind, mild := cause.ConditionUnmet, cause.ConditionUnmetMildly
-		failure := fmt.Sprintf("condition %s fails on %s, where %s %s", c.Name, join(holders), some(names), verb(names, "run"))
+		failure := fmt.Sprintf("condition %s fails on %s, where %s %s", c.Name, join(holders), Some(names), verb(names, "run"))
 		switch {
 		case leaving:
 			failure += "; a move follows unless it fails on the other nodes too"
 		case failsOnAll(c, nodes):
-			failure = fmt.Sprintf("condition %s fails on every running node, so %s %s on %s", c.Name, some(names), verb(names, "stay"), join(holders))
+			failure = fmt.Sprintf("condition %s fails on every running node, so %s %s on %s", c.Name, Some(names), verb(names, "stay"), join(holders))
 		default:
 			kind, mild = cause.ConditionUnmetStays, cause.ConditionUnmetMildlyStays
 		}
@@ -208,7 +208,7 @@ func (j *judge) among(groups []*api.Group, candidates []string) (nodes, names []
 
 // addCondition records one problem for a condition, and lets About find it under its groups and nodes.
 func (j *judge) addCondition(c cause.Cause, since *time.Time, groups, nodes []string) {
-	p := j.add(c.With("nodes", join(nodes)).With("groups", some(groups)))
+	p := j.add(c.With("nodes", join(nodes)).With("groups", Some(groups)))
 	p.Since = since
 	if len(groups) == 1 {
 		p.Group = groups[0]

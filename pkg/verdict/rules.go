@@ -482,8 +482,16 @@ func networkDown(j *judge) {
 			continue
 		}
 		for _, w := range n.Networks {
-			if w.State == api.Down {
-				j.add(cause.NetworkDown.About(w.Name).On(n.Name).Because(w.Reason))
+			if w.State != api.Down {
+				continue
+			}
+			c, groups := cause.NetworkDown.About(w.Name).On(n.Name).Because(w.Reason), cutOffBy(j.st, w.Name, n.Name)
+			if len(groups) > 0 {
+				c = c.OfKind(cause.NetworkDownUnderGroups).With("groups", Some(groups))
+			}
+			p := *j.add(c)
+			for _, name := range groups {
+				j.alsoAbout(aGroup, name, p)
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func (j *judge) addUnprotected(byDesign bool) {
 			kind = cause.TakeoverAsLastResort
 		}
 		about := func(groups ...string) api.Problem {
-			p := ProblemOf(kind.About(groups[0]).With("groups", some(groups)).With("holder", t.Node).Because(t.Why))
+			p := ProblemOf(kind.About(groups[0]).With("groups", Some(groups)).With("holder", t.Node).Because(t.Why))
 			p.Advice, p.Command = cmp.Or(t.Advice, p.Advice), cmp.Or(t.Command, p.Command)
 			return p
 		}
@@ -63,11 +63,16 @@ func (j *judge) addUnprotected(byDesign bool) {
 	}
 }
 
-// some names a few groups, and counts the rest.
-func some(groups []string) string {
-	const named = 3
-	if len(groups) <= named+1 {
-		return join(groups)
+// namedAtMost is the length of the longest list that is written out.
+const namedAtMost = 4
+
+// Some names a few groups, and counts the rest.
+func Some(groups []string) string { return someOf(groups, "groups") }
+
+func someOf(names []string, kind string) string {
+	const named = namedAtMost - 1
+	if len(names) <= namedAtMost {
+		return join(names)
 	}
-	return join(append(groups[:named:named], fmt.Sprintf("%d more groups", len(groups)-named)))
+	return join(append(names[:named:named], fmt.Sprintf("%d more %s", len(names)-named, kind)))
 }

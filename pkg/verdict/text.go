@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -16,17 +17,22 @@ type Line struct {
 	Severity api.Severity
 }
 
-// Lines returns the headline, followed by each problem with its cause and the next command, wrapped at width (0
+// Lines returns the headline, followed by each cause with its effects and the next command, wrapped at width (0
 // disables wrapping). Times are shown in place's zone; now decides whether they need a date.
 func (v *Verdict) Lines(width int, place *time.Location, now time.Time) []Line {
-	var out []Line
-	if v.Headline != "" {
-		out = fold(v.Headline, "", "  ", width, v.Severity)
-	}
-	for i := range v.Problems {
-		out = append(out, lines(&v.Problems[i], width, place, now)...)
+	out := v.Heading(width)
+	for _, e := range v.Entries() {
+		out = append(out, e.Lines(width, place, now)...)
 	}
 	return out
+}
+
+// Heading returns the first of those lines.
+func (v *Verdict) Heading(width int) []Line {
+	if v.Headline == "" {
+		return nil
+	}
+	return Fold(string(v.Summary)+": "+v.Brief(), "", indent, width, v.Severity)
 }
 
 // Next says in one line what to do about a problem: the advice with its command.
@@ -37,27 +43,45 @@ func Next(p *api.Problem) string {
 	return p.Advice + ": " + p.Command
 }
 
-func lines(p *api.Problem, width int, place *time.Location, now time.Time) []Line {
-	what := LocalTimes(p.What, place, now)
-	if p.Since != nil {
-		what += " (since " + clock(p.Since.In(place), now.In(place)) + ")"
+const indent = "  "
+
+// Lines returns the entry as Verdict.Lines shows it.
+func (e *Entry) Lines(width int, place *time.Location, now time.Time) []Line {
+	var out []Line
+	add := func(text, first, rest string) {
+		out = append(out, Fold(LocalTimes(text, place, now), first, rest, width, e.Severity)...)
 	}
-	const indent = "  "
-	out := fold(string(p.Severity)+": "+what, "", indent, width, p.Severity)
-	if p.Why != "" && !strings.Contains(p.What, p.Why) {
-		out = append(out, fold("Cause: "+LocalTimes(p.Why, place, now), indent, indent, width, p.Severity)...)
+	what := string(e.Severity) + ": " + e.Root.What
+	if e.Root.Since != nil {
+		what += " (since " + clock(e.Root.Since.In(place), now.In(place)) + ")"
 	}
-	if p.Command == "" {
-		if p.Advice != "" {
-			out = append(out, fold(p.Advice, indent, indent, width, p.Severity)...)
+	add(what, "", indent)
+	if addsWhy(&e.Root) {
+		add("Cause: "+withoutEchoes(e.Root.Why), indent, indent)
+	}
+	urgent := e.Urgent()
+	for i := range e.Effects {
+		p := &e.Effects[i]
+		if p == urgent && addsWhy(p) && !sharesCause(p.Why, e.Root.Why) {
+			add("So: "+p.What+": "+withoutEchoes(p.Why), indent, indent+indent)
+		} else {
+			add("So: "+p.What, indent, indent+indent)
 		}
-		return out
 	}
-	if p.Advice != "" {
-		out = append(out, fold(p.Advice+":", indent, indent, width, p.Severity)...)
+	for _, p := range slices.CompactFunc([]*api.Problem{&e.Root, urgent}, func(a, b *api.Problem) bool { return Next(a) == Next(b) }) {
+		if p.Advice != "" && p.Command == "" {
+			add(p.Advice, indent, indent)
+		} else if p.Advice != "" {
+			add(p.Advice+":", indent, indent)
+		}
+		if p.Command != "" {
+			out = append(out, Line{indent + indent + plain(p.Command), e.Severity}) // never broken, so that it can be copied
+		}
 	}
-	return append(out, Line{indent + indent + plain(p.Command), p.Severity}) // never broken, so that it can be copied
+	return out
 }
+
+func addsWhy(p *api.Problem) bool { return !strings.Contains(p.What, p.Why) }
 
 // moment matches a time as the daemon writes it into a sentence.
 var moment = regexp.MustCompile(`\b(since|at|until) \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
@@ -82,8 +106,8 @@ func clock(t, now time.Time) string {
 	return t.Format("2006-01-02 15:04")
 }
 
-// fold breaks a text between words; a word that is too long for a line has one of its own.
-func fold(text, first, rest string, width int, severity api.Severity) []Line {
+// Fold breaks a text between words, and puts first or rest before each line. A word that is too long for a line has one of its own.
+func Fold(text, first, rest string, width int, severity api.Severity) []Line {
 	var out []Line
 	line := first
 	for word := range strings.FieldsSeq(plain(text)) {

@@ -18,3 +18,16 @@ func TestTimesInSentencesAreLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARepeatedCauseIsLeftOut(t *testing.T) {
+	const first = `it failed on n1 (start application shop: /opt/shop/start ended with exit status 3: "no licence")`
+	for line, repeats := range map[string]bool{
+		`n2 (start script of shop: /opt/shop/start ended with exit status 3: "no licence")`:    true,
+		`n2 (start application shop: /opt/shop/start ended with exit status 3: "disk full")`:   false,
+		`n2 (start application shop: /opt/other/start ended with exit status 3: "no licence")`: false,
+	} {
+		if got := Once(first, line); (got == "n2 (as above)") != repeats || !repeats && got != line {
+			t.Errorf("%s became %s", line, got)
+		}
+	}
+}

@@ -19,6 +19,7 @@ type Verdict struct {
 	// Problems lists the worst first; information (api.SeverityInfo) comes last.
 	Problems []api.Problem
 
+	st   *api.Status               // nil if there is none
 	also map[subject][]api.Problem // problems that affect an object without being only about it
 }
 
@@ -62,7 +63,7 @@ func Judge(st *api.Status) Verdict {
 	}
 	conflictsFirst(st, j.found)
 	worstFirst(j.found)
-	v := Verdict{Severity: api.SeverityOK, Problems: j.found, also: j.also}
+	v := Verdict{Severity: api.SeverityOK, Problems: j.found, st: st, also: j.also}
 	if len(j.found) > 0 && j.found[0].Severity != api.SeverityInfo {
 		v.Severity = j.found[0].Severity
 	}
@@ -133,17 +134,7 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 	if len(alarms) == 0 {
 		return calm(v, st)
 	}
-	first, more := alarms[0].What, ""
-	switch n := len(alarms) - 1; {
-	case n == 1:
-		more = " (and 1 more problem)"
-	case n > 1:
-		more = fmt.Sprintf(" (and %d more problems)", n)
-	}
-	// An update causes warnings, such as a missing standby, which nobody should set out to repair.
-	if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Code == cause.UpdateRunning.Code }); k >= 0 {
-		more += "; " + v.Problems[k].What
-	}
+	first, more := alarms[0].What, andMore(len(alarms)-1)+v.updating()
 	switch v.Severity {
 	case api.SeverityUnknown:
 		return NotKnown, first + more
@@ -154,6 +145,14 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 		return Warning, first + more
 	}
 	return Problem, first + more
+}
+
+// updating names a running update. It causes warnings, such as a missing standby, which nobody should set out to repair.
+func (v *Verdict) updating() string {
+	if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Code == cause.UpdateRunning.Code }); k >= 0 {
+		return "; " + v.Problems[k].What
+	}
+	return ""
 }
 
 // AllIsWell reports whether the headline makes the promise of docs/reference/all-is-well.md. A verdict without it can still be OK.
@@ -228,6 +227,9 @@ func serves(g *api.Group) bool {
 
 // isOutage reports whether a warning says that the service of an online group does not answer.
 func isOutage(st *api.Status, p api.Problem) bool {
+	if p.Code == cause.NetworkDown.Code {
+		return len(cutOffBy(st, p.Object, p.Node)) > 0
+	}
 	if p.Code != cause.DatabaseUnasked.Code {
 		return p.Code == cause.ApplicationRestarting.Code || p.Code == cause.ServiceAwaited.Code
 	}

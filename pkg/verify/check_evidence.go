@@ -24,7 +24,7 @@ type EvidenceFinding struct {
 
 var evidenceChecks = []Check{
 	{ID: CheckServiceAnswers, Severity: api.SeverityWarning, Title: "running services answer on their ports", run: checkEvidence,
-		Why: "clients may get no answer", Fix: "check the application and the firewall; clmgr check -v shows what was seen"},
+		Why: "clients may get no answer", Fix: "check the application and the firewall; clmgr check -vv shows what was seen"},
 	{ID: CheckLikeHolder, Severity: api.SeverityWarning, Title: "standbys have what the running groups use", run: checkEvidence,
 		Why: "a takeover may fail, or give clients another service", Fix: "make this node like the holder; clmgr check -v shows how"},
 	{ID: CheckOwnStorage, Severity: api.SeverityWarning, Title: "running groups have their data on their own disks, fit for a start", run: checkEvidence,

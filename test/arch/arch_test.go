@@ -234,6 +234,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
 	{"pkg/scenario", "pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api pkg/cluster/shellwords"},
+	{"pkg/verdict/overview", "pkg/api pkg/verdict"},
 	{"pkg/verify", "pkg/cluster/shellwords pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
 	{"pkg/lab/demo", ""},
@@ -264,7 +265,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/lock", "pkg/api pkg/client " + cliBase},
 	{"pkg/cli/drill", "pkg/verdict pkg/api pkg/client pkg/attribute pkg/cluster pkg/scenario pkg/cli/lock " + cliBase},
 	{"pkg/cli/manual", "pkg/importer pkg/api pkg/client pkg/attribute pkg/cluster pkg/cluster/endpoint pkg/scenario pkg/cli/..."},
-	{"pkg/cli", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/webconsole pkg/cli/... pkg/executor pkg/nim/... pkg/backup"}, // NIM's commands run where clmgr does
+	{"pkg/cli", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/verdict/... pkg/webconsole pkg/cli/... pkg/executor pkg/nim/... pkg/backup"}, // NIM's commands run where clmgr does
 	{"pkg/cli/direct", "pkg/api pkg/archive pkg/archive/answer pkg/archive/seal pkg/archive/stores"},
 	{"pkg/smit", "pkg/cli pkg/cli/console pkg/cli/exit pkg/cli/manual pkg/cli/session"}, // the menus run clmgr, and know the cluster only from its tables
 
@@ -274,7 +275,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"cmd/clstrmgrd", "pkg/deadman pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
 	{"cmd/clmgr", "pkg/executor/promotable/standin pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
-	{"cmd/clstat", "pkg/api pkg/client pkg/verdict pkg/host"},
+	{"cmd/clstat", "pkg/api pkg/client pkg/verdict/... pkg/host"},
 	{"cmd/clsnmp", "pkg/api pkg/client pkg/snmp/..."},
 	{"cmd/cllab", "pkg/lab/... pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
 	{"test/...", "pkg/... test/..."},

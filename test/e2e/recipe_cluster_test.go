@@ -200,7 +200,7 @@ func (m *machine) shell(line string) string {
 
 // checkStatus returns the output of clmgr check, and its exit status.
 func (m *machine) checkStatus() (string, int) {
-	out, err := m.try("clmgr", "check", "-v")
+	out, err := m.try("clmgr", "check", "-vv")
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return out, exit.ExitCode()
 	} else if err != nil {

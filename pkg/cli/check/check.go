@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -43,7 +42,8 @@ func Action() grammar.Action {
 		Usage: "[CLASS [NAME]] [NODE=node] [FORMAT=nagios|checkmk]", Names: grammar.NamesAll, Run: check,
 		Doc: "report the state of the cluster, or of one object, to a monitoring system. The exit status is 0 OK, 1 WARNING, 2 CRITICAL or 3 " +
 			"UNKNOWN. It is also 3 for wrong usage, without an answer, and for an answer that is too old. Outside the cluster, an access file " +
-			"with the role view is enough. -v adds the cause of each problem, the next command, and what the nodes have seen. Classes: " +
+			"with the role view is enough. -v adds each cause with its effects and the next command. -vv lists every problem by itself, " +
+			"and what the nodes have seen and not checked. Classes: " +
 			strings.Join(checkedClasses, ", "),
 		Attrs: []grammar.Argument{{"NODE", "node", "with a resource group: WARNING if it does not run on this node"},
 			{"FORMAT", "nagios|checkmk", "checkmk: a local check with one line for the cluster, each group and each node. The exit status is then " +
@@ -110,6 +110,9 @@ type Checked struct {
 	Object   string        `json:"object,omitempty"`
 	Text     string        `json:"text"`
 	Problems []api.Problem `json:"problems"`
+
+	brief string       // Text without the remedy
+	first *api.Problem // whose remedy that is, or nil
 }
 
 func check(ctx context.Context, s *session.Session, t *grammar.Target) error {
@@ -161,16 +164,10 @@ func check(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if s.Form == session.FormJSON {
 		err = console.WriteJSON(s.Out, out)
 	} else {
-		fmt.Fprintf(s.Out, "HOLDFAST %s - %s: %s%s\n", checkWords[out.Status], oneField(console.OrUnknown(st.Cluster.Name)), oneField(out.Text), figures(&st, &v, class))
-		if s.Verbose {
-			for _, l := range (&verdict.Verdict{Problems: out.Problems}).Lines(0, s.Env.Location, time.Now()) {
-				fmt.Fprintln(s.Out, strings.ReplaceAll(l.Text, "|", "/"))
-			}
-			if (class == "cluster" || class == "resource_group") && v.Severity != api.SeverityUnknown {
-				for _, line := range s.Evidence(ctx, phrase.If(class != "cluster", name)) {
-					fmt.Fprintln(s.Out, strings.ReplaceAll(line, "|", "/"))
-				}
-			}
+		start := fmt.Sprintf("HOLDFAST %s - %s: ", checkWords[out.Status], oneField(console.OrUnknown(st.Cluster.Name)))
+		fmt.Fprintln(s.Out, start+out.line(lineLength-len(start))+figures(&st, &v, class))
+		for _, line := range details(ctx, s, &v, &out, st.Time) {
+			fmt.Fprintln(s.Out, strings.ReplaceAll(line, "|", "/"))
 		}
 	}
 	if out.Status != CheckOK {
@@ -271,8 +268,9 @@ func checkedNames(st *api.Status, class string) []string {
 // evaluate checks one object, a class of objects, or the cluster.
 func evaluate(st *api.Status, v *verdict.Verdict, class, name, node string) Checked {
 	out := Checked{Cluster: st.Cluster.Name, Class: class, Object: name, Severity: v.Severity, Problems: v.Problems, Text: v.Headline}
+	out.brief = string(v.Summary) + ": " + v.Brief()
 	if v.Summary == verdict.Problem || v.Summary == verdict.Warning { // the status says that already
-		out.Text = v.Detail
+		out.Text, out.brief = v.Detail, v.Brief()
 	}
 	if class != "cluster" {
 		out.Problems = v.About(class, name)
@@ -288,7 +286,13 @@ func evaluate(st *api.Status, v *verdict.Verdict, class, name, node string) Chec
 		}
 	}
 	if len(out.Problems) > 0 && out.Severity != api.SeverityOK && out.Problems[0].Severity == out.Severity {
-		out.Text += "; " + verdict.Next(&out.Problems[0])
+		out.first = &out.Problems[0]
+	}
+	if class != "cluster" {
+		out.brief = out.Text
+	}
+	if out.first != nil {
+		out.Text += "; " + verdict.Next(out.first)
 	}
 	out.Status = checkStatus(out.Severity)
 	return out
@@ -330,11 +334,11 @@ func checkmk(w io.Writer, st *api.Status, v *verdict.Verdict) {
 	if f := strings.TrimPrefix(figures(st, v, "cluster"), " | "); f != "" {
 		data = strings.ReplaceAll(f, " ", "|")
 	}
-	fmt.Fprintf(w, "%d \"Holdfast %s\" %s %s\n", whole.Status, oneField(st.Cluster.Name), data, oneField(whole.Text))
+	fmt.Fprintf(w, "%d \"Holdfast %s\" %s %s\n", whole.Status, oneField(st.Cluster.Name), data, whole.line(lineLength))
 	line := func(class, name string) {
 		one := evaluate(st, v, class, name, "")
 		fmt.Fprintf(w, "%d \"Holdfast %s %s %s\" - %s\n", one.Status, oneField(st.Cluster.Name), map[string]string{"node": "node", "resource_group": "group"}[class],
-			oneField(name), oneField(one.Text))
+			oneField(name), one.line(lineLength))
 	}
 	for i := range st.Groups {
 		line("resource_group", st.Groups[i].Name)

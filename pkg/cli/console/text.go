@@ -61,13 +61,18 @@ func OrNone(list []string) string {
 	return Join(list)
 }
 
+// PageWidth is the width of help.
+const PageWidth = 80
+
 // TwoColumns prints a term and its meaning; a long term has its meaning on the next line.
 func TwoColumns(w io.Writer, term, text string, width int) {
 	if len(term) > width-4 {
-		fmt.Fprintf(w, "  %s\n", term)
+		for _, l := range Wrap(strings.ReplaceAll(term, "|", "|\u0000 "), PageWidth-2) { // a long choice breaks after a bar
+			fmt.Fprintf(w, "  %s\n", strings.NewReplacer("\u0000 ", "", "\u0000", "").Replace(l))
+		}
 		term = ""
 	}
-	lines := WrapFor(w, text, 118-width)
+	lines := WrapFor(w, text, PageWidth-width)
 	for i, l := range lines {
 		if i > 0 {
 			term = ""

@@ -33,11 +33,12 @@ var serviceAttrs = []grammar.Argument{
 	{"STOP", "path", "short form: the script that stops the application, with its arguments"},
 	{"MONITOR", "path|name,...", "short form: a script that exits with 0 while the application works, or the names of its processes " +
 		"(default: the agent, or the processes that the start script leaves running)"},
-	{"AGENT", "agent", "short form: what runs the application instead of scripts, such as systemd:nginx or ocf:heartbeat:pgsql"},
+	{"AGENT", "agent,...", "short form: what runs the application instead of scripts, such as systemd:nginx or ocf:heartbeat:pgsql. " +
+		"Several start in this order"},
 	{"PARAMS", "name:value ...", "short form: the agent's parameters, separated by blanks"},
-	{"DEVICE", "disk", "short form: the shared device with the file system, by a name that is the same on all nodes"},
-	{"MOUNT_POINT", "path", "short form: the directory on which DEVICE is mounted"},
-	{"TYPE", "type", "short form: the type of the file system (default: detected)"},
+	{"DEVICE", "disk,...", "short form: the shared devices with the file systems, by names that are the same on all nodes"},
+	{"MOUNT_POINT", "path,...", "short form: the directory on which each DEVICE is mounted"},
+	{"TYPE", "type,...", "short form: the type of all file systems, or of each (default: detected)"},
 	{"OPTIONS", "options", "short form: options for mount -o"},
 	{"EXPORT", "path,...", "short form: directories to export with NFS"},
 	{"CLIENTS", "host,...", "short form: hosts or networks that may mount the exports (default: all)"},
@@ -95,6 +96,9 @@ func addGroup(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		return err
 	}
 	if err := v.checkWords(what); err != nil {
+		return err
+	}
+	if err := v.checkLists(what); err != nil {
 		return err
 	}
 	if err := v.resolve(ctx, s); err != nil {

@@ -91,7 +91,7 @@ func (v *service) addAddresses(d *cluster.Definition) error {
 
 // addStorage defines the file system, and the volume groups of the group that are not defined yet.
 func (v *service) addStorage(d *cluster.Definition) error {
-	w, name := v.words, v.name("fs", 0)
+	w := v.words
 	if w["DEVICE"] == "" {
 		return nil
 	}
@@ -103,15 +103,22 @@ func (v *service) addStorage(d *cluster.Definition) error {
 			return err
 		}
 	}
-	err := v.create(d, "file_system", name, "DEVICE", w["DEVICE"], "MOUNT_POINT", cleanPath(w["MOUNT_POINT"]), "TYPE", w["TYPE"], "OPTIONS", w["OPTIONS"])
-	if err != nil {
-		return err
-	}
-	g := d.Group(v.group)
-	g.FileSystems = append(g.FileSystems, name)
-	for _, m := range d.MirroredDisks {
-		if m.Device() == w["DEVICE"] && len(g.MirroredDisks) == 0 {
-			g.MirroredDisks = []string{m.Name}
+	devices, points := v.storage()
+	types := cluster.SplitList(w["TYPE"])
+	for i, device := range devices {
+		name, kind := v.name("fs", i), w["TYPE"]
+		if len(types) > 1 {
+			kind = types[i]
+		}
+		if err := v.create(d, "file_system", name, "DEVICE", device, "MOUNT_POINT", cleanPath(points[i]), "TYPE", kind, "OPTIONS", w["OPTIONS"]); err != nil {
+			return err
+		}
+		g := d.Group(v.group)
+		g.FileSystems = append(g.FileSystems, name)
+		for _, m := range d.MirroredDisks {
+			if m.Device() == device && len(g.MirroredDisks) == 0 {
+				g.MirroredDisks = []string{m.Name}
+			}
 		}
 	}
 	return nil
@@ -166,7 +173,8 @@ func (v *service) nfsState(d *cluster.Definition) string {
 	case w["EXPORT"] == "", w["DEVICE"] == "", taken, runtime.GOOS != "linux", d.Group(v.group).Concurrent():
 		return ""
 	}
-	return path.Join(w["MOUNT_POINT"], nfsStateDir)
+	_, points := v.storage()
+	return path.Join(points[0], nfsStateDir)
 }
 
 func (v *service) addApplication(d *cluster.Definition) error {
@@ -174,12 +182,18 @@ func (v *service) addApplication(d *cluster.Definition) error {
 	if w["AGENT"]+w["START"] == "" {
 		return nil
 	}
-	if err := v.create(d, "application_controller", name, "AGENT", w["AGENT"], "PARAMS", w["PARAMS"], "PROMOTABLE", w["PROMOTABLE"],
-		"STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"], "CONFIG", w["CONFIG"]); err != nil {
-		return err
+	agents := v.agents()
+	if len(agents) == 0 {
+		agents = []string{""} // scripts
 	}
-	g := d.Group(v.group)
-	g.Applications = append(g.Applications, name)
+	for i, agent := range agents {
+		if err := v.create(d, "application_controller", v.name("app", i), "AGENT", agent, "PARAMS", w["PARAMS"], "PROMOTABLE", w["PROMOTABLE"],
+			"STARTSCRIPT", w["START"], "STOPSCRIPT", w["STOP"], "CONFIG", w["CONFIG"]); err != nil {
+			return err
+		}
+		g := d.Group(v.group)
+		g.Applications = append(g.Applications, v.name("app", i))
+	}
 	if w["AGENT"] != "" && w["MONITOR"] == "" {
 		return nil
 	}
@@ -229,10 +243,10 @@ func (v *service) summary(d *cluster.Definition) string {
 	} else if w["EXPORT"] != "" {
 		line("NFSv4 locks", "are lost when the group moves, because it has no NFS_STATE")
 	}
-	switch {
-	case w["AGENT"] != "":
-		line("application_controller", "%s: %s", v.name("app", 0), w["AGENT"])
-	case w["START"] != "":
+	for i, agent := range v.agents() {
+		line("application_controller", "%s: %s", v.name("app", i), agent)
+	}
+	if w["START"] != "" {
 		line("application_controller", "%s: %s, %s", v.name("app", 0), w["START"], w["STOP"])
 	}
 	if w["MONITOR"]+w["START"] != "" {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // Hopeless is how long a settled cluster may miss the goal before clmgr reports that it will not be reached. A
@@ -93,7 +94,7 @@ func (w *Waiting) Look(st *api.Status, now time.Time) {
 	if w.Goal.Failed != nil {
 		w.Verdict = w.Goal.Failed(st)
 	} else {
-		w.Verdict = notReached(w.Lacks)
+		w.Verdict = notReached(verdict.Condense(st, w.Lacks))
 	}
 }
 

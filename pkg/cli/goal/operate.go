@@ -150,6 +150,28 @@ func OnlineGoal(groups []string, node string) Goal {
 	}
 }
 
+// MoveGoal is reached when the groups are on the node, and those that had to stop for them run again.
+func MoveGoal(before *api.Status, groups []string, node string) Goal {
+	moved := OnlineGoal(groups, node)
+	others := slices.DeleteFunc(before.StoppedWith(groups...), func(name string) bool {
+		g := before.Group(name)
+		return g == nil || len(g.OnlineOn()) == 0
+	})
+	if len(others) == 0 {
+		return moved
+	}
+	again := OnlineGoal(others, "")
+	return Goal{
+		Missing: func(st *api.Status) []string {
+			if lacks := moved.Missing(st); len(lacks) > 0 {
+				return lacks
+			}
+			return again.Missing(st)
+		},
+		Done: func(st *api.Status) string { return moved.Done(st) + "; " + again.Done(st) },
+	}
+}
+
 func notOnline(st *api.Status, g *api.Group, node string) []string {
 	if on := g.OnlineOn(); node != "" && !slices.Contains(on, node) || len(on) == 0 {
 		return []string{coming(st, g, node)}
@@ -301,6 +323,8 @@ func Of(r api.Request, before *api.Status) Goal {
 		return StopGoal(r.Nodes, r.Manage)
 	case api.OpOffline:
 		return OfflineGoal(r.Groups, r.Node)
+	case api.OpMove:
+		return MoveGoal(before, r.Groups, r.Node)
 	case api.OpConfirmDown:
 		return ConfirmGoal(r.Node)
 	case api.OpRestart:

@@ -101,7 +101,7 @@ func coming(st *api.Status, g *api.Group, node string) string {
 		return g.Name + " could not be started, because " + why + ". It starts by itself when the condition passes"
 	}
 	where, why := "", whyOffline(g)
-	if g.Copies != nil && g.Queued != nil {
+	if g.Queued != nil { // what stopped it is over
 		why = g.Queued.Reason
 	}
 	if node != "" {
@@ -149,7 +149,8 @@ func servicesGoing(st *api.Status, n *api.Node) string {
 
 // Unsettled says what the cluster is still doing.
 func Unsettled(st *api.Status) []string {
-	if st.Cluster.State != api.ClusterUnstable {
+	// Between two leaders the state is unknown, but the work goes on.
+	if electing := st.Cluster.State == api.Unknown && !st.Cluster.Stale(); st.Cluster.State != api.ClusterUnstable && !electing {
 		return nil
 	}
 	verbs := map[string]string{"acquire": "starting ", "release": "stopping ", "restart": "restarting the application of "}

@@ -90,19 +90,28 @@ func ErrorsOf(_ *api.Status, g *api.Group) []string {
 	return out
 }
 
-// WhereGroupsAre says where each group runs.
+// fewGroups is how many groups a result names one by one.
+const fewGroups = 10
+
+// WhereGroupsAre says where each group runs. Of many, it only counts those that are online.
 func WhereGroupsAre(st *api.Status) string {
 	var out []string
+	online := 0
 	for i := range st.Groups {
-		g := &st.Groups[i]
-		if len(g.OnlineOn()) > 0 {
-			out = append(out, isOnline(st, g))
-		} else {
+		switch g := &st.Groups[i]; {
+		case len(g.OnlineOn()) == 0:
 			out = append(out, GroupIs(st, g.Name, ""))
+		case len(st.Groups) <= fewGroups:
+			out = append(out, isOnline(st, g))
+		default:
+			online++
 		}
 	}
-	if len(out) == 0 {
+	switch {
+	case len(st.Groups) == 0:
 		return "there are no resource groups"
+	case len(st.Groups) > fewGroups:
+		out = append([]string{fmt.Sprintf("%d of %d groups are ONLINE", online, len(st.Groups))}, verdict.Condense(st, out)...)
 	}
 	return strings.Join(out, "; ")
 }

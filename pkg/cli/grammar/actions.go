@@ -87,7 +87,7 @@ func (t *Target) Name() string {
 	return t.Names[0]
 }
 
-// isClass reports whether the word names something that can be queried: people type `clmgr status`.
+// isClass reports whether the word names something that can be queried: people type `clmgr events`.
 func isClass(word string) bool {
 	for i := range Actions {
 		for _, o := range Actions[i].Operations {
@@ -177,6 +177,9 @@ func (t *Target) readArguments(s *session.Session) error {
 	if err := checkListChanges(s, t); err != nil {
 		return err
 	}
+	if err := withPrefixLengths(s); err != nil {
+		return err
+	}
 	FileSpelling(s, t)
 	if err := ForeignAttributes(s, t); err != nil {
 		return err
@@ -254,15 +257,23 @@ func (a *Action) Target(words []string) (*Target, error) {
 	if err := t.Find(a, words[0]); err != nil {
 		// Classes that came after this short form do not count, because a group may have such a name.
 		class, _ := classUpTo(Release2, words[0])
-		if a.Name != "move" || len(words) != 2 || class != "" || findForeign(ForeignClasses, words[0]) != nil {
+		if class != "" || findForeign(ForeignClasses, words[0]) != nil || !a.meansGroups(words) || t.bind(a, "resource_group", "") != nil {
 			return nil, err
 		}
-		// clmgr move rg1 node2 has one meaning: nothing but groups is moved.
-		t.Operation, t.Class = &a.Operations[0], ClassNamed(a.Operations[0].Class)
 		words = append([]string{t.Class.Name}, words...)
 	}
 	t.Names = words[1:]
 	return t, t.checkNames()
+}
+
+// meansGroups reports whether words without a class are about groups: clmgr move db node2, clmgr stop db. A word that
+// is nearly a class is more likely a typing error.
+func (a *Action) meansGroups(words []string) bool {
+	if a.Name == "move" && len(words) == 2 {
+		return true
+	}
+	return len(words) == 1 && cluster.DidYouMean(strings.ToLower(words[0]), a.ClassNames()) == "" &&
+		slices.Contains([]string{"move", "online", "offline", "restart", "clear", "suspend", "resume"}, a.Name)
 }
 
 // Find resolves the class word: first an exact name or alias from any table, then a prefix that matches only one class.
@@ -470,9 +481,21 @@ func (t *Target) ClassAttribute(name string) *attribute.Attribute {
 // KnownAttributes rejects attributes that the class does not have, with an input error that lists the valid ones.
 func (t *Target) KnownAttributes(set []attribute.Assignment) error {
 	for _, a := range set {
-		if !t.knows(a.Attribute) {
-			return exit.Fail(exit.NotFound, "%v", t.Class.NoAttribute(a.Attribute))
+		if t.knows(a.Attribute) {
+			continue
 		}
+		var known []string
+		for _, x := range t.Operation.Attrs {
+			known = append(known, x.Name)
+		}
+		for _, x := range t.Class.Attributes {
+			known = append(known, x.Name)
+		}
+		name := strings.ToUpper(a.Attribute)
+		if near := cluster.DidYouMean(name, known); near != "" && attribute.FindForeign(name, t.Class.Name) == nil {
+			return exit.Fail(exit.NotFound, "%s has no attribute %s%s", t.Class.Name, name, near)
+		}
+		return exit.Fail(exit.NotFound, "%v", t.Class.NoAttribute(a.Attribute))
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package grammar
 
 import (
+	"cmp"
+	"regexp"
 	"strings"
 )
 
@@ -43,3 +45,73 @@ func Example(class string) string {
 	}
 	return ""
 }
+
+// ownExamples are for the operations whose line of usage does not make a good example.
+var ownExamples = map[string]string{
+	"add cluster":           "shop NODES=node1,node2 WITNESS=node3",
+	"add resource_group":    "web ADDRESS=10.1.1.10 AGENT=systemd:nginx",
+	"add client":            "laptop ROLE=view",
+	"add login":             "admin1 ROLE=operate",
+	"add user":              "db2inst1 ID=2001",
+	"add group":             "db2admin ID=2001",
+	"add logical_volume":    "datalv VOLUME_GROUP=datavg LOGICAL_PARTITIONS=8",
+	"add mirror_pool":       "room1 VOLUME_GROUP=datavg PHYSICAL_VOLUMES=hdisk2",
+	"add interface":         "10.2.2.1 NETWORK=lan NODE=node1",
+	"query event":           "SINCE=2h",
+	"modify user":           "db2inst1 PASSWORD=ask",
+	"modify group":          "db2admin ID=2002",
+	"modify resource_group": "db_rg NODES=node1,node2",
+	"modify volume_group":   "datavg CRITICAL=true",
+	"modify nim_resource":   `aix73 COMMENTS="for new nodes"`,
+	"set failover":          "-g db_rg -m next",
+	"set fallback":          "-g db_rg -m never",
+	"set startup":           "-g db_rg -m home",
+	"extend file_system":    "db_data SIZE=+10G",
+	"extend volume_group":   "datavg PHYSICAL_VOLUMES=/dev/mapper/mpathb",
+	"diff":                  "-f cluster.yaml",
+	"apply":                 "-f cluster.yaml",
+	"import keepalived":     "node1.conf node2.conf",
+	"describe agent":        "ocf:heartbeat:pgsql",
+	"describe fence_agent":  "fence_ipmilan",
+	"view log":              "hacmp.out TAIL=50",
+	"offline node":          "node1 MANAGE=move",
+	"verify script":         "/usr/local/bin",
+	"simulate":              "--live 'crash node1'",
+	"confirm quorum_lost":   "DEAD=node2,node3",
+	"update cluster":        "COMMAND=/usr/local/bin/patch",
+	"update nim_client":     "lpar1 LPP_SOURCE=aix73",
+	"install nim_client":    "lpar1 LPP_SOURCE=aix73",
+	"restore image":         "IMAGE TO=/tmp/restored",
+	"lock":                  "run nightly -- /usr/local/bin/report",
+}
+
+// OperationExample returns a command that uses an operation.
+func OperationExample(a *Action, class string, o *Operation) string {
+	start := strings.TrimSpace(a.Name + " " + class)
+	if rest, ok := ownExamples[start]; ok {
+		return start + " " + rest
+	}
+	name, defined := "NAME", strings.Fields(Example(class))
+	if len(defined) > 2 {
+		name = defined[2]
+	}
+	if t := (Target{Action: a, Operation: o}); t.SetsAttributes() && len(defined) > 2 && (a.Name == "add" || a.modifies()) {
+		return a.Name + strings.TrimPrefix(Example(class), defined[0])
+	}
+	if class == "cluster" || class == "dependency" {
+		name = "NAME"
+	}
+	form := o.Usage
+	for inBrackets.MatchString(form) { // from the inside out
+		form = inBrackets.ReplaceAllString(form, "")
+	}
+	form, _, _ = strings.Cut(form, " | ")
+	words := []string{start}
+	for word := range strings.FieldsSeq(strings.NewReplacer("...", "", "=node", "=node2").Replace(form)) {
+		word, _, _ = strings.Cut(word, "|")
+		words = append(words, cmp.Or(map[string]string{"NAME": name, "RG": "db_rg", "GROUP": "db_rg", "NODE": "node2"}[word], word))
+	}
+	return strings.Join(words, " ")
+}
+
+var inBrackets = regexp.MustCompile(`\[[^\[\]]*\]`)

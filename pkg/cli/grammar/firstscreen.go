@@ -17,7 +17,7 @@ var Everyday = []struct {
 	Commands [][2]string
 }{
 	{"Look", [][2]string{
-		{"check", "is everything all right? what to do?"},
+		{"status", "what runs where? what is wrong?"},
 		{"explain rg1", "why a group runs where it does"},
 		{"query rg rg1", "an object and its state"},
 	}},
@@ -71,9 +71,9 @@ More
 
 // showClassList answers help classes.
 func showClassList(s *session.Session) {
-	fmt.Fprintln(s.Out, "Classes of the definition (clmgr help CLASS shows the attributes and an example):")
+	fmt.Fprintln(s.Out, "Classes of the definition (clmgr help CLASS shows an example and attributes):")
 	for _, c := range attribute.Classes() {
-		console.TwoColumns(s.Out, withAliases(c.Name, c.Aliases), c.Doc, 40)
+		console.TwoColumns(s.Out, withAliases(c.Name, c.Aliases), c.Doc, termWidth)
 	}
 	fmt.Fprintln(s.Out, "\nOther classes and their actions:")
 	own := map[string][]string{}
@@ -87,7 +87,7 @@ func showClassList(s *session.Session) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(own)) {
-		console.TwoColumns(s.Out, withAliases(name, aliases[name]), strings.Join(own[name], ", "), 40)
+		console.TwoColumns(s.Out, withAliases(name, aliases[name]), strings.Join(own[name], ", "), termWidth)
 	}
 }
 
@@ -146,20 +146,20 @@ func showClass(s *session.Session, name string) {
 	if c == nil {
 		fmt.Fprintf(w, "%s: actions for this class\n", name)
 	} else {
-		fmt.Fprintf(w, "%s: %s\n", withAliases(c.Name, c.Aliases), c.Doc)
 		if x := Example(name); x != "" {
-			fmt.Fprintf(w, "\nExample:\n  clmgr %s\n", x)
+			showExample(s, x)
 		}
+		paragraph(s, withAliases(c.Name, c.Aliases)+": "+c.Doc, "", "  ")
 		fmt.Fprintln(w, "\nAttributes (you can also spell them as in a cluster file):")
 		for _, x := range c.Attributes {
 			if x.ReadOnly {
-				console.TwoColumns(w, x.Name, x.Doc+" (query only)", 44)
+				console.TwoColumns(w, x.Name, x.Doc+" (query only)", termWidth)
 			} else {
-				console.TwoColumns(w, AttributeTerm(x), AttributeDoc(x), 44)
+				console.TwoColumns(w, AttributeTerm(x), AttributeDoc(x), termWidth)
 			}
 		}
 		for _, l := range LiveAttributes[c.Name] {
-			console.TwoColumns(w, l.Name, l.Doc+" (query only)", 44)
+			console.TwoColumns(w, l.Name, l.Doc+" (query only)", termWidth)
 		}
 		fmt.Fprintln(w, "\nActions:")
 	}
@@ -174,6 +174,6 @@ func showClass(s *session.Session, name string) {
 				doc = o.Doc
 			}
 		}
-		console.TwoColumns(w, "clmgr "+a.Name+" "+name, doc, 44)
+		console.TwoColumns(w, "clmgr "+a.Name+" "+name, doc, termWidth)
 	}
 }

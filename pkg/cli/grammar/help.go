@@ -2,6 +2,7 @@ package grammar
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -37,9 +38,9 @@ func UsageLine(a *Action, class string, o *Operation) string {
 	return strings.Join(parts, " ")
 }
 
-const Grammar = `clmgr {[-c|-d X] [-S] | [-x] | [-o json|yaml]} [-v] [-f] [-a ATTR,...] [-l LEVEL] [-T ID]
-      ACTION CLASS [NAME] [ATTR=VALUE ...]
-clmgr -M "ACTION CLASS NAME ATTR=VALUE ..."     several operations, one on each line
+const Grammar = `clmgr {[-c|-d X] [-S] | [-x] | [-o json|yaml]} [-v] [-f] [-a ATTR,...]
+      [-l LEVEL] [-T ID] ACTION CLASS [NAME] [ATTR=VALUE ...]
+clmgr -M "ACTION CLASS NAME ATTR=VALUE ..."     several, one on each line
 clmgr help [ACTION [CLASS [ATTR]]]              clmgr help CLASS [ATTR]
 clmgr help actions|classes|options|status       clmgr help checks [NUMBER]
 `
@@ -50,7 +51,7 @@ var OptionHelp = [][2]string{
 	{"-x", "query: XML"},
 	{"-o json, -o yaml", "JSON or YAML, for every action; -o json/1 requests a fixed form, see docs/reference/output.md"},
 	{"-a A,B", "query: show only these attributes"},
-	{"-v", "query without a name: show the objects, not only their names"},
+	{"-v", "query without a name: show the objects, not only their names. status, check: show more; check -vv shows all"},
 	{"-f", "force: do not ask, and override refusals where this is possible"},
 	{"-l LEVEL", "how much clmgr writes to clutils.log. error: only failures; standard, low: start and end (the default); med, high, max: " +
 		"also the duration and the cause of a failure"},
@@ -60,7 +61,7 @@ var OptionHelp = [][2]string{
 	{"--timeout T", "how long to wait for the effect, in seconds, or for example 90s or 2m; 0 waits without a limit (default 360). The " +
 		"attribute TIMEOUT=T is the same"},
 	{"--no-wait", "do not wait for the effect; end when the cluster has accepted the command"},
-	{"--confirmed", "query, explain, export: include every change that the cluster has accepted so far, on any node. Without a quorum there is no answer"},
+	{"--confirmed", "query, explain, export, status: include every change that the cluster has accepted so far, on any node. Without a quorum there is no answer"},
 	{"--stage", "add, modify, delete, set: stage the change until clmgr sync cluster. A command that would act at once refuses it"},
 	{"--plan", "only show what a change of the definition, or online, offline or move, would do. A command that has no plan refuses it"},
 	{"--yes", "change the definition, or move a group in spite of a warning, without asking"},
@@ -73,9 +74,9 @@ var OptionHelp = [][2]string{
 
 // showActions answers help actions.
 func showActions(s *session.Session) {
-	fmt.Fprintln(s.Out, "Actions (you can shorten them as long as they are unambiguous; clmgr help ACTION lists the classes):")
+	paragraph(s, "Actions (you can shorten them as long as they are unambiguous; clmgr help ACTION lists the classes):", "", "")
 	for i := range Actions {
-		console.TwoColumns(s.Out, withAliases(Actions[i].Name, Actions[i].Aliases), Actions[i].Doc, 44)
+		console.TwoColumns(s.Out, withAliases(Actions[i].Name, Actions[i].Aliases), Actions[i].Doc, termWidth)
 	}
 }
 
@@ -108,8 +109,10 @@ func ShowHelp(s *session.Session, words []string) error {
 		showOptions(s)
 		return nil
 	case "status":
-		showStatuses(s)
-		return nil
+		if !s.Help { // clmgr status -h asks about the action
+			showStatuses(s)
+			return nil
+		}
 	case "checks":
 		return showChecks(s, words[1:])
 	}
@@ -176,7 +179,13 @@ func showStatuses(s *session.Session) {
 }
 
 func showClasses(s *session.Session, a *Action) {
-	fmt.Fprintf(s.Out, "clmgr %s: %s\n\nClasses:\n", a.Name, a.Doc)
+	if t := (&Target{Action: a}); t.bind(a, "resource_group", "") == nil {
+		showExample(s, OperationExample(a, t.Class.Name, t.Operation))
+	} else {
+		showExample(s, OperationExample(a, a.Operations[0].Class, &a.Operations[0]))
+	}
+	paragraph(s, "clmgr "+a.Name+": "+a.Doc, "", "")
+	fmt.Fprintln(s.Out, "\nClasses:")
 	for _, name := range a.ClassNames() {
 		term, doc := name, ""
 		if c := ClassNamed(name); c != nil {
@@ -187,16 +196,44 @@ func showClasses(s *session.Session, a *Action) {
 				doc = a.Operations[i].Doc
 			}
 		}
-		console.TwoColumns(s.Out, term, doc, 40)
+		console.TwoColumns(s.Out, term, doc, termWidth)
 	}
 }
 
+// helpWidth is the width of help in a pipe or a file. A terminal has its own.
+const helpWidth = console.PageWidth
+
+// termWidth is the width of the column of names.
+const termWidth = 28
+
+// paragraph prints a text with an indent for its first line, and another for the rest.
+func paragraph(s *session.Session, text, first, rest string) {
+	for _, l := range s.Wrap(text, helpWidth-len(rest)) {
+		fmt.Fprintln(s.Out, first+l)
+		first = rest
+	}
+}
+
+// showExample continues a long command as a shell does, so that it can be copied.
+func showExample(s *session.Session, command string) {
+	line := "Example: clmgr"
+	for _, word := range shellWord.FindAllString(command, -1) {
+		if len(line)+len(word)+len("  \\") > helpWidth {
+			fmt.Fprintln(s.Out, line+" \\")
+			line = "          "
+		}
+		line += " " + word
+	}
+	fmt.Fprintln(s.Out, line+"\n")
+}
+
+var shellWord = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|\S)+`)
+
 func showOperation(s *session.Session, a *Action, class string, o *Operation, c *attribute.Class) {
 	w := s.Out
-	fmt.Fprintln(w, UsageLine(a, class, o))
-	for _, l := range s.Wrap(o.Doc, 116) {
-		fmt.Fprintln(w, "  "+l)
-	}
+	showExample(s, OperationExample(a, class, o))
+	paragraph(s, "Usage: "+UsageLine(a, class, o), "", "         ")
+	paragraph(s, o.Doc, "  ", "  ")
 	if len(o.Options) > 0 {
 		fmt.Fprintln(w, "\nOptions:")
 		for _, x := range o.Options {
@@ -206,7 +243,7 @@ func showOperation(s *session.Session, a *Action, class string, o *Operation, c 
 	if len(o.Attrs) > 0 {
 		fmt.Fprintln(w, "\nAttributes:")
 		for _, x := range o.Attrs {
-			console.TwoColumns(w, x.Name+"="+x.Values, x.Doc, 40)
+			console.TwoColumns(w, x.Name+"="+x.Values, x.Doc, termWidth)
 		}
 	}
 	if c == nil {
@@ -221,17 +258,18 @@ func showOperation(s *session.Session, a *Action, class string, o *Operation, c 
 		if x.ReadOnly && a.Name != "query" {
 			continue
 		}
-		console.TwoColumns(w, AttributeTerm(x), AttributeDoc(x), 44)
+		console.TwoColumns(w, AttributeTerm(x), AttributeDoc(x), termWidth)
 	}
 	if i := slices.IndexFunc(c.Attributes, func(x attribute.Attribute) bool { return x.IsList() }); i >= 0 && a.modifies() {
-		fmt.Fprintf(w, "\nTo add to a list or remove from it, use += or -=, as in %s+=VALUE.\n", c.Attributes[i].Name)
+		fmt.Fprintln(w)
+		paragraph(s, "To add to a list or remove from it, use += or -=, as in "+c.Attributes[i].Name+"+=VALUE.", "", "")
 	}
 	if a.Name != "query" {
 		return
 	}
 	fmt.Fprintln(w, "\nAttributes that only a query has:")
 	for _, l := range LiveAttributes[c.Name] {
-		console.TwoColumns(w, l.Name, l.Doc, 44)
+		console.TwoColumns(w, l.Name, l.Doc, termWidth)
 	}
 }
 
@@ -274,12 +312,12 @@ func AttributeDoc(a attribute.Attribute) string {
 func showAttribute(s *session.Session, t *Target, name string) error {
 	if t.Class != nil {
 		if a := t.Class.Attribute(InTable(t.Class, attribute.Assignment{Attribute: name}).Attribute); a != nil {
-			console.TwoColumns(s.Out, AttributeTerm(*a), AttributeDoc(*a), 44)
+			console.TwoColumns(s.Out, AttributeTerm(*a), AttributeDoc(*a), termWidth)
 			return nil
 		}
 		for _, l := range LiveAttributes[t.Class.Name] {
 			if strings.EqualFold(l.Name, name) {
-				console.TwoColumns(s.Out, l.Name, l.Doc+" (query only)", 44)
+				console.TwoColumns(s.Out, l.Name, l.Doc+" (query only)", termWidth)
 				return nil
 			}
 		}
@@ -288,7 +326,7 @@ func showAttribute(s *session.Session, t *Target, name string) error {
 	for _, a := range t.Operation.Attrs {
 		known = append(known, a.Name)
 		if strings.EqualFold(a.Name, name) {
-			console.TwoColumns(s.Out, a.Name+"="+a.Values, a.Doc, 44)
+			console.TwoColumns(s.Out, a.Name+"="+a.Values, a.Doc, termWidth)
 			return nil
 		}
 	}
@@ -305,7 +343,10 @@ func showChecks(s *session.Session, words []string) error {
 		if c == nil {
 			return exit.Fail(exit.NotFound, "there is no check %q; clmgr help checks lists all checks", words[0])
 		}
-		fmt.Fprintf(s.Out, "%s %s: %s\n  subject: %s\n  why: %s\n  fix: %s\n", c.ID, c.Severity, c.Title, verify.Subjects[c.ID[1:3]], c.Why, c.Fix)
+		paragraph(s, fmt.Sprintf("%s %s: %s", c.ID, c.Severity, c.Title), "", "    ")
+		for _, text := range []string{"subject: " + verify.Subjects[c.ID[1:3]], "why: " + c.Why, "fix: " + c.Fix} {
+			paragraph(s, text, "  ", "    ")
+		}
 		return nil
 	}
 	subject := ""
@@ -316,6 +357,7 @@ func showChecks(s *session.Session, words []string) error {
 		}
 		console.TwoColumns(s.Out, c.ID+" "+string(c.Severity), c.Title, 20)
 	}
-	fmt.Fprintln(s.Out, "\nTo accept a finding: clmgr add waiver NAME CHECK=V1801 [NODE=node] [OBJECT=object] REASON=... [EXPIRES=2027-01-31]")
+	fmt.Fprintln(s.Out)
+	paragraph(s, "To accept a finding: clmgr add waiver NAME CHECK=V1801 [NODE=node] [OBJECT=object] REASON=... [EXPIRES=2027-01-31]", "", "  ")
 	return nil
 }

@@ -16,8 +16,7 @@ import (
 // Run dispatches: help, or the operation that the action and class name.
 func Run(ctx context.Context, s *session.Session) error {
 	if s.Version {
-		fmt.Fprintf(s.Out, "clmgr (Holdfast) %s\n", console.OrUnknown(s.Env.Version))
-		return nil
+		return ShowVersion(ctx, s, nil)
 	}
 	if len(s.Words) == 0 {
 		return firstScreen(s)
@@ -45,6 +44,12 @@ func Run(ctx context.Context, s *session.Session) error {
 	return err
 }
 
+// ShowVersion prints the version of clmgr.
+func ShowVersion(_ context.Context, s *session.Session, _ *Target) error {
+	_, err := fmt.Fprintf(s.Out, "clmgr (Holdfast) %s\n", console.OrUnknown(s.Env.Version))
+	return err
+}
+
 // TakeListChanges reads ATTR+=VALUE and ATTR-=VALUE as assignments, if the action sets attributes.
 func (a *Action) TakeListChanges(c *session.Command) {
 	if a.modifies() || a.Name == "add" {
@@ -55,7 +60,7 @@ func (a *Action) TakeListChanges(c *session.Command) {
 func (a *Action) modifies() bool { return a.Name == "modify" || a.Name == "set" }
 
 // confirmable lists the read-only actions on data that every node has a copy of.
-var confirmable = []string{"query", "explain", "export"}
+var confirmable = []string{"query", "explain", "export", "status"}
 
 // Smit shows the menus.
 func Smit(ctx context.Context, s *session.Session, t *Target) error {

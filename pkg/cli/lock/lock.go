@@ -45,6 +45,9 @@ const (
 
 const lockUsage = "clmgr lock run NAME [-s|--shared] [-w SECONDS|--try] [-E STATUS] [--ttl SECONDS] [--lost=term|kill|ignore] [--] COMMAND [ARGUMENT ...]"
 
+var lockHelp = "Example: clmgr lock run nightly -- /usr/local/bin/report\n\nusage: " +
+	strings.Join(console.Wrap(lockUsage, console.PageWidth-len("usage: ")), "\n       ") + "\n"
+
 // lockGrace is the time between SIGTERM and SIGKILL when a command's lock is lost or about to be released.
 const lockGrace = time.Second
 
@@ -155,14 +158,14 @@ func Main(ctx context.Context, env session.Env, args []string) int {
 	}
 	if len(args) == 0 || args[0] != "run" {
 		if len(args) > 0 && (grammar.IsHelp(args[0]) || args[0] == "-h" || args[0] == "--help") {
-			fmt.Fprintln(stdout, "usage: "+lockUsage)
+			fmt.Fprint(stdout, lockHelp)
 			return exit.OK
 		}
 		say("usage: %s", lockUsage)
 		return ExitLockFail
 	}
 	if len(args) > 1 && (args[1] == "-h" || args[1] == "--help") {
-		fmt.Fprintln(stdout, "usage: "+lockUsage)
+		fmt.Fprint(stdout, lockHelp)
 		return exit.OK
 	}
 	r, err := ParseRun(args[1:])

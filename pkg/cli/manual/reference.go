@@ -99,6 +99,14 @@ func writeReference(p page) {
 	p.heading("DESCRIPTION")
 	p.text("Actions, classes and attributes are taken in any case, names keep theirs. A beginning of an action or a class that only one has will do: " +
 		"clmgr q cl. Scripts should write the whole word. A command ends when its effect was seen, and says what it waits for; its exit status is 0 only then.")
+	p.heading("EXAMPLES")
+	var everyday [][2]string
+	for _, g := range grammar.Everyday {
+		for _, c := range g.Commands {
+			everyday = append(everyday, [2]string{"clmgr " + c[0], c[1]})
+		}
+	}
+	p.terms(everyday)
 	p.heading("OPTIONS")
 	p.terms(grammar.OptionHelp)
 	p.heading("EXIT STATUS")

@@ -29,6 +29,7 @@ type Command struct {
 	NoHeader bool
 	YAML     bool // output is built as JSON and converted to YAML at the end
 	Verbose  bool
+	Thorough bool // -v was given twice
 	Force    bool
 	Help     bool
 	Version  bool
@@ -180,7 +181,7 @@ func (p *Parser) flag(r rune) error {
 	case 'x':
 		c.Form = FormXML
 	case 'v':
-		c.Verbose = true
+		c.Verbose, c.Thorough = true, c.Verbose
 	case 'f':
 		c.Force = true
 	case 'D': // nothing is added by itself, so there is nothing to switch off
@@ -289,7 +290,7 @@ func (p *Parser) long(s string) error {
 	case "no-wait":
 		c.NoWait = true
 	case "verbose":
-		c.Verbose = true
+		c.Verbose, c.Thorough = true, c.Verbose
 	case "timeout":
 		v, err := need()
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // editAttempts bounds how often an edit is retried after a concurrent change.
@@ -312,7 +313,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			if slices.ContainsFunc(st.Groups, func(g api.Group) bool { return len(goal.ChangesNow(&g, ours)) > 0 }) {
 				out[len(out)-1] += ". Repair the cause and repeat the command, or change the definition back"
 			}
-			return "the definition was changed, but then " + strings.Join(out, "; ")
+			return "the definition was changed, but then " + strings.Join(verdict.Condense(st, out), "; ")
 		},
 	})
 }

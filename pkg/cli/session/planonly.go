@@ -75,7 +75,8 @@ func planShown(s *Session, what string, err error) error {
 
 // Preview asks what a request would do.
 func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error) {
-	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage})
+	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage,
+		RestartChildren: r.RestartChildren})
 }
 
 // PrintPreview prints the steps of a preview, and where the groups are afterwards.

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // Do sends an operator's request and waits for its goal.
@@ -51,6 +52,9 @@ func (s *Session) Look(ctx context.Context, groups, nodes []string) (*api.Status
 		}
 	}
 	for _, g := range groups {
+		if st.Group(g) == nil && st.Node(g) != nil {
+			return nil, exit.Fail(exit.NotFound, "there is no resource group %q. For the node, put the class node before it", g)
+		}
 		if st.Group(g) == nil {
 			return nil, exit.Fail(exit.NotFound, "there is no resource group %q%s", g, cluster.DidYouMean(g, goal.GroupNames(&st)))
 		}
@@ -215,6 +219,7 @@ func (s *Session) Await(ctx context.Context, what string, reply api.Reply, g goa
 	defer p.End()
 	w := &goal.Waiting{Goal: g, Reply: reply, Hopeless: s.Env.Hopeless, Calmness: s.Env.Calmness, Lacks: []string{"waiting for the daemon to answer"}}
 	var st api.Status
+	var reporter goal.Reporter
 	next := func() (api.Status, error) { return s.Client.Status(ctx) }
 	for {
 		got, err := next()
@@ -231,10 +236,14 @@ func (s *Session) Await(ctx context.Context, what string, reply api.Reply, g goa
 		case w.Verdict != "":
 			return st, exit.Fail(exit.Failed, "%s: %s", what, w.Verdict)
 		case ctx.Err() != nil:
-			return st, s.timeUp(ctx, what, w.Lacks)
+			return st, s.timeUp(ctx, what, verdict.Condense(&st, w.Lacks))
 		}
-		if len(w.Lacks) > 0 {
-			p.Show(goal.UnderWay(what, w.Lacks))
+		lacks := verdict.Condense(&st, w.Lacks)
+		if !p.Terminal {
+			lacks = reporter.News(&st, w.Lacks)
+		}
+		if len(lacks) > 0 {
+			p.Show(goal.UnderWay(what, lacks))
 		}
 		last, d := st, w.Wait(time.Now())
 		next = func() (api.Status, error) { return s.Client.Next(ctx, &last, d) }
