@@ -65,7 +65,7 @@ slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|Unkn
 # These go through all agents of this machine, so their result depends on what is installed.
 slow+='|^TestList(AgreesWith|Covers)InstalledAgents$'
 # These skip themselves under -short.
-full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut)$'
+full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut|BrowserShowsThePicture|BrowserFillsTheWall)$'
 # The one lab test of the quick tier.
 failover='^TestFailoverWithFence$'
 # These have no goroutines that could race.

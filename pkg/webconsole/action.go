@@ -44,6 +44,7 @@ var actions = []action{
 type order struct {
 	action
 	Object, To string
+	children   bool // a move restarts groups, as its plan shows
 }
 
 func (o *order) text(pattern string) string {
@@ -57,7 +58,12 @@ func (o *order) Title() string { return o.text(o.title) }
 func (o *order) Effect() string { return o.text(o.effect) }
 
 // Line returns the equivalent command line.
-func (o *order) Line() string { return o.text(o.line) }
+func (o *order) Line() string {
+	if o.children {
+		return o.text(o.line) + " CHILDREN=restart"
+	}
+	return o.text(o.line)
+}
 
 // Page returns the address of the preview page.
 func (o *order) Page() string {
@@ -78,7 +84,7 @@ func (o *order) Back() string {
 }
 
 func (o *order) preview() api.PreviewRequest {
-	q := api.PreviewRequest{Op: o.op, Manage: o.manage}
+	q := api.PreviewRequest{Op: o.op, Manage: o.manage, RestartChildren: o.children}
 	switch {
 	case o.group:
 		q.Groups, q.Node = []string{o.Object}, o.To
@@ -96,10 +102,11 @@ func orderOf(st *api.Status, q url.Values) *order {
 	if i < 0 {
 		return nil
 	}
-	o := &order{actions[i], q.Get("n"), q.Get("to")}
+	o := &order{action: actions[i], Object: q.Get("n"), To: q.Get("to")}
 	if o.group && st.Group(o.Object) == nil || !o.group && st.Node(o.Object) == nil || (o.op == api.OpMove) != (o.To != "") || o.To != "" && st.Node(o.To) == nil {
 		return nil
 	}
+	o.children = o.op == api.OpMove && len(st.StoppedWith(o.Object)) > 0
 	return o
 }
 
@@ -121,8 +128,7 @@ func (o *one) groupOrders(g *api.Group) []*order {
 	}
 	on := g.OnlineOn()
 	for _, n := range g.Nodes {
-		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal && o.barsMove(g, on[0], n) == nil &&
-			!lacksCopy(g, n) {
+		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal {
 			out = append(out, orderOf(o.status, url.Values{"op": {"move"}, "n": {g.Name}, "to": {n}}))
 		}
 	}

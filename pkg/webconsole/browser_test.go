@@ -63,7 +63,7 @@ func TestBrowser(t *testing.T) {
 	w.Call("Emulation.setScriptExecutionDisabled", map[string]any{"value": true}, nil)
 	w.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": "dark"}}}, nil)
 	w.Load(home)
-	w.Until("document.querySelector('noscript meta') && document.querySelector('h1')?.innerText === '3 problems'")
+	w.Until("document.querySelector('noscript meta') && document.querySelector('h1')?.innerText === 'Problem'")
 	w.Picture("crash-dark")
 	w.Well()
 }
@@ -129,7 +129,7 @@ func TestBrowserKeepsGroupsInSight(t *testing.T) {
 	w.Until("document.querySelectorAll('article').length === 11")
 	w.Fits("many problems")
 	w.Picture("many-phone")
-	w.Until("[...document.querySelectorAll('#groups li')].filter(e => e.getBoundingClientRect().bottom < 640 && e.innerText.includes('not known')).length >= 3")
+	w.Until("[...document.querySelectorAll('#groups li')].filter(e => e.getBoundingClientRect().bottom < 640 && e.textContent.includes('not known')).length >= 3")
 	w.Eval("document.querySelector('article a.do').focus()")
 	w.Tab("document.activeElement.tagName === 'SUMMARY'")
 	w.Press("Enter", 13)

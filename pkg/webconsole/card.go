@@ -1,7 +1,6 @@
 package webconsole
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ type card struct {
 	Risky                           bool
 	Do                              *order // runs the command from the page; nil if not offered
 	Effects                         []effect
+	Logs                            []row
 	Details                         []string // folded away
 }
 
@@ -24,6 +24,7 @@ type card struct {
 type effect struct {
 	Text   string
 	Groups []string
+	More   int // groups that are not named
 }
 
 // effectOn returns the text with which a card introduces the groups that have a problem.
@@ -39,6 +40,10 @@ func effectOn(p *api.Problem) string {
 		return "Running on no node"
 	case p.Code == "no_takeover":
 		return "No node could take over"
+	case p.Code == "group_error":
+		return "In error"
+	case p.Code == "not_ready":
+		return "Not ready"
 	case p.Code == "one_copy":
 		return "No standby is ready"
 	case p.Code == "groups_together":
@@ -73,7 +78,10 @@ func (o *one) card(cause *verdict.Cause) card {
 	}
 	c := card{Sign: signOf(worst.Severity), Key: root.Code + " " + root.Object, Word: strings.ToLower(string(worst.Severity)),
 		What: capital(root.What), Since: o.since(root.Since), Next: urgent.Advice, Command: urgent.Command, Risky: urgent.Risky}
-	if by := o.remedy(urgent.Command); by != nil && o.may(by.op.Role()) {
+	if all := verdict.Entries(o.status, append([]api.Problem{*root}, cause.Effects...)); urgent.Code == "group_error" && len(all) == 1 {
+		c.Command = all[0].Urgent().Command // for all the groups
+	}
+	if by := o.remedy(c.Command); by != nil && o.may(by.op.Role()) {
 		c.Do = by
 	}
 	technical := urgent.Code == "node_down" || urgent.Code == "witness_down" || urgent.Code == "group_unknown" && urgent.Severity != api.SeverityError
@@ -94,6 +102,12 @@ func (o *one) card(cause *verdict.Cause) card {
 		}
 	}
 	slices.SortStableFunc(c.Effects, func(a, b effect) int { return min(1, len(b.Groups)) - min(1, len(a.Groups)) }) // groups first
+	for i := range c.Effects {
+		if e := &c.Effects[i]; len(e.Groups) > mostRows {
+			e.Groups, e.More = e.Groups[:mostRows], len(e.Groups)-mostRows
+		}
+	}
+	c.Logs = o.failedStarts(urgent.Group)
 	return c
 }
 
@@ -107,21 +121,9 @@ func (c *card) addEffect(st *api.Status, p *api.Problem) {
 	if i < 0 {
 		i, c.Effects = len(c.Effects), append(c.Effects, effect{Text: text})
 	}
-	c.Effects[i].Groups = append(c.Effects[i].Groups, groups...)
-}
-
-// manyGroups is how many groups the first screen of a phone has room for.
-const manyGroups = 4
-
-// groupRows returns all groups in the order of the definition. If there are many, those in trouble come first.
-func (o *one) groupRows() []row {
-	var rows []row
-	for i := range o.status.Groups {
-		rows = append(rows, o.groupRow(&o.status.Groups[i]))
+	for _, name := range groups {
+		if !slices.Contains(c.Effects[i].Groups, name) {
+			c.Effects[i].Groups = append(c.Effects[i].Groups, name)
+		}
 	}
-	if len(rows) > manyGroups {
-		order := []sign{bad, unknown, moving, warning, well, off}
-		slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(slices.Index(order, a.Sign), slices.Index(order, b.Sign)) })
-	}
-	return rows
 }

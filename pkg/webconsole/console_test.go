@@ -257,7 +257,7 @@ func TestCrashAppearsImmediately(t *testing.T) {
 			if took := elapsed(); took > time.Second {
 				t.Errorf("it took %s", took)
 			}
-			if m.Title != "× shop: 3 problems" || !strings.Contains(m.Parts["problems"], "clmgr confirm node_down node1") || m.Parts["wall"] != "" {
+			if m.Title != "× shop: Problem" || !strings.Contains(m.Parts["problems"], "clmgr confirm node_down node1") || m.Parts["wall"] != "" {
 				t.Errorf("%+v", m)
 			}
 			return

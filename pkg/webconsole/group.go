@@ -19,7 +19,7 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	if g == nil {
 		return nil, errNoPage
 	}
-	why, nodes := c.candidates(r, o, g)
+	why, nodes, unable := c.candidates(r, o, g)
 	settings, err := c.settings.get(r, o, pageWait, question[api.Settings]{key: name,
 		version: fmt.Sprint(o.status.Instance, " ", o.status.Cluster.DefinitionVersion),
 		ask: func(ctx context.Context, c *client.Client) (api.Settings, error) {
@@ -30,18 +30,23 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 		resources.Note = "The settings are not known: " + whyUnknown(err) + "."
 	}
 	policy := table{Heading: "Policies", Rows: policies(g), Details: attributesOf(settings, "resource_group", name)}
-	orders := o.orders(o.groupOrders(g))
-	orders.Barred = o.barredMoves(g)
+	barred := o.barredMoves(g, unable)
+	orders := o.orders(slices.DeleteFunc(o.groupOrders(g), func(by *order) bool { return by != nil && barred[by.To] != "" }))
+	for _, node := range g.Nodes {
+		if barred[node] != "" && !slices.Contains(orders.Barred, barred[node]) {
+			orders.Barred = append(orders.Barred, barred[node])
+		}
+	}
 	day := c.chart(r, o, periodOf("day"), []string{name})
 	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
-		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders,
-		"tables", []table{o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes},
+		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders, "graph", o.dependencies(name),
+		"tables", []table{{Heading: "Failures", Rows: o.failedStarts(name)}, o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes},
 			c.evidenceTable(r, o, name), policy}, "why", why, "day", day,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
-// candidates explains why a group is where it is, and whether each node could run it.
-func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []string, nodes []row) {
+// candidates explains why a group is where it is, and whether each node could run it. unable says why one could not.
+func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []string, nodes []row, unable map[string]string) {
 	var e api.Explanation
 	var err error = errNoContact
 	if !o.old {
@@ -56,12 +61,15 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 			nodes = append(nodes, o.agedState(row{Sign: unknown, Page: "node", Name: in.Node, State: instanceState(in), Note: in.Reason},
 				in.State != api.Unknown))
 		}
-		return nil, nodes
+		return nil, nodes, nil
 	}
+	unable = map[string]string{}
 	for _, n := range e.Nodes {
 		f := row{Sign: off, Page: "node", Name: n.Node, State: "cannot run it", Note: o.local(n.Reason)}
 		if n.Can {
 			f.Sign, f.State = well, "can run it"
+		} else if in := g.On(n.Node); in != nil && in.Failure == "" { // a move clears an earlier failure there
+			unable[n.Node] = f.Note
 		}
 		if in := g.On(n.Node); in != nil && in.State != api.GroupOffline {
 			f.Sign, f.State = o.groupRow(g).Sign, instanceState(in)
@@ -71,7 +79,7 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 	for _, sentence := range e.Sentences {
 		why = append(why, o.local(sentence))
 	}
-	return why, nodes
+	return why, nodes, unable
 }
 
 func instanceState(in *api.Instance) string {

@@ -86,8 +86,10 @@ func (o *one) page(name string) *page {
 
 // heading summarises the verdict in a few words.
 func (o *one) heading() string {
-	if n := len(o.verdict.Alarms()); n > 1 && o.verdict.Severity == api.SeverityError {
-		return fmt.Sprintf("%d problems", n)
+	if o.verdict.Severity == api.SeverityError {
+		if n := o.verdict.CountCauses(); n > 1 {
+			return fmt.Sprintf("%d problems", n)
+		}
 	}
 	return string(o.verdict.Summary)
 }

@@ -173,5 +173,5 @@ func (c *console) result(r *http.Request, o *one) (*page, error) {
 	case isUnknown:
 		out.Sign, out.Heading, out.Again = unknown, "It is not known whether this was done", t.id
 	}
-	return o.page(t.order.Title()).addAll("outcome", out, "seen", o.seenBy(), "groups", o.groupRows())
+	return o.page(t.order.Title()).addAll("outcome", out, "seen", o.seenBy(), "groups", o.grid())
 }

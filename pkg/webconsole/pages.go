@@ -87,7 +87,7 @@ func (c *console) handler() http.Handler {
 	mux.HandleFunc("GET /wall", c.serve(c.wall))
 	for path, v := range map[string]func(*http.Request, *one) (*page, error){
 		"{$}": c.current, "group": c.group, "node": c.node, "events": c.history, "what-if": c.whatIf, "do": c.do, "result": c.result,
-		"timeline": c.timeline, "protection": c.protection,
+		"timeline": c.timeline, "protection": c.protection, "log": c.startLog,
 	} {
 		mux.HandleFunc("GET /{cluster}/"+path, c.serve(func(r *http.Request, all []news) (*page, error) {
 			i, ok := number(r, len(all))

@@ -82,7 +82,7 @@ func open(t *testing.T, st api.Status, prepare func(*servertest.Backend)) *brows
 func TestOneCrashIsOneCard(t *testing.T) {
 	br := open(t, crashOfMany(), func(*servertest.Backend) {})
 	br.shows("1/", "One cause: node1 does not answer", "Not known whether they still run: rg12 , rg13", "rg23 The cluster does not survive",
-		"Confirm that node1 is off", "Groups ? rg12 not known")
+		"Confirm that node1 is off", "Groups ? node1 does not answer, 12 groups ? rg12 not known")
 	if _, html := br.get("1/"); strings.Count(html, "<article") != 1 {
 		t.Errorf("not one card:\n%s", words(html))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -64,8 +65,8 @@ func (c *console) current(r *http.Request, o *one) (*page, error) {
 		return e.Group != "" || cmp.Or(e.Severity, api.SeverityInfo) != api.SeverityInfo
 	})
 	// The groups come before the problems, so that they are on the first screen of a phone.
-	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "groups", o.groupRows(), "problems", alarms,
-		"nodes", nodes, "safeguards", c.safeguards(r, o), "notes", notes, "events", events)
+	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "groups", o.grid(), "problems", alarms,
+		"graph", o.dependencies(""), "nodes", nodes, "safeguards", c.safeguards(r, o), "notes", notes, "events", events)
 }
 
 // A table is a list of objects with a heading.
@@ -116,7 +117,7 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 		Refused string
 		Nodes   []failure
 	}
-	losses, err := c.losses(r.Context(), o)
+	effects, err := c.simulate(r.Context(), o)
 	if err != nil {
 		answer.Refused = err.Error()
 	}
@@ -126,7 +127,7 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 			continue
 		}
 		f := failure{Node: n}
-		for _, l := range losses {
+		for _, l := range effects.Losses {
 			if l.Node != n {
 				continue
 			}
@@ -138,19 +139,23 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 			}
 			f.Groups = append(f.Groups, w)
 		}
+		for _, l := range effects.Restarts {
+			if l.Node == n {
+				f.Groups = append(f.Groups, row{Sign: moving, Page: "group", Name: l.Group, State: "restarts on " + strings.Join(l.To, ", "), Note: l.Why})
+			}
+		}
 		answer.Nodes = append(answer.Nodes, f)
 	}
 	return p.addAll("seen", o.seenBy(), "whatif", answer)
 }
 
-func (c *console) losses(ctx context.Context, o *one) ([]api.Loss, error) {
+func (c *console) simulate(ctx context.Context, o *one) (api.WhatIf, error) {
 	ctx, cancel := context.WithTimeout(ctx, simulationWait)
 	defer cancel()
 	if o.old {
-		return nil, fmt.Errorf("the state of %s is not known now, so its failures cannot be simulated", o.name)
+		return api.WhatIf{}, fmt.Errorf("the state of %s is not known now, so its failures cannot be simulated", o.name)
 	}
-	answer, err := c.client(o.index).WhatIf(ctx)
-	return answer.Losses, err
+	return c.client(o.index).WhatIf(ctx)
 }
 
 // A tile is one cluster among several.
@@ -159,7 +164,7 @@ type tile struct {
 	Index          int
 	Name, Headline string
 	Seen           string
-	Groups, Nodes  []row
+	Columns        []column
 	allIsWell      bool
 }
 
@@ -168,16 +173,12 @@ func (c *console) tiles(all []news) []tile {
 	var out []tile
 	for i := range all {
 		o := c.one(i, all[i])
-		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: o.verdict.Headline, allIsWell: o.verdict.AllIsWell()}
+		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: string(o.verdict.Summary) + ": " + o.verdict.Brief(),
+			allIsWell: o.verdict.AllIsWell()}
 		if !o.seen.IsZero() {
 			t.Seen = o.clock(o.seen)
 		}
-		for j := range o.status.Groups {
-			t.Groups = append(t.Groups, o.groupRow(&o.status.Groups[j]))
-		}
-		for j := range o.status.Nodes {
-			t.Nodes = append(t.Nodes, o.nodeRow(&o.status.Nodes[j]))
-		}
+		t.Columns = o.wallColumns()
 		out = append(out, t)
 	}
 	order := []sign{bad, unknown, warning, well}
@@ -210,5 +211,10 @@ func (c *console) all(_ *http.Request, all []news) (*page, error) {
 func (c *console) wall(_ *http.Request, all []news) (*page, error) {
 	tiles := c.tiles(all)
 	p := &page{Wall: true, Title: tiles[0].Sign.Mark + " Holdfast"}
-	return p.addAll("wall", tiles)
+	const mostAcross = 6
+	across := min(int(math.Ceil(math.Sqrt(float64(len(tiles))))), mostAcross)
+	return p.addAll("wall", struct {
+		Across int
+		Tiles  []tile
+	}{across, tiles})
 }

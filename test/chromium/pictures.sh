@@ -1,11 +1,11 @@
 #!/bin/sh
-# Takes the pictures of docs/tasks/console.md. All but the timeline show a real lab; a week of history is example data.
+# Takes the pictures of docs/tasks/console.md. Those of a phone show a real lab; the others show example data.
 # Run it in the root of the repository, after make build. Set PICTURES to a directory to keep all that were taken.
 set -eu
 dir=${PICTURES:-$(mktemp -d)}
 [ -n "${PICTURES:-}" ] || trap 'rm -rf "$dir"' EXIT
-go test ./pkg/webconsole -run '^TestBrowserShowsTheTimelineAndLogsOut$' -count=1 -args -pictures "$dir"
+go test ./pkg/webconsole -run '^TestBrowserShowsThe(TimelineAndLogsOut|Picture)$' -count=1 -args -pictures "$dir"
 go test ./test/e2e -run '^TestConsoleTour$' -count=1 -args -lab "${LAB:-pictures}" -pictures "$dir"
-for pair in crash-wide:problem well-phone:phone crash-phone:phone-crash isolated-phone:phone-isolated move-phone:move week-wide:timeline; do
+for pair in 4-takeover:takeover 200-takeover-dark:many well-phone:phone crash-phone:phone-crash isolated-phone:phone-isolated move-phone:move week-wide:timeline; do
 	install -m 644 "$dir/${pair%:*}.png" "docs/pictures/console-${pair#*:}.png"
 done
