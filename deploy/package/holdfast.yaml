@@ -79,6 +79,8 @@ contents:
   - {src: "docs/pictures/*.png", dst: /usr/share/doc/holdfast/pictures/, file_info: {mode: 0644}}
   - {dst: /usr/share/doc/holdfast/design, type: dir, file_info: {mode: 0755}}
   - {src: "docs/design/*.md", dst: /usr/share/doc/holdfast/design/, file_info: {mode: 0644}}
+  - {dst: /usr/share/doc/holdfast/releases, type: dir, file_info: {mode: 0755}}
+  - {src: "docs/releases/*.md", dst: /usr/share/doc/holdfast/releases/, file_info: {mode: 0644}}
   - {src: pkg/server/openapi.json, dst: /usr/share/doc/holdfast/openapi.json, file_info: {mode: 0644}}
   - {src: "deploy/man/*.8", dst: /usr/share/man/man8/, file_info: {mode: 0644}}
   - {src: "deploy/man/*.5", dst: /usr/share/man/man5/, file_info: {mode: 0644}}
