@@ -31,7 +31,7 @@ func pages(t *testing.T) map[string]string {
 		}
 		all[path] = string(b)
 	}
-	for _, path := range []string{"README.md", "CONTRIBUTING.md", "SECURITY.md", "pkg/README.md"} {
+	for _, path := range []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "pkg/README.md"} {
 		add(path)
 	}
 	err := fs.WalkDir(os.DirFS(root), "docs", func(path string, _ fs.DirEntry, err error) error {
