@@ -62,7 +62,7 @@ func TestDoneMeansDoneWith200Groups(t *testing.T) {
 		{"online rg " + all, 200}, {"suspend rg " + all, 200}, {"resume rg " + all, 200}, {"clear rg " + all, 200},
 		{"add rg more ADDRESS=10.77.1.240", 201},
 	} {
-		r := w.run("node2", "clmgr", strings.Fields(step.command)...)
+		r := w.run("node2", strings.Fields("clmgr "+step.command)...)
 		st, err := w.status("node2")
 		check(t, err)
 		online := 0
