@@ -67,7 +67,11 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			c.ID = member.PartID(r.ID, fmt.Sprint(i))
 		}
 		c.By = who.String()
-		view := o.View()                      // one view for all checks: the first request may be applied between two of them
+		view := o.View()                                                      // one view for all checks: the first request may be applied between two of them
+		if r.ID != "" && view.Applied(member.PartID(r.ID, fmt.Sprint(i+1))) { // so this part was not refused, and needs no new entry
+			reply.Already = false
+			continue
+		}
 		if c.ID != "" && view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
 			res, err := o.Commit(ctx, c)
 			if err != nil {

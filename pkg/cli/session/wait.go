@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/shorten"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -85,8 +86,14 @@ func (s *Session) awaitDefinition(ctx context.Context) (api.Status, error) {
 // DefaultTimeout is how long clmgr waits for an effect: PowerHA's config_too_long, 180 s for the event and 180 s for the groups.
 const DefaultTimeout = 360 * time.Second
 
+// longestWhat bounds the name of a command in its progress.
+const longestWhat = 80
+
 // leaderPatience is how long a command is retried while there is no leader.
 const leaderPatience = 15 * time.Second
+
+// perName is added for each group of a command. Each has its own entry in the log, so many may take several attempts.
+const perName = 250 * time.Millisecond
 
 func (s *Session) patience() time.Duration {
 	if s.Timeout == nil {
@@ -122,7 +129,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 		again, mayBeDone := retryable(err)
 		// A call that timed out or was interrupted was already in flight.
 		uncertain = uncertain || mayBeDone || ctx.Err() != nil
-		if !again || ctx.Err() != nil || time.Since(began) > leaderPatience {
+		if !again || ctx.Err() != nil || time.Since(began) > leaderPatience+time.Duration(len(s.Subject.Names))*perName {
 			var zero T
 			if uncertain && api.CodeOf(err) == api.CodeConflict {
 				// The log has forgotten its first answer. The change itself may have altered its base, so it must not
@@ -141,7 +148,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 				text = "waiting, because " + why
 			}
 		}
-		p.Show(what + ": " + console.FirstLine(text))
+		p.Show(shorten.Middle(what, longestWhat) + ": " + console.FirstLine(text))
 		if err := Pause(ctx, 250*time.Millisecond); err != nil {
 			continue // the next turn ends with the context
 		}
@@ -243,7 +250,7 @@ func (s *Session) Await(ctx context.Context, what string, reply api.Reply, g goa
 			lacks = reporter.News(&st, w.Lacks)
 		}
 		if len(lacks) > 0 {
-			p.Show(goal.UnderWay(what, lacks))
+			p.Show(goal.UnderWay(shorten.Middle(what, longestWhat), lacks))
 		}
 		last, d := st, w.Wait(time.Now())
 		next = func() (api.Status, error) { return s.Client.Next(ctx, &last, d) }
