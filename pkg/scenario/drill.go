@@ -32,12 +32,17 @@ type Loss struct {
 // Drill simulates the death of each living node of a running cluster in turn, and reports the outcome for each affected
 // group: those on the node, and those that end up elsewhere. It does not change the cluster.
 func Drill(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
-	all, err := Effects(st, now, votes)
+	all, err := effects(st, now, votes, false)
 	return slices.DeleteFunc(all, func(l Loss) bool { return l.Restarts }), err
 }
 
-// Effects is like Drill, but also reports the groups that would restart.
+// Effects is like Drill, but also reports the groups that would restart. As in clmgr check, a start is expected to fail
+// where the last one did.
 func Effects(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
+	return effects(st, now, votes, true)
+}
+
+func effects(st *state.State, now time.Time, votes *Votes, failsAgain bool) ([]Loss, error) {
 	if st == nil || st.Definition == nil {
 		return nil, fmt.Errorf("no cluster is defined yet, so nothing can be tried")
 	}
@@ -58,7 +63,11 @@ func Effects(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
 		if n := st.Node(node); n == nil || !n.Alive() {
 			continue
 		}
-		lost, err := lossOf(st, now, votes, node, on)
+		w := liveWorld(st, now)
+		if w.countVotes(votes); failsAgain {
+			w.expectFailures(on)
+		}
+		lost, err := w.lossOf(node, on)
 		if err != nil {
 			return nil, err
 		}
@@ -67,10 +76,22 @@ func Effects(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
 	return out, nil
 }
 
+// expectFailures lets a start fail where the last one did, and where the node says that it is not ready.
+func (w *world) expectFailures(on map[string][]string) {
+	unready := w.s.Concerns.Unready()
+	for i := range w.def.ResourceGroups {
+		g := &w.def.ResourceGroups[i]
+		for _, node := range g.Nodes {
+			mark := w.s.Group(g.Name).Marks[node]
+			failed := mark != nil && mark.Kind == state.MarkAcquisition && !slices.Contains(on[g.Name], node)
+			w.acquireFails[pair{g.Name, node}] = failed || unready(g.Name, node) != ""
+		}
+	}
+}
+
 // lossOf simulates the death of one node.
-func lossOf(st *state.State, now time.Time, votes *Votes, node string, on map[string][]string) ([]Loss, error) {
-	w := liveWorld(st, now)
-	w.countVotes(votes)
+func (w *world) lossOf(node string, on map[string][]string) ([]Loss, error) {
+	st, now := w.s, w.now
 	s := &StepReport{Step: 1, Do: "crash " + node}
 	w.play(s, func(w *world) { w.crash(node) })
 	if len(s.Failed) > 0 {

@@ -128,3 +128,13 @@ func TestParentMovesOnlyWithAllItsDependants(t *testing.T) {
 		t.Error("the parent moves from under a suspended group")
 	}
 }
+
+func TestWhatIfExpectsAFailedStartToFailAgain(t *testing.T) {
+	w := chain(t)
+	w.acquireFails[pair{"web", "n3"}] = true
+	w.play(&StepReport{}, func(w *world) { w.request(state.Command{MoveGroup: &state.MoveGroup{Group: "web", Node: "n3"}}) })
+	effects, err := Effects(w.s, w.now, nil)
+	if !slices.ContainsFunc(effects, func(l Loss) bool { return l.Node == "n1" && l.Group == "web" && slices.Equal(l.To, []string{"n2"}) }) {
+		t.Errorf("%+v, %v", effects, err)
+	}
+}

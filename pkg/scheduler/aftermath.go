@@ -77,9 +77,7 @@ func (a *aftermath) dropStranded() {
 
 // isFinal spares the rehearsal of each single start where nothing depends on anything.
 func (a *aftermath) isFinal() bool {
-	m := a.last
-	return len(m.def.Dependencies)+len(m.def.Conditions) == 0 &&
-		!slices.ContainsFunc(m.groups, func(g group) bool { return g.status == releasing || g.leave.cause != "" })
+	return len(a.last.def.Dependencies)+len(a.last.def.Conditions) == 0
 }
 
 // nodeOf returns the node on which an exclusive group would run, or -1.
