@@ -23,13 +23,15 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 )
 
-const usage = `clstat [-a] [-o] [--summary] [-c id | -n name] [-r seconds] [--socket path | --connect host[,host] | --access file]
+const usage = `clstat [-a] [-o] [--summary] [-c id | -n name] [-r seconds]
+       [--socket path | --connect host[,host] | --access file]
 clstat -o json
   -a        ASCII: no attributes of the terminal are used
   -o        once: print the state and end; with json, all of it in JSON
   --summary the tables of clmgr status instead of PowerHA's layout
-  -c, -n    the cluster's id or name: an error if this node belongs to another
-  -r        how often to ask again when nothing changes, in seconds (default 10); a change is shown at once
+  -c, -n    the cluster's id or name: an error if this node is in another
+  -r        how often to ask again when nothing changes, in seconds
+            (default 10); a change is shown at once
 keys: f forward, b back, r refresh, s summary, q quit`
 
 // options holds the command-line options.

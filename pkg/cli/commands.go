@@ -288,7 +288,7 @@ func historyCommands() commands {
 	return commands{
 		"query": {
 			{Class: "event", Aliases: []string{"events", "ev"}, Names: grammar.NamesNone, Run: queryEvents, Doc: "the cluster's history, oldest first",
-				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100)"},
+				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100, or all since a time)"},
 					{"SINCE", "2h|14:30|date|id", "only events of this last period, since this time, or after this id"}, {"NODE", "node", "only events of this " +
 						"node"},
 					{"GROUP", "group", "only events of this group"}, {"KIND", "name", "for example node_down"},

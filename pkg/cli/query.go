@@ -168,7 +168,8 @@ func queryStatus(ctx context.Context, s *session.Session, _ *grammar.Target) err
 // queryEvents shows the history.
 func queryEvents(ctx context.Context, s *session.Session, _ *grammar.Target) error {
 	tail, since, follow := 100, uint64(0), false
-	if v, ok := s.Take("TAIL"); ok {
+	v, limited := s.Take("TAIL")
+	if limited {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 || n > api.MaxEvents {
 			return exit.Fail(exit.Incorrect, "TAIL=%s: use a number from 1 to %d", v, api.MaxEvents)
@@ -179,6 +180,9 @@ func queryEvents(ctx context.Context, s *session.Session, _ *grammar.Target) err
 		var err error
 		if since, err = eventBefore(ctx, s, v); err != nil {
 			return err
+		}
+		if _, err := strconv.ParseUint(v, 10, 64); err != nil && !limited { // a period is meant whole
+			tail = api.MaxEvents
 		}
 	}
 	if v, ok := s.Take("FOLLOW"); ok {

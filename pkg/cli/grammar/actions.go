@@ -76,6 +76,7 @@ type Target struct {
 	Operation *Operation
 	Class     *attribute.Class // nil for the tables' own classes
 	Names     []string
+	ClassWord string // as it was typed
 	node      string // of move, when it was typed without NODE=
 }
 
@@ -255,14 +256,14 @@ func (a *Action) Target(words []string) (*Target, error) {
 		return nil, exit.Fail(exit.Missing, "%s needs a class, for example clmgr %s resource_group; clmgr help %s lists the classes", a.Name, a.Name, a.Name)
 	}
 	if err := t.Find(a, words[0]); err != nil {
-		// Classes that came after this short form do not count, because a group may have such a name.
+		// Only the full name of an old class counts, because a group may have any other, such as app.
 		class, _ := classUpTo(Release2, words[0])
-		if class != "" || findForeign(ForeignClasses, words[0]) != nil || !a.meansGroups(words) || t.bind(a, "resource_group", "") != nil {
+		if class == strings.ToLower(words[0]) || foreignClass(a, words[0]) != nil || !a.meansGroups(words) || t.bind(a, "resource_group", "") != nil {
 			return nil, err
 		}
 		words = append([]string{t.Class.Name}, words...)
 	}
-	t.Names = words[1:]
+	t.Names, t.ClassWord = words[1:], words[0]
 	return t, t.checkNames()
 }
 

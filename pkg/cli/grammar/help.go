@@ -176,6 +176,7 @@ func showStatuses(s *session.Session) {
 	for _, m := range exit.Meanings {
 		console.TwoColumns(s.Out, fmt.Sprint(m.Status), m.Meaning, 6)
 	}
+	fmt.Fprintln(s.Out, "For the action status: clmgr status -h")
 }
 
 func showClasses(s *session.Session, a *Action) {
