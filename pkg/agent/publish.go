@@ -66,7 +66,7 @@ const deadmanRestart = 2 * time.Second
 func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
 	info, _, warnings, connected := m.watchdog.Seen()
 	loc = &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings), CutOff: m.watchdog.CutOff(),
-		Timings: m.watchdog.Timings().InForce}
+		Timings: m.watchdog.Timings().InForce, LostNetworks: m.networks.Lost()}
 	wall := m.Wall()
 	if contact != 0 {
 		loc.Contact = wall.Add(-now.Sub(contact))

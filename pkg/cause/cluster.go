@@ -32,6 +32,9 @@ var (
 		Why:  "{self} gets no answer from {missing}, so only {votes} of {voters} votes are left, but {needed} are needed",
 		Advice: "Start {missing} again, or repair the network. Let this node continue alone only if you are sure that {missing} will never " +
 			"come back", Command: "clmgr confirm quorum_lost{attributes}"})
+	NoQuorumWithoutLink = NoQuorum.variant(Kind{What: "all networks are down on {self}, so it has no connection to a quorum of the cluster",
+		Advice: "Check the cables, switches and interfaces of {self}; the other nodes may be serving. Let this node continue alone only if " +
+			"you are sure that {missing} will never come back", Command: NoQuorum.Command, Risky: NoQuorum.Risky})
 	NotLetIn = NoQuorum.variant(Kind{What: "the cluster does not let {self} in",
 		Why: "{nodes} refused its certificate, because {self} was removed from the cluster or restored from an older copy",
 		Advice: "If it has left for good, run clmgr -f delete cluster on it. Otherwise let it join again: on {self} stop the daemon, remove the directory" +

@@ -109,7 +109,9 @@ func TestHelpBeginsWithAnExampleAndFits(t *testing.T) {
 func TestWhatPeopleMean(t *testing.T) {
 	l := newLab(t)
 	l.backend.AddEvent(api.Event{Time: time.Now().Add(-3 * time.Hour), Sentence: "long ago"})
-	l.backend.AddEvent(api.Event{Time: time.Now(), Sentence: "just now"})
+	for range 150 {
+		l.backend.AddEvent(api.Event{Time: time.Now(), Sentence: "just now"})
+	}
 	for line, want := range map[string]string{
 		"version": "clmgr (Holdfast)", "query nodes": "node3", "--no-wait stop rg1": "accepted", "--no-wait restart rg1": "accepted",
 		"stop rg node1": "put the class node before it", "stop clutser": "did you mean", "explain node1": "rg1 is ONLINE on node1",
@@ -132,6 +134,18 @@ func TestWhatPeopleMean(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing after %+v:\n%s", want, r, got)
 		}
+	}
+}
+
+func TestGroupWithTheNameOfAClass(t *testing.T) {
+	l := newLab(t)
+	l.backend.Change(func(st *api.Status) { st.Groups[0].Name, st.Groups[1].Name = "cl", "app" })
+	r := l.call(t.Context(), session.Env{Terminal: true, Stdin: strings.NewReader("no\n")}, "stop", "cl")
+	if r.status == 0 || len(l.backend.Requests()) > 0 || !strings.Contains(r.errors, "whole cluster") {
+		t.Errorf("nobody was asked: %+v", r)
+	}
+	if r := l.run("--no-wait", "start", "app"); r.status != 0 || len(l.backend.Requests()) != 1 || l.backend.Requests()[0].Op != api.OpOnline {
+		t.Errorf("%+v", r)
 	}
 }
 

@@ -161,6 +161,8 @@ func likeness(st *api.Status, p *api.Problem) string {
 		return p.Code + " " + p.Object
 	case p.Group == "":
 		return ""
+	case p.Code == cause.NotReady.Code && p.Why != "": // a holder and a standby say it in other words
+		return kind + pattern(st, g, p.Why)
 	case p.Why != "":
 		return kind + pattern(st, g, p.What+"\n"+p.Why)
 	case p.Command != "":

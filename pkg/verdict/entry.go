@@ -23,8 +23,8 @@ func Entries(st *api.Status, problems []api.Problem) []Entry {
 	for _, c := range Causes(st, problems) {
 		var keys []string
 		sets := map[string][]api.Problem{}
-		for _, p := range append([]api.Problem{c.Root}, c.Effects...) {
-			key := p.Code + string(p.Severity) + pattern(st, st.Group(p.Group), p.What)
+		for _, p := range c.inOrder() {
+			key := sameWords(st, &p)
 			keys, sets[key] = union(keys, key), append(sets[key], p)
 		}
 		e := Entry{Severity: c.Worst().Severity, Root: asOne(sets[keys[0]], nil)}
@@ -34,6 +34,21 @@ func Entries(st *api.Status, problems []api.Problem) []Entry {
 		out = append(out, e)
 	}
 	return out
+}
+
+// sameWords is equal for the problems that differ only in names.
+func sameWords(st *api.Status, p *api.Problem) string {
+	return p.Code + string(p.Severity) + pattern(st, st.Group(p.Group), p.What)
+}
+
+// inOrder returns the root and then the effects. Of several groups with the root's problem, the one that is worst off
+// stands for all.
+func (c *Cause) inOrder() []api.Problem {
+	all, worst := append([]api.Problem{c.Root}, c.Effects...), c.Worst()
+	if at := slices.IndexFunc(all, func(p api.Problem) bool { return p.Code == c.Root.Code && p.Group == worst.Group }); at > 0 && c.Root.Group != "" {
+		all[0], all[at] = all[at], all[0]
+	}
+	return all
 }
 
 // Urgent returns the problem whose remedy comes first: that of the root, unless a service is down because of it.
@@ -95,7 +110,7 @@ func (v *Verdict) Brief() string {
 	}
 	first, alike := &alarms[0], []string{alarms[0].Group}
 	for _, p := range alarms {
-		if p.Code == first.Code && p.Group != "" && first.Group != "" && p.Severity == first.Severity {
+		if p.Group != "" && first.Group != "" && sameWords(v.st, &p) == sameWords(v.st, first) {
 			alike = union(alike, p.Group)
 		}
 	}

@@ -69,7 +69,11 @@ func noQuorum(j *judge) {
 	case len(q.RefusedBy) > 0: // they are alive, so forcing quorum here would create a second cluster
 		j.add(j.ofCluster(cause.NotLetIn).With("nodes", join(q.RefusedBy)))
 	case len(missing) > 0 && votes < q.Needed:
-		j.add(j.ofCluster(cause.NoQuorum).With("missing", join(missing)).With("attributes", attributes).
+		kind := cause.NoQuorum
+		if hasNoLink(j.st.Node(c.LocalNode)) {
+			kind = cause.NoQuorumWithoutLink
+		}
+		j.add(j.ofCluster(kind).With("missing", join(missing)).With("attributes", attributes).
 			WithNumber("votes", max(0, votes)).WithNumber("voters", q.Voters).WithNumber("needed", q.Needed))
 	}
 }

@@ -58,6 +58,12 @@ var scenarios = []scenario{
 		st.Cluster.Quorum.Unheard = []string{"node2", "node3"}
 	},
 		api.SeverityUnknown, "no_quorum", "no connection to a quorum", "clmgr confirm quorum_lost DEAD=node2,node3"},
+	{"no quorum, and no link", func(st *api.Status) {
+		st.Cluster.AgeSeconds, st.Cluster.Quorum.Unheard, st.Nodes[0].Networks[0].State = new(20.0), []string{"node2", "node3"}, api.Down
+	}, api.SeverityUnknown, "no_quorum", "all networks are down on node1", "clmgr confirm quorum_lost DEAD=node2,node3"},
+	{"no network under a group", func(st *api.Status) {
+		st.Nodes[0].Networks[0].State, st.Groups[0].Resources[0].Network, st.Nodes[1].State = api.Down, "net1", api.NodeIsolated
+	}, api.SeverityWarning, "network_down", "Warning: network net1 is down on node1, so clients there cannot reach app_rg", "clmgr query node node1"},
 	{"refused by a quorum", func(st *api.Status) {
 		age := 20.0
 		st.Cluster.AgeSeconds = &age

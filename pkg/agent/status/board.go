@@ -32,6 +32,8 @@ type Local struct {
 	Apps     map[string]App
 	Warnings []string
 	Wrong    []Wrong // this node's faulty resources
+	// LostNetworks is also known while the log is out of date.
+	LostNetworks []string
 
 	Timings lease.Params // the deadman's current timings
 	// Repeated are warnings for older clients, which repeat a concern.

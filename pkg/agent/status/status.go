@@ -214,6 +214,11 @@ func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *L
 	out.Addresses, out.Networks = addressesOf(view, def, n)
 	if def.Name == bd.Name() {
 		loc.correct(out.Addresses)
+		for i := range out.Networks {
+			if slices.Contains(loc.LostNetworks, out.Networks[i].Name) && loc.Contact.Before(now.Add(-bd.StaleAfter())) && bd.Term() == nil {
+				out.Networks[i].State = api.Down
+			}
+		}
 	}
 	return out
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -39,7 +40,7 @@ func (s Screen) Lines(st *api.Status, v *verdict.Verdict) []verdict.Line {
 		if e.Severity != api.SeverityInfo || s.All {
 			alarms = append(alarms, e)
 		} else if notes++; notes <= mostEntries && len(alarms) == 0 { // they come first
-			out = append(out, s.labelled("Note:", verdict.LocalTimes(e.Root.What, s.Place, s.Now))...)
+			out = append(out, s.note(&e.Root)...)
 		}
 	}
 	for i, e := range alarms {
@@ -62,6 +63,15 @@ func (s Screen) heading(st *api.Status, v *verdict.Verdict) string {
 		return text + ". The tables show what " + st.Cluster.LocalNode + " knew last"
 	}
 	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"
+}
+
+// note shows what needs no action. A group that somebody has stopped may have been forgotten, so it gets its command.
+func (s Screen) note(p *api.Problem) []verdict.Line {
+	text := verdict.LocalTimes(p.What, s.Place, s.Now)
+	if p.Code == cause.GroupOffline.Code {
+		text += ". " + verdict.Next(p)
+	}
+	return s.labelled("Note:", text)
 }
 
 func (s Screen) labelled(label, text string) []verdict.Line {
