@@ -114,7 +114,7 @@ repeat() {
 race() {
   export CGO_ENABLED=1
   local all bubbles failed= skip='^TestHostile(Values|Arguments|CommandLines|Files)$' # they only parse, for a quarter of an hour
-  [ -n "$1" ] || skip="$slow|Hdisk" # the emulated disks of AIX take minutes under the race detector
+  [ -n "$1" ] || skip="$slow|Hdisk|^TestSimulationFindsFlaws\$" # these take minutes under the race detector
   all=$($GO list ./pkg/... ./test/sim)
   # A race costs a node only in what the daemons link.
   [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |

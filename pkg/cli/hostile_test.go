@@ -279,19 +279,27 @@ func evaluated(t *testing.T, lines, name string) string {
 func TestHostileArguments(t *testing.T) {
 	l := newLab(t)
 	tried := 0
+	known := map[string]bool{}
 	for i := range grammar.Actions {
 		a := &grammar.Actions[i]
 		for _, o := range a.Operations {
 			for _, x := range o.Attrs {
+				again := known[x.Name]
+				known[x.Name] = true
 				for _, v := range hostile {
+					if again && len(v) > 10000 {
+						continue // the longest values take most of the time, so each attribute gets them once
+					}
 					if slices.Contains([]string{"FILE", "LOGFILE", "TOKEN_FILE"}, x.Name) && strings.HasPrefix(v, "/") {
 						continue // an existing file may be read
 					}
 					if v == "" || x.Name == "LOGFILE" {
 						continue
 					}
-					if _, err := cluster.ParseBool(v); x.Name == "FOLLOW" && err == nil {
-						continue // valid, and would never return
+					if x.Name == "FOLLOW" {
+						if _, err := cluster.ParseBool(v); err == nil {
+							continue // valid, and would never return
+						}
 					}
 					tried++
 					args := []string{a.Name, o.Class}

@@ -36,9 +36,7 @@ func TestChainOfGroups(t *testing.T) {
 	w.refused("node2", 1, []string{"CHILDREN=restart"}, "move", "g0", "node3")
 	says("g0 is ONLINE on node3; g1 is ONLINE on node2; g2 is ONLINE on node1", "move", "g0", "node3", "CHILDREN=restart")
 	says("The reason for that start was: its parent g0 stops; it restarts where it ran", "explain", "g1")
-	if out := w.clmgr("node2", "-o", "json", "query", "timeline", "g1"); strings.Contains(out, `"outage"`) {
-		t.Errorf("the planned restart counts as an outage: %s", out)
-	}
+	says(`"state": "planned", "why": "its parent g0 stops"`, "-o", "json", "query", "timeline", "g1")
 	if r := w.run("node2", "clmgr", "add", "rg", "all", "ADDRESS=10.77.1.255/255.255.255.0"); !strings.Contains(r.Stderr, "first or last address") {
 		t.Errorf("a broadcast address: %+v", r)
 	}

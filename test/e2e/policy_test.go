@@ -135,7 +135,7 @@ func (w *world) settlingRunsOut() {
 	if e.Time.Sub(began) < 8*time.Second {
 		w.t.Errorf("it started %v after node1, before the settling time was over", e.Time.Sub(began))
 	}
-	w.explains("node2", "settle_rg", "settle_rg is ONLINE on node1: node1 is the first available node")
+	w.explains("node2", "settle_rg", "settle_rg is ONLINE on node1", "node1 is the first available node")
 }
 
 // settlingEnds brings the home node up. The group starts there at once, however much settling time is left.
@@ -145,7 +145,7 @@ func (w *world) settlingEnds() {
 	w.explains("node2", "settle_rg", "it waits (settling time) until", "OFFLINE")
 	w.clmgr("node1", "online", "node", "node3")
 	w.runs("settle_rg", "node3")
-	w.explains("node2", "settle_rg", "settle_rg is ONLINE on node3: node3 is the first available node")
+	w.explains("node2", "settle_rg", "settle_rg is ONLINE on node3", "node3 is the first available node")
 	w.clmgr("node1", "online", "node", "node2")
 	w.whole()
 }
