@@ -2,6 +2,7 @@ package agent
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -66,7 +67,7 @@ const deadmanRestart = 2 * time.Second
 func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
 	info, _, warnings, connected := m.watchdog.Seen()
 	loc = &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings), CutOff: m.watchdog.CutOff(),
-		Timings: m.watchdog.Timings().InForce, LostNetworks: m.networks.Lost()}
+		Timings: m.watchdog.Timings().InForce, LostNetworks: slices.Sorted(maps.Keys(m.networks.Lost()))}
 	wall := m.Wall()
 	if contact != 0 {
 		loc.Contact = wall.Add(-now.Sub(contact))

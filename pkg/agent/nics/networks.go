@@ -2,7 +2,6 @@ package nics
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -105,6 +104,3 @@ func (n *Networks) Report(view *state.State, now lease.Instant) {
 		}
 	}
 }
-
-// Lost lists the networks that this node has lost. The log learns of that only if a leader can be reached.
-func (n *Networks) Lost() []string { return slices.Sorted(maps.Keys(n.lost)) }
