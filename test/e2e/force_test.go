@@ -42,9 +42,10 @@ func TestForcedConfiguration(t *testing.T) {
 
 	// One of the dead nodes comes back, and forms a majority with node1 again.
 	check(t, w.Boot(w.ctx(), "node3"))
-	w.await("there is a leader again", func() string {
-		if st, err := w.status("node1"); err != nil || st.Cluster.Leader == "" {
-			return "none"
+	// The first leader can lose the lead again while node3 is still starting, so wait for a decision.
+	w.await("node3 takes part again", func() string {
+		if st, err := w.status("node1"); err != nil || st.Cluster.Leader == "" || st.Node("node3").Incarnation < 2 {
+			return "not yet"
 		}
 		return ""
 	})
