@@ -1,5 +1,11 @@
 package scheduler
 
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
 // reachable lists the groups that can be reached from g along the edges, the nearest first. It visits each once,
 // because parents that share children give far more paths than groups.
 func reachable(m *model, g *group, edges func(*group) [3][]int) []int {
@@ -45,3 +51,21 @@ func descendants(m *model, g *group) []int {
 
 // inUse reports whether the group is held or should be.
 func inUse(g *group) bool { return g.status != free || notWanted(g) == "" }
+
+// keptByChild reports whether a child was to stop before these groups and could not. It may still use them, so they do
+// not leave for a mere wish, such as a move or a fallback. A recovery does not ask.
+func keptByChild(m *model, members []int) bool {
+	failed := func(i *state.Instance) bool {
+		return i != nil && i.Held && i.Cause == state.CauseParent && (i.State == state.Error || i.Retry)
+	}
+	for _, i := range members {
+		g := &m.groups[i]
+		for _, c := range descendants(m, g) {
+			if ch := &m.groups[c]; !ch.st.Suspended && (ch.status != unknown && failed(ch.inst) || slices.ContainsFunc(ch.insts, failed)) {
+				m.note(g, "it stays on "+m.nodes[g.holder].name+", because its child "+ch.def.Name+" could not be stopped")
+				return true
+			}
+		}
+	}
+	return false
+}

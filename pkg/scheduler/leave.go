@@ -423,7 +423,7 @@ func (m *model) mayLeave(u *unit, p parts, at int) (moved bool, displaced []int)
 func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c choice, why, timer string) {
 	here := m.nodes[at].name
 	override := m.override(&m.units[lead.unit])
-	if override != nil && override.Node != here {
+	if override != nil && override.Node != here && !keptByChild(m, members) {
 		k := m.nodeIdx[override.Node]
 		o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
 		if o.bar == barNone && m.anyMark(members, k) {
@@ -476,7 +476,10 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 	if override != nil || failing {
 		return "", c, "", ""
 	}
-	return m.fallback(members, lead, at)
+	if cause, c, why, timer = m.fallback(members, lead, at); cause != "" && keptByChild(m, members) {
+		return "", choice{}, "", ""
+	}
+	return cause, c, why, timer
 }
 
 // override returns the operator's placement of a unit.
