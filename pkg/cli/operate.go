@@ -350,6 +350,9 @@ func explain(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return explainNode(ctx, s, st, n)
 	}
 	group, node := names[0], ""
+	if all := slices.Concat(goal.GroupNames(st), goal.NodeNames(st)); len(names) == 1 && len(st.Nodes) > 0 && !slices.Contains(all, group) {
+		return exit.Fail(exit.NotFound, "there is no resource group %q, and no such node%s", group, cluster.DidYouMean(group, all))
+	}
 	var nodes []string
 	if len(names) == 2 {
 		node = names[1]

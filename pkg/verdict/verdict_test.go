@@ -308,9 +308,9 @@ func TestLinesAreWrapped(t *testing.T) {
 WARNING: node3 is down (since 11:40:00)
   Cause: the fence device ipmi says?[2J that it is off, and
   has said so for some time now
-  Start the machine. If it runs, start its daemon there with
-  systemctl start holdfast (AIX: startsrc -s clstrmgrES). To
-  see what is known about it:
+  Start the machine. If it runs, check its networks, and
+  start its daemon there with systemctl start holdfast (AIX:
+  startsrc -s clstrmgrES). To see what is known about it:
     clmgr query node node3`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)

@@ -236,6 +236,8 @@ func nodeState(view *state.State, n *state.Node) (string, string, string) {
 		raw = api.RawRunning
 	}
 	switch {
+	case n.Dead != nil && (n.Dead.Kind == state.ProofFenced || n.Dead.Kind == state.ProofTime): // the proof is not the cause
+		return api.NodeDead, api.RawInit, "it went silent (power, network, crash or hang); then " + n.Dead.Sentence
 	case n.Dead != nil:
 		return api.NodeDead, api.RawInit, n.Dead.Sentence
 	case n.Lost != nil:
