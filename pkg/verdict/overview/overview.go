@@ -168,7 +168,7 @@ func fencing(st *api.Status) string {
 		by[f.State] = append(by[f.State], f.Name)
 	}
 	for _, p := range [][2]string{{"independent", "watchdog armed on "}, {"process", "deadman without a watchdog on "},
-		{api.FenceDown, "DOWN: "}, {api.FenceAnswers, "answering: "}, {api.FenceUnknown, "not asked yet: "}} {
+		{api.FenceDown, "DOWN: "}, {api.FenceAnswers, "ok at last check: "}, {api.FenceUnknown, "not asked yet: "}} {
 		if names := by[p[0]]; len(names) > 0 {
 			parts = append(parts, p[1]+fit(strings.Join(names, ", "), 40))
 		}
