@@ -27,6 +27,9 @@ func (v *service) storage() (devices, points []string) {
 // checkLists refuses lists that do not fit each other, and words that could belong to any of several agents.
 func (v *service) checkLists(what string) error {
 	devices, points := v.storage()
+	if max(len(devices), len(v.agents())) > cluster.MaxObjects {
+		return exit.Fail(exit.Incorrect, "%s: DEVICE and AGENT may each have at most %d names", what, cluster.MaxObjects)
+	}
 	if len(devices) != len(points) {
 		return exit.Fail(exit.Incorrect, "%s: DEVICE has %s, but MOUNT_POINT has %d. Give one mount point for each device", what,
 			console.Count(len(devices), "name"), len(points))
