@@ -318,6 +318,9 @@ func TestHostileArguments(t *testing.T) {
 					if (a.Name == "rotate" || o.Class == "update" || o.Class == "migration") && v == "1_000" {
 						continue // a good TIMEOUT, and there is no name that could be wrong
 					}
+					if x.Name == "SINCE" && (v == "01:30" || v == "2017-06-26") {
+						continue // a time
+					}
 					if a.Name == "query" && x.Name == "STORE" && !strings.Contains(v, "/") {
 						continue // an ordinary name; the daemon looks for it
 					}
