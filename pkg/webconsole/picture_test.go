@@ -126,7 +126,7 @@ func TestBrowserFillsTheWall(t *testing.T) {
 		w.Load(<-serve(t, Config{Clusters: all}))
 		w.Until("document.querySelector('nav a[href$=wall]')")
 		w.Eval("document.querySelector('nav a[href$=wall]').click()")
-		w.Until(fmt.Sprintf("document.querySelectorAll('#wall .rooms > div').length === %d", 3*count))
+		w.Until(fmt.Sprintf("document.querySelectorAll('#wall .rooms > div').length === %d", 3*count+(count+3)/5)) // a takeover adds "On no node"
 		w.Until("[...document.querySelectorAll('#wall article')].map(a => a.offsetWidth * a.offsetHeight).reduce((a, b) => a + b) > 0.88 * 1280 * 720")
 		w.Until("document.documentElement.scrollHeight <= 720 && [...document.querySelectorAll('.rooms > div')].every(d => d.scrollHeight <= d.clientHeight)")
 		w.Picture(fmt.Sprint("wall-", count))
