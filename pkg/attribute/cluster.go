@@ -138,7 +138,10 @@ func clusterClass() Class {
 			func(d *cluster.Definition, v bool) { d.Settings.NoPortProbes = !v }),
 		enum(Attribute{Name: "DIALECT", Values: []string{"holdfast", cluster.DialectPowerHA}, Default: "holdfast",
 			Doc: "powerha: clmgr and its tools use PowerHA's layouts and defaults where ours differ"},
-			func(d *cluster.Definition) *string { return &d.Settings.Dialect }, map[string]string{"holdfast": ""}))
+			func(d *cluster.Definition) *string { return &d.Settings.Dialect }, map[string]string{"holdfast": ""}),
+		enum(Attribute{Name: "BAD_LINK", Values: []string{"auto", cluster.BadLinkMove, cluster.BadLinkAdvise}, Default: "auto",
+			Doc: "whether addresses and groups leave a link that loses packets; auto: move, but advise in a cluster that 0.1.2416 or an earlier release has created"},
+			func(d *cluster.Definition) *string { return &d.Settings.BadLink }, map[string]string{"auto": ""}))
 	c := Class{Name: "cluster", Aliases: []string{"cl"}, Singleton: true, Doc: "the cluster itself"}
 	c.names = func(d *cluster.Definition) []string {
 		if d.Name == "" {

@@ -393,7 +393,16 @@ type Settings struct {
 	NoPortProbes bool `json:"no_port_probes,omitempty"`
 	// Dialect is DialectPowerHA, or empty. Only clmgr reads it.
 	Dialect string `json:"dialect,omitempty"`
+	// BadLink says whether addresses and groups leave a link that loses packets: BadLinkMove or BadLinkAdvise. If it is
+	// empty, the release that created the cluster decides.
+	BadLink string `json:"bad_link,omitempty"`
 }
+
+// Values of Settings.BadLink.
+const (
+	BadLinkMove   = "move"
+	BadLinkAdvise = "advise"
+)
 
 // DialectPowerHA makes clmgr print and decide as PowerHA does, where Holdfast has a way of its own.
 const DialectPowerHA = "powerha"

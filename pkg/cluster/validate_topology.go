@@ -406,6 +406,9 @@ func (v topologyRules) settings() {
 	if s.SettlingTime < 0 || s.SettlingTime > 24*time.Hour {
 		v.add("settings.settling_time", "0 to 1d", "the time %v is not allowed", s.SettlingTime)
 	}
+	if s.BadLink != "" {
+		v.oneOf("settings.bad_link", s.BadLink, BadLinkMove, BadLinkAdvise)
+	}
 	if s.Changes != "" {
 		v.oneOf("settings.changes", s.Changes, ChangesLive, ChangesStaged)
 	}

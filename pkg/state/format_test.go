@@ -22,6 +22,7 @@ func TestOldestSufficientFormatIsUsed(t *testing.T) {
 		"nothing new":  {func(*cluster.Definition) {}, 1},
 		"taking disks": {func(d *cluster.Definition) { d.Settings.TakeDisks = true }, 11},
 		"no probes":    {func(d *cluster.Definition) { d.Settings.NoPortProbes = true }, 11},
+		"a bad link":   {func(d *cluster.Definition) { d.Settings.BadLink = cluster.BadLinkMove }, 12},
 		"a method":     {func(d *cluster.Definition) { d.Methods = []cluster.Method{{Name: "m", File: "/m"}} }, 2},
 		"a waiver":     {func(d *cluster.Definition) { d.Waivers = []cluster.Waiver{{Name: "w", Check: "V1801", Reason: "r"}} }, 2},
 		"staging":      {func(d *cluster.Definition) { d.Settings.Changes = cluster.ChangesStaged }, 2},

@@ -46,6 +46,7 @@ var needFormat11 = [][]string{
 // needFormat12 are changes that no release knows.
 var needFormat12 = [][]string{
 	{"clmgr", "modify", "cluster", "DIALECT=powerha"},
+	{"clmgr", "modify", "cluster", "BAD_LINK=move"},
 	{"clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=true"},
 	{"clmgr", "modify", "application_controller", "demo", "ASSISTANT=/usr/bin/true", "STANDBY_ASSISTANT=/usr/bin/true"},
 }

@@ -31,7 +31,7 @@ type liveAttribute struct {
 // of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
 // definition, if the class has a list.
 var Appended = map[string][]string{
-	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES", "DIALECT"},
+	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES", "DIALECT", "BAD_LINK"},
 	"resource_group": {"COPIES", "EXPORT_FILESYSTEM", "EXPORT_FILESYSTEM_V4", "MOUNT_FILESYSTEM", "NFS_NETWORK"},
 	"service_ip":     {"IPADDR"},
 	"persistent_ip":  {"IPADDR"},
