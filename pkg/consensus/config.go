@@ -54,6 +54,9 @@ type Config struct {
 	Costly func(serverID string) bool
 	// Hosts reports whether a costly server runs on this machine; by default none does. It must not block.
 	Hosts func(serverID string) bool
+	// HoldsBack reports whether this server should leave elections to the others for the moment; by default it never
+	// does. It changes no rule of votes, and Hurry ignores it. It must not block.
+	HoldsBack func() bool
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.

@@ -92,6 +92,26 @@ func TestLeaderThatSteppedDownStandsAgainAtOnce(t *testing.T) {
 	})
 }
 
+func TestServerThatHoldsBackDoesNotStand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDuo(t)
+		defer d.close()
+		var holds atomic.Bool
+		tune := d.tune
+		d.tune = func(cfg *Config) { tune(cfg); cfg.HoldsBack = holds.Load }
+		lead, holdUp := survivor(d, false)
+		holds.Store(true)
+		holdUp(lead.Ctx.Done())
+		<-lead.Ctx.Done()
+		time.Sleep(time.Second)
+		if a := d.server("a").node.Stats(); a.Term != lead.Term {
+			t.Errorf("it has stood in term %d", a.Term)
+		}
+		holds.Store(false)
+		d.nextLead("a", 10*time.Second)
+	})
+}
+
 func TestFormerLeaderDeposesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

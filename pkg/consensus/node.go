@@ -105,6 +105,8 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	if cfg.Witness || volume != nil {
 		b := &bystander{node: n, counted: time.Now()}
 		n.trans.mayStand, n.trans.asked = b.mayStand, b.asked
+	} else if cfg.HoldsBack != nil {
+		n.trans.mayStand = func() bool { return !cfg.HoldsBack() }
 	}
 	n.stalls = n.newWatch()
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())

@@ -190,8 +190,8 @@ type transport struct {
 	// instead, if not nil, may answer a message that raft has not accepted within offerTime, and reports whether it
 	// did.
 	instead func(raft.RPC) bool
-	// mayStand holds back the elections that raft's timers start, and asked sees each message before raft does. Both
-	// are nil on a node.
+	// mayStand holds back the elections that raft's timers start, and asked sees each message before raft does. On a
+	// node, the first follows Config.HoldsBack, and the second is nil.
 	mayStand func() bool
 	asked    func(raft.RPC)
 	node     *Node                  // nil in tests of the transport alone
