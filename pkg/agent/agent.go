@@ -90,6 +90,8 @@ type Options struct {
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
+	// Traffic counts the bytes on an interface. It gets its default only if WatchLinks does.
+	Traffic func(ctx context.Context, name string) (received, sent uint64, err error)
 	// Echo pings a target, and Processes finds processes, for conditions.
 	Echo      func(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error)
 	Processes conditions.Processes
@@ -254,6 +256,7 @@ func New(opt Options) (*Agent, error) {
 	}
 	if opt.WatchLinks == nil {
 		opt.WatchLinks, opt.AskNeighbours, opt.SteerRoutes, opt.KeepSources = sys.WatchLinks, sys.AskNeighbours, sys.SteerRoutes, sys.KeepSources
+		opt.Traffic = sys.Traffic
 		opt.Connections, opt.Gateways, opt.ownLooker = sys.Connections, host.Gateways, opt.Looker == nil && !opt.Node.Witness
 		if !opt.Node.Witness { // it starts no programs
 			opt.Users = &users.System

@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
 	"github.com/holdfast-ha/holdfast/pkg/agent/load"
 	"github.com/holdfast-ha/holdfast/pkg/agent/locks"
+	"github.com/holdfast-ha/holdfast/pkg/agent/loss"
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/migration"
 	"github.com/holdfast-ha/holdfast/pkg/agent/mirrors"
@@ -115,6 +116,7 @@ type member struct {
 	scripts     *scripts.Scripts
 	nics        *nics.NICs
 	networks    *nics.Networks
+	loss        *loss.Watch
 	connections *connections.Connections
 	space       *diskspace.Keeper
 	load        *load.Load
@@ -188,6 +190,7 @@ func (m *member) openParts(again bool) (err error) {
 		return damage(err)
 	}
 	m.openVoters()
+	m.openLoss()
 	m.openAdmission()
 	if m.tombstones, err = executor.OpenTombstones(filepath.Join(m.opt.Node.StateDir, "tombstones")); err != nil {
 		return damage(err)
@@ -275,7 +278,7 @@ func (m *member) openLog(again bool) error {
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
-		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts,
+		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}
 	if m.opt.salvaging != nil {
@@ -324,6 +327,7 @@ func (m *member) startServing(ctx context.Context) {
 	}
 	m.Go(m.watchLeadership)
 	m.nics.Start()
+	m.Go(m.loss.Keep)
 	m.connections.Start()
 	m.load.Start()
 	m.Go(m.cspoc.KeepCollections)

@@ -19,10 +19,46 @@ var (
 		Advice: "Add the route on {holder}, or move the group to {node}. If no client needs it, accept it", Command: "{waiver}"})
 
 	PathLossy = declare(Kind{Code: "path_lossy", Severity: Warning, Class: "node",
-		Meaning: "At least every tenth round trip between two members has failed, for half a minute or more.",
+		Meaning: "At least every tenth round trip between two members has failed for half a minute or more, and it is unknown on which side.",
 		What:    "many packets between {node} and {object} are lost",
 		Why:     "about {percent} % of the pings from {node} to {address} (network {network}) got no answer, and connections are late",
-		Advice:  "Check the cables, adapters and switch ports, and look for traffic that fills the link. To see the errors, run on both", Command: "netstat -i"})
+		Advice: "It is unknown which side loses them, so nothing moves. A probe target or a third member can tell. Check the cables, adapters " +
+			"and switch ports. To see the errors, run on both", Command: "netstat -i"})
+
+	LinkLossy = declare(Kind{Code: "link_lossy", Severity: Warning, Class: "network",
+		Meaning: "A node loses packets to all that it asks on a network, while another node has a clean link there.",
+		Remedy: "Check the node's cable, adapter and switch port. With BAD_LINK=move its groups leave by themselves if they can. Otherwise move them " +
+			"with the command that clmgr check -v shows.",
+		What:   "the link of {node} to network {object} loses packets",
+		Why:    "about {percent} % of its probes get no answer, but the link of {other} is clean",
+		Advice: "Check the cable, adapter and switch port of {node}. To see the errors, run there", Command: "netstat -i"})
+	LinkLossyUnderGroups = LinkLossy.variant(Kind{
+		Advice:  "Check the cable, adapter and switch port of {node}. Its groups move if this lasts and they can. To move now",
+		Command: "clmgr move resource_group {groups} NODE={to}"})
+	LinkLossyButStays = LinkLossy.variant(Kind{
+		Advice:  "Check the cable, adapter and switch port of {node}. Its groups leave by themselves only with BAD_LINK=move. To move now",
+		Command: "clmgr move resource_group {groups} NODE={to}"})
+	// LinkBetter is about the node whose link is clean. The planner acts on it.
+	LinkBetter = declare(Kind{Code: "link_better", Severity: Info, Class: "node", Quiet: true,
+		Meaning: "The link of a node has lost packets for long enough, and its groups may move to another node.",
+		What:    "groups on {node} may move to {object}, whose link to network {network} is clean",
+		Advice:  "The cluster moves them if it can. To see where they are", Command: "clmgr status"})
+	LinkOnTrial = declare(Kind{Code: "link_on_trial", Severity: Info, Class: "network", Quiet: true,
+		Meaning: "The link of a node has stopped losing packets. For a while, groups go there only after a failure or by your command.",
+		What:    "the link of {node} to network {object} works again, but groups do not return until it has worked for {minutes} minutes",
+		Advice:  "Wait, or move a group there yourself. To see where the groups are", Command: "clmgr status"})
+	LinkFull = declare(Kind{Code: "link_full", Severity: Warning, Class: "network",
+		Meaning: "A node loses packets on a network, but its own traffic may fill the link. That traffic would follow a group, so nothing moves.",
+		What:    "the link of {node} to network {object} loses packets, and may be full",
+		Why:     "about {percent} % of its probes get no answer, and {traffic}",
+		Advice:  "Look for traffic that fills the link. If there is none, move the groups and check the cable. To see the errors, run there", Command: "netstat -i"})
+	InterfaceLossy = declare(Kind{Code: "interface_lossy", Severity: Warning, Class: "network",
+		Meaning: "One interface of a node loses packets, while another on the same network does not.",
+		What:    "interface {interface} of {node} loses packets on network {object}",
+		Why:     "about {percent} % of its probes get no answer, but {other} is clean",
+		Advice:  "Check its cable, adapter and switch port. Addresses leave it if this lasts. To see the errors, run there", Command: "netstat -i"})
+	InterfaceLossyButStays = InterfaceLossy.variant(Kind{
+		Advice: "Check its cable, adapter and switch port. To let addresses leave such an interface", Command: "clmgr modify cluster BAD_LINK=move"})
 
 	PathDropsLarge = declare(Kind{Code: "path_drops_large", Severity: Warning, Class: "node",
 		Meaning: "Small packets pass between two nodes in one subnet, but those of the interface's full size do not.",

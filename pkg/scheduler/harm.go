@@ -105,7 +105,8 @@ func patienceFor(m *model, members []int, l *leaving) time.Duration {
 		return gate.Patience(m.v, "")
 	}
 	network, _ := m.lostNetwork(members, at)
-	if slices.ContainsFunc(m.v.Concerns, func(r concern.Raised) bool {
+	// Without a lost network the cause is a bad link. The holder has waited for that, as it has for a silent network.
+	if network == "" || slices.ContainsFunc(m.v.Concerns, func(r concern.Raised) bool {
 		return r.Code == concern.NetworkSilent && r.Node == m.nodes[at].name && r.Object == network
 	}) {
 		return 0

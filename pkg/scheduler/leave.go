@@ -460,6 +460,9 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 	if silent != "" { // the release would hang, which no lesser reason is worth
 		return "", c, "", ""
 	}
+	if c, why = escapeLink(m, members, lead, at); why != "" {
+		return state.CauseNetwork, c, why, ""
+	}
 	c, why, failing := m.checks.escape(members, lead, at)
 	if why != "" {
 		return state.CauseCondition, c, why, ""
@@ -521,7 +524,7 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 			continue // it was already available when dynamic node priority chose another
 		}
 		o, of := m.obstacle(members, k, situation{leaving: -1, fallback: true})
-		if o.bar == barApart || o.bar == barPartnerMoves || o.bar == barUnready {
+		if o.bar == barApart || o.bar == barPartnerMoves || o.bar == barUnready || o.bar == barLink {
 			m.note(lead, "it does not fall back to "+m.nodes[k].name+", because "+m.sentence(of, &m.nodes[k], o))
 		}
 		if o.bar != barNone || m.anyMark(members, k) || preferenceWaits(m, members, at, k) {

@@ -35,6 +35,7 @@ type model struct {
 	planner *Planner                        // nil in a prediction
 	unready func(group, node string) string // see unreadyFor
 	advice  concern.Board
+	links   concern.Board // see linkReports
 
 	checks checks
 	pairs  pairs
@@ -134,6 +135,7 @@ func newModel(v *state.State, now time.Time) *model {
 		}
 	}
 	m.old, m.advice = len(v.BehindFormat(9)) > 0, v.Concerns.Advice()
+	m.links = linkReports(v)
 	m.indexNodes()
 	m.indexGroups()
 	m.indexDependencies()

@@ -37,6 +37,7 @@ const (
 	barPartnerMoves
 	barCopy
 	barUnready
+	barLink
 	barSuspended // a member of its same-node set is suspended; only for requests
 )
 
@@ -106,7 +107,7 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return n.name + " already runs a group with the startup policy OUDP"
 	case barHere:
 		return "it runs on " + n.name
-	case barCondition, barUnready:
+	case barCondition, barUnready, barLink:
 		return o.other
 	case barCopy:
 		return replicas.Sentence(o.of, n.name)
@@ -134,6 +135,8 @@ type situation struct {
 	than []finding
 	// among, unless nil, names the only nodes on which the disks are known to answer.
 	among []string
+	// clean, unless nil, names the only nodes that are a way out of a bad link.
+	clean []string
 }
 
 // obstacle says why the unit's wanted members cannot go to the node under the current plan. It ignores marks; see
@@ -150,6 +153,8 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		return obstacle{bar: barManual}, first
 	case s.among != nil && !contains(s.among, n.name):
 		return obstacle{bar: barUnready, other: "its disks are not known to answer on " + n.name}, first
+	case s.clean != nil && !contains(s.clean, n.name):
+		return obstacle{bar: barLink, other: n.name + " is not known to be better off"}, first
 	}
 	for _, i := range m.units[first.unit].groups { // the nodes of a set are those common to all lists
 		if g := &m.groups[i]; !inList(g, k) {
@@ -195,6 +200,9 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		}
 	}
 	if s.fallback {
+		if r := shunnedLink(m, members, k); r != nil {
+			return obstacle{bar: barLink, other: r.What}, first
+		}
 		if o := m.pairs.obstacle(members, k); o.bar != barNone {
 			return o, first
 		}

@@ -379,6 +379,9 @@ func againstPlacement(m *model, members []int, o *state.Override) (obstacle, *gr
 	if first := m.pairs.overrules(members, o); first != nil {
 		return obstacle{bar: barApart, other: first.def.Name}, &m.groups[members[0]]
 	}
+	if r := shunnedLink(m, members, m.nodeIdx[o.Node]); r != nil {
+		return obstacle{bar: barLink, other: r.What}, &m.groups[members[0]]
+	}
 	return m.checks.objection(members, m.nodeIdx[o.Node], o.Index)
 }
 
@@ -400,6 +403,7 @@ type intent struct {
 	// than, unless nil, admits only nodes that fail a strict subset of these conditions and pass the rest.
 	than  []finding
 	among []string // see situation
+	clean []string // likewise
 }
 
 // byMeasure reports whether dynamic node priority chooses the node.
@@ -425,7 +429,7 @@ func (in *intent) wasDynamic() bool {
 
 // choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
-	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, among: in.among, healthy: in.calm || in.optional || in.healthy}.betterThan(in.than)
+	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, among: in.among, clean: in.clean, healthy: in.calm || in.optional || in.healthy}.betterThan(in.than)
 	for _, bears := range m.checks.levels(members, in.lead.list) {
 		if s.picky && bears >= s.bears {
 			break
@@ -452,6 +456,9 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		if first != in.override && first == in.from && in.dragged && m.pairs.firstOn(members, k) != nil {
 			continue // it would have to move away at once
 		}
+		if first != in.to && in.to != "" && in.fallover != cluster.FalloverBringOffline && shunnedLink(m, members, k) != nil {
+			continue // the placement would undo the move away from that link
+		}
 		there := s
 		there.picky = s.picky && first != in.override // see againstPlacement
 		if o, _ := m.obstacle(members, k, there); o.bar == barNone {
@@ -477,7 +484,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	}
 	inOrder := candidates
 	if !s.startup && !s.request && !in.retry {
-		candidates = advisedLast(m, members, candidates)
+		candidates = badLinksLast(m, members, advisedLast(m, members, candidates))
 	}
 	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
 	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {

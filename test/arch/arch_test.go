@@ -181,6 +181,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/accounts", parts + " pkg/config pkg/server"},
 	{"pkg/agent/addresses", parts + " pkg/config"},
 	{"pkg/agent/nics", parts + " pkg/executor/linux"},
+	{"pkg/agent/loss", parts + " pkg/agent/nics"},
 	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/agent/resources pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/agent/resources pkg/executor pkg/executor/fence pkg/peer"},
 	{"pkg/agent/status", parts + " pkg/cluster/shellwords pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},

@@ -21,6 +21,8 @@ import (
 type Decisions struct {
 	*member.Member
 	needs Needs
+
+	waitsSince lease.Instant // see leaveToSuccessor; only the loop uses it
 }
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -134,7 +136,7 @@ func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lea
 		}
 	}
 	var out []leader.Proposal
-	for _, d := range ds.afterLook(led, view, res) {
+	for _, d := range ds.leaveToSuccessor(led, view, ds.afterLook(led, view, res), now) {
 		c := d.Command()
 		view.SetAnew(&c)
 		ds.Log().Info("decision", "op", d.Op, "group", d.Group, "node", d.Node, "reason", d.Reason)

@@ -18,7 +18,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if leader != "" && leader != h.Name() {
 		h.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) {
+	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) || h.acrossBadLink(leader) {
 		h.suspectLeader, h.hurried, h.leaderGone = 0, false, false
 		return
 	}
@@ -44,6 +44,12 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if err := h.needs.Log.Hurry(); err != nil {
 		h.Log().Debug("hurry the election", "error", err)
 	}
+}
+
+// acrossBadLink reports whether lost packets explain the leader's silence, and no third node can judge it better. An early
+// election would then depose a living leader again and again. Raft's own election does not, because its followers refuse.
+func (h *Heartbeats) acrossBadLink(leader string) bool {
+	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()
 }
 
 // candidates returns the servers that may start an early election. A witness stands only after they have failed.

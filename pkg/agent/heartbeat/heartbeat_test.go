@@ -9,7 +9,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // A follower starts an early election only when a majority of the voters has also lost the leader, and only once per
@@ -19,11 +22,13 @@ func TestEarlyElectionNeedsMajorityWithoutLeader(t *testing.T) {
 		what       string
 		otherHears bool
 		voter      bool
+		yieldsTo   *string
 		want       int
 	}{
-		{"the other voter misses it too", false, true, 1},
-		{"the other voter still hears it", true, true, 0},
-		{"this node has no vote", false, false, 0},
+		{"the other voter misses it too", false, true, nil, 1},
+		{"the other voter still hears it", true, true, nil, 0},
+		{"this node has no vote", false, false, nil, 0},
+		{"this node's own link loses packets", false, true, new("n1"), 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := membertest.New(t, "n1", "n2", "n3")
@@ -41,6 +46,7 @@ func TestEarlyElectionNeedsMajorityWithoutLeader(t *testing.T) {
 			})
 			hurries := 0
 			m := New(cluster.Member("n2"), Needs{Log: fakeLog{voter: c.voter, hurries: &hurries}})
+			m.Shared.YieldsTo.Store(c.yieldsTo)
 			cluster.Cut("n1", true)
 			for range 100 {
 				cluster.Loop("n2", func() { m.Follow(m.Now()) })
@@ -51,6 +57,18 @@ func TestEarlyElectionNeedsMajorityWithoutLeader(t *testing.T) {
 				t.Errorf("%s: %d elections hurried, want %d", c.what, hurries, c.want)
 			}
 		})
+	}
+}
+
+// Of two nodes, the clean one took the lead from the holder whenever a few heartbeats were lost.
+func TestNoEarlyElectionAcrossBadLinkBesideRepository(t *testing.T) {
+	for _, volume := range []bool{false, true} {
+		cluster := membertest.New(t, "n1", "n2")
+		cluster.Volume = volume
+		cluster.Show(&state.State{Concerns: concern.Board{{Node: "n1", Concern: concern.Of(cause.LinkLossy.About("net1"))}}})
+		if h := New(cluster.Member("n2"), Needs{}); h.acrossBadLink("n1") != volume || h.acrossBadLink("n3") {
+			t.Errorf("a repository votes: %v; the election waits: %v", volume, !volume)
+		}
 	}
 }
 

@@ -18,7 +18,7 @@ const inheritFor = 30 * time.Second
 
 // informsFormat returns the first state format whose daemons can show a concern as information. Older ones would warn.
 func informsFormat(c concern.Concern) int {
-	if c.Code == cause.NotReviewed.Code {
+	if c.Code == cause.NotReviewed.Code || c.Code == cause.LinkBetter.Code || c.Code == cause.LinkOnTrial.Code {
 		return 12
 	}
 	return 11

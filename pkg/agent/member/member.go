@@ -279,6 +279,11 @@ func VotersOf(servers []consensus.Server) []string {
 	return out
 }
 
+// RepositoryVotes reports whether a repository voter is among the voters.
+func (m *Member) RepositoryVotes() bool {
+	return slices.ContainsFunc(VotersOf(m.Servers()), IsRepository)
+}
+
 // NodeOf returns the node name in a raft server id from identity.NewRaftID. For a repository voter it returns the
 // server id.
 func NodeOf(server string) string {

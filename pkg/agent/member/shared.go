@@ -29,6 +29,9 @@ type Shared struct {
 	Lease atomic.Pointer[Lease]
 	// FailedInterfaces are the interfaces that must carry no address. Written by package nics.
 	FailedInterfaces atomic.Pointer[[]string]
+	// YieldsTo is a node with a clean link, if this node should neither lead nor host the repository voter, because its
+	// own link loses packets. Otherwise it is nil. Written by package loss.
+	YieldsTo atomic.Pointer[string]
 	// CatchingUp has the holders' last words about the copies that are not current. Written by package standby.
 	CatchingUp atomic.Pointer[map[Copy]Progress]
 

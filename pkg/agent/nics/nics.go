@@ -105,6 +105,7 @@ type NICs struct {
 	view    View
 	plugged []netip.Addr        // addresses of the interfaces that are up and have a carrier
 	echoes  map[netip.Addr]bool // the targets that have ever answered a ping
+	lossy   map[string][]string // network -> the interfaces to avoid; see Avoid
 
 	term *member.Term
 	down map[string]bool // networks down on all nodes, as last noted in this term; nil before the first check
@@ -112,7 +113,8 @@ type NICs struct {
 
 // New returns a NICs that answers other nodes' queries about this node's interfaces. It knows of none before Start.
 func New(own *member.Member, needs Needs) *NICs {
-	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1), echoes: map[netip.Addr]bool{}}
+	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1), echoes: map[netip.Addr]bool{},
+		lossy: map[string][]string{}}
 	m.probes.wake, m.probes.news = make(chan struct{}, 1), make(chan struct{}, 1)
 	if needs.ByPing {
 		m.needs.AskNeighbours = m.pingNeighbours
@@ -190,6 +192,7 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 	}
 	for name, n := range w.table.networks {
 		markFailed(n.nics, w.m.probes.lostBy(name) == lacksAnybody)
+		markLossy(n.nics, w.m.avoided(name))
 	}
 	w.publish(d)
 	if here := w.table.here(d); !slices.Equal(here, w.here) {

@@ -99,6 +99,19 @@ func markFailed(nics []*nic, elsewhere bool) {
 	}
 }
 
+// markLossy lets the interfaces that lose packets count as failed, if that leaves one which works.
+func markLossy(nics []*nic, lossy []string) {
+	well := working(nics)
+	if !slices.ContainsFunc(well, func(n *nic) bool { return !slices.Contains(lossy, n.name) }) {
+		return
+	}
+	for _, n := range well {
+		if slices.Contains(lossy, n.name) {
+			n.failed = "it loses packets, but another interface does not"
+		}
+	}
+}
+
 // working lists the interfaces that have not failed.
 func working(nics []*nic) []*nic {
 	var out []*nic

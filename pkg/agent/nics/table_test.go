@@ -259,3 +259,20 @@ func TestSourcesOfNetworks(t *testing.T) {
 		}
 	}
 }
+
+func TestLossyInterfaceFailsOnlyBesideAWorkingOne(t *testing.T) {
+	for _, tc := range []struct {
+		second string // its fault
+		lossy  []string
+		want   bool
+	}{{"", []string{"eth0"}, true}, {"it has no carrier", []string{"eth0"}, false}, {"", []string{"eth0", "eth1"}, false}} {
+		list := []*nic{{name: "eth0"}, {name: "eth1", link: tc.second}}
+		markFailed(list, false)
+		if markLossy(list, tc.lossy); (list[0].failed != "") != tc.want {
+			t.Errorf("%+v: eth0 has failed because %q", tc, list[0].failed)
+		}
+		if markFailed(list, false); list[0].failed != "" {
+			t.Errorf("%+v: eth0 stays failed", tc)
+		}
+	}
+}

@@ -13,17 +13,25 @@ import (
 // Broken holds the reports of broken paths between living members.
 type Broken []concern.Raised
 
-// Separate takes the reports of broken paths out of a cluster's concerns. It drops those that a silent member explains.
+// Separate takes the reports of broken paths out of a cluster's concerns. It drops those that a silent member or
+// one member's own link explains.
 func Separate(view *state.State, all []concern.Raised) (broken Broken, rest []concern.Raised) {
 	for _, r := range all {
 		switch {
 		case r.Source != source:
 			rest = append(rest, r)
+		case r.Code == cause.PathLossy.Code && (losesOnOwnLink(all, r.Node) || losesOnOwnLink(all, r.Object)):
 		case view.Node(r.Node).Alive() && view.Node(r.Object).Alive():
 			broken = append(broken, r)
 		}
 	}
 	return broken, rest
+}
+
+func losesOnOwnLink(all []concern.Raised, node string) bool {
+	return slices.ContainsFunc(all, func(r concern.Raised) bool {
+		return r.Node == node && slices.Contains([]string{cause.LinkLossy.Code, cause.LinkFull.Code, cause.InterfaceLossy.Code}, r.Code)
+	})
 }
 
 // Merged returns the reports as an operator should read them. Both ends report a path, and one bad port breaks many,

@@ -66,3 +66,13 @@ func TestPathToSilentMemberIsNotReported(t *testing.T) {
 		t.Errorf("broken: %+v; the rest: %+v", broken, rest)
 	}
 }
+
+func TestLossyPathIsNotReportedOnceTheSideIsKnown(t *testing.T) {
+	all := []concern.Raised{{Concern: concern.Of(cause.LinkLossy.About("net1")), Node: "a", Source: concern.LinkSource("net1")}}
+	for _, pair := range []string{"ab", "ca", "bc"} {
+		all = append(all, concern.Raised{Concern: concern.Of(cause.PathLossy.About(pair[1:])), Node: pair[:1], Source: source})
+	}
+	if broken, rest := Separate(living("a", "b", "c"), all); len(broken) != 1 || broken[0].Node != "b" || len(rest) != 1 {
+		t.Errorf("got %v and %v", broken, rest)
+	}
+}

@@ -1,7 +1,7 @@
 // Package paths finds pairs of members that cannot reach each other directly, or only slowly or with losses.
 // The cluster goes on working then, through
 // another network or another member, so nothing else shows the fault until a second one follows. The package decides
-// nothing.
+// nothing. Package loss finds out whether it is one member's own link that loses packets.
 package paths
 
 import (

@@ -34,6 +34,8 @@ type System struct {
 	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
 	SteerRoutes   func(names []string, detours []linux.Detour) error
 	KeepSources   func(networks []linux.SourceNetwork) error
+	// Traffic counts the bytes on an interface.
+	Traffic func(ctx context.Context, name string) (received, sent uint64, err error)
 	// Connections provides the system's operations on TCP connections.
 	Connections tcpconn.System
 	// ErrorLog writes into the system's own error log.
@@ -86,10 +88,10 @@ func Of(node *config.Node, run *executor.Runner, replicas replica.Arbiter, worke
 		list := append(sys.Executors(), script.New(scripts),
 			absent{executor.KindPromotable}, absent{executor.KindMirroredDisk})
 		return System{Executors: executor.NewRegistry(list...), ErrorLog: sys.LogError, WatchLinks: sys.WatchLinks,
-			Connections: aixConnections(sys)}
+			Traffic: sys.Traffic, Connections: aixConnections(sys)}
 	}
 	return System{Executors: linuxExecutors(run, replicas, scripts, worker, log), WatchLinks: linux.WatchLinks, AskNeighbours: linux.Ask,
-		SteerRoutes: linux.NewSteerer(log).Steer, KeepSources: linux.KeepSources, Connections: tcpconn.Kernel()}
+		SteerRoutes: linux.NewSteerer(log).Steer, KeepSources: linux.KeepSources, Traffic: linux.Traffic, Connections: tcpconn.Kernel()}
 }
 
 // aixConnections returns AIX's operations on TCP connections. It closes none before a planned move; the next node

@@ -40,7 +40,7 @@ func (m *mover) noteLoss() {
 func (m *mover) look(running map[string]*voterRun) {
 	rested := time.Since(m.movedAt)
 	for _, run := range running {
-		if m.downAt != 0 && !m.cut.wins.Load() && m.move(run, rested) {
+		if !m.cut.wins.Load() && (m.downAt != 0 && m.move(run, rested) || m.yield(run, rested)) {
 			m.movedAt = time.Now()
 		}
 	}
@@ -69,6 +69,17 @@ func (m *mover) move(run *voterRun, rested time.Duration) (moved bool) {
 		}
 	}
 	return false
+}
+
+// yield gives one voter away if this node's link loses packets. The other node's leases would depend on that link.
+func (m *mover) yield(run *voterRun, rested time.Duration) (moved bool) {
+	to, rep := m.Shared.YieldsTo.Load(), run.report.Load()
+	if to == nil || rep == nil || rep.State != voter.Running || rested < askAgain || !m.heardLately(*to, m.Now()) {
+		return false
+	}
+	m.Log().Warn("moving the repository voter to another node, because this node's link loses packets", "to", *to)
+	run.proc.HandOver(*to)
+	return true
 }
 
 // hasMoreNetworks reports whether a participating node has lost fewer networks than this one.

@@ -4,8 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -102,5 +104,26 @@ func TestRequestWithoutDefinitionIsNotSignOfLife(t *testing.T) {
 	host.sawBeat("n2", b, host.Now())
 	if _, seen := host.disk.beatOf("n2"); seen || !host.asksForVoter("n2") {
 		t.Errorf("seen alive: %v, asks: %v", seen, host.asksForVoter("n2"))
+	}
+}
+
+func TestVoterLeavesBadLinkForNodeThatIsHeard(t *testing.T) {
+	for _, c := range []struct {
+		yieldsTo *string
+		heard    bool
+		want     bool
+	}{{new("n2"), true, true}, {new("n2"), false, false}, {nil, true, false}} {
+		members := membertest.New(t, "n1", "n2")
+		own, proc := members.Member("n1"), &successors{}
+		own.Shared.YieldsTo.Store(c.yieldsTo)
+		own.Detector(func(d *detector.Detector) { d.Observe("n2", detector.GossipOn("net1"), own.Now()) })
+		if !c.heard {
+			members.Clock.Skip(moveHeard)
+		}
+		run := &voterRun{proc: proc}
+		run.report.Store(&voter.Report{State: voter.Running})
+		if moved := (&mover{Volume: &Volume{Member: own}}).yield(run, askAgain); moved != c.want || (len(proc.names) == 1) != c.want {
+			t.Errorf("%+v: moved: %v, to %v", c, moved, proc.names)
+		}
 	}
 }

@@ -40,6 +40,15 @@ func (s *System) WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 	return out, nil
 }
 
+// Traffic returns how many bytes an interface has received and sent.
+func (s *System) Traffic(ctx context.Context, name string) (received, sent uint64, err error) {
+	o := s.ask(ctx, executor.Resource{Kind: "network", Name: name}, "entstat", name)
+	if o.Err != nil {
+		return 0, 0, fmt.Errorf("entstat %s: %w", name, o.Err)
+	}
+	return parseTraffic(o.Output)
+}
+
 // links polls the interfaces once.
 func (s *System) links(ctx context.Context) ([]*netif, error) {
 	r := executor.Resource{Kind: "network", Name: "interfaces"}

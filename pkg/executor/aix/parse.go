@@ -170,6 +170,21 @@ func parseUplink(text string) (status string) {
 	return status
 }
 
+var byteCounts = regexp.MustCompile(`(?m)^Bytes:[ \t]*(\d+)[ \t]+Bytes:[ \t]*(\d+)`)
+
+// parseTraffic reads the counters of entstat, which has what was sent in its left column. The first pair of an
+// EtherChannel is that of the whole channel.
+func parseTraffic(text string) (received, sent uint64, err error) {
+	m := byteCounts.FindStringSubmatch(text)
+	if m == nil {
+		return 0, 0, errors.New("entstat shows no count of bytes")
+	}
+	if sent, err = strconv.ParseUint(m[1], 10, 64); err == nil {
+		received, err = strconv.ParseUint(m[2], 10, 64)
+	}
+	return received, sent, err
+}
+
 func better(old linkState, up bool) linkState {
 	if up || old == linkUp {
 		return linkUp

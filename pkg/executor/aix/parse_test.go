@@ -358,3 +358,15 @@ func TestUplinkCountsForEachAdapter(t *testing.T) {
 		}
 	}
 }
+
+// The layout is that of IBM's guide to performance, under "Adapter statistics".
+func TestParseTraffic(t *testing.T) {
+	const text = "Transmit Statistics:          Receive Statistics:\n--------------------          -------------------\n" +
+		"Packets: 11                   Packets: 7\nBytes: 5000000000             Bytes: 600\nInterrupts: 0                 Interrupts: 6\n"
+	if received, sent, err := parseTraffic(text); received != 600 || sent != 5000000000 || err != nil {
+		t.Errorf("got %d, %d, %v", received, sent, err)
+	}
+	if _, _, err := parseTraffic("ETHERNET STATISTICS (en0) :\n"); err == nil {
+		t.Error("missing counters were read")
+	}
+}

@@ -50,6 +50,9 @@ func Ask(context.Context, string, []netip.Prefix, []netip.Addr, time.Duration) (
 	return false, errLinux
 }
 
+// Traffic is not supported on this system.
+func Traffic(context.Context, string) (received, sent uint64, err error) { return 0, 0, errLinux }
+
 // A Steerer does nothing on this system.
 type Steerer struct{}
 

@@ -47,6 +47,9 @@ func Only(c cause.Cause) []Concern { return []Concern{Of(c)} }
 // another node were answered.
 const NetworkSilent = "network_silent"
 
+// LinkSource returns the source of a node's concerns about the loss of packets on one network.
+func LinkSource(network string) string { return "link/" + network }
+
 // Is reports whether both are about the same failure, even if its description has changed.
 func (c Concern) Is(other Concern) bool {
 	return c.Code == other.Code && c.Class == other.Class && c.Object == other.Object && c.Group == other.Group
@@ -159,6 +162,11 @@ func (b Board) Replace(node, source string, list []Concern, now time.Time) (next
 		return cmp.Or(cmp.Compare(x.Node, y.Node), cmp.Compare(x.Source, y.Source))
 	})
 	return next, found, solved
+}
+
+// BlamesLinkOf reports whether the node has found that its own link loses packets.
+func (b Board) BlamesLinkOf(node string) bool {
+	return slices.ContainsFunc(b, func(r Raised) bool { return r.Code == cause.LinkLossy.Code && r.Node == node })
 }
 
 // OfNodes returns the cluster-wide concerns, and those of the nodes for which keep returns true.

@@ -29,6 +29,8 @@ type Cluster struct {
 	Clock *Clock
 	// Intercept, if set before the first call, sits between the nodes. It may skip a call or drop its answer.
 	Intercept func(from, to, method string, body []byte, call func() ([]byte, error)) ([]byte, error)
+	// Volume, if set before the first use, lets a repository vote too.
+	Volume bool
 
 	mu      sync.Mutex
 	nodes   map[string]*node
@@ -224,6 +226,9 @@ func (n *node) Configuration() []consensus.Server {
 	var out []consensus.Server
 	for _, name := range slices.Sorted(maps.Keys(n.c.nodes)) {
 		out = append(out, consensus.Server{ID: name + "-1", Voter: true})
+	}
+	if n.c.Volume {
+		out = append(out, consensus.Server{ID: member.RepositoryPrefix + "00000000-0000-0000-0000-000000000002", Voter: true})
 	}
 	return out
 }

@@ -1,0 +1,11 @@
+package agent
+
+import (
+	"github.com/holdfast-ha/holdfast/pkg/agent/loss"
+)
+
+// openLoss wires up package loss.
+func (m *member) openLoss() {
+	m.loss = loss.New(m.Member, loss.Needs{NICs: m.nics, Voters: m.voters, Meter: m.meter(), Port: m.opt.Node.Port, Dial: m.dialTCP,
+		Traffic: m.opt.Traffic})
+}
