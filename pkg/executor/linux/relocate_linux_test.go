@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -102,10 +103,13 @@ func TestAddressMovesOffFailedInterface(t *testing.T) {
 					waitUntil(t, "the node's own address answers", func() bool { return p.answersTo(t, w.ip("1")) })
 				}
 
+				wantARPFilter(t, a, "1")
+
 				mend()
 				r.IP.Failed = nil
 				waitUntil(t, "the interface is well", func() bool { return snapshot(t, a).usable() })
 				check(t, s.Steer(w.names, nil))
+				wantARPFilter(t, a, "0")
 				if m, err := x.Relocate(t.Context(), r); err != nil || m.Moved {
 					t.Errorf("it is moved back without need: %+v, %v", m, err)
 				}
@@ -125,6 +129,13 @@ func TestAddressMovesOffFailedInterface(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func wantARPFilter(t *testing.T, name, want string) {
+	t.Helper()
+	if got, err := os.ReadFile(arpFilterOf(name)); err != nil || strings.TrimSpace(string(got)) != want {
+		t.Errorf("arp_filter of %s is %q, want %s: %v", name, got, want, err)
 	}
 }
 

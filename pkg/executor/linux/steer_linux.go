@@ -29,6 +29,8 @@ type Steerer struct {
 	seen map[string][]netlink.Route // interface -> its last known routes
 	tell map[string]telling         // interface -> pending announcements
 	now  []Detour                   // as last applied
+
+	filtered []string // see filterARP
 }
 
 // NewSteerer creates a Steerer. It adopts routes left by an earlier process.
@@ -80,6 +82,7 @@ func (s *Steerer) Steer(names []string, detours []Detour) error {
 		}
 	}
 	errs := apply(own, s.twins(byName, detours))
+	s.filterARP(detours)
 	s.announce(byName, detours)
 	return errors.Join(errs...)
 }
