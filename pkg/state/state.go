@@ -38,8 +38,9 @@ const Format = 12
 type State struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id,omitempty"` // UUID, set once by Create
-	// Founded is the format of the daemon that created the cluster, or 0 if that was below 12. It chooses the defaults that
-	// an upgrade must not change. It is not in the definition, so a cluster file and an older clmgr need not know it.
+	// Founded is the format of the daemon that created the cluster, or 0 if that was below 12. It chooses the defaults
+	// that an upgrade must not change. It is not in the definition, so a cluster file and an older clmgr need not know
+	// it.
 	Founded int `json:"founded,omitempty"`
 	// Epoch counts forced configurations. It appears in every RPC and in the high bits of every generation.
 	Epoch uint64 `json:"epoch"`

@@ -46,8 +46,9 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	}
 }
 
-// acrossBadLink reports whether lost packets explain the leader's silence, and no third node can judge it better. An early
-// election would then depose a living leader again and again. Raft's own election does not, because its followers refuse.
+// acrossBadLink reports whether lost packets explain the leader's silence, and no third node can judge it better. An
+// early election would then depose a living leader again and again. Raft's own election does not, because its followers
+// refuse.
 func (h *Heartbeats) acrossBadLink(leader string) bool {
 	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()
 }

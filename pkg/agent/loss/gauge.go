@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// The speed that an adapter reports says little about a virtual, shaped or shared link. But a full link carries about as
-// much as it ever has, or makes probes wait in a queue. A bad link carries little, because TCP backs off.
+// The speed that an adapter reports says little about a virtual, shaped or shared link. But a full link carries about
+// as much as it ever has, or makes probes wait in a queue. A bad link carries little, because TCP backs off.
 
 const (
 	leastFull = 125_000 // bytes a second; less fills no link

@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Pings are preferred: they disturb no other machine, cross a cloud's network, and leave a router's ration of ARP answers
-// to the probes that decide between two nodes. ARP serves a party that ignores pings, and tells interfaces apart.
+// Pings are preferred: they disturb no other machine, cross a cloud's network, and leave a router's ration of ARP
+// answers to the probes that decide between two nodes. ARP serves a party that ignores pings, and tells interfaces
+// apart.
 
 const (
 	pings, pingGap, pingWait = 5, 100 * time.Millisecond, 500 * time.Millisecond

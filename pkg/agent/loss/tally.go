@@ -37,7 +37,8 @@ func (t tally) lossy() bool { return t.Sent > 0 && 100*t.Lost >= lossyPercent*t.
 
 func (t tally) clean() bool { return t.Sent > 0 && 100*t.Lost <= cleanPercent*t.Sent }
 
-// beats reports whether t is clean, bad is lossy, and chance does not explain the difference (a z-test of two proportions).
+// beats reports whether t is clean, bad is lossy, and chance does not explain the difference (a z-test of two
+// proportions).
 func (t tally) beats(bad tally) bool {
 	if !t.clean() || !bad.lossy() {
 		return false

@@ -1,5 +1,5 @@
-// Package loss finds out whether this node's own link to a network loses packets. Loss between two machines does not say
-// whose link is bad, so a node is named only if it loses packets to all that it asks, while another node does not.
+// Package loss finds out whether this node's own link to a network loses packets. Loss between two machines does not
+// say whose link is bad, so a node is named only if it loses packets to all that it asks, while another node does not.
 //
 // The package moves no service itself. It names interfaces to package nics, and better nodes to the planner.
 package loss
@@ -26,7 +26,8 @@ const (
 	longestRound = 1500 * time.Millisecond
 	// A lost probe starts close rounds for glance. More loss keeps them going for closeFor.
 	glance, closeFor = 3 * time.Second, 5 * time.Second
-	// After that many close rounds in which only probes were lost, as behind a firewall that rations them, the node rests.
+	// After that many close rounds in which only probes were lost, as behind a firewall that rations them, the node
+	// rests.
 	idleRounds, restFor = 30, time.Minute
 	gaugeEvery          = 10 * time.Second // between close rounds
 )

@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// Every lease comes from the leader, so a leader behind a bad link would cost the groups on the other nodes their leases.
-// Safety does not depend on who leads or hosts the repository voter.
+// Every lease comes from the leader, so a leader behind a bad link would cost the groups on the other nodes their
+// leases. Safety does not depend on who leads or hosts the repository voter.
 
 const (
 	handAgain = 2 * time.Second // the leader takes no changes while it tries
-	// Where a repository votes, the lead follows the voter, which moves through the volume. That gets this long, because an
-	// election across the bad link may fail.
+	// Where a repository votes, the lead follows the voter, which moves through the volume. That gets this long,
+	// because an election across the bad link may fail.
 	voterWait = 5 * time.Second
 	// For that long the node stands for no election, which it would often win, because it has the newest entries.
 	holdBackFor = 8 * time.Second
