@@ -28,7 +28,7 @@ func TestEveryClusterFileKeyHasAttribute(t *testing.T) {
 	d := reflect.TypeFor[cluster.Definition]()
 	for _, c := range Classes() {
 		for i := range d.NumField() {
-			if key, _, _ := strings.Cut(d.Field(i).Tag.Get("json"), ","); key == cluster.ListOf(c.Name) && c.Name != "dependency" {
+			if key, _, _ := strings.Cut(d.Field(i).Tag.Get("json"), ","); key != "" && key == cluster.ListOf(c.Name) && c.Name != "dependency" {
 				keys(c.Name, d.Field(i).Type.Elem())
 			}
 		}

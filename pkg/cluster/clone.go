@@ -12,6 +12,7 @@ func (d *Definition) Clone() *Definition {
 		return nil
 	}
 	c := *d
+	c.index = index{}
 	c.Nodes = cloneEach(d.Nodes, func(n *Node) {
 		n.Addresses = cloneMap(n.Addresses)
 		n.Interfaces = cloneMap(n.Interfaces)
@@ -100,8 +101,10 @@ func (d *Definition) Equal(o *Definition) bool {
 func dropEmpty(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
-		for _, field := range v.Fields() {
-			dropEmpty(field)
+		for i := range v.NumField() {
+			if field := v.Field(i); !field.IsZero() {
+				dropEmpty(field)
+			}
 		}
 	case reflect.Pointer:
 		if !v.IsNil() {

@@ -35,6 +35,8 @@ type Definition struct {
 	Settings               Settings                `json:"settings"`
 	Conditions             []Condition             `json:"conditions,omitempty"`
 	MirroredDisks          []MirroredDisk          `json:"mirrored_disks,omitempty"`
+
+	index index // see Indexed
 }
 
 // A Node is a member machine.

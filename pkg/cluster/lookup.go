@@ -1,7 +1,6 @@
 package cluster
 
-// The finders return nil for a name that the definition does not hold. They are linear: definitions are small, and callers
-// that ask often build an index of their own.
+// The finders return nil for a name that the definition does not hold. They search, unless the definition is Indexed.
 
 import (
 	"slices"
@@ -29,12 +28,12 @@ func (d *Definition) Network(name string) *Network {
 
 // ServiceIP finds a service IP by its label.
 func (d *Definition) ServiceIP(name string) *ServiceIP {
-	return find(d.ServiceIPs, name, func(s *ServiceIP) string { return s.Name })
+	return findAt(d.index.serviceIPs, d.ServiceIPs, name, serviceIPName)
 }
 
 // VolumeGroup finds a volume group by name.
 func (d *Definition) VolumeGroup(name string) *VolumeGroup {
-	return find(d.VolumeGroups, name, func(g *VolumeGroup) string { return g.Name })
+	return findAt(d.index.volumeGroups, d.VolumeGroups, name, volumeGroupName)
 }
 
 // RawDisk finds a raw disk by name.
@@ -49,22 +48,22 @@ func (d *Definition) NFSExport(name string) *NFSExport {
 
 // FileSystem finds a file system by name.
 func (d *Definition) FileSystem(name string) *FileSystem {
-	return find(d.FileSystems, name, func(f *FileSystem) string { return f.Name })
+	return findAt(d.index.fileSystems, d.FileSystems, name, fileSystemName)
 }
 
 // ApplicationController finds an application controller by name.
 func (d *Definition) ApplicationController(name string) *ApplicationController {
-	return find(d.ApplicationControllers, name, func(a *ApplicationController) string { return a.Name })
+	return findAt(d.index.controllers, d.ApplicationControllers, name, controllerName)
 }
 
 // ApplicationMonitor finds an application monitor by name.
 func (d *Definition) ApplicationMonitor(name string) *ApplicationMonitor {
-	return find(d.ApplicationMonitors, name, func(a *ApplicationMonitor) string { return a.Name })
+	return findAt(d.index.monitors, d.ApplicationMonitors, name, monitorName)
 }
 
 // Group finds a resource group by name.
 func (d *Definition) Group(name string) *ResourceGroup {
-	return find(d.ResourceGroups, name, func(g *ResourceGroup) string { return g.Name })
+	return findAt(d.index.groups, d.ResourceGroups, name, groupName)
 }
 
 // FallbackTimer finds a fallback timer by name.

@@ -78,6 +78,7 @@ func (d *Definition) Validate() []Problem {
 	v := validator{d: d.Clone(), known: map[string]map[string]int{}, usedBy: map[string]map[string]int{}}
 	v.sizes()
 	v.texts()
+	v.d = v.d.Indexed()
 	v.d.Defaults()
 
 	v.names()
@@ -151,7 +152,9 @@ func (v *validator) sizes() {
 	}
 	for i := range d.ResourceGroups {
 		for key, names := range listsIn(&d.ResourceGroups[i]) {
-			v.cut(names, fmt.Sprintf("resource_groups[%d].%s", i, key), cmp.Or(limits[key], MaxObjects))
+			if most := cmp.Or(limits[key], MaxObjects); names.Len() > most {
+				v.cut(names, fmt.Sprintf("resource_groups[%d].%s", i, key), most)
+			}
 		}
 	}
 	for i, x := range d.Dependencies {
@@ -174,13 +177,19 @@ func (v *validator) cut(list reflect.Value, path string, most int) {
 // listsIn yields the lists of a struct, with their keys in a cluster file.
 func listsIn[T any](object *T) iter.Seq2[string, reflect.Value] {
 	return func(yield func(string, reflect.Value) bool) {
-		for field, value := range reflect.ValueOf(object).Elem().Fields() {
-			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if value.Kind() == reflect.Slice && !yield(key, value) {
+		x := reflect.ValueOf(object).Elem()
+		for i := range x.NumField() {
+			if x.Field(i).Kind() == reflect.Slice && !yield(keyOf(x, i), x.Field(i)) {
 				return
 			}
 		}
 	}
+}
+
+// keyOf returns the key of a struct's field in a cluster file.
+func keyOf(x reflect.Value, field int) string {
+	key, _, _ := strings.Cut(x.Type().Field(field).Tag.Get("json"), ",")
+	return key
 }
 
 // texts reports values that no configuration needs and that could break a line of a log, a fence agent's input or a mount
@@ -193,8 +202,9 @@ func (v *validator) walkTexts(path string, x reflect.Value) {
 		v.text(path, x.String())
 	case reflect.Struct:
 		for i := range x.NumField() {
-			key, _, _ := strings.Cut(x.Type().Field(i).Tag.Get("json"), ",")
-			v.walkTexts(joinPath(path, key), x.Field(i))
+			if f := x.Field(i); f.Kind() > reflect.Complex128 && !f.IsZero() { // a number has no text
+				v.walkTexts(joinPath(path, keyOf(x, i)), f)
+			}
 		}
 	case reflect.Pointer:
 		if !x.IsNil() {

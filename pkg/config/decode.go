@@ -133,7 +133,7 @@ func (r *report) fillStruct(n *node, v reflect.Value, path string) {
 		r.wrong(n, path, describe(t))
 		return
 	}
-	keys, index := keysOf(t)
+	keys, index := keysOf(t).keys, keysOf(t).index
 	first := map[string]place{}
 	for _, f := range n.fields {
 		own, other := f.key, otherNames[t][f.key]
@@ -186,21 +186,6 @@ func (r *report) unknown(f field, path string, keys []string) {
 
 func (r *report) twice(f field, key string, first place) {
 	r.add(f.at, key, "this key is also in line %d; keep one of them", first.line)
-}
-
-// keysOf returns a struct's keys in declaration order, and the index of each field.
-func keysOf(t reflect.Type) ([]string, map[string]int) {
-	var keys []string
-	index := map[string]int{}
-	for i := range t.NumField() {
-		key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
-		if key == "" || key == "-" {
-			continue
-		}
-		keys = append(keys, key)
-		index[key] = i
-	}
-	return keys, index
 }
 
 func (r *report) fillSlice(n *node, v reflect.Value, path string) {

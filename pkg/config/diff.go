@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
@@ -58,7 +59,7 @@ func filled(d *cluster.Definition) *cluster.Definition {
 	if d == nil {
 		return &cluster.Definition{}
 	}
-	c := d.Clone()
+	c := d.Clone().Indexed()
 	c.Defaults()
 	return c
 }
@@ -66,40 +67,47 @@ func filled(d *cluster.Definition) *cluster.Definition {
 func diffClass(c *attribute.Class, a, b *cluster.Definition) []Change {
 	before, after := c.Names(a), c.Names(b)
 	if c.Singleton && len(before) == 1 && len(after) == 1 {
-		return modified(c, a, b, before[0], after[0])
+		return modified(c, a, b, before[0], c.Values(a, 0, before[0]), c.Values(b, 0, after[0]))
 	}
-	var out []Change
-	for _, n := range before {
-		if !contains(after, n) {
-			out = append(out, Change{Op: "delete", Class: c.Name, Name: n})
-		}
-	}
+	wasAt, isAt := firstPlaces(before), firstPlaces(after)
+	var deleted, changed, fresh []Change
 	var keptBefore, keptAfter []string
 	for _, n := range before {
-		if contains(after, n) {
+		if at, kept := isAt[n]; kept {
 			keptBefore = append(keptBefore, n)
-			out = append(out, modified(c, a, b, n, n)...)
+			changed = append(changed, modified(c, a, b, n, c.Values(a, wasAt[n], n), c.Values(b, at, n))...)
+		} else {
+			deleted = append(deleted, Change{Op: "delete", Class: c.Name, Name: n})
 		}
 	}
 	for _, n := range after {
-		if contains(before, n) {
+		if _, kept := wasAt[n]; kept {
 			keptAfter = append(keptAfter, n)
-			continue
+		} else {
+			fresh = append(fresh, added(c, n, c.Values(b, isAt[n], n))...)
 		}
-		out = append(out, added(c, b, n)...)
 	}
-	return append(out, reordered(c, keptBefore, keptAfter)...)
+	return slices.Concat(deleted, changed, fresh, reordered(c, keptBefore, keptAfter))
+}
+
+// firstPlaces returns where each name stands first.
+func firstPlaces(names []string) map[string]int {
+	places := make(map[string]int, len(names))
+	for i, name := range slices.Backward(names) {
+		places[name] = i
+	}
+	return places
 }
 
 // modified compares two objects attribute by attribute.
-func modified(c *attribute.Class, a, b *cluster.Definition, from, to string) []Change {
+func modified(c *attribute.Class, a, b *cluster.Definition, from string, before, after []string) []Change {
 	var out []Change
-	for _, at := range c.Attributes {
+	for i := range c.Attributes {
+		at := &c.Attributes[i]
 		if derived(c.Name, at.Name) {
 			continue
 		}
-		was, _ := c.Get(a, from, at.Name)
-		is, _ := c.Get(b, to, at.Name)
+		was, is := before[i], after[i]
 		if was == is {
 			is += unseen(c.Name, at.Name, a, b, from)
 		}
@@ -160,13 +168,14 @@ func paramsOf(d *cluster.Definition, class, name string) map[string]string {
 }
 
 // added lists the attributes of a new object that differ from their defaults.
-func added(c *attribute.Class, d *cluster.Definition, name string) []Change {
+func added(c *attribute.Class, name string, values []string) []Change {
 	out := []Change{{Op: "add", Class: c.Name, Name: name}}
-	for _, at := range c.Attributes {
+	for i := range c.Attributes {
+		at := &c.Attributes[i]
 		if at.ReadOnly || derived(c.Name, at.Name) {
 			continue
 		}
-		if v, _ := c.Get(d, name, at.Name); v != at.Default && v != "" {
+		if v := values[i]; v != at.Default && v != "" {
 			out = append(out, Change{Op: "add", Class: c.Name, Name: name, Attribute: at.Name, New: v})
 		}
 	}

@@ -28,12 +28,7 @@ func Marked(value string) (example string, ok bool) {
 // lines that go above each entry of a list, by the list's key and the entry's index. Above other keys the index is -1.
 func EncodeDraft(d *cluster.Definition, comments func(key string, index int) []string) []byte {
 	var e encoder
-	for field, value := range reflect.ValueOf(d.Sparse()).Elem().Fields() {
-		tag := field.Tag.Get("json")
-		key, _, _ := strings.Cut(tag, ",")
-		if key == "" || key == "-" || skip(value, tag) {
-			continue
-		}
+	for key, value := range saidIn(reflect.ValueOf(d.Sparse()).Elem()) {
 		if e.Len() > 0 {
 			e.WriteString("\n")
 		}

@@ -33,17 +33,13 @@ const widest = 110 // maximum columns of a one-line value
 
 // fields writes a struct's keys at the given indentation.
 func (e *encoder) fields(v reflect.Value, indent int) {
-	for i := range v.NumField() {
-		key, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-		if key == "" || key == "-" || skip(v.Field(i), v.Type().Field(i).Tag.Get("json")) {
-			continue
-		}
-		if indent == 0 && i > 0 && v.Field(i).Kind() != reflect.String {
-			if last := strings.TrimSuffix(e.String(), "\n"); strings.Contains(last, "\n") || v.Field(i).Kind() == reflect.Struct || long(v.Field(i)) {
+	for key, value := range saidIn(v) {
+		if indent == 0 && key != keysOf(v.Type()).keys[0] && value.Kind() != reflect.String {
+			if last := strings.TrimSuffix(e.String(), "\n"); strings.Contains(last, "\n") || value.Kind() == reflect.Struct || long(value) {
 				e.WriteString("\n") // a blank line between the file's lists
 			}
 		}
-		e.entry(key, v.Field(i), indent)
+		e.entry(key, value, indent)
 	}
 }
 
@@ -51,23 +47,6 @@ func (e *encoder) fields(v reflect.Value, indent int) {
 func long(v reflect.Value) bool { _, ok := flow(v); return !ok || len(mustFlow(v)) > widest-20 }
 
 func mustFlow(v reflect.Value) string { s, _ := flow(v); return s }
-
-// skip reports whether a value carries no information and can be omitted.
-func skip(v reflect.Value, tag string) bool {
-	switch v.Kind() {
-	case reflect.Slice, reflect.Map:
-		return v.Len() == 0
-	case reflect.Int, reflect.Int64, reflect.Bool:
-		return v.IsZero() && strings.HasSuffix(tag, ",omitempty")
-	case reflect.Struct: // an emptied map is not zero, and would leave a key without a value
-		says := false
-		for field, value := range v.Fields() {
-			says = says || !skip(value, field.Tag.Get("json"))
-		}
-		return !says || v.IsZero()
-	}
-	return v.IsZero()
-}
 
 // entry writes "key: value", with the value on the same line if it fits.
 func (e *encoder) entry(key string, v reflect.Value, indent int) {
@@ -170,13 +149,8 @@ func flow(v reflect.Value) (string, bool) {
 		return "{" + strings.Join(parts, ", ") + "}", true
 	}
 	var parts []string
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag.Get("json")
-		key, _, _ := strings.Cut(tag, ",")
-		if key == "" || skip(v.Field(i), tag) {
-			continue
-		}
-		s, ok := flow(v.Field(i))
+	for key, value := range saidIn(v) {
+		s, ok := flow(value)
 		if !ok {
 			return "", false
 		}

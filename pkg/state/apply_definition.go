@@ -214,7 +214,7 @@ func (s *State) holdsAnything(node string) bool {
 // install makes the definition the current one, and fits nodes, groups and timers to it.
 func (t *tx) install(d *cluster.Definition) {
 	old, sets, waiting := t.s.Definition, copies.Fit(t.s.Definition, d, copiesIn(t.s)), withStandbys(t.s)
-	t.s.Definition = d
+	t.s.Definition = d.Indexed()
 	t.s.DefinitionVersion++
 	t.ownNodes()
 	t.ownGroups()

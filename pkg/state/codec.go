@@ -101,7 +101,7 @@ func Decode(b []byte) (*State, error) {
 	if err := in.State.check(); err != nil {
 		return nil, fmt.Errorf("decode the state: %w", err)
 	}
-	in.State.Format = Format
+	in.State.Format, in.State.Definition = Format, in.State.Definition.Indexed()
 	in.State.events = ring.Of(in.Events, maxEvents)
 	in.State.applied = ring.Of(in.Applied, maxAppliedIDs)
 	return in.State, nil
