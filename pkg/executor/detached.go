@@ -91,7 +91,7 @@ func (r *Runner) hasLeftovers(a *action, p *process) bool {
 	if a.cgroup != nil {
 		marker, dirs = "", []string{a.cgroup.dir}
 	}
-	pids, _ := r.members(marker, dirs) // the search that ends them reports an error
+	pids, _ := r.members(search{prefix: marker}, dirs) // the search that ends them reports an error
 	return slices.ContainsFunc(pids, func(pid int) bool { return pid != p.cmd.Process.Pid })
 }
 

@@ -13,7 +13,7 @@ type Describer interface {
 
 // A Makeup is what an application consists of. All paths are absolute, and may be missing.
 type Makeup struct {
-	// Processes lists its processes at the time of the call.
+	// Processes lists its processes at the time of the call, or a moment before.
 	Processes func() []int `json:"-"`
 	// Names is not used.
 	Names []string
@@ -31,11 +31,14 @@ type Makeup struct {
 	Starting, Partly bool
 }
 
+// oneRound lets a caller that goes through many applications read all processes only once.
+const oneRound = time.Second
+
 // Describe returns the makeup of an application that the runner has started.
 func (r *Runner) Describe(s Scope) Makeup {
 	m := Makeup{Processes: func() []int {
 		// The cgroups are not enough, because su moves its command into a login session.
-		pids, _ := r.Processes(s) // the next call tries again
+		pids, _ := r.members(search{prefix: r.markerPrefix(s, keptPlace), age: oneRound}, r.scopeCgroups(s)) // the next call tries again
 		heirs, _ := r.presumed.living(scopePath(s))
 		return append(pids, heirs...)
 	}}

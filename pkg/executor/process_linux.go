@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -152,25 +151,25 @@ func Processes() ([]string, error) {
 	return names, err
 }
 
-// marked lists the processes whose environment names an action that starts with prefix and contains part after it. An
-// exiting process no longer has an environment and is not listed.
-func marked(prefix, part string) ([]int, error) {
+// marks reads the markers of all processes.
+func marks() (all []mark, err error) {
 	pids, err := proc.System.PIDs()
-	want := []byte(markerVariable + "=" + prefix)
-	return slices.DeleteFunc(pids, func(pid int) bool {
-		return pid == os.Getpid() || !hasVariable(environment(pid), want, []byte(part))
-	}), err
+	for _, pid := range pids {
+		if marker := markOf(pid); marker != "" {
+			all = append(all, mark{pid, marker})
+		}
+	}
+	return all, err
 }
 
 // environment returns a process's initial environment, which is empty if the process is gone or was given none. During
 // an exec the process shows no environment, for a few instructions or, on a busy machine, tens of milliseconds. It
 // would then seem unowned, and a running application would seem stopped. So the read is retried for up to half a
 // second.
-func environment(pid int) []byte {
+func environment(pid int) string {
 	none := 0
 	for try := range 12 {
-		env, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-		if err != nil || len(env) > 0 {
+		if env, ok := proc.System.Environment(pid); !ok || env != "" {
 			return env
 		}
 		may, empty := executes(pid)
@@ -178,13 +177,13 @@ func environment(pid int) []byte {
 			none++
 		}
 		if !may || none > 4 {
-			return nil
+			return ""
 		}
 		if try >= 2 {
 			_ = sleep.For(context.Background(), time.Millisecond<<(try-2))
 		}
 	}
-	return nil
+	return ""
 }
 
 // executes reports in may whether a process could have an environment that it did not show, because an exec is in
@@ -192,18 +191,6 @@ func environment(pid int) []byte {
 func executes(pid int) (may, empty bool) {
 	s := proc.System.Stat(pid)
 	return s.Alive && !s.KernelThread, s.EmptyEnvironment
-}
-
-// hasVariable reports whether one of the environment's variables starts with want and contains part after it.
-func hasVariable(env, want, part []byte) bool {
-	for len(env) > 0 {
-		var v []byte
-		v, env, _ = bytes.Cut(env, []byte{0})
-		if rest, ok := bytes.CutPrefix(v, want); ok && bytes.Contains(rest, part) {
-			return true
-		}
-	}
-	return false
 }
 
 // startTime returns the process's start time in ticks since boot, or 0 if it is gone.

@@ -33,7 +33,7 @@ func TestMarkedFindsProcessDuringExec(t *testing.T) {
 		if env, err := os.ReadFile(filepath.Join("/proc", pidText(cmd), "environ")); err == nil && len(env) == 0 {
 			bare++
 		}
-		found, err := marked("test-of-exec/", "")
+		found, err := search{prefix: "test-of-exec/"}.marked()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func TestMissingEnvironmentCausesNoLongWait(t *testing.T) {
 		}
 		_ = sleep.For(t.Context(), 10*time.Millisecond)
 	}
-	if env := environment(cmd.Process.Pid); len(env) != 0 {
+	if env := environment(cmd.Process.Pid); env != "" {
 		t.Errorf("a process without an environment has %q", env)
 	}
 	_ = cmd.Process.Kill()
@@ -68,7 +68,7 @@ func TestMissingEnvironmentCausesNoLongWait(t *testing.T) {
 		t.Error("a process that has ended is taken for one that executes")
 	}
 	_ = cmd.Wait()
-	if may, _ := executes(cmd.Process.Pid); may || environment(cmd.Process.Pid) != nil {
+	if may, _ := executes(cmd.Process.Pid); may || environment(cmd.Process.Pid) != "" {
 		t.Error("a process that is gone is seen")
 	}
 }

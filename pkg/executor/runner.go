@@ -71,6 +71,7 @@ type Runner struct {
 	adopted  adoptions
 	presumed adoptions // see heirs.go
 	vigils   vigils
+	slacks   assignedSlacks
 	starts   *Holdings[opens.Record] // by scope
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies

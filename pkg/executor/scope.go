@@ -77,7 +77,7 @@ func instanceName(dir, node string) (string, error) {
 // Processes lists the living processes of the scope, in ascending order: those in its cgroups, those that carry its marker, and those that
 // have left both (see trace.go).
 func (r *Runner) Processes(s Scope) ([]int, error) {
-	return r.members(r.markerPrefix(s, keptPlace), r.scopeCgroups(s))
+	return r.members(search{prefix: r.markerPrefix(s, keptPlace)}, r.scopeCgroups(s))
 }
 
 // Alive reports whether the scope has a live process. It is cheaper than Processes.
@@ -85,8 +85,8 @@ func (r *Runner) Alive(s Scope) (bool, error) {
 	if slices.ContainsFunc(r.scopeCgroups(s), populated) {
 		return true, nil
 	}
-	marker := r.markerPrefix(s, keptPlace)
-	if pids, err := on().marked(marker, ""); len(pids) > 0 || err != nil {
+	marker := search{prefix: r.markerPrefix(s, keptPlace)}
+	if pids, err := marker.marked(); len(pids) > 0 || err != nil {
 		return len(pids) > 0, err
 	}
 	pids, err := r.followed(marker)
@@ -141,7 +141,7 @@ func (r *Runner) endMembersOf(ctx context.Context, s Scope, marker, part string,
 		for _, dir := range dirs {
 			_ = killCgroup(dir)
 		}
-		pids, err := r.membersOf(marker, part, dirs)
+		pids, err := r.members(search{prefix: marker, part: part}, dirs)
 		if err != nil {
 			return fmt.Errorf("find the processes of %s: %w", s, err)
 		}
@@ -177,17 +177,12 @@ func signalAll(pids []int, signal syscall.Signal) {
 	}
 }
 
-// members lists the processes that are in the cgroups or have a marker with that prefix. An empty prefix matches
+// members lists the processes that are in the cgroups or have such a marker. An empty prefix matches
 // nothing.
-func (r *Runner) members(marker string, dirs []string) ([]int, error) {
-	return r.membersOf(marker, "", dirs)
-}
-
-// membersOf is like members, but the markers must also contain part.
-func (r *Runner) membersOf(marker, part string, dirs []string) ([]int, error) {
+func (r *Runner) members(marker search, dirs []string) ([]int, error) {
 	set := map[int]bool{}
-	if marker != "" {
-		found, err := on().marked(marker, part)
+	if marker.prefix != "" {
+		found, err := marker.marked()
 		if err != nil {
 			return nil, err
 		}

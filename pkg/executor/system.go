@@ -27,8 +27,8 @@ type system interface {
 	unprotect(pid int, g *cgroup)
 	// cgroups finds a place for the cgroups of actions.
 	cgroups(root, instance string) (*cgroups, error)
-	// marked lists the processes whose environment names an action that starts with prefix and contains part after it.
-	marked(prefix, part string) ([]int, error)
+	// marks reads the markers of all processes that have one.
+	marks() ([]mark, error)
 	// markOf returns the marker in the environment of a process, or "".
 	markOf(pid int) string
 	// startTime returns the process's start time, or 0 if it is gone or the system does not report it.
@@ -43,8 +43,8 @@ type system interface {
 	rest(d time.Duration) time.Duration
 
 	// Tracing of processes that have left their cgroup and environment; see trace.go.
-	freeSlack(taken map[uint64]bool) (uint64, error)
-	withSlack(slack uint64) ([]int, error)
+	freeSlack(taken func(uint64) bool) (uint64, error)
+	slacks() (map[uint64][]int, error)
 	slackOf(pid int) uint64
 	cgroupOf(pid int) string
 	ticks() uint64
@@ -116,15 +116,12 @@ func (aixSystem) cgroups(string, string) (*cgroups, error) {
 	return nil, errors.New("cgroups exist on Linux only")
 }
 
-func (aixSystem) marked(prefix, part string) ([]int, error) {
-	all, err := host.Environments(context.Background(), markerVariable)
-	var pids []int
-	for pid, marker := range all {
-		if rest, found := strings.CutPrefix(marker, prefix); found && strings.Contains(rest, part) && pid != os.Getpid() {
-			pids = append(pids, pid)
-		}
+func (aixSystem) marks() (all []mark, err error) {
+	markers, err := host.Environments(context.Background(), markerVariable)
+	for pid, marker := range markers {
+		all = append(all, mark{pid, marker})
 	}
-	return pids, err
+	return all, err
 }
 
 func (aixSystem) markOf(pid int) string {
@@ -146,10 +143,10 @@ func (aixSystem) boot() (string, error) {
 // rest enforces a longer pause, because each scan of all processes starts `ps`.
 func (aixSystem) rest(d time.Duration) time.Duration { return max(d, 250*time.Millisecond) }
 
-func (aixSystem) freeSlack(map[uint64]bool) (uint64, error) { return 0, ErrNotSupported }
-func (aixSystem) withSlack(uint64) ([]int, error)           { return nil, nil }
-func (aixSystem) slackOf(int) uint64                        { return 0 }
-func (aixSystem) cgroupOf(int) string                       { return "" }
+func (aixSystem) freeSlack(func(uint64) bool) (uint64, error) { return 0, ErrNotSupported }
+func (aixSystem) slacks() (map[uint64][]int, error)           { return nil, nil }
+func (aixSystem) slackOf(int) uint64                          { return 0 }
+func (aixSystem) cgroupOf(int) string                         { return "" }
 
 // ticks uses the wall clock, because `ps` reports the seconds since a start, which package monitor subtracts from that
 // clock.

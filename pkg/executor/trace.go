@@ -25,26 +25,20 @@ import (
 // traceVariable passes the slack to startNormally, and shows it to anyone who inspects a start script's environment.
 const traceVariable = "HOLDFAST_TIMER_SLACK"
 
-// traceMu is held while a slack is chosen, so that two applications that start at once do not choose the same.
-var traceMu sync.Mutex
+// assignedSlacks are those in the files of this boot.
+type assignedSlacks struct {
+	mu    sync.Mutex        // held while one is chosen, so that two applications that start at once do not choose the same
+	files map[uint64]string // nil until they are read
+}
 
 // Trace makes the processes that a start in the scope leaves behind identifiable wherever they go. Add its result to
 // the environment of the start command.
 func (r *Runner) Trace(s Scope) []string {
-	traceMu.Lock()
-	defer traceMu.Unlock()
 	key := scopePath(s)
 	slack := r.traceOf(key)
 	if slack == 0 {
-		taken := map[uint64]bool{}
-		for _, t := range r.traces() {
-			taken[t] = true
-		}
 		var err error
-		if slack, err = on().freeSlack(taken); err == nil {
-			err = r.saveTrace(key, slack)
-		}
-		if err != nil {
+		if slack, err = r.assignSlack(key); err != nil {
 			if !errors.Is(err, ErrNotSupported) {
 				r.log.Warn("processes that leave the cgroup of their application can be found by monitors only", "scope", s.String(), "cause", err.Error())
 			}
@@ -52,6 +46,28 @@ func (r *Runner) Trace(s Scope) []string {
 		}
 	}
 	return []string{fmt.Sprintf("%s=%d", traceVariable, slack)}
+}
+
+// assignSlack gives a scope a slack that is neither in use nor assigned.
+func (r *Runner) assignSlack(key string) (uint64, error) {
+	inUse, err := allSlacks.Fresh(on().slacks)
+	if err != nil {
+		return 0, err
+	}
+	r.slacks.mu.Lock()
+	defer r.slacks.mu.Unlock()
+	if slack := r.traceOf(key); slack != 0 {
+		return slack, nil
+	}
+	assigned := r.traces()
+	slack, err := on().freeSlack(func(slack uint64) bool { return inUse[slack] != nil || assigned[slack] != "" })
+	if err == nil {
+		err = r.saveTrace(key, slack)
+	}
+	if err == nil {
+		assigned[slack] = r.traceFile(key)
+	}
+	return slack, err
 }
 
 func (r *Runner) traceFile(key string) string {
@@ -86,22 +102,24 @@ func (r *Runner) readTrace(path string) uint64 {
 	return slack
 }
 
-// traces returns the slacks of all scopes, by file.
-func (r *Runner) traces() map[string]uint64 {
-	files, _ := filepath.Glob(filepath.Join(r.o.Dir, "traces", "*"))
-	out := map[string]uint64{}
-	for _, f := range files {
-		if slack := r.readTrace(f); slack != 0 {
-			out[f] = slack
+// traces returns the file of each assigned slack. The caller holds their lock.
+func (r *Runner) traces() map[uint64]string {
+	if r.slacks.files == nil {
+		r.slacks.files = map[uint64]string{}
+		files, _ := filepath.Glob(filepath.Join(r.o.Dir, "traces", "*"))
+		for _, f := range files {
+			if slack := r.readTrace(f); slack != 0 {
+				r.slacks.files[slack] = f
+			}
 		}
 	}
-	return out
+	return r.slacks.files
 }
 
 // followed lists the processes that have the trace of the marker's scope. It returns none unless the marker names a
 // kept scope.
-func (r *Runner) followed(marker string) ([]int, error) {
-	key, ok := strings.CutPrefix(marker, r.instance+"/")
+func (r *Runner) followed(marker search) ([]int, error) {
+	key, ok := strings.CutPrefix(marker.prefix, r.instance+"/")
 	key, _, kept := strings.Cut(key, "/"+keptPlace+"/")
 	if !ok || !kept {
 		return nil, nil
@@ -110,7 +128,7 @@ func (r *Runner) followed(marker string) ([]int, error) {
 	if slack == 0 {
 		return r.adopted.living(key)
 	}
-	return on().withSlack(slack)
+	return marker.withSlack(slack)
 }
 
 // An Owner classifies a process by the marks that this product's daemons give to the processes they start.
@@ -160,14 +178,13 @@ func (r *Runner) OwnerOf(s Scope, pid int) Owner {
 	if slack == 0 {
 		return Nobody
 	}
-	mine := r.traceFile(scopePath(s))
-	for file, t := range r.traces() {
-		if t == slack && file == mine {
-			return Own
-		}
-		if t == slack {
-			return Other
-		}
+	r.slacks.mu.Lock()
+	defer r.slacks.mu.Unlock()
+	switch r.traces()[slack] {
+	case "":
+		return Nobody
+	case r.traceFile(scopePath(s)):
+		return Own
 	}
-	return Nobody
+	return Other
 }

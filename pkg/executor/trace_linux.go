@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -20,44 +19,33 @@ const (
 	highestSlack = 49_999
 )
 
-// freeSlack finds a slack that is neither in use nor assigned.
-func freeSlack(taken map[uint64]bool) (uint64, error) {
+// freeSlack finds a slack that is not taken.
+func freeSlack(taken func(uint64) bool) (uint64, error) {
 	if slackOf(os.Getpid()) == 0 {
 		return 0, fmt.Errorf("the kernel does not show the timer slack of processes: %w", ErrNotSupported)
 	}
-	pids, err := proc.System.PIDs()
-	if err != nil {
-		return 0, err
-	}
-	for _, pid := range pids {
-		taken[slackOf(pid)] = true
-	}
 	for range 1000 {
 		slack := lowestSlack + rand.Uint64N(highestSlack-lowestSlack+1) //nolint:gosec // no secret
-		if slack%1000 != 0 && !taken[slack] {
+		if slack%1000 != 0 && !taken(slack) {
 			return slack, nil
 		}
 	}
 	return 0, fmt.Errorf("every timer slack from %d to %d ns is in use", lowestSlack, highestSlack)
 }
 
-// withSlack lists the living processes with that timer slack.
-func withSlack(slack uint64) ([]int, error) {
+// slacks lists all processes by their timer slack.
+func slacks() (map[uint64][]int, error) {
 	pids, err := proc.System.PIDs()
-	return slices.DeleteFunc(pids, func(pid int) bool {
-		return pid == os.Getpid() || slackOf(pid) != slack || !proc.System.Stat(pid).Alive
-	}), err
+	all := map[uint64][]int{}
+	for _, pid := range pids {
+		slack := slackOf(pid)
+		all[slack] = append(all[slack], pid)
+	}
+	return all, err
 }
 
 // slackOf returns the timer slack of a process, or 0.
-func slackOf(pid int) uint64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/timerslack_ns", pid))
-	if err != nil {
-		return 0
-	}
-	slack, _ := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
-	return slack
-}
+func slackOf(pid int) uint64 { return proc.System.TimerSlack(pid) }
 
 // slackFor returns the timer slack for a command: its application's, or the usual one.
 func slackFor(env []string) uintptr {
@@ -73,7 +61,7 @@ func slackFor(env []string) uintptr {
 
 // markOf returns the marker in the environment of a process, or "".
 func markOf(pid int) string {
-	for v := range strings.SplitSeq(string(environment(pid)), "\x00") {
+	for v := range strings.SplitSeq(environment(pid), "\x00") {
 		if marker, ok := strings.CutPrefix(v, markerVariable+"="); ok {
 			return marker
 		}

@@ -109,13 +109,13 @@ func (e *Evidence) keepLatest(h *holding, d *look.Description) {
 
 // unknownAddresses notes the holder's further addresses beside a service address. That is no fault, because nothing tells
 // one that clients use from one for management or backups. IPv6 makes such addresses by itself.
-func (e *Evidence) unknownAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (notes []finding) {
+func (s *sight) unknownAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (notes []finding) {
 	service := serviceAddresses(d, g)
-	if e.needs.Addresses == nil || len(service) == 0 {
+	if s.needs.Addresses == nil || len(service) == 0 {
 		return nil
 	}
-	for _, p := range e.needs.Addresses() {
-		if a := p.Addr(); a.Is4() && !a.IsLoopback() && slices.ContainsFunc(service, p.Contains) && !defines(d, a) {
+	for _, p := range s.undefined() {
+		if a := p.Addr(); a.Is4() && !a.IsLoopback() && slices.ContainsFunc(service, p.Contains) {
 			notes = append(notes, finding{subject: "the address " + a.String(),
 				fault: "is not known to the cluster, so it would not move. If clients use it, add it to the group"})
 		}
@@ -123,12 +123,21 @@ func (e *Evidence) unknownAddresses(d *cluster.Definition, g *cluster.ResourceGr
 	return notes
 }
 
-// defines reports whether the definition has an address.
-func defines(d *cluster.Definition, a netip.Addr) bool {
-	is := func(text string) bool { return member.PlainAddress(text) == a.String() }
-	return slices.ContainsFunc(d.ServiceIPs, func(ip cluster.ServiceIP) bool { return is(ip.Address) }) ||
-		slices.ContainsFunc(d.PersistentIPs, func(ip cluster.PersistentIP) bool { return is(ip.Address) }) ||
-		slices.ContainsFunc(d.Nodes, func(n cluster.Node) bool { return slices.ContainsFunc(slices.Collect(maps.Values(n.Addresses)), is) })
+// undefinedAddresses lists this machine's addresses that the definition does not have.
+func (e *Evidence) undefinedAddresses(d *cluster.Definition) []netip.Prefix {
+	defined := map[string]bool{}
+	for _, ip := range d.ServiceIPs {
+		defined[member.PlainAddress(ip.Address)] = true
+	}
+	for _, ip := range d.PersistentIPs {
+		defined[member.PlainAddress(ip.Address)] = true
+	}
+	for i := range d.Nodes {
+		for _, address := range d.Nodes[i].Addresses {
+			defined[member.PlainAddress(address)] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(e.needs.Addresses()), func(p netip.Prefix) bool { return defined[p.Addr().String()] })
 }
 
 // OwnAddresses lists this machine's addresses, or none if it cannot.

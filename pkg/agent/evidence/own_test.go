@@ -72,7 +72,7 @@ func TestUnknownAddressIsANote(t *testing.T) {
 			}
 			return list
 		}}}
-		if got := e.unknownAddresses(d, d.Group("shop")); len(got) != 1 || got[0].subject != "the address 192.0.2.101" || got[0].alarms() {
+		if got := e.sight(t.Context(), d).unknownAddresses(d, d.Group("shop")); len(got) != 1 || got[0].subject != "the address 192.0.2.101" || got[0].alarms() {
 			t.Errorf("got %+v", got)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -23,11 +24,14 @@ type sight struct {
 	*Evidence
 	ctx  context.Context //nolint:containedctx // it lasts for one round
 	site func() look.Site
-	err  error
+	// undefined is undefinedAddresses, once for all groups.
+	undefined func() []netip.Prefix
+	err       error
 }
 
 func (e *Evidence) sight(ctx context.Context, d *cluster.Definition) *sight {
-	return &sight{Evidence: e, ctx: ctx, site: sync.OnceValue(func() look.Site { return e.site(ctx, d) })}
+	return &sight{Evidence: e, ctx: ctx, site: sync.OnceValue(func() look.Site { return e.site(ctx, d) }),
+		undefined: sync.OnceValue(func() []netip.Prefix { return e.undefinedAddresses(d) })}
 }
 
 // see returns the zero value if the call fails.
@@ -68,7 +72,7 @@ func (s *sight) while(holds func(*state.State) bool) (_ *sight, done func()) {
 		}
 		cancel(look.ErrReleased)
 	}()
-	return &sight{Evidence: s.Evidence, ctx: ctx, site: s.site}, func() { cancel(nil) }
+	return &sight{Evidence: s.Evidence, ctx: ctx, site: s.site, undefined: s.undefined}, func() { cancel(nil) }
 }
 
 func (e *Evidence) site(ctx context.Context, d *cluster.Definition) look.Site {

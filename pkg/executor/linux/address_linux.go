@@ -20,10 +20,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/together"
 )
 
 // Addresses is the executor of service or persistent addresses. It is also an executor.Announcer.
 type Addresses struct {
+	listing together.Reading[[]*netInterface]
+
 	kind executor.Kind
 	wait time.Duration
 	log  *slog.Logger
@@ -102,7 +105,7 @@ func (x *Addresses) Close() {
 // Validate checks that this node has an interface for the address. A link that is currently down is not an error in the
 // definition.
 func (x *Addresses) Validate(_ context.Context, r executor.Resource) error {
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return err
 	}
@@ -119,7 +122,7 @@ func (x *Addresses) Probe(_ context.Context, r executor.Resource) executor.Resul
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
@@ -145,7 +148,7 @@ func describe(addr netip.Addr, on []*netInterface) executor.Result {
 // Start puts the address on the right interface and announces it. It refuses an address that another host on the
 // network answers for, and moves one that is on the wrong local interface.
 func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Result {
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
@@ -185,7 +188,7 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 // carrier, where it would otherwise stay configured. So it is briefly nowhere, but never on two interfaces. If it
 // cannot be removed from the old interface, it is not added to another.
 func (x *Addresses) Relocate(ctx context.Context, r executor.Resource) (executor.Relocation, error) {
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return executor.Relocation{}, err
 	}
@@ -260,7 +263,7 @@ func (x *Addresses) failed(ctx context.Context, r executor.Resource, err error) 
 // It applies only to IPv4, whose probe names no sender. Two nodes that solicit the same IPv6 address at once each
 // conclude that the other is about to use it, and a node that is only preparing must not block another node's start.
 func (x *Addresses) Prepare(ctx context.Context, r executor.Resource) {
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return
 	}
@@ -310,7 +313,7 @@ func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, er
 	if err != nil || w.Addr.Is6() {
 		return "", err
 	}
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return "", err
 	}
@@ -473,7 +476,7 @@ func (x *Addresses) Announce(ctx context.Context, r executor.Resource) error {
 	if err != nil {
 		return err
 	}
-	all, err := interfacesFor(r.IP)
+	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return err
 	}
@@ -586,13 +589,28 @@ func interfaces() ([]*netInterface, error) {
 // whatever their type.
 func interfacesFor(a *executor.Address) ([]*netInterface, error) {
 	all, err := interfaces()
+	return eligible(all, a), err
+}
+
+// interfacesFor is like the function. Addresses that are started or checked side by side share the kernel's answer.
+func (x *Addresses) interfacesFor(a *executor.Address) ([]*netInterface, error) {
+	shared, err := x.listing.Fresh(interfaces)
+	all := make([]*netInterface, len(shared))
+	for k, i := range shared {
+		all[k] = new(*i)
+		all[k].addresses = slices.Clip(i.addresses) // reserve appends to it
+	}
+	return eligible(all, a), err
+}
+
+func eligible(all []*netInterface, a *executor.Address) []*netInterface {
 	if w, bad := a.Wanted(); bad == nil {
 		own, _, _ := candidatesFor(all, a, w) // callers that need an interface report the error
 		for _, i := range own {
 			i.inward = false
 		}
 	}
-	return all, err
+	return all
 }
 
 // retryDump repeats a listing that the kernel reports as interrupted by a change.

@@ -48,12 +48,26 @@ func (t Table) CommandLine(pid int) string { return t.read(pid, "cmdline") }
 // Stat returns the status of a process.
 func (t Table) Stat(pid int) Stat { return ParseStat(t.read(pid, "stat")) }
 
-// read needs a third of the system calls of os.ReadFile and procfs, because thousands of files are read between the
-// end of a process and the reaction to it. These files fill the buffer unless they end.
+// Environment returns the variables with which a process began, each ending with a NUL. ok is false if they cannot be read.
+func (t Table) Environment(pid int) (variables string, ok bool) { return t.tryRead(pid, "environ") }
+
+// TimerSlack returns the timer slack of a process, in nanoseconds.
+func (t Table) TimerSlack(pid int) uint64 {
+	slack, _ := strconv.ParseUint(strings.TrimSpace(t.read(pid, "timerslack_ns")), 10, 64)
+	return slack
+}
+
 func (t Table) read(pid int, name string) string {
+	text, _ := t.tryRead(pid, name)
+	return text
+}
+
+// tryRead needs a third of the system calls of os.ReadFile and procfs, because thousands of files are read between the
+// end of a process and the reaction to it. These files fill the buffer unless they end.
+func (t Table) tryRead(pid int, name string) (_ string, ok bool) {
 	fd, err := unix.Open(t.Path(pid, name), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return ""
+		return "", false
 	}
 	defer unix.Close(fd)
 	var text strings.Builder
@@ -61,10 +75,10 @@ func (t Table) read(pid int, name string) string {
 	for {
 		n, err := unix.Read(fd, buf[:])
 		if err != nil {
-			return ""
+			return "", false
 		}
 		if text.Write(buf[:n]); n < len(buf) {
-			return text.String()
+			return text.String(), true
 		}
 	}
 }
