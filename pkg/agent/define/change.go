@@ -1,21 +1,18 @@
 package define
 
 import (
-	"cmp"
 	"context"
-	"errors"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Change replaces the definition.
 func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
-	d, err := Decode(c.File, c.YAML)
+	d, err := defs.decoded.of(c.File, c.YAML)
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -101,22 +98,4 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 		return api.Errorf(api.CodeRefused, "a cluster's name cannot be changed: it is %s, the definition says %s", view.Definition.Name, d.Name)
 	}
 	return nil
-}
-
-// Decode decodes and validates a definition's text. The error lists every fault with its position.
-func Decode(file, text string) (*cluster.Definition, error) {
-	file = cmp.Or(file, "definition")
-	d, err := config.DecodeCluster(file, []byte(text))
-	if err == nil {
-		return d, nil
-	}
-	e := api.Errorf(api.CodeInvalid, "the definition cannot be used; nothing was changed")
-	var faults config.Faults
-	if !errors.As(err, &faults) {
-		return nil, api.Errorf(api.CodeInvalid, "%v", err)
-	}
-	for _, f := range faults {
-		e.Faults = append(e.Faults, api.Fault{File: f.File, Line: f.Line, Column: f.Column, Key: f.Key, Message: f.Text})
-	}
-	return nil, e
 }

@@ -50,7 +50,7 @@ func (defs *Definitions) diff(who api.Caller, text api.DefinitionText, try func(
 		d = view.Staged.Definition
 	} else {
 		var err error
-		if d, err = Decode(text.File, text.YAML); err != nil {
+		if d, err = defs.decoded.of(text.File, text.YAML); err != nil {
 			return api.Diff{}, err
 		}
 		if who.Role.Allows(api.RoleAdmin) { // diffFor uses the stored secrets for everybody else

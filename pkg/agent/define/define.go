@@ -24,6 +24,7 @@ type Definitions struct {
 	*member.Member
 	needs     Needs
 	heads     snapshotHeads
+	decoded   lastDecoded
 	preflight *preflight.Preflight
 }
 

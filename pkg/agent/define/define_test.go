@@ -3,6 +3,7 @@ package define
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -141,5 +142,43 @@ func TestNextClusterDoesNotInheritAutomaticSnapshots(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(m.needs.SnapshotDir, "former", "auto.1.yaml")); err != nil {
 		t.Errorf("the old snapshot is lost: %v", err)
+	}
+}
+
+func TestOnlyTheNewestAutomaticSnapshotsAreKept(t *testing.T) {
+	_, all := nodes(t)
+	m := all["n1"]
+	if _, err := m.AddSnapshot(t.Context(), boss, api.NewSnapshot{Name: "mine"}); err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"mine"}
+	for version := uint64(1); version <= autoKeep+5; version++ {
+		if m.KeepOld(m.View().Definition, version); version > 5 {
+			want = append(want, autoName(version))
+		}
+	}
+	var got []string
+	for _, s := range m.localSnapshots() {
+		got = append(got, s.Name)
+	}
+	if slices.Sort(want); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+		t.Errorf("kept %v, want %v", got, want)
+	}
+}
+
+// The checks of a change fill in secrets and ids, which must not reach the next caller with the same text.
+func TestCallersDoNotShareADecodedDefinition(t *testing.T) {
+	var l lastDecoded
+	const text = "name: c\nnodes: [n1]\n"
+	first, err := l.of("", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.Nodes[0].Name = "changed"
+	if again, _ := l.of("", text); again.Nodes[0].Name != "n1" {
+		t.Errorf("the second caller got %+v", again.Nodes)
+	}
+	if other, _ := l.of("", "name: d\nnodes: [n1]\n"); other.Name != "d" {
+		t.Errorf("another text gave the cluster %s", other.Name)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // effectsOf describes a definition's effects on running groups, and which of them interrupt a service.
 func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []string) {
-	d = d.Clone()
+	d = d.Clone().Indexed()
 	d.Defaults()
 	old, after := view.Definition, withDefinition(view, d, time.Time{})
 	stops := func(format string, args ...any) { disruptive = append(disruptive, fmt.Sprintf(format, args...)) }

@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,14 +101,21 @@ func SetAutoAside(dir string) error {
 	return err
 }
 
-// trimAuto deletes all but the newest automatic snapshots.
+// trimAuto deletes all but the newest automatic snapshots. It reads none, because that costs as much as the change itself.
 func (defs *Definitions) trimAuto() {
-	list := slices.DeleteFunc(defs.localSnapshots(), func(s api.Snapshot) bool { return !s.Auto })
-	slices.SortFunc(list, func(a, b api.Snapshot) int { return b.Taken.Compare(a.Taken) })
-	for _, s := range list[min(autoKeep, len(list)):] {
-		if f, err := defs.snapshotFile(s.Name); err == nil {
-			_ = os.Remove(f) // the next trim tries again
+	entries, _ := os.ReadDir(defs.needs.SnapshotDir) // the next trim tries again
+	var list []fs.FileInfo
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && strings.HasPrefix(e.Name(), autoPrefix) && strings.HasSuffix(e.Name(), ".yaml") {
+			list = append(list, info)
 		}
+	}
+	// The clock of files is coarse. Of two names, the longer has the higher version.
+	slices.SortFunc(list, func(a, b fs.FileInfo) int {
+		return cmp.Or(b.ModTime().Compare(a.ModTime()), cmp.Compare(len(b.Name()), len(a.Name())), cmp.Compare(b.Name(), a.Name()))
+	})
+	for _, old := range list[min(autoKeep, len(list)):] {
+		_ = os.Remove(filepath.Join(defs.needs.SnapshotDir, old.Name()))
 	}
 }
 
