@@ -21,7 +21,7 @@ func (o leaseOutcomes) Taken(g *lease.Grant, requested, received lease.Instant) 
 	m.volume.Granted(g, received)
 	m.watchdog.TookGrant(requested)
 	m.opt.Metrics.LeaseGranted(received.Sub(requested))
-	m.OnLoop(func() {
+	m.mail.postRoutine(func() {
 		m.loop.node.unknown, m.loop.node.asked = false, g.Account
 		if m.watchdog.Granted(g, requested) {
 			m.groups.AnnounceSoon()

@@ -18,6 +18,7 @@ import (
 type loopState struct {
 	node       ownState // this node's groups, grant and deadman
 	definition *cluster.Definition
+	chores     chores
 
 	idle     int  // ticks since the last event
 	caughtUp bool // since the daemon started, the view has reached the state behind a grant
@@ -64,10 +65,11 @@ func (m *member) runLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-m.mail.ready:
-			for _, f := range m.mail.take() {
+			list, news := m.mail.take()
+			for _, f := range list {
 				f()
 			}
-			m.loop.idle = 0
+			m.loop.idle, m.loop.chores.news = 0, m.loop.chores.news || news
 		case <-tick.C:
 			m.loop.idle++
 		}
@@ -100,6 +102,7 @@ func (m *member) runLoop(ctx context.Context) {
 		} else {
 			m.heartbeats.Follow(now)
 		}
+		m.loop.chores.begin(view, now)
 		if m.opt.Node.Witness {
 			m.witnessPass(view, now)
 		} else {

@@ -21,16 +21,21 @@ func TestMailbox(t *testing.T) {
 	n := 0
 	for n < 8000 {
 		<-b.ready
-		n += len(b.take())
+		list, _ := b.take()
+		n += len(list)
 	}
 	<-done
-	if n != 8000 || len(b.take()) != 0 {
+	if rest, _ := b.take(); n != 8000 || len(rest) != 0 {
 		t.Errorf("%d events of 8000", n)
 	}
 	b.wake()
 	b.wake()
 	<-b.ready
-	if got := b.take(); len(got) != 0 {
-		t.Errorf("a wake brought %d functions", len(got))
+	if got, news := b.take(); len(got) != 0 || !news {
+		t.Errorf("a wake brought %d functions, and news: %v", len(got), news)
+	}
+	b.postRoutine(func() {})
+	if got, news := b.take(); len(got) != 1 || news {
+		t.Errorf("routine brought %d functions, and news: %v", len(got), news)
 	}
 }

@@ -69,9 +69,11 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	if m.opt.salvaging == nil { // the log must not take this for a start of the node's store
 		m.recovery.Pass(view, m.Shared.Incarnation != 0)
 	}
-	m.groups.ReconcileWatches(view)
-	m.groups.ReconcileHandovers(view)
-	m.groups.Prepare(view)
+	if m.loop.chores.due {
+		m.groups.ReconcileWatches(view)
+		m.groups.ReconcileHandovers(view)
+		m.groups.Prepare(view)
+	}
 	m.fencing.ReconcileRegistration(view, now)
 	grant, _, _ := m.watchdog.Lease()
 	m.Shared.CaughtUp = m.Shared.CaughtUp || nodeplan.CaughtUp(view, grant)
@@ -79,14 +81,20 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.standbys.Pass(view)
 	}
 	local := m.localView(view, now)
-	for _, a := range nodeplan.Local(view, m.Name(), grant, local) {
+	actions := nodeplan.Local(view, m.Name(), grant, local)
+	for _, a := range actions {
 		m.doLocal(view, a)
+	}
+	if len(actions) > 0 { // they change what the chores report
+		m.loop.chores.due, m.loop.chores.news = true, true
 	}
 	m.account(view, grant, local)
 	m.groups.Changes.Reconcile(view, now)
-	m.groups.ReconcileApplications(view)
+	if m.loop.chores.due {
+		m.groups.ReconcileApplications(view)
+	}
 	m.groups.ReconcileSwaps(view, now)
-	if m.shown.SeeGroups(m.groups.Standing(view)) {
+	if m.loop.chores.due && m.shown.SeeGroups(m.groups.Standing(view)) {
 		m.Shared.StatusChanged()
 	}
 	m.networks.Report(view, now)

@@ -107,6 +107,10 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 			loc.Warnings = append(loc.Warnings, fmt.Sprintf("node %s has lost %s: %s", m.Name(), groups.SayResource(f.R), f.Why))
 		}
 	}
+	if !m.loop.chores.due {
+		loc.Apps = m.shown.Local().Apps
+		return loc, troubles
+	}
 	apps := map[string]groups.AppStatus{}
 	m.groups.Applications(apps)
 	for name, a := range apps {

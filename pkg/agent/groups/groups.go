@@ -31,6 +31,7 @@ type Groups struct {
 	Changes *Changes
 
 	groups     map[string]*Group
+	names      []string // see Names
 	plan       announcePlan
 	forbidding map[string]bool // groups whose tombstone is being written
 	vgConcerns *vgConcerns
@@ -92,12 +93,17 @@ func New(own *member.Member, needs Needs) *Groups {
 // Known returns the local state of a group, or nil if there is none.
 func (gs *Groups) Known(name string) *Group { return gs.groups[name] }
 
-// Names returns the sorted names of the groups that have local state.
-func (gs *Groups) Names() []string { return slices.Sorted(maps.Keys(gs.groups)) }
+// Names returns the sorted names of the groups that have local state. Do not change the list.
+func (gs *Groups) Names() []string {
+	if len(gs.names) != len(gs.groups) { // no group is ever forgotten
+		gs.names = slices.Sorted(maps.Keys(gs.groups))
+	}
+	return gs.names
+}
 
 // Local returns the state of the groups here, as input for the node's own rule.
 func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
-	out := map[string]nodeplan.LocalGroup{}
+	out := make(map[string]nodeplan.LocalGroup, len(gs.groups))
 	for name, generation := range gs.needs.Tombstones.Highest() {
 		out[name] = nodeplan.LocalGroup{Tombstone: generation}
 	}

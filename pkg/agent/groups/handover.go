@@ -1,9 +1,6 @@
 package groups
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -24,7 +21,7 @@ func (gs *Groups) startedHere(i state.Instance) bool {
 
 // ReconcileHandovers probes, once, each group that runs here and was resumed since the last pass.
 func (gs *Groups) ReconcileHandovers(view *state.State) {
-	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
+	for _, name := range gs.Names() {
 		g := gs.groups[name]
 		switch now := suspended(view, name); {
 		case now:

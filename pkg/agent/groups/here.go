@@ -76,7 +76,7 @@ func (gs *Groups) Held() []Held {
 
 // Standing returns the local state of each of this node's groups, for the status.
 func (gs *Groups) Standing(view *state.State) map[string]string {
-	out := map[string]string{}
+	out := make(map[string]string, len(gs.groups))
 	for _, name := range view.GroupNames() {
 		if g := gs.groups[name]; g != nil && view.Definition.Group(name).Has(gs.Name()) {
 			out[name] = g.Stands(view.Instance(name, gs.Name()))

@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -63,7 +62,7 @@ func (gs *Groups) ReconcileApplications(view *state.State) {
 	if len(view.BehindFormat(9)) > 0 {
 		return
 	}
-	for _, group := range slices.Sorted(maps.Keys(gs.groups)) {
+	for _, group := range gs.Names() {
 		g, i := gs.groups[group], view.Instance(group, gs.Name())
 		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != gs.Shared.Incarnation || g.Known.Started != i.Generation {
 			continue

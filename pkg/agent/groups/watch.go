@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -180,7 +179,7 @@ func (gs *Groups) ReconcileWatches(view *state.State) {
 	for source, list := range gs.vgConcerns.lists(view) {
 		gs.Concerns.Raise(source, list)
 	}
-	for _, name := range slices.Sorted(maps.Keys(gs.groups)) {
+	for _, name := range gs.Names() {
 		g := gs.groups[name]
 		if g.Watch == nil || g.Watch.suspended == suspended(view, name) || g.Watch.suspended && (g.Known.Suspended || g.Known.Resumed) {
 			continue
