@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -157,20 +158,23 @@ func (v *Volume) Claim(ctx context.Context) (*Voter, error) {
 	}
 }
 
-// Hurry makes Claim, for the next T_host, try after only half of T_host, which is one missed heartbeat of the host. It
-// is for callers with other evidence that the host is dead. A mistimed claim costs no more than a restart of the voter.
+// Hurry makes Claim, for the next T_host, try as soon as the host has missed one heartbeat. It is for callers with other
+// evidence that the host is dead. A mistimed claim costs no more than a restart of the voter.
 func (v *Volume) Hurry() {
-	now := time.Now()
-	v.hurried.Store(&now)
+	v.hurried.Store(new(time.Now()))
+	wakeup.Send(v.hurry)
 }
 
 // hostLimit returns how long the host must have been silent before this node tries.
 func (v *Volume) hostLimit() time.Duration {
 	limit := v.timings().Host
-	if at := v.hurried.Load(); at != nil && time.Since(*at) < limit {
+	if at := v.hurried.Load(); at == nil || time.Since(*at) >= limit {
+		return limit
+	}
+	if v.watch.pace == 0 {
 		return limit / 2
 	}
-	return limit
+	return min(v.watch.pace+limit/hostBeats, limit/2)
 }
 
 // awaitTurn blocks until this node may try to claim.
@@ -217,8 +221,11 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 			return nil
 		}
 		wait := min(v.timings().Host/8, v.hostLimit()-time.Since(since))
-		if err := sleep.For(ctx, max(wait, time.Millisecond)); err != nil {
-			return err
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-v.hurry:
+		case <-time.After(max(wait, time.Millisecond)):
 		}
 	}
 }

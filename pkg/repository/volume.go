@@ -54,6 +54,7 @@ type Volume struct {
 	// process did not shut down cleanly.
 	notBefore time.Time
 	hurried   atomic.Pointer[time.Time] // when Hurry was last called
+	hurry     chan struct{}             // wakes Claim
 	watch     watch
 
 	frontLane, ballotLane, hostLane, areaLane, beatLane, mailLane, headerLane *lane
@@ -93,7 +94,7 @@ func Open(o Options) (*Volume, error) {
 			return nil, err
 		}
 	}
-	v := &Volume{opts: o, dev: dev, codec: &codec{cluster: cluster}, name: o.Node,
+	v := &Volume{opts: o, dev: dev, hurry: make(chan struct{}, 1), codec: &codec{cluster: cluster}, name: o.Node,
 		frontLane: newLane("read the start of the volume"), ballotLane: newLane("write the ballot"),
 		hostLane: newLane("write the host heartbeat"), areaLane: newLane("the voter's area"),
 		beatLane: newLane("write the heartbeat"), mailLane: newLane("the mailbox"), headerLane: newLane("the header"), beatTurn: make(chan struct{}, 1)}

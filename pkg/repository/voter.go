@@ -310,6 +310,10 @@ func (w *Voter) release(successor uint16) error {
 	return nil
 }
 
+// hostBeats is how many heartbeats the host writes in T_host. One that is delayed by T_io still arrives in time, and a
+// hurried claim comes the sooner the more there are.
+const hostBeats = 6
+
 // beat writes the host heartbeat until the claim ends. Safety does not depend on it.
 func (w *Voter) beat(seq uint64) {
 	defer close(w.halted)
@@ -340,7 +344,7 @@ func (w *Voter) beat(seq uint64) {
 				return
 			}
 		}
-		t := time.NewTimer(w.v.timings().Host / 3) // a heartbeat delayed by up to T_io still arrives in time
+		t := time.NewTimer(w.v.timings().Host / hostBeats)
 		select {
 		case <-w.done:
 			t.Stop()

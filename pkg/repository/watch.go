@@ -10,6 +10,12 @@ type watch struct {
 	last     Host
 	at       time.Time
 	unbroken bool
+
+	// pace is the time between the host's heartbeats, or 0 if that is not known. It is measured, because older
+	// releases and hosts with a slow disk write fewer.
+	pace     time.Duration
+	marked   Host // where the current measurement began
+	markedAt time.Time
 }
 
 // see records a read of the claims. After a gap of more than limit, the host must show a new sign of life.
@@ -17,7 +23,22 @@ func (w *watch) see(h Host, limit time.Duration) {
 	now := time.Now()
 	alive := h.Ballot != w.last.Ballot || h.Beat != w.last.Beat || h.Released != w.last.Released
 	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || alive)
+	if alive {
+		w.measure(h, now)
+	}
 	w.last, w.at = h, now
+}
+
+// paceBeats are enough to make the time between two reads unimportant.
+const paceBeats = 8
+
+func (w *watch) measure(h Host, now time.Time) {
+	switch beats := h.Beat - w.marked.Beat; {
+	case h.Ballot != w.marked.Ballot || !w.marked.Running || beats > 4*paceBeats: // another host, or this process has missed much
+		w.pace, w.marked, w.markedAt = 0, h, now
+	case beats >= paceBeats:
+		w.pace, w.marked, w.markedAt = now.Sub(w.markedAt)/time.Duration(beats), h, now //nolint:gosec // it is small
+	}
 }
 
 // Watched reports whether this process saw the previous host alive, and kept reading the volume until it took over.

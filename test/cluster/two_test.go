@@ -271,7 +271,7 @@ func (c *ioCount) take() (reads, writes int64) { return c.reads.Swap(0), c.write
 // An idle two-node cluster rarely accesses its volume (attack B8). The test counts the agents, and the voter with a
 // real log.
 func TestB8DiskLoadOfTwoIdleNodes(t *testing.T) {
-	for profile, most := range map[string]float64{"default": 16, "fast": 22, "careful": 12} {
+	for profile, most := range map[string]float64{"default": 18, "fast": 25, "careful": 12} {
 		inBubble(t, options{nodes: 2, profile: profile}, func(r *rig) {
 			host := r.host()
 			time.Sleep(20 * time.Second)

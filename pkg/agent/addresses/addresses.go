@@ -98,12 +98,13 @@ func (ad *Addresses) Of(node string) (list []string, ok bool) {
 }
 
 // ofVoter returns the possible addresses of a repository voter: any node, at the first port or, while a volume is being
-// replaced, at the second. Only its current host accepts connections.
+// replaced, at the second. Only its current host accepts connections. This node comes first: it refuses at once if it is
+// not the host, whereas a dead node would let each attempt wait.
 func (ad *Addresses) ofVoter() ([]string, bool) {
 	var out []string
 	if d := ad.View().Definition; d != nil {
 		for _, port := range ad.voters {
-			for _, name := range d.ServingNodes() {
+			for _, name := range ad.ownFirst(d.ServingNodes()) {
 				out = append(out, member.DialAddresses(d, d.Node(name), port)...)
 			}
 		}
@@ -111,7 +112,7 @@ func (ad *Addresses) ofVoter() ([]string, bool) {
 	}
 	// The log is not open yet, or is behind, so accept any peer that authenticates as the voter.
 	for _, port := range ad.voters {
-		for _, name := range ad.Members() {
+		for _, name := range ad.ownFirst(ad.Members()) {
 			for _, a := range (*ad.kept.Load())[name] {
 				if host, _, err := net.SplitHostPort(a); err == nil {
 					out = append(out, net.JoinHostPort(host, port))
@@ -120,6 +121,13 @@ func (ad *Addresses) ofVoter() ([]string, bool) {
 		}
 	}
 	return out, len(out) > 0
+}
+
+func (ad *Addresses) ownFirst(nodes []string) []string {
+	if i := slices.Index(nodes, ad.Name()); i > 0 {
+		return slices.Concat(nodes[i:i+1], nodes[:i], nodes[i+1:])
+	}
+	return nodes
 }
 
 // Port returns the port on which nodes talk to each other.

@@ -33,6 +33,7 @@ type cut struct {
 	*Volume
 
 	apart    atomic.Bool // this node does not hear the other voting node
+	misses   atomic.Bool // it has not for half as long, or the nodes are apart
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
 
@@ -80,6 +81,13 @@ func (c *cut) follow() {
 	beat, seen := c.disk.beatOf(f.other)
 	age := now.Sub(beat.at)
 	c.notice(f.other, seen && age < 3*Rest, beat.beat.Apart, now)
+	if !c.misses.Load() {
+		c.hurried = false
+	} else if !c.hurried && (!seen || age > c.Params().Silence/2) && state.Tolerance(c.View(), c.Name()) > 0 {
+		// The election of three nodes begins before the leader counts as lost, and so must the claim that two need for it.
+		c.hurried = true
+		c.order(voter.Waiting, voter.Proc.Hurry)
+	}
 	if c.since == 0 && !c.cutOff() { // the normal case, which must be cheap
 		c.ruled, c.bears = ruling{}, true
 		c.wins.Store(false)
@@ -96,10 +104,6 @@ func (c *cut) follow() {
 		}
 		r = rule(side{groups: len(f.held) > 0, networks: c.networks(f), outvoted: c.outvoted}, other, tolerance, c.Params().Soft)
 		c.outvoted = r.vote != here && (c.outvoted || other.spoke && c.hosts(f.other))
-		if tolerance > 0 && !c.hurried && (!seen || age > c.Params().Silence) {
-			c.hurried = true
-			c.order(voter.Waiting, voter.Proc.Hurry)
-		}
 	}
 	if r.vote != c.ruled.vote {
 		c.ruledAt = now
@@ -127,10 +131,11 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	c.apart.Store(apart)
 	switch {
 	case !apart && (!beats || !saysApart):
-		c.since, c.reach, c.gaveAt, c.hurried, c.outvoted = 0, nil, 0, false, false
+		c.since, c.reach, c.gaveAt, c.outvoted = 0, nil, 0, false
 	case c.since == 0:
 		c.since = now.Add(-max(silent, c.Params().Silence))
 	}
+	c.misses.Store(c.since != 0 || silent > c.Params().Silence/2)
 	if live := c.since != 0 && beats; live != c.live {
 		c.live = live
 		c.needs.Probes.Apart(live)
