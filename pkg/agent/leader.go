@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -68,5 +69,5 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 // openDecisions wires up package decisions.
 func (m *member) openDecisions() {
 	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Heartbeats: m.heartbeats,
-		Log: &m.raft, LossesOfStop: m.evidence.LossesOfStop})
+		Log: &m.raft, LossesOfStop: m.evidence.LossesOfStop, TookOver: func(t api.Takeover) { m.shown.TookOver(t) }})
 }

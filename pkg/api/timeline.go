@@ -19,7 +19,43 @@ type Timeline struct {
 	Until time.Time `json:"until"`
 	// Groups has the spans of each group, oldest first. They do not overlap.
 	Groups map[string][]Span `json:"groups"`
+	// Takeovers are the last ones from nodes that failed, oldest first.
+	Takeovers []Takeover `json:"takeovers,omitempty"`
 }
+
+// A Takeover is the way of a failed node's groups to other nodes.
+type Takeover struct {
+	Node   string    `json:"node"`
+	At     time.Time `json:"at"`     // its last sign of life
+	Leader string    `json:"leader"` // whose clock gave the times
+	// Proof is the kind of the proof of death, as in the event node_dead, or released.
+	Proof  string   `json:"proof"`
+	Groups []string `json:"groups,omitempty"` // that came online again
+	Left   []string `json:"left,omitempty"`   // that did not
+	// Phases follow each other without a gap. They end with the proof if no group came online.
+	Phases []Phase `json:"phases"`
+}
+
+// ProofReleased means that a node which was cut off has stopped its groups, and said so through the repository volume.
+const ProofReleased = "released"
+
+// A Phase is a part of a takeover.
+type Phase struct {
+	Name    PhaseName `json:"name"` // noticing, election, proof, commit or start
+	Seconds float64   `json:"seconds"`
+}
+
+// A PhaseName says what a takeover waited for.
+type PhaseName string
+
+// The phases, in their order.
+const (
+	PhaseNoticing PhaseName = "noticing" // until the node was missed
+	PhaseElection PhaseName = "election" // until there was a new leader; 0 if none was needed
+	PhaseProof    PhaseName = "proof"    // until its groups were known to be stopped
+	PhaseCommit   PhaseName = "commit"   // until the log had given the first group to a node
+	PhaseStart    PhaseName = "start"    // until the last group was online
+)
 
 // A Span is a period during which a group was in one state.
 type Span struct {

@@ -346,6 +346,8 @@ func accessCommands() commands {
 					"and their last calls"},
 			{Class: "timeline", Since: grammar.Release4, Usage: "[GROUP]", Names: grammar.NamesOptional, Run: queryTimeline,
 				Doc: "where each group ran in the last week, and how long its outages were"},
+			{Class: "takeover", Aliases: []string{"takeovers"}, Since: grammar.Release5, Names: grammar.NamesNone, Run: queryTakeover,
+				Doc: "where the seconds went in the last takeover from a failed node. With -v, in the last 20"},
 			{Class: "audit", Names: grammar.NamesNone, Run: queryAudit, Doc: "all changes: who made them, on which node, and with which result. " +
 				"Refused attempts are included",
 				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100)"}, {"USER", "name", "only changes by this user"}, {"NODE", "node", "only changes made on this " +

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -32,6 +33,8 @@ type Needs struct {
 	Log        Servers
 	// LossesOfStop has the nodes look whether a stop of their groups would lose data. It may be nil.
 	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
+	// TookOver gets the times of each takeover. It must not wait.
+	TookOver func(api.Takeover)
 }
 
 // Heartbeats provides the failure detector's verdicts. Its methods are called only from the loop.
@@ -40,6 +43,8 @@ type Heartbeats interface {
 	Why() map[string]string
 	// Isolated returns the time at which each isolated node became isolated.
 	Isolated() map[string]lease.Instant
+	// LeaderMissed returns when this node last began to miss a leader.
+	LeaderMissed() lease.Instant
 }
 
 // A Lead holds the decision state of one term.
@@ -50,7 +55,8 @@ type Lead struct {
 	// Accessed only from the loop goroutine:
 	proposing bool                         // a batch of proposals is in flight
 	noted     map[string]bool              // messages already logged in this term
-	timing    map[lease.Subject]*phaseTime // for the breakdown of a failover
+	timing    map[lease.Subject]*phaseTime // for the metrics
+	takeovers map[string]*takeover         // those under way, by node
 	addresses map[string]*addressWatch     // by node
 	alarm     *time.Timer                  // wakes the loop when time will change the plan
 	look      *lossLook                    // nil unless one is under way or recent
@@ -65,17 +71,19 @@ func New(own *member.Member, needs Needs) *Decisions { return &Decisions{Member:
 // NewLead returns the decision state for a term that starts on this node.
 func (ds *Decisions) NewLead(t *member.Term) *Lead {
 	return &Lead{Term: t, Duties: leader.New(ds.Name(), t.Grants), noted: map[string]bool{}, timing: map[lease.Subject]*phaseTime{},
-		addresses: map[string]*addressWatch{}}
+		addresses: map[string]*addressWatch{}, takeovers: map[string]*takeover{}}
 }
 
 // Pass proposes the findings of package leader (facts, then proofs), and then the plan. It never waits. Nothing is
 // planned while a batch is in flight, because the state is about to change. Pass calls fence for each node that must be
 // switched off. Call it only from the loop goroutine.
 func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence func(leader.Shot)) {
+	ds.followTakeovers(led, view, now)
 	if led.proposing || view.Definition == nil {
 		return
 	}
 	batch, shots := ds.findings(led, view, now)
+	ds.beginTakeovers(led, view, batch, now)
 	for _, s := range shots {
 		fence(s)
 	}

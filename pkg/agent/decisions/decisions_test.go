@@ -87,3 +87,5 @@ type silentNodes map[string]string
 
 func (s silentNodes) Why() map[string]string           { return s }
 func (silentNodes) Isolated() map[string]lease.Instant { return nil }
+
+func (silentNodes) LeaderMissed() lease.Instant { return 0 }

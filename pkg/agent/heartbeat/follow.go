@@ -53,6 +53,18 @@ func (h *Heartbeats) acrossBadLink(leader string) bool {
 	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()
 }
 
+// noteLeader tracks since when there is no leader that this node hears. A node that wins the election keeps that time.
+func (h *Heartbeats) noteLeader(leader string, current bool, now lease.Instant) {
+	misses := leader == "" || leader != h.Name() && !current
+	if misses && !h.misses {
+		h.missed = now
+	}
+	h.misses = misses
+}
+
+// LeaderMissed returns when this node last began to miss a leader. Call it only from the loop goroutine.
+func (h *Heartbeats) LeaderMissed() lease.Instant { return h.missed }
+
 // candidates returns the servers that may start an early election. A witness stands only after they have failed.
 func (h *Heartbeats) candidates() []consensus.Server {
 	return slices.DeleteFunc(slices.Clone(h.Servers()), func(s consensus.Server) bool { return h.IsWitness(s.ID) })

@@ -28,6 +28,8 @@ type Heartbeats struct {
 	isolated map[string]lease.Instant // when the detector declared each node isolated
 	suspects bool                     // the last change was for the worse: probes may be due
 
+	missed        lease.Instant // see LeaderMissed
+	misses        bool          // it does so now
 	suspectLeader lease.Instant // when the leader fell silent; 0 if it has not
 	hurried       bool          // this suspicion has already started an early election
 	leaderGone    bool          // enough others have lost the leader to elect a new one
@@ -98,6 +100,7 @@ func (h *Heartbeats) Suspects() bool { return h.suspects }
 func (h *Heartbeats) Tick(now lease.Instant) (news bool) {
 	leader := h.Leader()
 	ago, heard := h.LastContact()
+	h.noteLeader(leader, heard && ago < HurryAfter(h.Params()), now)
 	followers := h.needs.Log.Followers()
 	h.Detector(func(d *detector.Detector) {
 		if d.Leading() && leader == "" { // the answers of a majority are overdue

@@ -20,6 +20,8 @@ const (
 type record struct {
 	Cluster string           `json:"cluster"` // UUID
 	Groups  map[string]spans `json:"groups"`
+	// Takeovers is replaced as a whole, so a reader may keep it.
+	Takeovers []api.Takeover `json:"takeovers,omitempty"`
 
 	since, until time.Time // of the current unbroken period of observation
 }
@@ -112,7 +114,7 @@ func (r *record) trim() {
 
 // timeline returns a copy of the record that ends at until.
 func (r *record) timeline(until time.Time) api.Timeline {
-	out := api.Timeline{Until: until, Groups: map[string][]api.Span{}}
+	out := api.Timeline{Until: until, Groups: map[string][]api.Span{}, Takeovers: r.Takeovers}
 	for name, list := range r.Groups {
 		out.Groups[name] = append([]api.Span{}, list.between(until.Add(-timelineAge), until)...)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
@@ -33,7 +34,8 @@ const (
 
 // A recorder keeps this node's record.
 type recorder struct {
-	start sync.Once
+	start    sync.Once
+	tookOver atomic.Bool // a takeover is not saved yet
 
 	mu     sync.Mutex
 	record record
@@ -58,7 +60,7 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 				bd.missing.of(view, at) // so that the first caller of Status does not start the wait
 			}
 			changed, since := bd.sample(at, groups)
-			if changed && !unsaved {
+			if (bd.recorder.tookOver.Swap(false) || changed) && !unsaved {
 				unsaved, nextSave = true, time.After(saveAfter)
 			}
 			if !since.Equal(filled) && at.Sub(since) > fillAfter {
@@ -120,12 +122,13 @@ func (bd *Board) loadTimeline() {
 	}
 	bd.recorder.mu.Lock()
 	defer bd.recorder.mu.Unlock()
+	r.addTakeovers(bd.recorder.record.Takeovers)
 	bd.recorder.record = r
 }
 
 func (bd *Board) saveTimeline() {
 	bd.recorder.mu.Lock()
-	r := record{Cluster: bd.recorder.record.Cluster, Groups: map[string]spans{}}
+	r := record{Cluster: bd.recorder.record.Cluster, Groups: map[string]spans{}, Takeovers: bd.recorder.record.Takeovers}
 	for name, list := range bd.recorder.record.Groups {
 		r.Groups[name] = slices.Clone(list)
 	}
@@ -155,22 +158,30 @@ func (bd *Board) fillTimeline(ctx context.Context) {
 	if _, fresh := bd.newestNews(); !fresh {
 		return
 	}
-	view := bd.View()
-	others := slices.DeleteFunc(view.NodeNames(), func(node string) bool { return node == bd.Name() || !view.Node(node).Alive() })
 	ctx, cancel := context.WithTimeout(ctx, fillLimit)
 	defer cancel()
-	answers, _ := member.AskAll[api.Timeline](ctx, bd.Member, others, rpcTimeline, struct{}{})
+	answers, _ := member.AskAll[api.Timeline](ctx, bd.Member, bd.livingOthers(), rpcTimeline, struct{}{})
 	bd.recorder.mu.Lock()
 	defer bd.recorder.mu.Unlock()
 	for _, node := range slices.Sorted(maps.Keys(answers)) {
 		bd.recorder.record.fill(answers[node].Groups)
+		bd.recorder.record.addTakeovers(answers[node].Takeovers)
 	}
+}
+
+func (bd *Board) livingOthers() []string {
+	view := bd.View()
+	return slices.DeleteFunc(view.NodeNames(), func(node string) bool { return node == bd.Name() || !view.Node(node).Alive() })
 }
 
 // serveTimeline lets the other nodes read this node's record.
 func (bd *Board) serveTimeline() {
 	member.Serve(bd.Member, rpcTimeline, func(context.Context, string, struct{}) (api.Timeline, error) {
 		return bd.ownTimeline(), nil
+	})
+	member.Serve(bd.Member, rpcTookOver, func(_ context.Context, _ string, t api.Takeover) (struct{}, error) {
+		bd.keepTakeover(t)
+		return struct{}{}, nil
 	})
 }
 

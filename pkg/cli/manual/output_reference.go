@@ -30,6 +30,7 @@ var outputs = []struct {
 	{"query event", api.Event{}, true},
 	{"query event FOLLOW=yes: one object a line, without end", api.Event{}, false},
 	{"query timeline", api.Timeline{}, false},
+	{"query takeover", api.Takeover{}, true},
 	{"query audit", api.AuditRecord{}, true},
 	{"query notification", api.NotificationList{}, false},
 	{"query backup", api.BackupList{}, false},
