@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
@@ -694,5 +695,24 @@ func TestManyServers(t *testing.T) {
 		for _, o := range c.all() {
 			c.eventually(10*time.Second, o.id+" has both entries", func() bool { return slices.Equal(o.fsm.list(), s.fsm.list()) })
 		}
+	})
+}
+
+// A candidate ignores Hurry, so without a second question it would wait for its election timeout.
+func TestHurryAsksAVoterThatHasJustStarted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		c.tune = func(cfg *Config) { cfg.Costly = func(server string) bool { return server == "c" } }
+		c.form("a", "b", "c")
+		_ = sleep.For(t.Context(), 2*time.Second)
+		c.lan.Isolate("a")
+		c.lan.Cut("b", "c")
+		must(t, c.server("b").node.Hurry())
+		_ = sleep.For(t.Context(), 100*time.Millisecond)
+		c.lan.Heal()
+		c.lan.Isolate("a")
+		must(t, c.server("b").node.Hurry())
+		c.nextLead("b", 50*time.Millisecond)
 	})
 }

@@ -203,6 +203,8 @@ type transport struct {
 	pipes map[*pipeline]struct{}
 	stand string // the follower to ask to stand for election; see standDown
 	over  bool   // the server is being closed: no more pipelines
+
+	hurried chan struct{} // see nextHurry
 }
 
 var (
@@ -459,6 +461,7 @@ func (t *transport) forget() {
 
 // hurry makes raft stand for election now.
 func (t *transport) hurry(timeout time.Duration) error {
+	t.askAgain()
 	answer := make(chan raft.RPCResponse, 1)
 	giveUp := time.NewTimer(timeout)
 	defer giveUp.Stop()

@@ -119,7 +119,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req 
 		*resp = raft.RequestPreVoteResponse{Term: req.Term}
 		return nil
 	}
-	err := t.NetworkTransport.RequestPreVote(id, to, req, resp)
+	err := canvass(t, string(id), resp, func(r *raft.RequestPreVoteResponse) error { return t.NetworkTransport.RequestPreVote(id, to, req, r) })
 	// A server that may not stand asks all the same, because that tells a witness with a longer log to stand.
 	resp.Granted = resp.Granted && !t.node.parted.Load() && !t.node.lags(req.LastLogTerm, req.LastLogIndex)
 	return err
