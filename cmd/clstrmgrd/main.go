@@ -209,7 +209,7 @@ func (l *launch) serve(stderr io.Writer) error {
 	defer release()
 	err = agent.Serve(ctx, agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
 		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
-		Armed: func() bool { return isArmed(node) },
+		Armed: func() bool { return isArmed(node) }, Busy: tightenTimers,
 		Ready: func() {
 			l.ready = true
 			if l.refusal == nil && !node.Witness {

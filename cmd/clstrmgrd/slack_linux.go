@@ -29,8 +29,23 @@ func relaxTimers() {
 	own := strconv.Itoa(unix.Gettid())
 	for _, thread := range dir {
 		if thread.Name() != own {
-			// Without the privilege, nothing changes.
-			_ = os.WriteFile("/proc/"+thread.Name()+"/timerslack_ns", []byte(timerSlack), 0)
+			relaxed = append(relaxed, thread.Name())
 		}
+	}
+	tightenTimers(false)
+}
+
+// relaxed are the threads that relaxTimers has found.
+var relaxed []string
+
+// tightenTimers suspends relaxTimers, or resumes it. Each system call that blocks keeps a processor of the runtime until
+// the monitor takes it away. When many groups start, hundreds of such calls would otherwise wait for each other.
+func tightenTimers(busy bool) {
+	slack := timerSlack
+	if busy {
+		slack = "0" // the thread's default
+	}
+	for _, thread := range relaxed {
+		_ = os.WriteFile("/proc/"+thread+"/timerslack_ns", []byte(slack), 0) // without the privilege, nothing changes
 	}
 }

@@ -4,3 +4,5 @@ package main
 
 // relaxTimers does nothing: only Linux lets a process choose how exact its threads' timers are.
 func relaxTimers() {}
+
+func tightenTimers(bool) {}

@@ -18,6 +18,7 @@ type ownState struct {
 	asked   uint64 // Grant.Account of the last grant
 
 	recovered bool // an earlier agent's actions have been terminated
+	busy      bool // as Options.Busy was last told
 	renewing  bool // the next life of this boot is being stored
 	started   lease.Instant
 }
@@ -87,6 +88,10 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	}
 	if len(actions) > 0 { // they change what the chores report
 		m.loop.chores.due, m.loop.chores.news = true, true
+	}
+	if busy := len(m.groups.Working()) > 1; busy != n.busy && m.opt.Busy != nil {
+		n.busy = busy
+		m.opt.Busy(busy)
 	}
 	m.account(view, grant, local)
 	m.groups.Changes.Reconcile(view, now)

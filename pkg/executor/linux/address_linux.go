@@ -31,7 +31,8 @@ type Addresses struct {
 	wait time.Duration
 	log  *slog.Logger
 
-	routes routeReadings
+	routes   routeReadings
+	speakers speakers
 
 	mu        sync.Mutex
 	announces map[netip.Addr]*announcement
@@ -100,6 +101,7 @@ func (x *Addresses) Close() {
 	for _, a := range all {
 		a.stop()
 	}
+	x.speakers.close()
 }
 
 // Validate checks that this node has an interface for the address. A link that is currently down is not an error in the
@@ -487,12 +489,12 @@ func (x *Addresses) Announce(ctx context.Context, r executor.Resource) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return announceOnce(on[0], w.Addr)
+	return x.speakers.announce(on[0], w.Addr)
 }
 
 func (x *Addresses) announce(_ context.Context, i *netInterface, addr netip.Addr) error {
 	x.quiet(addr)
-	first := announceOnce(i, addr)
+	first := x.speakers.announce(i, addr)
 	ctx, cancel := context.WithCancel(context.Background())
 	a := &announcement{cancel: cancel, done: make(chan struct{})}
 	x.mu.Lock()
@@ -522,7 +524,7 @@ func (x *Addresses) repeat(ctx context.Context, a *announcement, i *netInterface
 		if time.Since(began) > after+announceLate {
 			break
 		}
-		if err := announceOnce(i, addr); err != nil {
+		if err := x.speakers.announce(i, addr); err != nil {
 			x.log.Warn("the address could not be announced again", "address", addr.String(), "cause", err.Error())
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -137,16 +138,39 @@ func contains(list []net.HardwareAddr, mac net.HardwareAddr) bool {
 	return false
 }
 
-// announceOnce tells all neighbours on the interface that the address is here.
-func announceOnce(i *netInterface, addr netip.Addr) error {
+// speakers are the sockets that only send, by the index of their interface. They stay open, because the kernel would
+// block a thread for each one that is closed, and a node announces hundreds of addresses at once.
+type speakers struct {
+	mu    sync.Mutex
+	wires map[int]*wire
+}
+
+func (s *speakers) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.wires {
+		w.close()
+	}
+	s.wires = nil
+}
+
+// announce tells all neighbours on the interface that the address is here.
+func (s *speakers) announce(i *netInterface, addr netip.Addr) (err error) {
 	if !i.broadcast {
 		return nil
 	}
-	w, err := openWire(i, 0)
-	if err != nil {
-		return err
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w := s.wires[i.index]
+	if w == nil {
+		if w, err = openWire(i, 0); err != nil {
+			return err
+		}
+		if s.wires == nil {
+			s.wires = map[int]*wire{}
+		}
+		s.wires[i.index] = w
 	}
-	defer w.close()
 	list := frames.GratuitousARP
 	if addr.Is6() {
 		list = func(mac net.HardwareAddr, a netip.Addr) [][]byte {
@@ -155,6 +179,8 @@ func announceOnce(i *netInterface, addr netip.Addr) error {
 	}
 	for _, f := range list(i.mac, addr) {
 		if err := w.send(f); err != nil {
+			delete(s.wires, i.index) // the interface may be gone, or the socket may keep an error of the past
+			w.close()
 			return fmt.Errorf("announce %s on %s: %w", addr, i.name, err)
 		}
 	}

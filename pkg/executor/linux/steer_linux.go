@@ -164,6 +164,8 @@ func (s *Steerer) announce(byName map[string]*netInterface, detours []Detour) {
 		}
 	}
 	s.now = slices.Clone(detours)
+	var out speakers
+	defer out.close()
 	for name, t := range s.tell {
 		i := byName[name]
 		if t.left == 0 || i == nil || !i.usable() {
@@ -173,7 +175,7 @@ func (s *Steerer) announce(byName map[string]*netInterface, detours []Detour) {
 		s.tell[name] = telling{t.left - 1, t.own}
 		for _, a := range t.own {
 			if a.Is4() {
-				_ = announceOnce(i, a) // it is repeated, and neighbours eventually ask anyway
+				_ = out.announce(i, a) // it is repeated, and neighbours eventually ask anyway
 			}
 		}
 	}
