@@ -61,11 +61,11 @@ type holding struct {
 	since      time.Time
 
 	// Only the holder's goroutine uses these.
-	definition uint64
-	inspected  time.Time
-	unsure     bool // an executor has not said what the group consists of
-	restarted  bool // an application has ended, and the group has not listened since
-	ports      map[uint16]*port
+	defined   definedAs
+	inspected time.Time
+	unsure    bool // an executor has not said what the group consists of
+	restarted bool // an application has ended, and the group has not listened since
+	ports     map[uint16]*port
 
 	// These are replaced under the holder's lock.
 	uses      *look.Group // nil until it is known
@@ -114,7 +114,7 @@ func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause ti
 			continue
 		}
 		g := view.Definition.Group(name)
-		if opened || h.definition != view.DefinitionVersion || time.Since(h.inspected) > inspectEvery || e.restarted(h) || h.starting() {
+		if opened || !h.defined.still(view.Definition, g) || time.Since(h.inspected) > inspectEvery || e.restarted(h) || h.starting() {
 			s.inspect(view, g, h)
 		}
 		switch k := (key{api.FactAnswers, name}); {
@@ -177,7 +177,7 @@ func (e *Evidence) restarted(h *holding) bool {
 func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding) {
 	uses, unlearned := h.uses, h.unlearned
 	h.restarted = h.restarted || s.restarted(h)
-	if uses == nil || h.definition != view.DefinitionVersion || h.restarted || h.unsure || h.starting() {
+	if uses == nil || !h.defined.still(view.Definition, g) || h.restarted || h.unsure || h.starting() {
 		uses, unlearned, h.unsure = s.consistsOf(s.ctx, view.Definition, g)
 	}
 	uses = &look.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
@@ -203,7 +203,7 @@ func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding)
 	}
 	s.acceptance.started(g.Name, lastRun{h.generation, began})
 	servers, shared := s.serversOf(uses)
-	h.definition, h.inspected = view.DefinitionVersion, time.Now()
+	h.defined, h.inspected = definedAs{view.Definition}, time.Now()
 	s.holder.mu.Lock()
 	defer s.holder.mu.Unlock()
 	h.uses, h.unlearned, h.servers, h.shared = uses, unlearned, servers, shared

@@ -144,7 +144,7 @@ func resolve(d *cluster.Definition, node, label, address, network string, prefix
 		Sources: d.SourceOrder(network, node), NeverSource: cluster.SourceRuleOf(w.Distribution) == cluster.SourceOwn}
 	for i := range d.ServiceIPs {
 		if s := &d.ServiceIPs[i]; s.Network == network && s.Address != address {
-			a.Services = append(a.Services, s.Address)
+			a.Services = append(slices.Grow(a.Services, len(d.ServiceIPs)-i), s.Address)
 		}
 	}
 	for i := range d.PersistentIPs {
