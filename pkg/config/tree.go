@@ -18,7 +18,7 @@ import (
 // (keys in one mapping, documents) and its recursion depth grows with the nesting.
 const (
 	MaxFile    = 1 << 20 // bytes
-	maxTokens  = 100_000 // words and marks; a thousand resource groups need a fifth of this
+	maxTokens  = 150_000 // words and marks; the most groups fit, each with an address, a script and a monitor
 	maxDepth   = 48
 	maxKeys    = 1_500  // of one mapping, or entries of a list in brackets
 	maxExpands = 10_000 // values that aliases stand for

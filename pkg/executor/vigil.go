@@ -32,6 +32,15 @@ type vigil struct {
 type vigils struct {
 	mu   sync.Mutex
 	list map[Scope]*vigil
+	// waiting are the processes that are asked for signs of life. One goroutine asks them all, while there are any.
+	waiting []watched
+}
+
+// watched are the oldest processes of one vigil's programs.
+type watched struct {
+	scope Scope
+	pids  map[string]int // by fingerprint
+	ended chan struct{}  // closed when one has
 }
 
 func (v *vigils) with(s Scope, use func(*vigil)) {
@@ -80,24 +89,52 @@ func (r *Runner) keepVigil(s Scope, programs []string, start int) {
 		if len(pids) == 0 {
 			return
 		}
-		for r.noteSigns(s, pids) {
-			time.Sleep(time.Until(time.Now().Truncate(vigilPause).Add(vigilPause))) // all vigils wake together
-		}
+		r.vigils.awaitEnd(s, pids)
 		r.vigils.with(s, func(v *vigil) { current = v.starts == start })
 	}
 }
 
-// noteSigns reports whether all the processes live.
-func (r *Runner) noteSigns(s Scope, pids map[string]int) bool {
-	now, all := Ticks(), true
-	r.vigils.with(s, func(v *vigil) {
-		for program, pid := range pids {
-			if syscall.Kill(pid, 0) == syscall.ESRCH {
-				all = false
-			} else {
-				v.seen[program] = now
+// awaitEnd notes the signs of life of the processes until one gives none.
+func (v *vigils) awaitEnd(s Scope, pids map[string]int) {
+	w := watched{scope: s, pids: pids, ended: make(chan struct{})}
+	v.mu.Lock()
+	if !v.noteSigns(w, Ticks()) {
+		v.mu.Unlock()
+		return
+	}
+	if v.waiting = append(v.waiting, w); len(v.waiting) == 1 {
+		go v.askAll()
+	}
+	v.mu.Unlock()
+	<-w.ended
+}
+
+func (v *vigils) askAll() {
+	for more := true; more; {
+		time.Sleep(vigilPause)
+		v.mu.Lock()
+		now := Ticks()
+		v.waiting = slices.DeleteFunc(v.waiting, func(w watched) bool {
+			all := v.noteSigns(w, now)
+			if !all {
+				close(w.ended)
 			}
+			return !all
+		})
+		more = len(v.waiting) > 0
+		v.mu.Unlock()
+	}
+}
+
+// noteSigns reports whether all the processes live. The caller holds the lock.
+func (v *vigils) noteSigns(w watched, now uint64) bool {
+	all := true
+	for program, pid := range w.pids {
+		if syscall.Kill(pid, 0) == syscall.ESRCH {
+			all = false
+		} else {
+			v.list[w.scope].seen[program] = now
 		}
-	})
+	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -18,7 +19,7 @@ const quickLimit = 30 * time.Second
 func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.State) []Finding {
 	var found []Finding
 	var units []item
-	networks := map[string]bool{} // networks on which an address can be placed
+	passed := map[string]bool{} // by sameCheck
 	if rd.needs.Disks.Number != nil {
 		rd.learnMounted(ctx, view)
 	}
@@ -29,16 +30,13 @@ func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Sta
 		if it.App == nil && (view.Instance(it.Group, rd.Name()).Held || rd.slow(it)) {
 			continue
 		}
-		network := ""
-		if it.IP != nil { // each check lists all addresses of the node, and a cluster may have hundreds
-			network = fmt.Sprint(it.IP.Network, it.IP.Interface, slices.Contains([]byte(it.IP.Address), ':'))
-		}
-		if networks[network] {
+		same := c.sameCheck(it)
+		if passed[same] {
 			continue
 		}
 		err, stuck := bounded(ctx, rd, nameOf(it), quickLimit, func(ctx context.Context) error { return c.quick(ctx, it) })
 		err = cmp.Or(err, stuck)
-		networks[network] = it.IP != nil && err == nil
+		passed[same] = same != "" && err == nil
 		found = append(found, c.ofError(it, err)...)
 		if err == nil && it.FileSystem != nil {
 			found = append(found, rd.otherDisk(ctx, view, it)...)
@@ -58,3 +56,19 @@ func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Sta
 }
 
 func nameOf(it item) string { return classOf(it.Resource) + " " + it.Name }
+
+// sameCheck returns a key that items share if one's quick check stands for the other's, or else "". A cluster may have
+// hundreds of addresses on one network, and of applications with one script.
+func (c *Checker) sameCheck(it item) string {
+	switch {
+	case it.IP != nil:
+		return fmt.Sprint("network\n", it.IP.Network, it.IP.Interface, slices.Contains([]byte(it.IP.Address), ':'))
+	case it.Kind == executor.KindApplication && !it.App.Detached:
+		words := []string{"scripts", it.App.StartScript, it.App.StopScript, it.App.StartupMode}
+		for _, m := range c.d.MonitorsOf(it.App) {
+			words = append(words, m.MonitorMethod)
+		}
+		return strings.Join(words, "\n")
+	}
+	return ""
+}
