@@ -67,6 +67,10 @@ func start(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
 	return err
 }
 
+// forking lets one fork run at a time, as the kernel would. Each keeps a processor of the runtime for milliseconds, so
+// hundreds that are ready to run would delay the goroutines of the lease for seconds.
+var forking sync.Mutex
+
 func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool) (int, error) {
 	l, err := prepare(cmd)
 	if err != nil {
@@ -78,10 +82,12 @@ func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool) (int, error)
 	}
 	defer unix.Close(pipe[0])
 	l.files[errorPipe] = uintptr(pipe[1])
+	forking.Lock()
 	runtime.LockOSThread() // the signal mask and the nice value belong to the thread
 	l.usualPriority = !favoured && favour() > 0
 	pid, errno := l.fork()
 	runtime.UnlockOSThread()
+	forking.Unlock()
 	runtime.KeepAlive(cmd) // its files
 	_ = unix.Close(pipe[1])
 	if errno != 0 {
