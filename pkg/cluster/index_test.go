@@ -29,3 +29,19 @@ func TestIndexGivesTheAnswersOfASearch(t *testing.T) {
 		t.Error("the index makes a difference")
 	}
 }
+
+func TestIndexListsTheOtherAddressesOfANetwork(t *testing.T) {
+	d := &Definition{ServiceIPs: []ServiceIP{{Network: "lonely", Address: "a0"}}}
+	for i := range 3 * fewObjects {
+		d.ServiceIPs = append(d.ServiceIPs, ServiceIP{Network: fmt.Sprint("net", i%2), Address: fmt.Sprint("a", i+1)})
+	}
+	indexed := d.Indexed()
+	for _, network := range []string{"net0", "net1", "lonely", "unknown"} {
+		for _, s := range d.ServiceIPs {
+			got, want := indexed.OtherServiceAddresses(network, s.Address), d.OtherServiceAddresses(network, s.Address)
+			if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+				t.Errorf("beside %s on %s: %v, but a search finds %v", s.Address, network, got, want)
+			}
+		}
+	}
+}

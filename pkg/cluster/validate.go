@@ -78,8 +78,8 @@ func (d *Definition) Validate() []Problem {
 	v := validator{d: d.Clone(), known: map[string]map[string]int{}, usedBy: map[string]map[string]int{}}
 	v.sizes()
 	v.texts()
-	v.d = v.d.Indexed()
 	v.d.Defaults()
+	v.d = v.d.Indexed()
 
 	v.names()
 	v.knownReferences()

@@ -59,9 +59,9 @@ func filled(d *cluster.Definition) *cluster.Definition {
 	if d == nil {
 		return &cluster.Definition{}
 	}
-	c := d.Clone().Indexed()
+	c := d.Clone()
 	c.Defaults()
-	return c
+	return c.Indexed()
 }
 
 func diffClass(c *attribute.Class, a, b *cluster.Definition) []Change {

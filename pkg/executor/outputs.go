@@ -59,7 +59,8 @@ func OutputsOf(dir, group string) (paths []string) {
 // started and its output is discarded.
 func (r *Runner) openOutput(a *action) error {
 	path := filepath.Join(r.o.OutputDir, escape(a.Group)+"."+escape(string(a.Kind))+"."+escape(a.Resource)+outputName)
-	_, _ = CutOutputs(r.o.OutputDir) // trouble with another application's file must not block this start
+	// Trouble with another application's file must not block this start.
+	_, _ = r.cutting.Fresh(func() (int, error) { return CutOutputs(r.o.OutputDir) })
 	f, err := appendOutput(path)
 	var info os.FileInfo
 	if err == nil {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/opens"
+	"github.com/holdfast-ha/holdfast/pkg/internal/together"
 	"github.com/holdfast-ha/holdfast/pkg/scrub"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
@@ -72,6 +73,7 @@ type Runner struct {
 	presumed adoptions // see heirs.go
 	vigils   vigils
 	slacks   assignedSlacks
+	cutting  together.Reading[int]   // see openOutput
 	starts   *Holdings[opens.Record] // by scope
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
@@ -52,6 +53,7 @@ type Connections struct {
 	moves    map[netip.Addr]move
 	resets   map[netip.Addr]context.CancelFunc // in progress
 	received map[netip.Addr]*received
+	tidied   *cluster.Definition // by which forgetOthers last went
 }
 
 // A move is an address's latest arrival at or departure from this node. Its effects may finish after the next move has

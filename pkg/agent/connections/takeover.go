@@ -81,8 +81,11 @@ func (c *Connections) count() {
 
 // forgetOthers drops the lists of addresses that are not defined any more. The caller holds the lock.
 func (c *Connections) forgetOthers() {
-	defined := map[netip.Addr]bool{}
-	if d := c.View().Definition; d != nil {
+	d, defined := c.View().Definition, map[netip.Addr]bool{}
+	if d != nil && len(c.received) <= len(d.ServiceIPs) && d == c.tidied { // each of hundreds of addresses would ask
+		return
+	}
+	if c.tidied = d; d != nil {
 		for i := range d.ServiceIPs {
 			if ip, ok := addressOf(c.View(), d.ServiceIPs[i].Name); ok {
 				defined[ip] = true

@@ -47,5 +47,5 @@ func (l *lastDecoded) of(file, text string) (*cluster.Definition, error) {
 		last = &decodedText{text, d}
 		l.last.Store(last)
 	}
-	return last.definition.Clone().Indexed(), nil
+	return last.definition.Clone(), nil
 }

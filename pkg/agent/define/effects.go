@@ -21,8 +21,9 @@ import (
 
 // effectsOf describes a definition's effects on running groups, and which of them interrupt a service.
 func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []string) {
-	d = d.Clone().Indexed()
+	d = d.Clone()
 	d.Defaults()
+	d = d.Indexed()
 	old, after := view.Definition, withDefinition(view, d, time.Time{})
 	stops := func(format string, args ...any) { disruptive = append(disruptive, fmt.Sprintf(format, args...)) }
 	tells := func(format string, args ...any) { effects = append(effects, fmt.Sprintf(format, args...)) }

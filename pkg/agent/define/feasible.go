@@ -56,6 +56,7 @@ func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *clu
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var faults []string
+	d = d.Indexed()
 	for _, name := range view.GroupNames() {
 		if g := view.Group(name); g == nil || g.Suspended || d.Group(name) == nil {
 			continue

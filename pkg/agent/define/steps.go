@@ -18,7 +18,7 @@ import (
 // consent weighs the advice against the stops and moves that a change causes. A loss of data is an error, like the other
 // refusals of a change.
 func (defs *Definitions) consent(ctx context.Context, view *state.State, d *cluster.Definition, strict bool) (consent.Answer, error) {
-	a := consent.Ask(ctx, defs.Concerns.All(view), defs.needs.Look, stepsOf(view, d.Clone().Indexed(), defs.Wall()), strict)
+	a := consent.Ask(ctx, defs.Concerns.All(view), defs.needs.Look, stepsOf(view, d.Clone(), defs.Wall()), strict)
 	if a.Refused != "" && !a.Strict {
 		return a, api.Errorf(api.CodeRefused, "nothing was changed: %s", a.Refused)
 	}
@@ -40,6 +40,7 @@ func (defs *Definitions) harmless(ctx context.Context, view *state.State, d *clu
 // stepsOf returns the running groups of which a change stops an application, in place or with the group.
 func stepsOf(view *state.State, d *cluster.Definition, now time.Time) (steps []concern.Step) {
 	d.Defaults()
+	d = d.Indexed()
 	after := withDefinition(view, d, now)
 	if after == nil { // the log refuses that
 		return nil

@@ -142,11 +142,7 @@ func resolve(d *cluster.Definition, node, label, address, network string, prefix
 	a := &executor.Address{Label: label, Address: address, Prefix: prefix, Network: network, NodeAddress: n.Addresses[network],
 		Interface: iface, Interfaces: n.Interfaces[network], Distribution: w.Distribution,
 		Sources: d.SourceOrder(network, node), NeverSource: cluster.SourceRuleOf(w.Distribution) == cluster.SourceOwn}
-	for i := range d.ServiceIPs {
-		if s := &d.ServiceIPs[i]; s.Network == network && s.Address != address {
-			a.Services = append(slices.Grow(a.Services, len(d.ServiceIPs)-i), s.Address)
-		}
-	}
+	a.Services = d.OtherServiceAddresses(network, address)
 	for i := range d.PersistentIPs {
 		if p := &d.PersistentIPs[i]; p.Node == node && p.Network == network && p.Address != address {
 			a.Persistent = p.Address

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -25,6 +26,7 @@ const (
 	rpcTimeline    = "timeline"
 	timelineFormat = 1
 	sampleEvery    = time.Second
+	restFactor     = 9
 	// saveEvery is how much a crash of all nodes may lose. A change is saved after saveAfter, so that the write does
 	// not compete with a takeover for the disk.
 	saveEvery, saveAfter = time.Minute, 5 * time.Second
@@ -53,10 +55,13 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 	unsaved := false
 	for {
 		changes, view := bd.Changes(), bd.View()
+		var took time.Duration
 		if at, ok := bd.newestNews(); ok && view.Definition != nil && bd.Incarnation(view) != 0 {
 			if seen == nil || view.Index != seen.Index {
 				seen, at = view, bd.Wall()
+				began := time.Now()
 				groups = services(view, at)
+				took = time.Since(began)
 				bd.missing.of(view, at) // so that the first caller of Status does not start the wait
 			}
 			changed, since := bd.sample(at, groups)
@@ -68,6 +73,8 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 				bd.Go(bd.fillTimeline)
 			}
 		}
+		// While hundreds of groups start, a forecast after each entry would take the processor from them.
+		_ = sleep.For(ctx, min(restFactor*took, sampleEvery))
 		select {
 		case <-changes:
 		case <-tick.C:
