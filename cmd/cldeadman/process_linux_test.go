@@ -359,3 +359,21 @@ func checkHealthyNodeLivesOn(t testing.TB) {
 		t.Errorf("the node was reset %v after t_req, and L_hard is %v", after, hard)
 	}
 }
+
+// The deadman ends the connection of a daemon that lets too many answers wait.
+func TestHundredsOfGroupsMayStartAtOnce(t *testing.T) {
+	n := newNode(t)
+	n.hold()
+	n.start(program)
+	c := n.connect(lease.ModeReset)
+	defer n.armed(c).stop()
+	var starts sync.WaitGroup
+	for range 2000 {
+		starts.Go(func() {
+			if err := c.HoldsSomething(true); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	starts.Wait()
+}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/internal/together"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -107,6 +108,7 @@ type Client struct {
 	events   chan Event
 	done     chan struct{}
 	write    sync.Mutex
+	holding  together.Reading[struct{}]
 
 	mu      sync.Mutex
 	err     error
@@ -281,7 +283,16 @@ func (c *Client) Disarm(ctx context.Context) error {
 // grant arrives, the deadman disarms instead of resetting the node. HoldsSomething must therefore be called, and return
 // nil, before the first step of a start.
 func (c *Client) HoldsSomething(started bool) error {
-	return c.call(context.Background(), "report to the deadman whether groups were started", wire.Message{Kind: wire.Holds, Started: started})
+	tell := func() (struct{}, error) {
+		return struct{}{}, c.call(context.Background(), "report to the deadman whether groups were started", wire.Message{Kind: wire.Holds, Started: started})
+	}
+	if !started {
+		_, err := tell()
+		return err
+	}
+	// The deadman ends a connection on which hundreds of answers wait, so groups that start at once share a report.
+	_, err := c.holding.Fresh(tell)
+	return err
 }
 
 // Reset makes the deadman reset the node immediately or, in mode e, raise the event. It is for a node that the cluster
