@@ -59,7 +59,7 @@ func TestFileKeysAreAttributes(t *testing.T) {
 func fieldsOf(t reflect.Type) func(func(reflect.StructField) bool) {
 	return func(yield func(reflect.StructField) bool) {
 		for i := range t.NumField() {
-			if !yield(t.Field(i)) {
+			if t.Field(i).IsExported() && !yield(t.Field(i)) {
 				return
 			}
 		}

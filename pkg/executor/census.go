@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
 	"github.com/holdfast-ha/holdfast/pkg/internal/together"
 )
 
@@ -45,5 +44,5 @@ func (s search) marked() (pids []int, err error) {
 // withSlack lists the living processes with that timer slack.
 func (s search) withSlack(slack uint64) ([]int, error) {
 	all, err := allSlacks.Within(s.age, on().slacks)
-	return slices.DeleteFunc(slices.Clone(all[slack]), func(pid int) bool { return pid == os.Getpid() || !proc.System.Stat(pid).Alive }), err
+	return slices.DeleteFunc(slices.Clone(all[slack]), func(pid int) bool { return pid == os.Getpid() || !on().lives(pid, on().startTime(pid)) }), err
 }

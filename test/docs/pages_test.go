@@ -175,8 +175,9 @@ func TestShortPagesStayShort(t *testing.T) {
 func keysOf(t reflect.Type) []string {
 	var keys []string
 	for i := range t.NumField() {
-		key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
-		keys = append(keys, key)
+		if key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); t.Field(i).IsExported() {
+			keys = append(keys, key)
+		}
 	}
 	return keys
 }
