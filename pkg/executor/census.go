@@ -18,10 +18,11 @@ type mark struct {
 	marker string
 }
 
-var (
-	allMarks  together.Reading[[]mark]
-	allSlacks together.Reading[map[uint64][]int]
-)
+// A census has the readings of one runner.
+type census struct {
+	marks  together.Reading[[]mark]
+	slacks together.Reading[map[uint64][]int]
+}
 
 // A search says which processes are wanted.
 type search struct {
@@ -31,8 +32,8 @@ type search struct {
 }
 
 // marked lists the processes that have such a marker. An exiting process no longer has an environment and is not listed.
-func (s search) marked() (pids []int, err error) {
-	all, err := allMarks.Within(s.age, on().marks)
+func (c *census) marked(s search) (pids []int, err error) {
+	all, err := c.marks.Within(s.age, on().marks)
 	for _, m := range all {
 		if rest, ok := strings.CutPrefix(m.marker, s.prefix); ok && strings.Contains(rest, s.part) && m.pid != os.Getpid() {
 			pids = append(pids, m.pid)
@@ -42,7 +43,7 @@ func (s search) marked() (pids []int, err error) {
 }
 
 // withSlack lists the living processes with that timer slack.
-func (s search) withSlack(slack uint64) ([]int, error) {
-	all, err := allSlacks.Within(s.age, on().slacks)
+func (c *census) withSlack(s search, slack uint64) ([]int, error) {
+	all, err := c.slacks.Within(s.age, on().slacks)
 	return slices.DeleteFunc(slices.Clone(all[slack]), func(pid int) bool { return pid == os.Getpid() || !on().lives(pid, on().startTime(pid)) }), err
 }

@@ -34,7 +34,7 @@ func (r *Runner) Heirs(since uint64, users func() []int) (heirs []Heir) {
 	if len(daemons) == 0 {
 		return nil
 	}
-	marked, err := search{}.marked()
+	marked, err := r.census.marked(search{})
 	if daemons = slices.DeleteFunc(daemons, func(p listed) bool {
 		return slices.Contains(marked, p.pid) || r.adopted.scopeOf(p.pid) != ""
 	}); err != nil || len(daemons) == 0 {

@@ -33,7 +33,7 @@ func TestMarkedFindsProcessDuringExec(t *testing.T) {
 		if env, err := os.ReadFile(filepath.Join("/proc", pidText(cmd), "environ")); err == nil && len(env) == 0 {
 			bare++
 		}
-		found, err := search{prefix: "test-of-exec/"}.marked()
+		found, err := new(census).marked(search{prefix: "test-of-exec/"})
 		if err != nil {
 			t.Fatal(err)
 		}

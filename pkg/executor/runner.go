@@ -73,6 +73,7 @@ type Runner struct {
 	presumed adoptions // see heirs.go
 	vigils   vigils
 	slacks   assignedSlacks
+	census   census
 	cutting  together.Reading[int]   // see openOutput
 	starts   *Holdings[opens.Record] // by scope
 

@@ -86,7 +86,7 @@ func (r *Runner) Alive(s Scope) (bool, error) {
 		return true, nil
 	}
 	marker := search{prefix: r.markerPrefix(s, keptPlace)}
-	if pids, err := marker.marked(); len(pids) > 0 || err != nil {
+	if pids, err := r.census.marked(marker); len(pids) > 0 || err != nil {
 		return len(pids) > 0, err
 	}
 	pids, err := r.followed(marker)
@@ -182,7 +182,7 @@ func signalAll(pids []int, signal syscall.Signal) {
 func (r *Runner) members(marker search, dirs []string) ([]int, error) {
 	set := map[int]bool{}
 	if marker.prefix != "" {
-		found, err := marker.marked()
+		found, err := r.census.marked(marker)
 		if err != nil {
 			return nil, err
 		}

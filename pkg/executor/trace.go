@@ -50,7 +50,7 @@ func (r *Runner) Trace(s Scope) []string {
 
 // assignSlack gives a scope a slack that is neither in use nor assigned.
 func (r *Runner) assignSlack(key string) (uint64, error) {
-	inUse, err := allSlacks.Fresh(on().slacks)
+	inUse, err := r.census.slacks.Fresh(on().slacks)
 	if err != nil {
 		return 0, err
 	}
@@ -128,7 +128,7 @@ func (r *Runner) followed(marker search) ([]int, error) {
 	if slack == 0 {
 		return r.adopted.living(key)
 	}
-	return marker.withSlack(slack)
+	return r.census.withSlack(marker, slack)
 }
 
 // An Owner classifies a process by the marks that this product's daemons give to the processes they start.
