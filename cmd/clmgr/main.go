@@ -25,6 +25,7 @@ func main() {
 	if standin.Called(os.Args[0]) {
 		os.Exit(standin.Main(os.Args, os.Stdout, os.Stderr))
 	}
+	debug.SetGCPercent(300) // reading a large definition makes much garbage, and the process soon ends
 	host.UseTimeZone()
 	os.Exit(run())
 }

@@ -33,8 +33,10 @@ const (
 
 	// The pauses hold for up to fullRound groups. With more they grow, so that the rounds take the same share of the processor.
 	fullRound = 20
-	oldAfter  = time.Minute
-	askLimit  = 20 * time.Second // the first description reads the group's programs
+	// With more, the round after a change of the definition waits a little for each.
+	settlePerGroup, longestSettling = 20 * time.Millisecond, 5 * time.Second
+	oldAfter                        = time.Minute
+	askLimit                        = 20 * time.Second // the first description reads the group's programs
 )
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -180,7 +182,15 @@ func (e *Evidence) wait(ctx context.Context, l *lane, view *state.State, pause t
 	before := places(view)
 	for {
 		news, now := e.News(), e.View()
-		if now != view && (now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, places(now))) {
+		if now != view && !maps.Equal(before, places(now)) {
+			return
+		}
+		if now.DefinitionVersion != view.DefinitionVersion {
+			select { // changes often come in a row, and one round of many groups can serve them all
+			case <-time.After(min(time.Duration(len(now.Groups)-fullRound)*settlePerGroup, longestSettling)):
+			case <-l.wake:
+			case <-ctx.Done():
+			}
 			return
 		}
 		select {
