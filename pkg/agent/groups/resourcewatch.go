@@ -36,6 +36,7 @@ const (
 	lookEvery      = 20 * time.Second       // between full scans
 	lookAgain      = 500 * time.Millisecond // while something is wrong; it doubles up to lookEvery
 	lookAtConflict = 5 * time.Second        // at most, while another host has an address: clients return only when its end is seen
+	restFactor     = 9                      // how much longer than a scan the watcher rests, but at most lookAgain
 	rareLooks      = 3                      // every nth full scan also covers other nodes' resources and address conflicts
 )
 
@@ -215,7 +216,9 @@ func (l *Losses) watch(ctx context.Context) {
 			turn++
 			rare = turn%rareLooks == 0
 		}
+		began := time.Now()
 		unconfirmed := w.look(ctx, l.View(), kinds, rare)
+		took := time.Since(began)
 		list := w.findings()
 		fresh := l.found.show(list)
 		switch {
@@ -233,6 +236,10 @@ func (l *Losses) watch(ctx context.Context) {
 		}
 		// The loop acts only on a recent finding, and asks for another scan at once. The two would spin.
 		if unconfirmed && sleep.For(ctx, lookAgain) != nil {
+			return
+		}
+		// Each address that a takeover adds asks for a scan of all, which must not take the processor from the starts.
+		if !rare && sleep.For(ctx, min(restFactor*took, lookAgain)) != nil {
 			return
 		}
 		timer.Reset(pause)
