@@ -33,7 +33,7 @@ const (
 
 	// The pauses hold for up to fullRound groups. With more they grow, so that the rounds take the same share of the processor.
 	fullRound = 20
-	// With more, the round after a change of the definition waits a little for each.
+	// With more, the round after a change or a start waits a little for each.
 	settlePerGroup, longestSettling = 20 * time.Millisecond, 5 * time.Second
 	oldAfter                        = time.Minute
 	askLimit                        = 20 * time.Second // the first description reads the group's programs
@@ -182,11 +182,8 @@ func (e *Evidence) wait(ctx context.Context, l *lane, view *state.State, pause t
 	before := places(view)
 	for {
 		news, now := e.News(), e.View()
-		if now != view && !maps.Equal(before, places(now)) {
-			return
-		}
-		if now.DefinitionVersion != view.DefinitionVersion {
-			select { // changes often come in a row, and one round of many groups can serve them all
+		if now != view && (now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, places(now))) {
+			select { // changes and starts often come in a row, and a round of many groups would slow the next
 			case <-time.After(min(time.Duration(len(now.Groups)-fullRound)*settlePerGroup, longestSettling)):
 			case <-l.wake:
 			case <-ctx.Done():
