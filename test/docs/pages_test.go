@@ -218,7 +218,7 @@ func TestClusterFileIsComplete(t *testing.T) {
 		if typ.Kind() == reflect.Slice {
 			typ = typ.Elem()
 		}
-		if typ.Kind() != reflect.Struct || typ == reflect.TypeFor[time.Time]() {
+		if typ.Kind() != reflect.Struct || typ == reflect.TypeFor[time.Time]() || !f.IsExported() {
 			continue // the name of the cluster
 		}
 		want := keysOf(typ)
