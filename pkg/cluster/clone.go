@@ -101,7 +101,7 @@ func (d *Definition) Equal(o *Definition) bool {
 func dropEmpty(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range v.NumField() { //nolint:modernize // Fields also describes each field, which costs more than the rest
 			if field := v.Field(i); !field.IsZero() {
 				dropEmpty(field)
 			}
