@@ -32,6 +32,8 @@ type Takeover struct {
 	Proof  string   `json:"proof"`
 	Groups []string `json:"groups,omitempty"` // that came online again
 	Left   []string `json:"left,omitempty"`   // that did not
+	// Waiting are the groups that were still on their way when the leader last reported. It is empty once the takeover is over.
+	Waiting []string `json:"waiting,omitempty"`
 	// Phases follow each other without a gap. They end with the proof if no group came online.
 	Phases []Phase `json:"phases"`
 }

@@ -55,7 +55,7 @@ func takeoverRecord(t *api.Takeover, zone *time.Location) session.Record {
 	return session.Record{{"NODE", t.Node}, {"AT", t.At.In(zone).Format(time.DateTime)}, {"GROUPS", strings.Join(t.Groups, ",")},
 		{"LEFT", strings.Join(t.Left, ",")}, {"PROVEN_BY", t.Proof}, {"NOTICING", seconds[api.PhaseNoticing]},
 		{"ELECTION", seconds[api.PhaseElection]}, {"PROOF", seconds[api.PhaseProof]}, {"COMMIT", seconds[api.PhaseCommit]},
-		{"START", seconds[api.PhaseStart]}}
+		{"START", seconds[api.PhaseStart]}, {"WAITING", strings.Join(t.Waiting, ",")}}
 }
 
 func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
@@ -66,6 +66,9 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+t.At.In(zone).Format(time.DateTime)+"."))
 	if len(t.Groups) > 0 {
 		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %.2f s: %s", total, someGroups(t.Groups))))
+	}
+	if len(t.Waiting) > 0 {
+		fmt.Fprintln(w, console.Printable("Not online yet at the last report: "+someGroups(t.Waiting)+". To see the present: clmgr status"))
 	}
 	if len(t.Left) > 0 {
 		fmt.Fprintln(w, console.Printable("Not taken over: "+someGroups(t.Left)+". To see why: clmgr query events GROUP="+t.Left[0]))
@@ -97,10 +100,9 @@ func phaseEnd(t *api.Takeover, p api.Phase) string {
 	case api.PhaseProof:
 		return "until " + proofWords(t.Proof)
 	case api.PhaseCommit:
-		return "until the log had given " + phrase.If(len(t.Groups)+len(t.Left) > 1, "the first group") +
-			phrase.If(len(t.Groups)+len(t.Left) == 1, "the group") + " to a node"
+		return "until the log had given the " + phrase.If(len(t.Groups)+len(t.Left)+len(t.Waiting) > 1, "first ") + "group to a node"
 	case api.PhaseStart:
-		return "until " + phrase.If(len(t.Groups) > 1, "the last group") + phrase.If(len(t.Groups) == 1, "it") + " was online"
+		return "until " + phrase.If(len(t.Groups) > 1, "the last group") + phrase.If(len(t.Groups) == 1, strings.Join(t.Groups, "")) + " was online"
 	}
 	return ""
 }

@@ -30,7 +30,7 @@ func (r *rig) timedCrash(victim string) (t api.Takeover, sum time.Duration) {
 		if len(list) > 0 {
 			t = list[len(list)-1]
 		}
-		return t.Node == victim && crashed.Sub(t.At).Abs() < time.Second
+		return t.Node == victim && crashed.Sub(t.At).Abs() < time.Second && len(t.Waiting) == 0
 	})
 	for _, p := range t.Phases {
 		if sum += time.Duration(p.Seconds * float64(time.Second)); p.Seconds < 0 {
@@ -98,5 +98,24 @@ func TestTwoNodesTakeOverAsSoonAsThree(t *testing.T) {
 		if what := fmt.Sprintf("%+v: %v, against %v with three nodes", c, two, three); two > three*5/4 {
 			t.Error(what)
 		}
+	}
+}
+
+func TestTakeoverFromANodeThatBootsAtOnceIsTimed(t *testing.T) {
+	for _, o := range []options{{}, {fence: true}, {nodes: 2}} {
+		inBubble(t, o, func(r *rig) {
+			for round := range 2 {
+				_ = sleep.For(r.t.Context(), 5*time.Second)
+				victim := r.holder("g1")
+				r.machines[victim].crash()
+				_ = sleep.For(r.t.Context(), 3*time.Second)
+				r.machines[victim].boot()
+				r.recover(time.Minute)
+				r.await(10*time.Second, fmt.Sprintf("%+v: the crash of %s is recorded", o, victim), func() bool {
+					list := r.takeovers(r.others(victim)[0])
+					return len(list) == round+1 && slices.Contains(list[round].Groups, "g1")
+				})
+			}
+		})
 	}
 }

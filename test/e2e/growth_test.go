@@ -58,7 +58,8 @@ func (w *world) timeTakeover() (took time.Duration) {
 	w.await("the takeover is recorded", func() string {
 		_ = sleep.For(w.t.Context(), time.Second)
 		var list []api.Takeover
-		if json.Unmarshal([]byte(w.clmgr("node2", "-o", "json", "query", "takeover")), &list) != nil || len(list) == 0 || crashed.Sub(list[0].At) > time.Second {
+		if json.Unmarshal([]byte(w.clmgr("node2", "-o", "json", "query", "takeover")), &list) != nil || len(list) == 0 ||
+			crashed.Sub(list[0].At) > time.Second || len(list[0].Waiting) > 0 {
 			return "not yet"
 		}
 		if len(list[0].Left) > 0 {

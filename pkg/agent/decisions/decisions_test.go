@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -89,3 +90,16 @@ func (s silentNodes) Why() map[string]string           { return s }
 func (silentNodes) Isolated() map[string]lease.Instant { return nil }
 
 func (silentNodes) LeaderMissed() lease.Instant { return 0 }
+
+func TestGroupThatNoNodeCanStartEndsItsTakeover(t *testing.T) {
+	online := map[string]*state.Instance{"n2": {Held: true, State: state.Online}}
+	view := &state.State{Groups: map[string]*state.Group{"web": {Instances: online}, "db": {Phase: state.PhaseError}, "late": {}}}
+	x := &takeover{node: "n1", waiting: []string{"db", "late", "web"}}
+	x.follow(view, 1)
+	view.Groups["db"] = &state.Group{Instances: online} // repaired by hand
+	x.follow(view, lease.Instant(time.Minute))
+	got := x.report("n2")
+	if fmt.Sprint(got.Groups, got.Left, got.Waiting) != "[web] [db] [late]" || got.Phases[4].Seconds != 0 {
+		t.Errorf("%+v", got)
+	}
+}

@@ -15,34 +15,40 @@ import (
 // The leader times the phases of each takeover, so that users see where their seconds went. Only its own clock counts,
 // because the clocks of two nodes may differ by more than a phase lasts. These times decide nothing.
 
-// givenUp is how long no group of a takeover may be starting before the rest counts as left offline.
-const givenUp = 30 * time.Second
+const (
+	// givenUp is how long no group of a takeover may be starting before the rest counts as left offline. A node that is
+	// heard again has as long to say that it has booted meanwhile.
+	givenUp = 30 * time.Second
+	// tellEvery is the time between two reports of a takeover that goes on.
+	tellEvery = 2 * time.Second
+)
 
 // A takeover is the way of a silent node's groups to other nodes.
 type takeover struct {
 	node        string
 	incarnation uint64
-	waiting     []string // the groups that are not online again
-	online      []string
-	proof       string
+	// Each of its groups is in one of these.
+	waiting, online, left []string
+	proof                 string
 
 	// When the node was last heard, and when each phase ended. A phase that has not ended has 0.
 	heard, noticed, elected, proven, committed, started lease.Instant
-	// moved is when the takeover last made progress.
-	moved lease.Instant
+	// When the takeover last made progress, when it was last reported, and since when the node is heard again.
+	moved, told, found lease.Instant
+	at                 time.Time // heard, by the wall clock; it identifies the takeover
 }
 
 // beginTakeovers starts timing for each node that has groups, and is lost in the log or in these findings.
 func (ds *Decisions) beginTakeovers(led *Lead, view *state.State, found []leader.Proposal, now lease.Instant) {
 	for name, n := range view.Nodes {
 		finds := func(p leader.Proposal) bool { return p.Command.NodeLost != nil && p.Command.NodeLost.Node == name }
-		if led.takeovers[name] != nil || n.Dead != nil || n.Lost == nil && !slices.ContainsFunc(found, finds) {
+		if t := led.takeovers[name]; t != nil && (t.found == 0 || t.proven != 0) || n.Dead != nil || n.Lost == nil && !slices.ContainsFunc(found, finds) {
 			continue
 		}
 		var silent time.Duration
 		var known bool
 		ds.Detector(func(d *detector.Detector) { silent, known = d.Silent(name, now) })
-		t := &takeover{node: name, incarnation: n.Incarnation, heard: now.Add(-silent), noticed: now, elected: now}
+		t := &takeover{node: name, incarnation: n.Incarnation, heard: now.Add(-silent), noticed: now, elected: now, at: ds.Wall().Add(-silent)}
 		if t.waiting = t.movable(view); !known || len(t.waiting) == 0 {
 			continue
 		}
@@ -66,15 +72,24 @@ func (t *takeover) holds(i *state.Instance) bool { return i.Held && i.Incarnatio
 // followTakeovers notes the phases that have ended, and reports each takeover that is over.
 func (ds *Decisions) followTakeovers(led *Lead, view *state.State, now lease.Instant) {
 	for name, t := range led.takeovers {
-		t.follow(view, now)
-		switch n := view.Node(name); {
+		n := view.Node(name)
+		if n != nil && t.proven == 0 && !led.proposing && n.Lost == nil && n.Dead == nil && n.Incarnation == t.incarnation {
+			t.found, t.waiting = cmp.Or(t.found, now), t.movable(view) // a group that leaves it now is only moved
+		} else {
+			t.follow(view, now)
+		}
+		switch {
 		case t.proven == 0:
-			if n == nil || !led.proposing && n.Lost == nil && n.Incarnation == t.incarnation { // it was only silent
+			if n == nil || len(t.waiting) == 0 || t.found != 0 && n.Incarnation == t.incarnation && now.Sub(t.found) > givenUp {
 				delete(led.takeovers, name)
 			}
 		case len(t.waiting) == 0 || now.Sub(t.moved) > givenUp:
+			t.left, t.waiting = append(t.left, t.waiting...), nil
 			delete(led.takeovers, name)
-			ds.needs.TookOver(t.report(ds.Name(), ds.Wall().Add(-now.Sub(t.heard))))
+			ds.needs.TookOver(t.report(ds.Name()))
+		case now.Sub(max(t.told, t.proven)) >= tellEvery:
+			t.told = now
+			ds.needs.TookOver(t.report(ds.Name()))
 		}
 	}
 }
@@ -97,6 +112,10 @@ func (t *takeover) follow(view *state.State, now lease.Instant) {
 				t.proof = string(state.ProofBoot)
 			}
 		}
+		if g.Phase == state.PhaseError { // a later start follows a repair, whose time is not the cluster's
+			t.left = append(t.left, group)
+			return true
+		}
 		if i == nil || i.State != state.Acquiring && i.State != state.Online {
 			return false
 		}
@@ -108,11 +127,12 @@ func (t *takeover) follow(view *state.State, now lease.Instant) {
 	})
 }
 
-func (t *takeover) report(leader string, heard time.Time) api.Takeover {
+func (t *takeover) report(leader string) api.Takeover {
 	between := func(from, to lease.Instant) float64 {
 		return float64(to.Sub(from).Round(time.Millisecond).Milliseconds()) / 1000
 	}
-	out := api.Takeover{Node: t.node, At: heard, Leader: leader, Proof: t.proof, Groups: slices.Sorted(slices.Values(t.online)), Left: t.waiting,
+	out := api.Takeover{Node: t.node, At: t.at, Leader: leader, Proof: t.proof, Groups: slices.Sorted(slices.Values(t.online)),
+		Left: slices.Clone(t.left), Waiting: slices.Clone(t.waiting),
 		Phases: []api.Phase{{Name: api.PhaseNoticing, Seconds: between(t.heard, t.noticed)}, {Name: api.PhaseElection, Seconds: between(t.noticed, t.elected)},
 			{Name: api.PhaseProof, Seconds: between(t.elected, t.proven)}}}
 	if t.started != 0 {
