@@ -433,8 +433,10 @@ func TestDifferencesAreShownUntilTheyAreCopied(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		a.FindDifferences()
 		g.await("a warning", func() bool { return len(a.x.Risks(a.r)) == 1 })
+		before := a.View("").Copies.Version
 		b.Type("drbdsetup disconnect ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788")
-		g.awaitCurrent("a")
+		// The copy may be stale and current again between two looks, but the version tells of it.
+		g.await("a stale copy", func() bool { return a.View("").Copies.Version > before })
 		g.awaitCurrent("a", "b")
 		g.expect(len(a.x.Risks(a.r)) == 0, "the warning stays")
 	})
