@@ -42,7 +42,8 @@ func (s *System) WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 
 // Traffic returns how many bytes an interface has received and sent.
 func (s *System) Traffic(ctx context.Context, name string) (received, sent uint64, err error) {
-	o := s.ask(ctx, executor.Resource{Kind: "network", Name: name}, "entstat", name)
+	r := executor.Resource{Kind: "network", Name: name}
+	o := s.ask(ctx, r, "entstat", name)
 	if o.Err != nil {
 		return 0, 0, fmt.Errorf("entstat %s: %w", name, o.Err)
 	}

@@ -265,7 +265,8 @@ var readers = map[string]func(r fake.Record) error{
 		if parseEntstat(r.Out) == linkUnknown {
 			return fmt.Errorf("no key says whether there is a link")
 		}
-		return nil
+		_, _, err := parseTraffic(r.Out)
+		return err
 	},
 	"lspv":    func(r fake.Record) error { return some(min(len(parseLspv(r.Out)), len(host.ParseDisks(r.Out))), r) },
 	"lsvg -L": func(r fake.Record) error { _, err := parseLsvg(r.Out); return err },

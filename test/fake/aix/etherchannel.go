@@ -78,7 +78,8 @@ func (c *call) showAdapterAttributes(device string) bool {
 
 // showChannel plays entstat -d. If the real link is down, all adapters are cut.
 func (c *call) showChannel(ch *Channel, noLink bool) {
-	c.say("Device Type: EtherChannel\n\nStatistics for every adapter in the EtherChannel:\n%s\n", strings.Repeat("-", 49))
+	c.say("Device Type: EtherChannel\n" + noTraffic)
+	c.say("\nStatistics for every adapter in the EtherChannel:\n%s\n", strings.Repeat("-", 49))
 	c.say("Number of adapters: %d", len(ch.Adapters))
 	if ch.Backup != nil {
 		active := "primary"

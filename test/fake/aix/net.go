@@ -190,6 +190,13 @@ func (c *call) sockets() int {
 	return 0
 }
 
+// noTraffic is the start of an adapter's counters. The emulator counts nothing, so each link is idle.
+const noTraffic = `
+Transmit Statistics:                          Receive Statistics:
+--------------------                          -------------------
+Packets: 0                                    Packets: 0
+Bytes: 0                                      Bytes: 0`
+
 func entstat(c *call) int {
 	args := c.rest
 	all, err := c.interfaces()
@@ -211,6 +218,7 @@ func entstat(c *call) int {
 	} else {
 		c.say("Device Type: 2-Port Gigabit Ethernet-SX PCI-Express Adapter\nHardware Address: 0a:c6:24:39:41:03")
 	}
+	c.say(noTraffic)
 	c.say("\nGeneral Statistics:\n-------------------\nNo mbuf Errors: 0\nAdapter Reset Count: 0\nAdapter Data Rate: 20000")
 	c.say("Driver Flags: Up Broadcast Running \n\tSimplex 64BitSupport ChecksumOffload ")
 	if i.Virtual {
