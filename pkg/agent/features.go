@@ -94,7 +94,7 @@ func (m *member) fits(ctx context.Context, c api.DefinitionChange) error {
 	if err := m.definitions.Fits(ctx, c); err != nil {
 		return err
 	}
-	d, err := define.Decode(c.File, c.YAML)
+	d, err := m.definitions.Decoded(c)
 	if err != nil || m.definitions.Applied(c.ID) {
 		return err
 	}

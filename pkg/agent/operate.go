@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/define"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -22,7 +21,7 @@ func (m *member) openOperations() {
 type fit struct{ m *member }
 
 func (f fit) Fits(ctx context.Context, c api.DefinitionChange) error {
-	if d, err := define.Decode(c.File, c.YAML); err == nil { // fits reports one that is not valid
+	if d, err := f.m.definitions.Decoded(c); err == nil { // fits reports one that is not valid
 		if err := f.m.adoption.Fits(d); err != nil {
 			return err
 		}

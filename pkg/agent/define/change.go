@@ -12,7 +12,7 @@ import (
 
 // Change replaces the definition.
 func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.DefinitionChange) (api.Reply, error) {
-	d, err := defs.decoded.of(c.File, c.YAML)
+	d, err := defs.Decoded(c)
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -28,6 +28,11 @@ func Decode(file, text string) (*cluster.Definition, error) {
 	return nil, e
 }
 
+// Decoded returns the definition that a change carries. The caller may change the result.
+func (defs *Definitions) Decoded(c api.DefinitionChange) (*cluster.Definition, error) {
+	return defs.decoded.of(c.File, c.YAML)
+}
+
 // lastDecoded keeps the newest valid text, because one command sends it for the plan, for the checks and for the change.
 type lastDecoded struct{ last atomic.Pointer[decodedText] }
 

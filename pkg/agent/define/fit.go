@@ -177,7 +177,7 @@ func newFor(node string, before, d *cluster.Definition) fitRequest {
 // Fits returns an error if the nodes cannot use a new definition. A change that has already been applied is not checked
 // again.
 func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error {
-	d, err := defs.decoded.of(c.File, c.YAML)
+	d, err := defs.Decoded(c)
 	if err != nil || defs.Applied(c.ID) {
 		return err
 	}
