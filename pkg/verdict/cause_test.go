@@ -63,3 +63,15 @@ func TestAddressConflictComesBeforeItsConsequence(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestEntryNamesEachResourceOfOneGroup(t *testing.T) {
+	st := &api.Status{Nodes: []api.Node{{Name: "n1"}}, Groups: []api.Group{{Name: "g", Resources: []api.Resource{{Name: "avg"}, {Name: "bvg"}}}}}
+	var problems []api.Problem
+	for _, name := range []string{"avg", "bvg"} {
+		problems = append(problems, api.Problem{Code: "resource_unknown", Severity: api.SeverityWarning, Class: "volume_group", Object: name,
+			Group: "g", Node: "n1", What: "volume_group " + name + " of g cannot be checked on n1", Why: "lsvg fails"})
+	}
+	if got := Entries(st, problems); len(got) != 1 || got[0].Root.What != "volume_group avg of g cannot be checked on n1; likewise bvg" {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -59,13 +59,16 @@ func (e *Entry) Urgent() *api.Problem {
 	return &e.Root
 }
 
-// asOne returns the first problem, which names the groups and the nodes of the others too. Those of the problems in
+// asOne returns the first problem, which names the groups, nodes or resources of the others too. Those of the problems in
 // above have been named already.
 func asOne(set, above []api.Problem) api.Problem {
 	p := set[0]
-	var groups, nodes []string
+	var groups, nodes, objects []string
 	for _, o := range set {
 		groups = union(groups, o.Group)
+		if o.Class == p.Class && o.Object != o.Node {
+			objects = union(objects, o.Object)
+		}
 		if o.Node != "" {
 			nodes = union(nodes, o.Node)
 		}
@@ -79,6 +82,11 @@ func asOne(set, above []api.Problem) api.Problem {
 		p.What += "; likewise the others"
 	case len(groups) > 1:
 		p.What += "; likewise " + Some(groups[1:])
+		if len(nodes) > 1 {
+			p.What += ", on " + count(len(nodes), "node")
+		}
+	case len(objects) > 1:
+		p.What += "; likewise " + someOf(objects[1:], "resources")
 		if len(nodes) > 1 {
 			p.What += ", on " + count(len(nodes), "node")
 		}

@@ -162,11 +162,18 @@ func (w *aixWorld) checkShows(node, text string) {
 	})
 }
 
-// checkShowsOfAll is like checkShows, for a text that follows the name of each volume group.
+// checkShowsOfAll waits until the problems have the text after the name of each volume group, and check -v names all.
 func (w *aixWorld) checkShowsOfAll(node, text string) {
 	w.t.Helper()
+	w.await("each volume group "+text, func() string {
+		out := w.run(node, "/bin/sh", "-c", "sleep 0.5; "+program("clmgr")+" check -o json").Stdout
+		if slices.ContainsFunc(largeGroups, func(name string) bool { return !strings.Contains(out, name+" "+text) }) {
+			return "it says: " + out
+		}
+		return ""
+	})
 	for _, name := range largeGroups {
-		w.checkShows(node, name+" "+text)
+		w.checkShows(node, name)
 	}
 }
 

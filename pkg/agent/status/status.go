@@ -155,7 +155,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	case spare <= 0:
 		q.Sentence = "no further failure is survived"
 	case waitsAfterServerLoss(view):
-		q.Sentence = "a takeover needs a fence device's answer, so the loss of a whole server may wait for you"
+		q.Sentence = "the loss of a whole server may wait for you, because a takeover needs a fence device's answer"
 	case spare == 1:
 		q.Sentence = "one more failure is survived"
 	default:
