@@ -16,12 +16,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
 )
 
 // version is set when a release is linked.
-var version = "devel"
+var version string
 
 // options holds the command-line options.
 type options struct {
@@ -45,8 +46,8 @@ func main() {
 }
 
 func run(args []string) error {
-	if len(args) == 1 && (args[0] == "--version" || args[0] == "-version") {
-		fmt.Println("cldeadman", version)
+	if buildinfo.Asked(args) {
+		fmt.Println("cldeadman", buildinfo.Version(version))
 		return nil
 	}
 	if len(args) > 0 && args[0] == "hold" {

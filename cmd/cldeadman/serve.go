@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
@@ -113,7 +114,8 @@ func announce(f watchdog.Facts, s wire.State) {
 	if s.TakenOver {
 		how = "taken over, so armed"
 	}
-	fmt.Fprintf(os.Stderr, "cldeadman %s: %s %s, class %s, timeout %v, held by a second process: %t\n", version, f.Name, how, f.Class, s.Watchdog, s.Held)
+	fmt.Fprintf(os.Stderr, "cldeadman %s: %s %s, class %s, timeout %v, held by a second process: %t\n",
+		buildinfo.Version(version), f.Name, how, f.Class, s.Watchdog, s.Held)
 	for _, w := range s.Warnings {
 		if text := w.Text(); text != "" {
 			fmt.Fprintln(os.Stderr, "cldeadman: warning:", text)

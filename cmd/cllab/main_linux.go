@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 )
 
@@ -25,6 +26,8 @@ func (e *exitError) Error() string {
 }
 
 func (e *exitError) Unwrap() error { return e.err }
+
+var version string // set by make
 
 func main() { os.Exit(run(os.Args)) }
 
@@ -54,6 +57,10 @@ func run(args []string) int {
 		case onLinux:
 			return onLinuxMain(args[2:])
 		}
+	}
+	if buildinfo.Asked(args[1:]) {
+		fmt.Println("cllab", buildinfo.Version(version))
+		return 0
 	}
 	ctx, stop := interrupt.Context()
 	defer stop()

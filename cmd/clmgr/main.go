@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/cli"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
@@ -38,7 +39,7 @@ func run() int {
 		Terminal: term.IsTerminal(int(os.Stderr.Fd())),
 		Width:    width(os.Stderr),
 		Columns:  width(os.Stdout),
-		Version:  buildVersion(),
+		Version:  buildinfo.Version(version),
 		Simulate: simulate,
 
 		Witnesses: client.WitnessSockets,
@@ -55,14 +56,4 @@ func width(f *os.File) int {
 		return 0
 	}
 	return w
-}
-
-func buildVersion() string {
-	if version != "" {
-		return version
-	}
-	if b, ok := debug.ReadBuildInfo(); ok {
-		return b.Main.Version
-	}
-	return ""
 }

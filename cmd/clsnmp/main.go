@@ -16,6 +16,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 	"github.com/holdfast-ha/holdfast/pkg/snmp/agentx"
@@ -25,10 +26,13 @@ import (
 
 const usage = `clsnmp [--agentx PATH] [--socket PATH]
 clsnmp --smux ADDRESS:PORT --password-file FILE [--socket PATH]
+clsnmp --version
   --agentx         the socket of snmpd for AgentX (default on Linux: /var/agentx/master)
   --smux           the address of snmpd for SMUX on this machine (default on AIX: 127.0.0.1:199)
   --password-file  a file with the password for SMUX, which other users cannot read
   --socket         the socket of the Holdfast daemon (default: $HOLDFAST_SOCKET, or the usual path)`
+
+var version string // set by make
 
 // options holds the command-line options.
 type options struct {
@@ -38,6 +42,10 @@ type options struct {
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 func run(args []string, stdout, stderr io.Writer) int {
+	if buildinfo.Asked(args) {
+		fmt.Fprintln(stdout, "clsnmp", buildinfo.Version(version))
+		return 0
+	}
 	o, err := parse(args, runtime.GOOS)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(stdout, usage)

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
@@ -25,7 +26,7 @@ import (
 
 const usage = `clstat [-a] [-o] [--summary] [-c id | -n name] [-r seconds]
        [--socket path | --connect host[,host] | --access file]
-clstat -o json
+clstat -o json | --version
   -a        ASCII: no attributes of the terminal are used
   -o        once: print the state and end; with json, all of it in JSON
   --summary the tables of clmgr status instead of PowerHA's layout
@@ -33,6 +34,8 @@ clstat -o json
   -r        how often to ask again when nothing changes, in seconds
             (default 10); a change is shown at once
 keys: f forward, b back, r refresh, s summary, q quit`
+
+var version string // set by make
 
 // options holds the command-line options.
 type options struct {
@@ -48,6 +51,10 @@ func main() {
 }
 
 func run(args []string, stdout, stderr io.Writer) int {
+	if buildinfo.Asked(args) {
+		fmt.Fprintln(stdout, "clstat", buildinfo.Version(version))
+		return 0
+	}
 	o, err := parse(args)
 	if err != nil {
 		fmt.Fprintf(stderr, "clstat: %v\n%s\n", err, usage)

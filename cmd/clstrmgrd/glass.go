@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/host/users"
 )
@@ -56,7 +57,7 @@ func runGlass(args []string, stderr io.Writer) int {
 	defer log.flush(flushLimit)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer stop()
-	o := agent.GlassOptions{Options: agent.Options{Node: node, NodeFile: *file, Version: version, Logger: log.Logger}, Group: *group, File: *definition,
+	o := agent.GlassOptions{Options: agent.Options{Node: node, NodeFile: *file, Version: buildinfo.Version(version), Logger: log.Logger}, Group: *group, File: *definition,
 		Confirm: *confirm, Out: os.Stdout, By: operator()}
 	if *terminal {
 		o.Ask = os.Stdin

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/diskprobe"
 	"github.com/holdfast-ha/holdfast/pkg/host"
@@ -26,7 +27,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
 
-var version = "unknown" // set by the build
+var version string // set by make
 
 // Exit statuses.
 const (
@@ -80,7 +81,7 @@ func run(args []string, stderr io.Writer) int {
 		return exitUsage
 	}
 	if *show {
-		fmt.Println("clstrmgrd", version)
+		fmt.Println("clstrmgrd", buildinfo.Version(version))
 		return exitOK
 	}
 	node, err := loadNode(fs, file, *instance)
@@ -207,8 +208,8 @@ func (l *launch) serve(stderr io.Writer) error {
 		return err
 	}
 	defer release()
-	err = agent.Serve(ctx, agent.Options{Node: node, NodeFile: file, Version: version, Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
-		Metrics: metrics.New(version), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
+	err = agent.Serve(ctx, agent.Options{Node: node, NodeFile: file, Version: buildinfo.Version(version), Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
+		Metrics: metrics.New(buildinfo.Version(version)), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
 		Armed: func() bool { return isArmed(node) }, Busy: tightenTimers,
 		Ready: func() {
 			l.ready = true

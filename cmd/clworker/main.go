@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/assistant"
 	"github.com/holdfast-ha/holdfast/pkg/assistant/shipped"
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/footprint"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
@@ -21,7 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/worker/rescue"
 )
 
-var version = "unknown" // set by the build
+var version string // set by make
 
 const usage = `clworker compares standbys, makes backups and rescue systems, updates AIX, and sends mail and webhooks.
 clstrmgrd starts it when there is work. To manage the cluster, use clmgr.
@@ -60,7 +61,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	case "assist":
 		return assist(args[1:], in, stdout)
 	case "--version", "-version":
-		fmt.Fprintln(stdout, worker.Name, version)
+		fmt.Fprintln(stdout, worker.Name, buildinfo.Version(version))
 	case "--order-version":
 		fmt.Fprintln(stdout, worker.Version)
 	case "--help", "-help", "-h":

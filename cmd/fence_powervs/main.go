@@ -3,9 +3,19 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 
+	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/powervs"
 )
 
-func main() { os.Exit(powervs.Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
+var version string // set by make
+
+func main() {
+	if buildinfo.Asked(os.Args[1:]) {
+		fmt.Println("fence_powervs", buildinfo.Version(version))
+		return
+	}
+	os.Exit(powervs.Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}
