@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -37,20 +38,58 @@ func (c Change) String() string {
 
 // Diff lists the changes that turn a into b, class by class in the table's order: deletions first, then modifications,
 // then additions. The result is empty if and only if the definitions are equal. A nil definition counts as empty.
+// The values have no secrets, because plans end up in logs.
 func Diff(a, b *cluster.Definition) []Change {
 	a, b = filled(a), filled(b)
 	if a.Equal(b) {
 		return nil
 	}
 	var out []Change
+	maskedA, maskedB := maskedOnDemand(a), maskedOnDemand(b)
 	for _, c := range attribute.Classes() {
-		out = append(out, diffClass(&c, a, b)...)
+		for _, change := range diffClass(&c, a, b) {
+			out = append(out, withoutSecrets(change, &c, maskedA, maskedB))
+		}
 	}
 	if len(out) == 0 {
 		out = append(out, Change{Op: "modify", Class: "cluster", Name: b.Name, Attribute: noAttribute, New: "the configurations differ in a value that has no attribute"})
 	}
 	return out
 }
+
+// maskedOnDemand puts the work off, because most changes concern no text.
+func maskedOnDemand(d *cluster.Definition) func() *cluster.Definition {
+	return sync.OnceValue(func() *cluster.Definition {
+		masked, found := d.Masked()
+		if !found {
+			return nil
+		}
+		return masked
+	})
+}
+
+// withoutSecrets takes the values of a change from the masked definitions. Those are nil if they have no secret.
+func withoutSecrets(change Change, c *attribute.Class, before, after func() *cluster.Definition) Change {
+	at := slices.IndexFunc(c.Attributes, func(a attribute.Attribute) bool { return a.Name == change.Attribute })
+	if at < 0 || c.Singleton || !slices.Contains(mayHoldSecrets, c.Attributes[at].Kind) {
+		return change
+	}
+	shown := func(masked *cluster.Definition, value string) string {
+		if masked == nil || value == "" || strings.HasSuffix(value, anotherSecret) {
+			return value
+		}
+		return c.Values(masked, slices.Index(c.Names(masked), change.Name), change.Name)[at]
+	}
+	change.Old, change.New = shown(before(), change.Old), shown(after(), change.New)
+	if change.Old == change.New {
+		change.New += anotherSecret
+	}
+	return change
+}
+
+var mayHoldSecrets = []attribute.Kind{attribute.KindText, attribute.KindList, attribute.KindCommand, attribute.KindPairs}
+
+const anotherSecret = " (another secret)"
 
 // noAttribute stands for a difference that no attribute shows. Valid definitions have no such differences.
 const noAttribute = "DEFINITION"
@@ -124,11 +163,11 @@ func unseen(class, attribute string, a, b *cluster.Definition, name string) stri
 	switch {
 	case attribute == "PARAMS":
 		if !maps.Equal(paramsOf(a, class, name), paramsOf(b, class, name)) {
-			return " (another secret)"
+			return anotherSecret
 		}
 	case attribute == "URL":
 		if urlOf(a, class, name) != urlOf(b, class, name) {
-			return " (another secret)"
+			return anotherSecret
 		}
 	case class == "cluster":
 		_, was := a.Settings.Timings[strings.ToLower(attribute)]
