@@ -64,7 +64,7 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallSetDefinition.By(by(a, operations, (*operate.Operations).SetDefinition)),
 		api.CallPreflight.By(by(a, definitions, (*define.Definitions).Preflight)),
 		api.CallDiff.By(by(a, definitions, (*define.Definitions).Diff)),
-		api.CallTrial.By(by(a, definitions, (*define.Definitions).Trial)),
+		api.CallTrial.By(by(a, func(m *member) fit { return fit{m} }, fit.trial)),
 		api.CallCheck.Of(define.Check),
 		api.CallSync.By(by(a, operations, (*operate.Operations).Sync)),
 		api.CallUndo.By(by(a, operations, (*operate.Operations).Undo)),

@@ -28,3 +28,15 @@ func (f fit) Fits(ctx context.Context, c api.DefinitionChange) error {
 	}
 	return f.m.fits(ctx, c)
 }
+
+// trial answers api.CallTrial. It adds the checks that the node which takes a change makes before the leader sees it.
+func (f fit) trial(ctx context.Context, who api.Caller, q api.TrialRequest) (api.Diff, error) {
+	out, err := f.m.definitions.Trial(ctx, who, q)
+	if err != nil || out.Same || q.Staged {
+		return out, err
+	}
+	if err := f.Fits(ctx, api.DefinitionChange{YAML: q.YAML, File: q.File}); err != nil {
+		out.Refused = err.Error()
+	}
+	return out, nil
+}

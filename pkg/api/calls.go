@@ -49,8 +49,8 @@ var (
 	CallCheck = declare[DefinitionText, CheckReport](Call{Method: http.MethodPost, Path: PathCheck, Heavy: true, Role: RoleView, MaxBody: MaxDefinition,
 		Summary: "Whether a definition is valid, without changing anything"})
 	CallTrial = declare[TrialRequest, Diff](Call{Method: http.MethodPost, Path: PathTrial, Heavy: true, Role: RoleAdmin,
-		MaxBody: MaxDefinition, Audited: true, Limit: time.Minute, Summary: "What a definition would change, after a trial of its new conditions",
-		Notes: "Changes nothing. The scripts of the conditions run once, as root."})
+		MaxBody: MaxDefinition, Audited: true, Limit: time.Minute, Summary: "What a definition would change, after a trial on the nodes",
+		Notes: "Changes nothing. The scripts of new conditions run once, and agents validate their parameters, as root."})
 	CallPreflight = declare[PreflightRequest, Preflight](Call{Method: http.MethodPost, Path: PathPreflight, Heavy: true, Role: RoleAdmin,
 		MaxBody: MaxDefinition, Audited: true, Limit: time.Minute, Summary: "What must be done on the nodes before a group is added",
 		Notes: "Changes nothing. Agents validate their parameters, as root."})

@@ -201,6 +201,21 @@ type Diff struct {
 	// Untried names the new or edited conditions of running groups that have not been tried. Disruptive lacks what
 	// their failure would do.
 	Untried []string `json:"untried,omitempty"`
+	// Stops has the entries of Disruptive, for programs. A released daemon sends none.
+	Stops []Stop `json:"stops,omitempty"`
+	// Refused says why the change would be refused without force. Only a trial asks the nodes for their reasons.
+	Refused string `json:"refused,omitempty"`
+}
+
+// A Stop is one interruption that a change of the definition causes.
+type Stop struct {
+	Group string `json:"group"`
+	Node  string `json:"node"`
+	// Resource is the name of the resource that stops. It is empty if the whole group does.
+	Resource string `json:"resource,omitempty"`
+	// To is the node to which the whole group moves, if it does.
+	To       string `json:"to,omitempty"`
+	Sentence string `json:"sentence"`
 }
 
 // A Change is one difference.

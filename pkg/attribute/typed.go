@@ -92,3 +92,25 @@ func classOfList(list string) *Class {
 	}
 	return nil
 }
+
+// OfList returns the class of the objects under a top-level key of the cluster file, or nil if there is none.
+func OfList(key string) *Class {
+	if key == "settings" {
+		return classOf("cluster")
+	}
+	return classOfList(key)
+}
+
+// Sample returns a definition with one object of the class, of which only this attribute is set. It shows how a typed
+// word is stored. It is nil if the value is refused.
+func (c *Class) Sample(a *Attribute, value string) *cluster.Definition {
+	const name = "sample"
+	d := &cluster.Definition{Name: name}
+	if c.create != nil {
+		c.create(d, name)
+	}
+	if a.set == nil || a.set(d, name, value) != nil {
+		return nil
+	}
+	return d
+}

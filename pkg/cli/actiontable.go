@@ -74,11 +74,11 @@ func actions() []grammar.Action {
 		{Name: "diff", Doc: "show staged changes, or what a file would change", Bare: &grammar.Operation{Usage: "[-f FILE]", Names: grammar.NamesNone, Run: define.Diff,
 			Doc:     "compare the staged changes or a cluster file with the active definition, and show the effect on running groups. Nothing is changed",
 			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}}},
-		{Name: "apply", Doc: "activate a cluster file", Bare: &grammar.Operation{Usage: "-f FILE", Names: grammar.NamesNone, Run: define.Apply,
+		{Name: "apply", Doc: "activate a cluster file", Bare: &grammar.Operation{Usage: "-f FILE [--no-stop] [--if-version N]", Names: grammar.NamesNone, Run: define.Apply,
 			Doc: "replace the definition by a cluster file, in one step. clmgr first shows what the file adds, changes and deletes, and which " +
 				"services stop. On a terminal it asks before it deletes or stops something. With --yes it does not ask, with --plan it only shows " +
 				"the changes. If the file has errors, clmgr shows each with its line and column, and changes nothing",
-			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
+			Options: define.ApplyOptions, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
 		imports.Action(),
 		{Name: "compare", Doc: "compare snapshots, or the nodes of a group"},

@@ -77,7 +77,7 @@ func addClient(ctx context.Context, s *session.Session, t *grammar.Target) (err 
 		return err
 	}
 	if access.Refused != "" {
-		return exit.Fail(exit.Failed, "add client %s: refused: %s", name, access.Refused)
+		return exit.FailAs(api.CodeRefused, "add client %s: refused: %s", name, access.Refused)
 	}
 	encode, use := key.Access, fmt.Sprintf("Copy %s to the client as ~/.holdfast/access.json (mode 600), then delete it here", console.Printable(path))
 	if n.Role == api.RoleConsole {

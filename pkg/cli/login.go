@@ -59,7 +59,7 @@ func addLogin(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		return err
 	}
 	if reply.Refused != "" {
-		return exit.Fail(exit.Failed, "add login %s: refused: %s", n.Name, reply.Refused)
+		return exit.FailAs(api.CodeRefused, "add login %s: refused: %s", n.Name, reply.Refused)
 	}
 	out := api.LoginLink{Name: n.Name, Role: n.Role, Expires: time.Now().Add(ttl).UTC().Truncate(time.Second),
 		Link: url + api.LoginPage + secret}

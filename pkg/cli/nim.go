@@ -259,7 +259,7 @@ func takeBool(s *session.Session, name string, value bool) (bool, error) {
 }
 
 func done(s *session.Session, t *grammar.Target, format string, args ...any) error {
-	return s.Say(session.Result{What: t.WhatOf(""), Result: "done", Sentence: fmt.Sprintf(format, args...)})
+	return s.Say(session.Result{What: t.WhatOf(""), Result: "done", Sentence: fmt.Sprintf(format, args...), Changed: true})
 }
 
 func addNIMResource(ctx context.Context, s *session.Session, t *grammar.Target) error {

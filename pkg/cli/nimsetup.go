@@ -56,9 +56,9 @@ func addNIMMaster(ctx context.Context, s *session.Session, t *grammar.Target) er
 		case err != nil:
 			return err
 		case !slices.ContainsFunc(steps, func(s nim.SetupStep) bool { return !s.Done }):
-			return done(s, t, "this machine is a NIM master already, and nothing was changed")
+			return s.Say(session.Result{What: t.WhatOf(""), Result: "done", Sentence: "this machine is a NIM master already, and nothing was changed"})
 		case dry:
-			return done(s, t, "%sNothing was changed", setupText(steps))
+			return s.Say(session.Result{What: t.WhatOf(""), Result: "done", Sentence: setupText(steps) + "Nothing was changed"})
 		}
 		if err := s.Sure(setupText(steps)+"This accepts the licences of the filesets.", t.What()); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/manual"
+	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
 // upToDate compares a generated file with the one in the repository, or writes it with -update (make docs).
@@ -43,6 +44,11 @@ func TestGenerated(t *testing.T) {
 	upToDate(t, "../../docs/reference/clmgr.md", manual.Reference())
 	upToDate(t, "../../docs/reference/output.md", manual.OutputReference())
 	upToDate(t, "../../docs/reference/problems.md", manual.Problems())
+	schema, err := config.ClusterSchema()
+	if err != nil {
+		t.Fatal(err)
+	}
+	upToDate(t, "../../docs/reference/cluster.schema.json", string(schema))
 	pages := manual.Manuals()
 	for name, text := range pages {
 		upToDate(t, filepath.Join("../../docs/man", name), text)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -103,12 +104,20 @@ func FormatSeconds(d time.Duration) string {
 	return FormatDuration(d)
 }
 
+var (
+	yesWords = []string{"yes", "true", "enabled", "enable", "on", "y"}
+	noWords  = []string{"no", "false", "disabled", "disable", "off", "n"}
+)
+
+// BoolWords lists the words that ParseBool takes.
+func BoolWords() []string { return slices.Concat(yesWords, noWords) }
+
 // ParseBool parses PowerHA's booleans, ignoring case: yes, no, true, false, enabled, disabled, on, off.
 func ParseBool(s string) (bool, error) {
-	switch strings.ToLower(s) {
-	case "yes", "true", "enabled", "enable", "on", "y":
+	switch word := strings.ToLower(s); {
+	case slices.Contains(yesWords, word):
 		return true, nil
-	case "no", "false", "disabled", "disable", "off", "n":
+	case slices.Contains(noWords, word):
 		return false, nil
 	}
 	return false, fmt.Errorf("%q is not a yes or no; use yes, no, true or false", s)

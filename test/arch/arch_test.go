@@ -20,7 +20,7 @@ const module = "github.com/holdfast-ha/holdfast/"
 var leaves = []string{"pkg/lvm", "pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellquote", "pkg/internal/unset"}
 
 // helpers may be imported by every package outside the core, so that none needs its own copy.
-var helpers = []string{"pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath", "pkg/internal/ondisk", "pkg/internal/proc", "pkg/internal/wakeup",
+var helpers = []string{"pkg/buildinfo", "pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath", "pkg/internal/ondisk", "pkg/internal/proc", "pkg/internal/wakeup",
 	"pkg/internal/together", "pkg/internal/installed", "pkg/internal/validity", "pkg/interrupt", "pkg/host/users"}
 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
@@ -164,7 +164,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/adoption", parts + " pkg/agent/resources pkg/executor pkg/rival pkg/verify"},
 	{"pkg/agent/witness", parts + " pkg/deadman"},
 	{"pkg/agent/preflight", parts + " pkg/agent/conditions pkg/agent/readiness pkg/agent/resources pkg/executor pkg/executor/ocf pkg/peer pkg/verify/..."},
-	{"pkg/agent/define", parts + " pkg/agent/consent pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/cluster/endpoint pkg/config pkg/executor pkg/scenario"},
+	{"pkg/agent/define", parts + " pkg/agent/consent pkg/agent/conditions pkg/agent/preflight pkg/agent/readiness pkg/agent/resources pkg/agent/timings pkg/cluster/endpoint pkg/config pkg/executor pkg/scenario pkg/verify"},
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
@@ -248,7 +248,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/snmp/smux", "pkg/snmp/tree"},
 	{"pkg/webconsole", "pkg/api pkg/client pkg/verdict"},
 	{"pkg/importer/...", "pkg/cluster/mirror pkg/cluster pkg/cluster/condition pkg/config pkg/scrub pkg/secret pkg/importer/..."},
-	{"pkg/cli/exit", "pkg/api pkg/attribute"},
+	{"pkg/cli/exit", "pkg/api pkg/attribute pkg/client"},
 	{"pkg/cli/console", "pkg/api"},
 	{"pkg/cli/goal", "pkg/api pkg/cli/console pkg/cli/exit pkg/verdict"},
 	{"pkg/cli/session", "pkg/api pkg/client pkg/verdict pkg/attribute pkg/cluster pkg/cluster/endpoint pkg/config pkg/scenario pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/scrub"},
@@ -256,7 +256,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cli/check", "pkg/api pkg/verdict pkg/attribute pkg/cluster " + cliBase},
 	{"pkg/cli/compat", "pkg/api pkg/client pkg/attribute pkg/cluster pkg/config " + cliBase},
 	{"pkg/cli/cspoc", "pkg/api pkg/client pkg/attribute pkg/cluster " + cliBase},
-	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/cluster/endpoint pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/identity pkg/lease"},
+	{"pkg/cli/define", "pkg/backup pkg/api pkg/client pkg/attribute pkg/cluster pkg/cluster/endpoint pkg/config pkg/cli/cspoc " + cliBase + " pkg/host pkg/identity pkg/lease pkg/verify"},
 	{"pkg/cli/discover", "pkg/cluster pkg/config pkg/executor pkg/executor/fence pkg/executor/ocf " + cliBase}, // reads agents where clmgr runs
 	{"pkg/cli/imports", "pkg/importer/... " + cliBase},
 	{"pkg/cli/replicated", "pkg/api pkg/client pkg/verdict " + cliBase},

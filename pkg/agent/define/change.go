@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
 // Change replaces the definition.
@@ -47,7 +48,7 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	}
 	var advice consent.Answer
 	if !c.Force {
-		if advice, err = defs.harmless(ctx, view, d, c.Strict); err != nil || advice.Refused != "" {
+		if advice, err = defs.harmless(ctx, view, d, c.Strict, func() trial { return defs.try(ctx, view, d) }); err != nil || advice.Refused != "" {
 			return advice.Refusal(), err
 		}
 	}
@@ -77,18 +78,13 @@ func (defs *Definitions) versionAfter(res state.Result) uint64 {
 	return defs.View().DefinitionVersion
 }
 
-// LastStandingSentence is the refusal of a setting that this version cannot honour
-// (docs/design/0009-forced-configuration.md).
-const LastStandingSentence = "LAST_STANDING=true is not possible in this version: the last of three nodes would have to go on without a majority, and " +
-	"nothing here makes that safe. Use a repository volume, which votes when two nodes are left, or tell the last node: clmgr confirm quorum_lost"
-
 // admissible refuses settings that are valid in a definition but unsafe in this version.
 func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) error {
 	if d.Settings.LastStanding && (view.Definition == nil || !view.Definition.Settings.LastStanding) { // a definition that already has it still loads
-		return api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
+		return api.Errorf(api.CodeRefused, "%s", verify.LastStandingSentence)
 	}
 	if problems := d.EdgeAddresses(view.Definition); len(problems) > 0 {
-		return problemsError(problems)
+		return verify.ProblemsError(problems)
 	}
 	answers := func(node string) bool { return view.Node(node).Alive() }
 	if err := keepsVotes(view.Definition, d, defs.Servers(), answers); err != nil {

@@ -2,14 +2,13 @@ package define
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
 // Show answers api.CallDefinition with the active or the staged definition.
@@ -32,41 +31,69 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 // Diff reports what a text would change. Only an administrator learns whether its secrets match those in use, because
 // anyone else could use that to guess them.
 func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
-	return defs.diff(who, text, func(*state.State, *cluster.Definition) trial { return nil })
-}
-
-// Trial is like Diff, but the nodes first try the conditions that running groups would gain.
-func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialRequest) (api.Diff, error) {
-	return defs.diff(who, api.DefinitionText(q), func(view *state.State, d *cluster.Definition) trial { return defs.try(ctx, view, d) })
-}
-
-func (defs *Definitions) diff(who api.Caller, text api.DefinitionText, try func(*state.State, *cluster.Definition) trial) (api.Diff, error) {
 	view := defs.View()
-	var d *cluster.Definition
+	d, err := defs.proposed(who, view, text)
+	if err != nil || d == nil {
+		return api.Diff{Same: err == nil, Version: view.DefinitionVersion}, err
+	}
+	return defs.diffFor(who, view, d, nil), nil
+}
+
+// Trial is like Diff, but the nodes first try the conditions that running groups would gain, and say whether they could
+// carry the change out.
+func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialRequest) (api.Diff, error) {
+	view := defs.View()
+	d, err := defs.proposed(who, view, api.DefinitionText(q))
+	if err != nil || d == nil {
+		return api.Diff{Same: err == nil, Version: view.DefinitionVersion}, err
+	}
+	tried := defs.try(ctx, view, d)
+	out := defs.diffFor(who, view, d, tried)
+	if out.Same || out.Refused != "" {
+		return out, nil
+	}
+	d = d.Clone()
+	err = defs.needs.KeepVolumeIDs(view.Definition, d)
+	if err == nil {
+		err = defs.feasible(ctx, view, d)
+	}
+	if err == nil {
+		_, err = defs.harmless(ctx, view, d, false, func() trial { return tried })
+	}
+	if err != nil {
+		out.Refused = err.Error()
+	}
+	return out, nil
+}
+
+// proposed returns the definition that a text stands for. It is nil if the text means the staged one, and nothing is
+// staged.
+func (defs *Definitions) proposed(who api.Caller, view *state.State, text api.DefinitionText) (*cluster.Definition, error) {
 	if text.Staged {
 		if view.Staged == nil {
-			return api.Diff{Same: true, Version: view.DefinitionVersion}, nil
+			return nil, nil
 		}
-		d = view.Staged.Definition
-	} else {
-		var err error
-		if d, err = defs.decoded.of(text.File, text.YAML); err != nil {
-			return api.Diff{}, err
+		return view.Staged.Definition, nil
+	}
+	d, err := defs.decoded.of(text.File, text.YAML)
+	if err != nil {
+		return nil, err
+	}
+	if who.Role.Allows(api.RoleAdmin) { // diffFor uses the stored secrets for everybody else
+		if err := keepSecrets(view, d, true); err != nil {
+			return nil, err
 		}
-		if who.Role.Allows(api.RoleAdmin) { // diffFor uses the stored secrets for everybody else
-			if err := keepSecrets(view, d, true); err != nil {
-				return api.Diff{}, err
-			}
-		}
-		keepSpelling(view, d)
 	}
 	if view.Definition == nil {
-		return api.Diff{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
+		return nil, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
 	}
-	return defs.diffFor(who, view, d, try(view, d)), nil
+	keepSpelling(view, d)
+	return d, nil
 }
 
 func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition, tried trial) api.Diff {
+	d = d.Clone()
+	refusal := defs.needs.KeepVolumeIDs(view.Definition, d) // a file may omit the volume ids
 	from, to := view.Definition, d
 	if !who.Role.Allows(api.RoleAdmin) {
 		// The changes are listed without the stored secrets, which the text could move to a place that is not masked.
@@ -80,52 +107,47 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 		out.Changes = append(out.Changes, api.Change{Op: c.Op, Class: c.Class, Name: c.Name, Attr: c.Attribute, From: c.Old, To: c.New})
 	}
 	out.Same = len(out.Changes) == 0
-	out.Effects, out.Disruptive = effectsOf(view, d)
-	fresh := d.Clone()
-	if defs.needs.KeepVolumeIDs(view.Definition, fresh) != nil { // a file may omit the volume ids
-		return out
+	out.Effects, out.Stops = effectsOf(view, d)
+	if refusal == nil {
+		refusal = defs.admissible(view, d)
 	}
-	after := tried.reportedIn(withDefinition(view, fresh, defs.Wall()))
-	if after == nil {
-		return out // a refused change moves nothing
+	if refusal == nil {
+		refusal = defs.addConsequences(&out, view, d, tried)
 	}
-	copied, _ := copyEffects(view, d)
+	if refusal != nil {
+		out.Refused = refusal.Error()
+	}
+	for _, stop := range out.Stops {
+		out.Disruptive = append(out.Disruptive, stop.Sentence)
+	}
+	return out
+}
+
+// addConsequences adds what the planner would do once the log has the definition. It returns a refusal that needs no
+// word from the nodes.
+func (defs *Definitions) addConsequences(out *api.Diff, view *state.State, d *cluster.Definition, tried trial) error {
+	after, refused := afterOrRefusal(view, d.Clone(), defs.Wall())
+	if after == nil { // a refused change moves nothing
+		return api.Errorf(api.CodeRefused, "%s", explainRefusal(view, d, refused))
+	}
+	after = tried.reportedIn(after)
+	copied, forgets := copyEffects(view, d)
 	out.Effects = append(out.Effects, copied...)
 	gained := gains(view, d)
 	out.Untried = untried(slices.DeleteFunc(slices.Clone(gained), func(x gain) bool { return tried[x.holder] != nil }))
 	out.Effects = append(out.Effects, failingGains(gained, after)...)
-	out.Disruptive = append(out.Disruptive, movesBetween(view, after, defs.Wall())...)
-	return out
+	out.Stops = append(out.Stops, movesBetween(view, after, defs.Wall())...)
+	if len(forgets) > 0 {
+		return defs.keepsCopies(view, d)
+	}
+	return nil
 }
 
 // Check reports the faults in a text. It needs no cluster.
 func Check(_ context.Context, text api.DefinitionText) (api.CheckReport, error) {
-	r := api.CheckReport{
-		Checked: []string{"the definition's syntax, names, references, policies, dependencies and timings"},
-		NotChecked: []string{"scripts, devices, file systems and addresses on the nodes", "whether all nodes' clocks, versions and files agree",
-			"whether a fence device answers"},
+	d, err := Decode(text.File, text.YAML)
+	if err != nil {
+		return verify.Unusable(text.File, err), nil
 	}
-	if d, err := Decode(text.File, text.YAML); err != nil {
-		e := member.APIError(err)
-		r.Faults = e.Faults
-		if len(r.Faults) == 0 {
-			r.Faults = []api.Fault{{File: text.File, Message: e.Message}}
-		}
-	} else if d.Undecided() {
-		r.Faults = []api.Fault{{File: text.File, Key: "nodes", Message: cluster.TwoNodeSentence}}
-	} else {
-		r.Warnings = warningsOf(d)
-	}
-	return r, nil
-}
-
-// warningsOf lists settings that are allowed, but that an operator should know about.
-func warningsOf(d *cluster.Definition) []string {
-	var out []string
-	for i := range d.Nodes {
-		if !d.Nodes[i].Witness && len(d.FenceDevicesOf(d.Nodes[i].Name)) == 0 {
-			out = append(out, fmt.Sprintf("node %s has no fence device, so its groups wait for its lease to run out after a crash", d.Nodes[i].Name))
-		}
-	}
-	return out
+	return verify.Alone(text.File, d), nil
 }

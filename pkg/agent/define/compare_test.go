@@ -71,12 +71,58 @@ resource_groups: [`+group+`]
 		{"the group is gone", read("", ""), "this is refused until the group is offline", ""},
 		{"other timings", read("{name: g, nodes: [n1, n2], service_ips: [ip1]}", "settings: {profile: careful}"), "each node changes to the new timings", ""},
 	} {
-		effects, disruptive := effectsOf(view, c.d)
+		effects, stops := effectsOf(view, c.d)
+		var disruptive []string
+		for _, stop := range stops {
+			disruptive = append(disruptive, stop.Sentence)
+		}
 		if got := strings.Join(effects, "; "); (got == "") != (c.effect == "") || !strings.Contains(got, c.effect) {
 			t.Errorf("%s: %q", c.what, got)
 		}
 		if got := strings.Join(disruptive, "; "); got != c.disruptive {
 			t.Errorf("%s: disruptive is %q", c.what, got)
 		}
+	}
+}
+
+func TestDiffOfFileWithoutVolumeIDsIsEmpty(t *testing.T) {
+	defs, _ := runningWeb(t)
+	file := defs.View().Definition.Clone()
+	file.Repositories = []cluster.Repository{{Name: "vote", Device: "/dev/disk/by-id/a"}}
+	view := *defs.View()
+	view.Definition = file.Clone()
+	view.Definition.Repositories[0].UUID = "7f432d83-045a-4059-b84d-3c3101fa93b1"
+	defs.needs.KeepVolumeIDs = func(old, d *cluster.Definition) error {
+		d.Repositories[0].UUID = old.Repositories[0].UUID
+		return nil
+	}
+	if d := defs.diffFor(boss, &view, file, nil); !d.Same {
+		t.Errorf("apply would change nothing, but the plan is %+v", d)
+	}
+}
+
+func TestPlanSaysWhatTheChangeWouldAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit            func(*cluster.Definition)
+		inDiff, inTrial bool
+	}{
+		"a running group is dropped": {func(d *cluster.Definition) { d.ResourceGroups = nil }, true, true},
+		"the cluster is renamed":     {func(d *cluster.Definition) { d.Name = "other" }, true, true},
+		"a required condition fails": {gaining(cluster.Condition{Name: "gone", Processes: []string{"x"}, Required: true}), false, true},
+		"a harmless setting":         {func(d *cluster.Definition) { d.Settings.FreeCommands = true }, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			defs, _ := runningWeb(t)
+			text := defs.edited(t, c.edit)
+			diff, err1 := defs.Diff(t.Context(), boss, api.DefinitionText{YAML: text})
+			tried, err2 := defs.Trial(t.Context(), boss, api.TrialRequest{YAML: text})
+			if err1 != nil || err2 != nil || diff.Refused != "" != c.inDiff || tried.Refused != "" != c.inTrial {
+				t.Fatalf("the diff: %+v, %v; the trial: %+v, %v", diff, err1, tried, err2)
+			}
+			_, err := defs.Change(t.Context(), boss, api.DefinitionChange{YAML: text, BaseVersion: defs.View().DefinitionVersion})
+			if err != nil && err.Error() != tried.Refused {
+				t.Errorf("the trial said %q, but the change %v", tried.Refused, err)
+			}
+		})
 	}
 }

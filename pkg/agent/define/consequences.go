@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -13,24 +14,32 @@ import (
 
 // movesBetween describes which running groups a change of the definition would stop or move. It uses the real code: it
 // runs the planner on the state after the change. Moves that would be planned without the change are left out.
-func movesBetween(view, after *state.State, now time.Time) []string {
+func movesBetween(view, after *state.State, now time.Time) []api.Stop {
 	anyway := scheduler.Releases(view, now)
-	var out []string
+	var out []api.Stop
 	for _, x := range scheduler.Releases(after, now) {
 		if slices.ContainsFunc(anyway, func(o scheduler.Decision) bool { return o.Group == x.Group && o.Node == x.Node }) {
 			continue
 		}
+		stop := api.Stop{Group: x.Group, Node: x.Node, Sentence: fmt.Sprintf("group %s stops on node %s", x.Group, x.Node)}
 		if x.To != "" && x.To != x.Node {
-			out = append(out, fmt.Sprintf("group %s stops on node %s and starts on node %s: %s", x.Group, x.Node, x.To, x.Reason))
-		} else {
-			out = append(out, fmt.Sprintf("group %s stops on node %s: %s", x.Group, x.Node, x.Reason))
+			stop.To = x.To
+			stop.Sentence += " and starts on node " + x.To
 		}
+		stop.Sentence += ": " + x.Reason
+		out = append(out, stop)
 	}
 	return out
 }
 
 // withDefinition returns the state as it would be with a new definition, or nil if that would be refused.
 func withDefinition(view *state.State, d *cluster.Definition, now time.Time) *state.State {
+	after, _ := afterOrRefusal(view, d, now)
+	return after
+}
+
+// afterOrRefusal is like withDefinition, and also returns the log's reason for a refusal.
+func afterOrRefusal(view *state.State, d *cluster.Definition, now time.Time) (*state.State, string) {
 	if view.Staged != nil { // it would be activated, or undone first
 		unstaged := *view
 		unstaged.Staged = nil
@@ -39,7 +48,7 @@ func withDefinition(view *state.State, d *cluster.Definition, now time.Time) *st
 	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
 		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}}})
 	if res.Refused != "" {
-		return nil
+		return nil, res.Refused
 	}
-	return after
+	return after, ""
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/rework"
@@ -20,12 +21,11 @@ import (
 // rework).
 
 // effectsOf describes a definition's effects on running groups, and which of them interrupt a service.
-func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []string) {
+func effectsOf(view *state.State, d *cluster.Definition) (effects []string, stops []api.Stop) {
 	d = d.Clone()
 	d.Defaults()
 	d = d.Indexed()
 	old, after := view.Definition, withDefinition(view, d, time.Time{})
-	stops := func(format string, args ...any) { disruptive = append(disruptive, fmt.Sprintf(format, args...)) }
 	tells := func(format string, args ...any) { effects = append(effects, fmt.Sprintf(format, args...)) }
 	for _, name := range view.GroupNames() {
 		g := view.Group(name)
@@ -38,7 +38,7 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 			} else if !fresh.Has(node) {
 				tells("group %s is on node %s, which this change removes from the list of the group; this is refused until the group has moved", name, node)
 			} else {
-				groupEffects(old, planOf(view, after, d, name, node), name, node, waitsFor(g, node), stops, tells)
+				stops = append(stops, groupEffects(old, planOf(view, after, d, name, node), name, node, waitsFor(g, node), tells)...)
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects, disruptive []
 	if err1 == nil && err2 == nil && was != is {
 		tells("each node changes to the new timings, by which its lease lasts %v; groups keep running", is.Soft)
 	}
-	return effects, disruptive
+	return effects, stops
 }
 
 // planOf returns the node's plan for the definition, including work left over from earlier changes. after is the state
@@ -82,19 +82,20 @@ func waitsFor(g *state.Group, node string) string {
 	return ""
 }
 
-// groupEffects puts the plan for a running group into words.
-func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when string, stops, tells func(string, ...any)) {
+// groupEffects puts the plan for a running group into words. It returns what stops, and tells the rest.
+func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when string, tells func(string, ...any)) (stops []api.Stop) {
 	before, err1 := resources.Of(old, old.Group(name), node)
 	w, err2 := resources.Resolve(plan, name, node)
 	if err1 != nil || err2 != nil {
-		return
+		return nil
 	}
 	for _, p := range plan.Stop {
-		if r := w.Resource[p]; p.For != nil {
-			stops("%s %s of group %s is stopped and started again on node %s for the change of %s%s", r.Kind, r.Name, name, node, p.Cause().Name, when)
-		} else {
-			stops("%s %s of group %s is released on node %s%s", r.Kind, r.Name, name, node, when)
+		r, fate := w.Resource[p], "released on node "+node
+		if p.For != nil {
+			fate = "stopped and started again on node " + node + " for the change of " + p.Cause().Name
 		}
+		stops = append(stops, api.Stop{Group: name, Node: node, Resource: r.Name,
+			Sentence: fmt.Sprintf("%s %s of group %s is %s%s", r.Kind, r.Name, name, fate, when)})
 	}
 	for _, p := range plan.Parts {
 		r := w.Resource[p]
@@ -106,6 +107,7 @@ func groupEffects(old *cluster.Definition, plan rework.Plan, name, node, when st
 			tells("%s %s of group %s keeps running unchanged on node %s; the change takes effect at its next start", r.Kind, r.Name, name, node)
 		}
 	}
+	return stops
 }
 
 // resourceText renders every part of a resource that a change can affect.

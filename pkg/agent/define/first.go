@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
 // First returns the definition with which node self founds a cluster, built from a whole file or from nodes and their
@@ -25,11 +26,8 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 		d = fromSeeds(c, self)
 		d.Defaults()
 		if problems := d.Validate(); len(problems) > 0 {
-			return nil, problemsError(problems)
+			return nil, verify.ProblemsError(problems)
 		}
-	}
-	if problems := d.EdgeAddresses(nil); len(problems) > 0 {
-		return nil, problemsError(problems)
 	}
 	if err := keepSecrets(&state.State{}, d, false); err != nil {
 		return nil, err
@@ -41,21 +39,8 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 		return nil, api.Errorf(api.CodeInvalid, "the definition has no node %q, but this node has that name. Add the node to the definition, "+
 			"or set another name of this node in %s", self, nodeFile)
 	}
-	if d.Undecided() {
-		return nil, api.Errorf(api.CodeRefused, "%s", cluster.TwoNodeSentence)
-	}
-	if len(d.Nodes) == 2 && len(d.ServingNodes()) == 1 {
-		return nil, api.Errorf(api.CodeRefused, "a witness is of no use to a single node. Name two nodes beside it, or leave it out")
-	}
-	if d.Settings.LastStanding {
-		return nil, api.Errorf(api.CodeRefused, "%s", LastStandingSentence)
-	}
-	if len(d.Nodes) > 1 {
-		for i := range d.Nodes {
-			if len(d.Nodes[i].Addresses) == 0 {
-				return nil, api.Errorf(api.CodeMissing, "node %s has no address, so the other nodes cannot reach it", d.Nodes[i].Name)
-			}
-		}
+	if err := verify.ForNewCluster(d); err != nil {
+		return nil, err
 	}
 	return d, nil
 }
@@ -78,12 +63,4 @@ func fromSeeds(c api.CreateCluster, self string) *cluster.Definition {
 		}
 	}
 	return d
-}
-
-func problemsError(list []cluster.Problem) error {
-	e := api.Errorf(api.CodeInvalid, "the definition cannot be used; nothing was changed")
-	for _, p := range list {
-		e.Faults = append(e.Faults, api.Fault{Key: p.Path, Message: p.Sentence()})
-	}
-	return e
 }

@@ -25,8 +25,8 @@ func (defs *Definitions) consent(ctx context.Context, view *state.State, d *clus
 	return a, nil
 }
 
-// harmless refuses a change that needs force.
-func (defs *Definitions) harmless(ctx context.Context, view *state.State, d *cluster.Definition, strict bool) (consent.Answer, error) {
+// harmless refuses a change that needs force. try is called only if the answer depends on new conditions.
+func (defs *Definitions) harmless(ctx context.Context, view *state.State, d *cluster.Definition, strict bool, try func() trial) (consent.Answer, error) {
 	if err := defs.keepsCopies(view, d); err != nil {
 		return consent.Answer{}, err
 	}
@@ -34,7 +34,7 @@ func (defs *Definitions) harmless(ctx context.Context, view *state.State, d *clu
 	if err != nil {
 		return a, err
 	}
-	return a, defs.keepsOnline(ctx, view, d)
+	return a, defs.keepsOnline(view, d, try)
 }
 
 // stepsOf returns the running groups of which a change stops an application, in place or with the group.

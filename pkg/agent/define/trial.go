@@ -160,12 +160,12 @@ func failingGains(gained []gain, after *state.State) []string {
 }
 
 // keepsOnline refuses a definition with a required condition that would leave a running group on no node.
-func (defs *Definitions) keepsOnline(ctx context.Context, view *state.State, d *cluster.Definition) error {
+func (defs *Definitions) keepsOnline(view *state.State, d *cluster.Definition, try func() trial) error {
 	required := slices.DeleteFunc(gains(view, d), func(x gain) bool { return !x.condition.Required })
 	if len(required) == 0 {
 		return nil
 	}
-	after := defs.try(ctx, view, d).reportedIn(withDefinition(view, d.Clone(), defs.Wall()))
+	after := try().reportedIn(withDefinition(view, d.Clone(), defs.Wall()))
 	if after == nil {
 		return nil // the log refuses it, and says why
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
 // AddObject defines an object of any class.
@@ -265,32 +264,6 @@ func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return nil
 	}
 	s.PrintDiff(s.Out, d)
+	session.PrintRefusal(s.Out, d)
 	return nil
-}
-
-// applyText replaces the whole definition, but only the version that the plan was made from. A change that came in
-// between is not in that plan, and would be undone silently.
-func applyText(ctx context.Context, s *session.Session, what string, text api.DefinitionText, seen api.Definition) (api.Reply, error) {
-	ctx, cancel := s.Limited(ctx)
-	defer cancel()
-	if st, err := s.Client.Status(ctx); err == nil && s.Before == nil {
-		s.Before = &st
-	}
-	reply, err := s.SendDefinition(ctx, what, api.DefinitionChange{
-		YAML: text.YAML, BaseVersion: seen.Version, File: text.File, Comment: what, Force: s.Force, Stage: s.Staged, StagedVersion: seen.StagedVersion})
-	if api.CodeOf(err) != api.CodeConflict && reply.Refused == "" {
-		return reply, err
-	}
-	now, rerr := s.Client.Staged(ctx)
-	if rerr != nil || now.Version == seen.Version && now.StagedVersion == seen.StagedVersion {
-		return reply, err
-	}
-	was, faults1 := session.Decode("the definition", []byte(seen.YAML))
-	is, faults2 := session.Decode("the definition", []byte(now.YAML))
-	changes := "the definition cannot be compared"
-	if len(faults1)+len(faults2) == 0 {
-		changes = session.ChangeLines(config.Diff(was, is))
-	}
-	return api.Reply{}, exit.Fail(exit.Failed, "%s: not done, because someone else has changed the definition since you saw the plan (clmgr "+
-		"query audit shows who):\n%s\nAdd these changes to your file, or it will undo them. Then repeat the command", what, changes)
 }

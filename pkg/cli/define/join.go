@@ -45,7 +45,7 @@ func AddCluster(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	}
 	what := "add cluster " + c.Name
 	if reply.Refused != "" {
-		return exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)
+		return exit.Refused(what, reply.Refused)
 	}
 	if !s.NoWait {
 		if _, err := s.Await(ctx, what, reply.Reply, goal.Goal{Missing: func(st *api.Status) []string {

@@ -81,7 +81,8 @@ func kept(s *session.Session, what, done string, r api.SnapshotReply) error {
 	if len(r.Nodes) == 0 {
 		return exit.Fail(exit.Failed, "%s: failed on all nodes", what)
 	}
-	return s.Say(session.Result{What: what, Result: "done", Sentence: fmt.Sprintf("%s: the snapshot %s on %s", what, done, console.Join(r.Nodes))})
+	return s.Say(session.Result{What: what, Result: "done", Changed: true,
+		Sentence: fmt.Sprintf("%s: the snapshot %s on %s", what, done, console.Join(r.Nodes))})
 }
 
 // QuerySnapshots implements clmgr query snapshot.

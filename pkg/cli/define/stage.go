@@ -2,7 +2,6 @@ package define
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -67,7 +66,7 @@ func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) 
 		}
 	}
 	if !now.Staged {
-		return s.Finish(ctx, t.What(), api.Reply{Index: st.Cluster.AppliedIndex}, goal.Goal{Missing: goal.Unsettled, Done: func(st *api.Status) string {
+		return s.Finish(ctx, t.What(), api.Reply{Index: st.Cluster.AppliedIndex}, goal.Goal{OnlyWaits: true, Missing: goal.Unsettled, Done: func(st *api.Status) string {
 			return fmt.Sprintf("nothing is staged; version %d of the definition is active", st.Cluster.DefinitionVersion)
 		}})
 	}
@@ -156,61 +155,8 @@ func Undo(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return err
 	}
 	if reply.Refused != "" {
-		return exit.Fail(exit.Failed, "undo: refused: %s", reply.Refused)
+		return exit.FailAs(api.CodeRefused, "undo: refused: %s", reply.Refused)
 	}
-	return s.Say(session.Result{What: "undo", Result: "done", Index: reply.Index,
+	return s.Say(session.Result{What: "undo", Result: "done", Index: reply.Index, Changed: true,
 		Sentence: fmt.Sprintf("the staged changes were discarded; version %d of the definition stays active", now.Version)})
-}
-
-// Apply replaces the definition with a file. It shows the plan first.
-func Apply(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	text, err := clusterFile(s, t)
-	if err != nil {
-		return err
-	}
-	what := "apply -f " + text.File
-	s.Subject = session.Subject{Whole: true}
-	short, cancel := s.Limited(ctx)
-	defer cancel()
-	now, err := s.Client.Staged(short)
-	switch {
-	case api.CodeOf(err) == api.CodeNotConfigured:
-		return exit.Fail(exit.Dependency, "this node does not belong to a cluster yet. To create the cluster, run: clmgr add cluster FILE=%s", text.File)
-	case err != nil:
-		return err
-	}
-	if d, faults := session.Decode("the definition", []byte(now.YAML)); len(faults) == 0 {
-		s.Staged = s.Stage || d.Settings.Staged()
-	}
-	if now.Staged && !s.Staged {
-		return exit.Fail(exit.Failed, "%s: there are staged changes, and this file would discard them. First run clmgr sync cluster or clmgr "+
-			"undo, or use --stage to stage the file, too", what)
-	}
-	plan, err := s.Plan(short, text)
-	if err != nil {
-		return err
-	}
-	if plan.Version != 0 && plan.Version != now.Version {
-		return exit.Fail(exit.Failed, "%s: nothing was changed, because someone else is changing the definition right now. Try again", what)
-	}
-	if s.Form != session.FormJSON || s.PlanOnly {
-		if err := s.ShowPlan(plan); err != nil {
-			return err
-		}
-	}
-	if s.PlanOnly {
-		return nil
-	}
-	if err := s.Confirm(what, plan, text.File); err != nil {
-		return err
-	}
-	reply, err := applyText(ctx, s, what, text, now)
-	if err != nil {
-		var e *api.Error
-		if errors.As(err, &e) && len(e.Faults) > 0 {
-			return session.Unusable(e.Faults)
-		}
-		return err
-	}
-	return s.WithConcerns(ctx, s.Changed(ctx, what, reply, text.File+" is the active definition on all nodes"))
 }

@@ -14,12 +14,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
 
 // VerifyAttrs are the arguments of clmgr verify cluster.
 var VerifyAttrs = []grammar.Argument{
 	{"FIX", "yes|no", "repair problems that can be repaired safely, then check again (default no)"},
 	{"FILE", "path", "verify this cluster file instead of the definition"},
+	{"DAEMON", "yes|no", "no: check only what FILE alone can tell, as for a new cluster. This needs no daemon (default yes)"},
 	{"ACTIVE", "yes|no", "verify the active definition even if changes are staged (default no)"},
 	{"DEFAULT_TESTS", "yes|no", "no: run only your own verification methods (default yes)"},
 	{"METHODS", "name[,name]", "run only these of your own verification methods (default: all)"},
@@ -35,6 +37,13 @@ func VerifyCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 	ask, show, err := verification(s)
 	if err != nil {
 		return err
+	}
+	if v, given := s.Take("DAEMON"); given {
+		if daemon, err := cluster.ParseBool(v); err != nil {
+			return exit.Fail(exit.Incorrect, "DAEMON=%s: use yes or no", v)
+		} else if !daemon {
+			return checkAlone(s, ask)
+		}
 	}
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
@@ -52,8 +61,7 @@ func VerifyCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 		return checkText(ctx, s, api.DefinitionText{YAML: ask.YAML, File: ask.File})
 	}
 	if away, ok := errors.AsType[*client.UnreachableError](err); ok && ask.YAML != "" && away.NeverSent() {
-		s.Warn("%s is a valid cluster file, but only a daemon can verify it against the nodes. To try it without one: clmgr simulate %[1]s 'online cluster'",
-			ask.File)
+		s.Warn("%s is a valid cluster file, but only a daemon can verify it against the nodes. To check the file alone, add DAEMON=no", ask.File)
 	}
 	if err != nil {
 		return s.WithConcerns(ctx, err)
@@ -138,6 +146,25 @@ func checkText(ctx context.Context, s *session.Session, text api.DefinitionText)
 	if err != nil {
 		return err
 	}
+	return endWithCheck(s, r)
+}
+
+// checkAlone is like checkText, but needs no daemon.
+func checkAlone(s *session.Session, ask api.VerifyRequest) error {
+	if ask.YAML == "" {
+		return exit.Fail(exit.Missing, "DAEMON=no needs FILE=path, because only a daemon knows the active definition")
+	}
+	if ask.Fix || len(ask.Methods) > 0 {
+		return exit.Fail(exit.Incorrect, "FIX and METHODS work on the nodes, so they cannot be used with DAEMON=no")
+	}
+	d, faults := session.Decode(ask.File, []byte(ask.YAML))
+	if len(faults) > 0 {
+		return session.Unusable(faults)
+	}
+	return endWithCheck(s, verify.Alone(ask.File, d))
+}
+
+func endWithCheck(s *session.Session, r api.CheckReport) error {
 	if s.Form == session.FormJSON {
 		if err := console.WriteJSON(s.Out, r); err != nil {
 			return err
@@ -146,7 +173,7 @@ func checkText(ctx context.Context, s *session.Session, text api.DefinitionText)
 		printCheck(s, r)
 	}
 	if len(r.Faults) > 0 {
-		return exit.Fail(exit.Failed, "Check: FAILED")
+		return exit.FailAs(api.CodeInvalid, "Check: FAILED")
 	}
 	return nil
 }

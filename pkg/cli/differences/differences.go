@@ -89,7 +89,7 @@ func accept(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if len(done.Subjects) > 0 {
 		sentence = fmt.Sprintf("accepted %s of %s: %s", phrase.Count(len(done.Subjects), "difference"), all.Group, strings.Join(done.Subjects, ", "))
 	}
-	return s.Say(session.Result{What: t.What(), Result: "done", Sentence: console.Printable(sentence)})
+	return s.Say(session.Result{What: t.What(), Result: "done", Sentence: console.Printable(sentence), Changed: len(done.Subjects) > 0})
 }
 
 func copyFiles(ctx context.Context, s *session.Session, t *grammar.Target) error {

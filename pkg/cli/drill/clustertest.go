@@ -435,7 +435,7 @@ func (r *testRun) do(ctx context.Context, what string, q api.Request, g goal.Goa
 		return "", err
 	}
 	if reply.Refused != "" {
-		return "", exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)
+		return "", exit.Refused(what, reply.Refused)
 	}
 	st, err := r.await(ctx, what, reply, g)
 	if err != nil {

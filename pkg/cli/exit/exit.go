@@ -37,6 +37,7 @@ var Meanings = []struct {
 type failure struct {
 	status int
 	err    error
+	code   api.Code // empty if it follows from the rest
 }
 
 func (f *failure) Error() string { return f.err.Error() }
@@ -45,7 +46,7 @@ func (f *failure) Unwrap() error { return f.err }
 
 // Fail makes an error with its exit status.
 func Fail(status int, format string, args ...any) error {
-	return &failure{status, fmt.Errorf(format, args...)}
+	return &failure{status: status, err: fmt.Errorf(format, args...)}
 }
 
 // StatusOf is the exit status for an error; the most specific cause wins.

@@ -22,6 +22,8 @@ const poll = 5 * time.Second
 
 // A Goal is the state that must be observed before a command counts as done.
 type Goal struct {
+	// OnlyWaits means that the command has sent nothing, and so changes nothing.
+	OnlyWaits bool
 	// Done returns the message for the operator once the goal is reached.
 	Done func(*api.Status) string
 	// Missing lists the unmet conditions, one sentence each. The goal is reached when there are none.

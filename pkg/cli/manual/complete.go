@@ -98,7 +98,7 @@ func (c *Completion) step(p *session.Parser) string {
 	arg := p.Take()
 	switch {
 	case strings.HasPrefix(arg, "--"):
-		if slices.Contains([]string{"timeout", "socket", "connect", "access", "output", "file"}, arg[2:]) {
+		if slices.Contains([]string{"timeout", "socket", "connect", "access", "output", "file", session.IfVersion[1:]}, arg[2:]) {
 			if len(p.Rest) == 0 {
 				return arg
 			}

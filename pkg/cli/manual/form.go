@@ -190,7 +190,7 @@ func (f *Form) options() {
 	o := f.target.Operation
 	glass := slices.ContainsFunc(o.Options, func(a grammar.Argument) bool { return a.Name == session.BreakGlass })
 	for _, x := range o.Options {
-		if x.Name == session.BreakGlass || glass && x.Name == "f" || x.Name == "g" && len(f.Fields) > 0 {
+		if strings.HasPrefix(x.Name, "-") || glass && x.Name == "f" || x.Name == "g" && len(f.Fields) > 0 {
 			continue
 		}
 		field := f.argument(x)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/cli/discover"
 	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/importer"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
@@ -49,7 +50,7 @@ var outputs = []struct {
 	{"diff, compare, apply --plan", api.Diff{}, false},
 	{"verify cluster, verify method", api.VerifyReport{}, false},
 	{"sync file_collection, verify file_collection; add, modify and delete of user and group", api.RemoteOperation{}, false},
-	{"verify cluster FILE=..., where no cluster can be asked", api.CheckReport{}, false},
+	{"verify cluster FILE=..., with DAEMON=no or where no cluster can be asked", api.CheckReport{}, false},
 	{"describe agent, describe fence_agent", discover.Description{}, false},
 	{"import pacemaker, import keepalived", importer.Result{}, false},
 	{"explain", api.Explanation{}, false},
@@ -96,6 +97,13 @@ func OutputReference() string {
 		rows = append(rows, []string{o.command, text})
 	}
 	m.table([]string{"command", "document"}, rows)
+	m.heading("Codes of errors")
+	m.text("Each error has a `code`. Decide by it, and never by the sentence, which may change.")
+	rows = nil
+	for _, c := range exit.Codes {
+		rows = append(rows, []string{"`" + string(c.Code) + "`", c.Meaning})
+	}
+	m.table([]string{"code", "meaning"}, rows)
 	m.heading("Objects")
 	done := map[reflect.Type]bool{}
 	for len(order) > 0 {

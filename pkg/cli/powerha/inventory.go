@@ -231,5 +231,5 @@ func (x *storage) do(ctx context.Context, g *volumeGroup, c *lvm.VolumeChange, s
 }
 
 func (x *storage) say(sentence string) error {
-	return x.s.Say(session.Result{What: x.what, Result: "done", Sentence: sentence})
+	return x.s.Say(session.Result{What: x.what, Result: "done", Sentence: sentence, Changed: true})
 }

@@ -98,7 +98,7 @@ func (d decision) look(ctx context.Context, s *session.Session, what, group, nod
 		at = d.weigh(st, g, node)
 	}
 	if at.refused != "" {
-		return at, nil, exit.Fail(exit.Failed, "%s: refused: %s", what, s.Env.Sentence(at.refused))
+		return at, nil, exit.Refused(what, s.Env.Sentence(at.refused))
 	}
 	return at, g, nil
 }

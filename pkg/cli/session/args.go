@@ -58,6 +58,12 @@ type Command struct {
 // up in command.options; the action says which it knows.
 var OptionsWithValue = "adglmnopTM"
 
+// The conditions of clmgr apply, without their first dash.
+const (
+	NoStop    = "-no-stop"
+	IfVersion = "-if-version"
+)
+
 // fileActions are the actions whose -f names a file; so does that of a break-glass command. Everywhere else it means force.
 var fileActions = []string{"diff", "apply"}
 
@@ -82,6 +88,23 @@ func (c *Command) TakeListChanges() {
 func Parse(args []string) (*Command, error) {
 	c := &Command{Delim: ":", Options: map[string]string{}}
 	p := &Parser{C: c, Rest: args}
+	err := p.all()
+	if err == nil {
+		return c, nil
+	}
+	// A program expects the error in its form, also if -o comes after the mistake.
+	rest := &Command{Form: c.Form, YAML: c.YAML, Words: slices.Clone(c.Words), Options: map[string]string{}}
+	for p.C = rest; len(p.Rest) > 0; {
+		_ = p.all() // the first mistake is the one to report
+	}
+	if rest.Form == FormJSON {
+		c.Form, c.YAML = rest.Form, rest.YAML
+	}
+	return c, err
+}
+
+// all reads up to the end, or up to a mistake.
+func (p *Parser) all() error {
 	for len(p.Rest) > 0 {
 		arg := p.Take()
 		var err error
@@ -98,10 +121,10 @@ func Parse(args []string) (*Command, error) {
 			p.Word(arg)
 		}
 		if err != nil {
-			return c, err
+			return err
 		}
 	}
-	return c, nil
+	return nil
 }
 
 func negativeNumber(s string) bool {
@@ -335,13 +358,23 @@ func (p *Parser) long(s string) error {
 		return c.option("live", "yes")
 	case BreakGlass[1:]:
 		return c.option(BreakGlass, "yes")
+	case NoStop[1:]:
+		return c.option(NoStop, "yes")
+	case IfVersion[1:]:
+		v, err := need()
+		if err != nil {
+			return err
+		}
+		return c.option(IfVersion, v)
 	default:
-		return exit.Fail(exit.NotFound, "there is no option --%s%s; see clmgr help options", name, cluster.DidYouMean(name, LongOptions))
+		return exit.Fail(exit.NotFound, "there is no option --%s%s; see clmgr help options", name,
+			cluster.DidYouMean(name, slices.Concat(LongOptions, []string{NoStop[1:], IfVersion[1:]})))
 	}
 	return nil
 }
 
-var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, BreakGlass[1:]: true}
+var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, BreakGlass[1:]: true,
+	NoStop[1:]: true}
 
 // LongOptions are the options with two dashes.
 var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "timeout", "socket", "connect", "access", "output", "file", "strict"}

@@ -169,7 +169,7 @@ func (s *Session) checkConcurrentChange(what string, last *edited, now *cluster.
 		})
 	}
 	if same && !s.Force {
-		return exit.Fail(exit.Failed, "%s: not done, because someone else has just changed the same (clmgr query audit shows who):\n%s\nRepeat "+
+		return exit.FailAs(api.CodeConflict, "%s: not done, because someone else has just changed the same (clmgr query audit shows who):\n%s\nRepeat "+
 			"the command if you still want your change",
 			what, ChangeLines(theirs))
 	}
@@ -417,6 +417,16 @@ func (s *Session) PrintDiff(w io.Writer, d api.Diff) {
 	}
 }
 
+// PrintRefusal prints why the change that a diff shows would be refused, if it would.
+func PrintRefusal(w io.Writer, d api.Diff) {
+	if d.Refused == "" {
+		return
+	}
+	for line := range strings.SplitSeq("This would be refused: "+d.Refused, "\n") {
+		fmt.Fprintln(w, console.Printable(line))
+	}
+}
+
 func changeLine(c api.Change) string {
 	object := c.Class + " " + c.Name
 	switch {
@@ -455,11 +465,11 @@ func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Defini
 // isStaged completes a change that awaits a sync, and so has no effect to wait for.
 func (s *Session) isStaged(what string, reply api.Reply) error {
 	if reply.Refused != "" {
-		return exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)
+		return exit.Refused(what, reply.Refused)
 	}
 	sentence := what + ": staged. clmgr diff shows the staged changes, clmgr sync cluster activates them, clmgr undo discards them"
 	if reply.Already {
 		sentence = what + ": nothing changes"
 	}
-	return s.Say(Result{What: what, Result: "staged", Index: reply.Index, Sentence: sentence})
+	return s.Say(Result{What: what, Result: "staged", Index: reply.Index, Sentence: sentence, Changed: !reply.Already})
 }

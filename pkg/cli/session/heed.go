@@ -28,7 +28,7 @@ func (s *Session) Heed(ctx context.Context, what string, write func(ctx context.
 		for _, w := range reply.Warnings {
 			s.Warn("%s", w)
 		}
-		return reply, exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)
+		return reply, exit.Refused(what, reply.Refused)
 	}
 	if err := s.Sure("A warning is open: "+strings.Join(reply.Warnings, "; ")+".", what); err != nil {
 		return reply, err

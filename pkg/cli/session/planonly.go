@@ -29,6 +29,7 @@ func ShowPlanOnly(s *Session, what string, plan api.Diff) error {
 		return planShown(s, what, console.WriteJSON(s.Out, plan))
 	}
 	s.writePlan(s.Out, plan)
+	PrintRefusal(s.Out, plan)
 	return planShown(s, what, nil)
 }
 
@@ -44,11 +45,11 @@ func showRequest(ctx context.Context, s *Session, what string, r api.Request) er
 	case err != nil:
 		return fmt.Errorf("%s: could not get the plan; nothing was done: %w", what, err)
 	case p.Refused != "" && s.Force:
-		return exit.Fail(exit.Failed, "%s: --plan cannot show what -f does. Without -f, this would be refused: %s", what, p.Refused)
+		return exit.FailAs(api.CodeRefused, "%s: --plan cannot show what -f does. Without -f, this would be refused: %s", what, p.Refused)
 	case p.Refused != "":
-		return exit.Fail(exit.Failed, "%s: this would be refused: %s", what, p.Refused)
+		return exit.FailAs(api.CodeRefused, "%s: this would be refused: %s", what, p.Refused)
 	case len(p.Warnings) > 0 && s.Strict:
-		return exit.Fail(exit.Failed, "%s: this would be refused, because of --strict: %s", what, strings.Join(p.Warnings, "; "))
+		return exit.FailAs(api.CodeRefused, "%s: this would be refused, because of --strict: %s", what, strings.Join(p.Warnings, "; "))
 	case s.Form == FormJSON:
 		return planShown(s, what, console.WriteJSON(s.Out, p))
 	}

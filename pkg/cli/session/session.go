@@ -170,9 +170,8 @@ func (s *Session) Report(err error) int {
 		return status
 	}
 	if s.Form == FormJSON {
-		out := ErrorOutput{Error: s.withoutSecrets(err.Error()), Status: status}
+		out := ErrorOutput{Error: s.withoutSecrets(err.Error()), Status: status, Code: exit.CodeOf(err)}
 		if e, ok := errors.AsType[*api.Error](err); ok {
-			out.Code = e.Code
 			for _, f := range e.Faults {
 				f.Message = s.withoutSecrets(f.Message)
 				out.Faults = append(out.Faults, f)
@@ -244,14 +243,15 @@ type Menus struct {
 
 // ErrNoCluster is the answer on a node without a cluster.
 func ErrNoCluster() error {
-	return exit.Fail(exit.Dependency, "this node does not belong to a cluster yet. Create one with clmgr add cluster, or join one with clmgr join cluster")
+	return api.Errorf(api.CodeNotConfigured,
+		"this node does not belong to a cluster yet. Create one with clmgr add cluster, or join one with clmgr join cluster")
 }
 
 // ErrorOutput is the answer of a failed command in JSON.
 type ErrorOutput struct {
 	Error  string      `json:"error"`
 	Status int         `json:"status"` // the exit status
-	Code   api.Code    `json:"code,omitempty"`
+	Code   api.Code    `json:"code"`
 	Faults []api.Fault `json:"faults,omitempty"`
 }
 

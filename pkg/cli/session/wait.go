@@ -78,7 +78,7 @@ func (s *Session) awaitDefinition(ctx context.Context) (api.Status, error) {
 		return len(st.Nodes) > 0 || st.Cluster.State == api.ClusterNotConfigured, nil
 	}, nil)
 	if err != nil {
-		return st, exit.Fail(exit.Failed, "node %s has just started. It has no cluster definition yet, because it cannot reach a leader", st.Cluster.LocalNode)
+		return st, exit.FailAs(api.CodeUnavailable, "node %s has just started. It has no cluster definition yet, because it cannot reach a leader", st.Cluster.LocalNode)
 	}
 	return st, nil
 }
@@ -134,10 +134,10 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 			if uncertain && api.CodeOf(err) == api.CodeConflict {
 				// The log has forgotten its first answer. The change itself may have altered its base, so it must not
 				// be retried.
-				return zero, exit.Fail(exit.Failed, "%s: %v; clmgr does not know whether this was done, so check before you repeat it", what, err)
+				return zero, exit.FailAs(api.CodeUncertain, "%s: %v; clmgr does not know whether this was done, so check before you repeat it", what, err)
 			}
 			if uncertain {
-				return zero, exit.Fail(exit.Failed, "%s: %w; clmgr does not know whether this was done, so check before you repeat it", what, err)
+				return zero, exit.FailAs(api.CodeUncertain, "%s: %w; clmgr does not know whether this was done, so check before you repeat it", what, err)
 			}
 			return zero, err
 		}
@@ -184,10 +184,11 @@ func (s *Session) Finish(ctx context.Context, what string, reply api.Reply, g go
 		s.Warn("%s", w)
 	}
 	if reply.Refused != "" {
-		return exit.Fail(exit.Failed, "%s: refused: %s", what, reply.Refused)
+		return exit.Refused(what, reply.Refused)
 	}
+	changed := !reply.Already && !g.OnlyWaits
 	if s.NoWait {
-		return s.Say(Result{What: what, Result: "committed", Index: reply.Index,
+		return s.Say(Result{What: what, Result: "committed", Index: reply.Index, Changed: changed, DefinitionVersion: reply.DefinitionVersion,
 			Sentence: fmt.Sprintf("%s: accepted by the cluster at index %d; not waiting for the effect (--no-wait)", what, reply.Index)})
 	}
 	st, err := s.Await(ctx, what, reply, g)
@@ -198,7 +199,8 @@ func (s *Session) Finish(ctx context.Context, what string, reply api.Reply, g go
 	if reply.Already {
 		sentence += " (nothing had to be done)"
 	}
-	return s.Say(Result{What: what, Result: "done", Index: reply.Index, Sentence: sentence})
+	return s.Say(Result{What: what, Result: "done", Index: reply.Index, Sentence: sentence, Changed: changed,
+		DefinitionVersion: reply.DefinitionVersion})
 }
 
 // A Result is the outcome of a command, for -o json.
@@ -207,6 +209,10 @@ type Result struct {
 	Result   string `json:"result"`
 	Index    uint64 `json:"index,omitempty"`
 	Sentence string `json:"sentence"`
+	// Changed is false if the command had nothing to do, or only showed what it would do.
+	Changed bool `json:"changed"`
+	// DefinitionVersion is the active version after a command that changes the definition.
+	DefinitionVersion uint64 `json:"definition_version,omitempty"`
 }
 
 // Say prints the outcome of a command.
@@ -265,7 +271,7 @@ func (s *Session) timeUp(ctx context.Context, what string, lacks []string) error
 	if !errors.Is(context.Cause(ctx), errTimeUp) {
 		head = what + ": interrupted. The cluster continues with the command"
 	}
-	return exit.Fail(exit.Failed, "%s. Still waiting:\n  %s", head, strings.Join(lacks, "\n  "))
+	return exit.FailAs(api.CodeTimeout, "%s. Still waiting:\n  %s", head, strings.Join(lacks, "\n  "))
 }
 
 // Progress creates the line that shows what the command is waiting for.

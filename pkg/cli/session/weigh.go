@@ -15,10 +15,11 @@ import (
 )
 
 // Plan returns what a definition would do. Its new conditions are tried if the user may have that done and the change
-// is not merely staged; otherwise the plan names them as untried.
+// is not merely staged; otherwise the plan names them as untried. With --plan no change follows that could be refused,
+// so the nodes are also asked for their objections.
 func (s *Session) Plan(ctx context.Context, text api.DefinitionText) (api.Diff, error) {
 	plan, err := s.Client.Diff(ctx, text)
-	if err != nil || len(plan.Untried) == 0 || s.Staged {
+	if err != nil || plan.Same || len(plan.Untried) == 0 && !s.PlanOnly || s.Staged {
 		return plan, err
 	}
 	if tried, err := s.Client.Trial(ctx, text); err == nil {
