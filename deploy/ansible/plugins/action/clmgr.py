@@ -1,0 +1,39 @@
+import shlex
+
+from ..plugin_utils import stops
+from ..plugin_utils.node import ClmgrFailed, Failed, NodeAction
+
+# These actions change nothing, so they also run under --check. The exception is verify with FIX.
+READING = ("query", "status", "describe", "explain", "view", "diff", "export", "compare", "check", "verify", "simulate")
+
+
+class ActionModule(NodeAction):
+    ARGUMENTS = {
+        "command": {"type": "raw", "required": True},
+        "stdin": {"type": "str", "default": ""},
+        "may_stop": {"type": "raw", "default": True},
+    }
+
+    def act(self):
+        command = self.args["command"]
+        words = [str(word) for word in command] if isinstance(command, list) else shlex.split(command)
+        return self.carry_out(words, self.args["stdin"], self.args["may_stop"])
+
+    def carry_out(self, words, stdin, may_stop):
+        action = next((word.lower() for word in words if not word.startswith("-")), "")
+        if action in READING and not any(word.upper().startswith("FIX=") for word in words):
+            return {"changed": False, "result": self.clmgr(*words, stdin=stdin)}
+        if self.dry or stops.groups_of(may_stop) is not True:
+            try:
+                plan = self.clmgr("--plan", *words, stdin=stdin)
+            except ClmgrFailed as failure:
+                if self.dry and failure.code == "invalid":  # also the answer of a command that has no plan
+                    return {"skipped": True, "msg": str(failure)}
+                raise
+            if forbidden := stops.forbidden(plan, may_stop):
+                raise Failed("nothing was done, because " + stops.refusal(forbidden), code="would_stop", result=plan)
+            if self.dry:
+                steps = "".join(f"{step['op']} {step['group']} on {step['node']}\n" for step in plan.get("steps") or [])
+                return {"changed": not plan.get("same") and not plan.get("already"), "result": plan, "diff": {"prepared": steps}}
+        result = self.clmgr(*words, stdin=stdin)
+        return {"changed": result.get("changed", True) if isinstance(result, dict) else True, "result": result}

@@ -1,0 +1,13 @@
+from . import clmgr
+
+
+class ActionModule(clmgr.ActionModule):
+    ARGUMENTS = {
+        "group": {"type": "str", "required": True},
+        "node": {"type": "str", "required": True},
+        "restart_children": {"type": "bool", "default": False},
+    }
+
+    def act(self):
+        words = ["move", "resource_group", self.args["group"], "NODE=" + self.args["node"]]
+        return self.carry_out(words + (["CHILDREN=restart"] if self.args["restart_children"] else []), "", True)

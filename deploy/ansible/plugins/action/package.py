@@ -1,0 +1,68 @@
+import os
+import re
+import shlex
+
+from ..plugin_utils.node import Failed, NodeAction
+from ..plugin_utils.systems import INBOX, identify, ordinal
+
+
+class ActionModule(NodeAction):
+    ARGUMENTS = {name: {"type": "str", "default": ""} for name in ("directory", "repository", "key", "version")}
+    ARGUMENTS["upgrade"] = {"type": "bool", "default": False}
+
+    def act(self):
+        system, installed = identify(self)
+        wanted = self.args["version"]
+        if installed and wanted and ordinal(wanted) < ordinal(installed):
+            raise Failed(f"version {installed} is installed, which is newer than {wanted}. Going back is work by hand; see upgrade.md")
+        due = not installed or bool(wanted) and wanted != installed
+        files = self.files(system) if due and self.args["directory"] else []
+        changed = self.configure_repository(system)
+        if not due or installed and not self.args["upgrade"]:
+            return {"changed": changed, "outdated": due}
+        command = system.install_files(bool(installed)) if files else system.install_named(wanted, bool(self.args["repository"]))
+        if not self.dry:
+            self.install(files, command)
+        return {"changed": True, "outdated": False, "diff": {"before": f"holdfast {installed}\n" if installed else "", "after": f"holdfast {wanted}\n"}}
+
+    def files(self, system):
+        """The packages for this machine in the directory: those of the wanted version, or else the newest."""
+        directory = self._find_needle("files", os.path.expanduser(self.args["directory"]))
+        if not os.path.isdir(directory):
+            raise Failed(f"{directory} is not a directory. Name the one that make packages has filled")
+        found = [{match[1]: match[0] for name in os.listdir(directory) if (match := re.fullmatch(system.pattern(package), name))}
+                 for package in system.PACKAGES]
+        complete = set(found[0]).intersection(*found)
+        version = self.args["version"] or max(complete, key=ordinal, default="")
+        if version not in complete:
+            raise Failed(f"{directory} lacks {' or '.join(system.PACKAGES)} {version} for {system.name} on {system.processor}")
+        return [os.path.join(directory, versions[version]) for versions in found]
+
+    def configure_repository(self, system):
+        if not self.args["repository"] or not system.SOURCE:
+            return False
+        if not self.args["key"]:
+            raise Failed("a repository needs its key. Set holdfast_repository_key to the file signing-key.asc")
+        with open(self._find_needle("files", os.path.expanduser(self.args["key"])), "rb") as file:
+            key = file.read()
+        if b"BEGIN PGP PUBLIC KEY BLOCK" not in key or b"PRIVATE KEY" in key:
+            raise Failed(f"{self.args['key']} is not a public key in text form. To make one: gpg --armor --export KEY")
+        source = system.source(self.args["repository"].rstrip("/")).encode()
+        return any([self.put(system.KEY, key), self.put(system.SOURCE, source)])
+
+    def put(self, path, content):
+        if self.sh(f"cmp -s - {path} || {{ cat >/dev/null; exit 1; }}", content).status == 0:
+            return False
+        if not self.dry:
+            self.must("write " + path, f"umask 022; mkdir -p {os.path.dirname(path)} && cat >{path}.tmp~ && mv {path}.tmp~ {path}", content)
+        return True
+
+    def install(self, files, command):
+        self.must("make room for the packages", f"umask 022; rm -rf {INBOX} && mkdir -p {INBOX}")
+        try:
+            for path in files:
+                with open(path, "rb") as file:
+                    self.must("copy " + path, f"umask 022; cat >{INBOX}/{shlex.quote(os.path.basename(path))}", file.read())
+            self.must("install Holdfast", f"({command}) </dev/null")
+        finally:
+            self.sh(f"rm -rf {INBOX}")

@@ -1,0 +1,7 @@
+class ModuleDocFragment:
+    DOCUMENTATION = """
+options:
+  witness_of:
+    description: The name of the cluster, if this machine is its witness.
+    type: str
+"""

@@ -1,0 +1,116 @@
+"""The decisions of the roles. They depend only on their arguments."""
+
+from ansible.errors import AnsibleFilterError
+
+from ..plugin_utils import clusterfile
+from ..plugin_utils.node import Failed
+
+# A node in one of these states has a daemon that the cluster hears.
+HEARD = ("NORMAL", "UNMANAGED", "JOINING", "LEAVING", "ISOLATED")
+
+
+def outline(cluster):
+    try:
+        return clusterfile.outline(cluster)
+    except Failed as failure:
+        return {"error": str(failure)}
+
+
+def survey(hosts, file, may_format):
+    """Decides what the role does next.
+
+    hosts maps each host that is still in the play to its node's name and its facts. The result names the host to ask, or
+    the host that founds the cluster, or an error.
+    """
+    try:
+        check_names(hosts, file)
+        members = {host: seen for host, seen in hosts.items() if seen["facts"]["member"]}
+        if not members:
+            return {"ask": founder(hosts, file, may_format), "found": True}
+        check_one_cluster(members, file)
+        ask = spokesman(members, file)
+        check_no_twin(hosts, members[ask]["facts"]["status"])
+        return {"ask": ask, "found": False}
+    except Failed as failure:
+        return {"error": str(failure)}
+
+
+def check_names(hosts, file):
+    taken = {}
+    for host, seen in hosts.items():
+        node, own = seen["node"], seen["facts"]["node"]
+        if node not in file["nodes"] + file["witnesses"]:
+            raise Failed(f"the cluster file has no node {node}. Set holdfast_node for the host {host}, or take it out of the play")
+        if node in taken:
+            raise Failed(f"the hosts {taken[node]} and {host} are both the node {node}. Set holdfast_node for each")
+        if own and own != node and (seen["facts"]["member"] or node in file["nodes"]):
+            raise Failed(f"the host {host} should be the node {node}, but its daemon is called {own}. Correct the inventory, or set "
+                         "name: in /etc/holdfast/node.yaml there and restart the daemon")
+        taken[node] = host
+
+
+def founder(hosts, file, may_format):
+    """A machine that was not asked may have the cluster, so all must have said that they have none."""
+    by_node = {seen["node"]: host for host, seen in hosts.items()}
+    unheard = [node for node in file["nodes"] + file["witnesses"] if node not in by_node]
+    if unheard:
+        raise Failed(f"no cluster was created, because {', '.join(unheard)} may have one already. Run the play on all machines of the "
+                     "file at once: each must be reachable, and the play must have no --limit or serial")
+    devices = list(file["repositories"].values())
+    if devices and not file["witnesses"] and len(file["nodes"]) == 2 and not set(devices) & set(may_format):
+        raise Failed(f"no cluster was created, because its third vote needs the disk {devices[0]} to be formatted. If its data may be "
+                     "lost, name it in holdfast_format_disks")
+    return by_node[file["nodes"][0]]
+
+
+def check_one_cluster(members, file):
+    clusters = {host: seen["facts"]["status"]["cluster"] for host, seen in members.items() if seen["facts"]["answers"]}
+    for host, cluster in clusters.items():
+        if cluster["name"] != file["name"]:
+            raise Failed(f"{host} belongs to the cluster {cluster['name']}, not to {file['name']}. Correct the inventory or the file")
+    if len({cluster["uuid"] for cluster in clusters.values()}) > 1:
+        said = ", ".join(f"{host} in {cluster['uuid']}" for host, cluster in clusters.items())
+        raise Failed(f"there are several clusters called {file['name']}: {said}. Remove the wrong one with clmgr delete cluster")
+
+
+def spokesman(members, file):
+    for host, seen in members.items():
+        if seen["node"] in file["nodes"] and seen["facts"]["answers"] and seen["facts"]["status"]["cluster"]["leader"]:
+            return host
+    raise Failed(f"the cluster {file['name']} exists on {', '.join(members)}, but no node in the play has a leader. Start the other "
+                 "nodes and their daemons. If they are lost, see recovery.md")
+
+
+def check_no_twin(hosts, status):
+    """A machine that joins takes the place of the one that had its name."""
+    states = {node["name"]: node["state"] for node in status["nodes"] if node["incarnation"]}
+    for host, seen in hosts.items():
+        node, state = seen["node"], None if seen["facts"]["member"] else states.get(seen["node"])
+        if state in HEARD:
+            raise Failed(f"{host} cannot join, because another machine runs as the node {node}. Correct the inventory, or switch "
+                         "that machine off")
+        if state == "SILENT":
+            raise Failed(f"{host} cannot join yet, because the former {node} may still run. Try again in a minute. If that does not "
+                         f"help, make sure that it is off, and run: clmgr confirm node_down {node}")
+
+
+def unstarted(hosts, file):
+    """The nodes that this run or an earlier one has made members, and whose cluster services it has yet to start."""
+    return [seen["node"] for seen in hosts.values()
+            if seen["node"] in file["nodes"] and (not seen["facts"]["member"] or "unstarted" in seen["facts"]["notes"])]
+
+
+def patch_order(hosts):
+    """A node whose patching broke off goes first, because the cluster is not well until it is back. Idle nodes follow."""
+    def rank(host):
+        facts = hosts[host]
+        if not facts["member"]:
+            raise AnsibleFilterError(f"{host} belongs to no cluster. If it is a witness, set holdfast_witness_of to its cluster's name")
+        return "patching" not in facts["notes"], sum(facts["node"] in nodes for nodes in facts["groups"].values())
+
+    return sorted(hosts, key=rank)
+
+
+class FilterModule:
+    def filters(self):
+        return {"outline": outline, "survey": survey, "unstarted": unstarted, "patch_order": patch_order}

@@ -1,0 +1,127 @@
+"""Runs clmgr and shell commands on a node.
+
+All logic stays on the controller, so a node needs no Python, which AIX 7.2 lacks.
+"""
+
+import json
+import shlex
+import time
+from collections import namedtuple
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+# Notes of work that a run has begun, so that the next run can complete it.
+NOTES = "/var/lib/holdfast-ansible"
+
+Ran = namedtuple("Ran", "status out err")
+
+
+class Failed(Exception):
+    """A task cannot go on. details become keys of its result."""
+
+    def __init__(self, message, **details):
+        super().__init__(message)
+        self.details = details
+
+
+class ClmgrFailed(Failed):
+    """clmgr has failed, with the code of its error."""
+
+    def __init__(self, message, code, status):
+        super().__init__(message, code=code, rc=status)
+        self.code = code
+
+
+def witness_instance(cluster):
+    """The instance of holdfast-witness@ for a cluster."""
+    return cluster.replace(".", "_")[:27]
+
+
+def documents(text):
+    """The JSON documents in a text. Each starts a line; other lines are skipped."""
+    found, at = [], 0
+    while at < len(text):
+        if text[at] in "{[":
+            try:
+                document, at = json.JSONDecoder().raw_decode(text, at)
+                found.append(document)
+            except ValueError:
+                pass  # a line of a login script, or of a warning
+        at = text.find("\n", at) + 1 or len(text)
+    return found
+
+
+def patiently(seconds, missing):
+    """Calls missing until it returns nothing or the time is up, and returns its last result."""
+    deadline = time.monotonic() + seconds
+    while (lack := missing()) and time.monotonic() < deadline:
+        time.sleep(1)
+    return lack
+
+
+class NodeAction(ActionBase):
+    """An action whose subclass declares ARGUMENTS and implements act."""
+
+    ARGUMENTS = {}
+    TRANSFERS_FILES = False
+
+    def run(self, tmp=None, task_vars=None):
+        result = super().run(tmp, task_vars)
+        spec = dict(self.ARGUMENTS, witness_of={"type": "str", "default": ""})
+        _, self.args = self.validate_argument_spec(argument_spec=spec)
+        self.dry = self._task.check_mode
+        self.warnings = []
+        try:
+            result.update(self.act())
+        except Failed as failure:
+            result.update(failure.details, failed=True, msg=str(failure))
+        if self.warnings:
+            result["warnings"] = self.warnings
+        return result
+
+    def act(self):
+        raise AnsibleActionFail("this action does nothing")
+
+    def sh(self, script, stdin=b""):
+        """Runs a script. Secrets belong in stdin, because Ansible logs the script and others can see it in ps."""
+        environment = self._compute_environment_string().strip()
+        prefix = f"export {environment}; " if environment else ""
+        # Without input, ssh would make a terminal, which mixes the two outputs and lets clmgr ask questions.
+        ran = self._low_level_execute_command(f"{prefix}export PATH=$PATH:/usr/sbin:/sbin; {script}", in_data=stdin or b"\n")
+        return Ran(ran["rc"], ran["stdout"], ran["stderr"])
+
+    def must(self, what, script, stdin=b""):
+        """Like sh, but a failure ends the task. It returns the output."""
+        ran = self.sh(script, stdin)
+        if ran.status != 0:
+            said = "\n".join((ran.out + ran.err).strip().splitlines()[-15:])
+            raise Failed(f"could not {what}:\n{said}", rc=ran.status)
+        return ran.out
+
+    def clmgr_line(self, words):
+        line = ["clmgr", "-o", "json/1"]
+        if self.args["witness_of"]:
+            line += ["--socket", f"/run/holdfast-witness/{witness_instance(self.args['witness_of'])}/clstrmgrd.sock"]
+        return shlex.join(line + [str(word) for word in words])
+
+    def clmgr(self, *words, stdin="", quiet=False):
+        """Runs clmgr, and returns its last JSON document. With quiet the output never leaves the node."""
+        ran = self.sh(self.clmgr_line(words) + (" >/dev/null" if quiet else ""), stdin.encode())
+        self.warnings += [line[len("WARNING: "):] for line in ran.err.splitlines() if line.startswith("WARNING: ")]
+        answer = (documents(ran.out) or [{}])[-1]
+        if ran.status == 0:
+            return answer
+        error = (documents(ran.err) or [{}])[-1]
+        failure = ClmgrFailed(error.get("error") or (ran.err + ran.out).strip(), error.get("code", "failed"), ran.status)
+        failure.details["result"] = answer
+        raise failure
+
+    def status(self):
+        """The answer of clmgr query status, or None if no daemon answers."""
+        ran = self.sh(self.clmgr_line(["--timeout", "10", "query", "status"]))
+        if ran.status == 0:
+            return documents(ran.out)[-1]
+        if (documents(ran.err) or [{}])[-1].get("code") == "not_configured":
+            return {"cluster": {"state": "NOT_CONFIGURED"}}
+        return None

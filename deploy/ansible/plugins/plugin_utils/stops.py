@@ -1,0 +1,33 @@
+"""Decides whether a plan stops only what a variable allows."""
+
+from ansible.module_utils.parsing.convert_bool import BOOLEANS, boolean
+
+from .node import Failed
+
+
+def forbidden(plan, may_stop):
+    """The sentences of those stops in a plan that may_stop does not allow. It is true, false, or names groups."""
+    stops = [(stop["group"], stop["sentence"]) for stop in plan.get("stops", [])]
+    if not stops:  # a released daemon names no groups
+        stops = [(None, sentence) for sentence in plan.get("disruptive", [])]
+    stops += [(None, f"condition {name} has not been tried, and its failure may stop a group") for name in plan.get("untried", [])]
+    stops += [(step["group"], f"group {step['group']} stops on node {step['node']}")
+              for step in plan.get("steps") or [] if step["op"] != "acquire"]
+    allowed = groups_of(may_stop)
+    return [] if allowed is True else [sentence for group, sentence in stops if group not in allowed]
+
+
+def groups_of(may_stop):
+    """True for all groups, or else a list of names."""
+    if isinstance(may_stop, list):
+        return [str(name) for name in may_stop]
+    if isinstance(may_stop, dict):
+        raise Failed("may_stop must be true, false or a list of groups")
+    word = str(may_stop or False).strip()
+    if word.lower() in BOOLEANS:
+        return boolean(word.lower()) or []
+    return word.replace(",", " ").split()
+
+
+def refusal(sentences):
+    return "a service would stop:\n" + "\n".join(sentences) + "\nTo allow that, name its group in holdfast_may_stop (of a module: may_stop)"

@@ -1,0 +1,129 @@
+"""The shell commands that differ between Debian's family, Red Hat's family and AIX."""
+
+import re
+import shlex
+
+from .node import NOTES, Failed, witness_instance
+
+# Prints the system, the processor and the installed version, one on each line.
+IDENTIFY = r"""
+if [ "$(uname -s)" = AIX ]; then
+    printf 'aix\nppc64\n'
+    # install.sh makes this entry late, so an installation that broke off counts as none.
+    lsitab hfresume >/dev/null 2>&1 && clmgr --version 2>/dev/null | sed 's/.* //'
+elif command -v apt-get >/dev/null; then
+    echo apt; dpkg --print-architecture
+    dpkg-query -W -f '${db:Status-Status} ${Version}\n' holdfast 2>/dev/null | sed -n 's/^installed //p'
+elif command -v dnf >/dev/null; then
+    echo dnf; uname -m
+    rpm -q --qf 'installed %{VERSION}\n' holdfast 2>/dev/null | sed -n 's/^installed //p'
+else
+    echo unknown; uname -m
+fi
+:"""
+
+INBOX = NOTES + "/packages"
+
+
+def identify(action):
+    """The node's system, its processor, and the installed version or ""."""
+    out = action.must("find out which system this is", "echo holdfast-system; " + IDENTIFY)
+    name, processor, version = (out.split("holdfast-system")[-1].split() + [""])[:3]
+    if name not in SYSTEMS:
+        raise Failed("this machine runs no AIX, and has neither apt-get nor dnf")
+    return SYSTEMS[name](processor), version
+
+
+def ordinal(version):
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
+class Systemd:
+    """What the Linux systems share."""
+
+    PACKAGES = ("holdfast-client", "holdfast")
+
+    def __init__(self, processor):
+        self.processor = processor
+
+    @staticmethod
+    def units(witness_of):
+        return shlex.quote("holdfast-witness@" + witness_instance(witness_of)) if witness_of else "holdfast-deadman holdfast"
+
+    def running(self, witness_of):
+        return f"for unit in {self.units(witness_of)}; do systemctl is-enabled -q $unit && systemctl is-active -q $unit || exit 1; done"
+
+    def start(self, witness_of):
+        units = self.units(witness_of)
+        return f"systemctl enable --now {units} || {{ for unit in {units}; do journalctl -q -n 4 -o cat -u $unit; done >&2; exit 1; }}"
+
+
+class Apt(Systemd):
+    name = "apt"
+    KEY, SOURCE = "/etc/apt/keyrings/holdfast.asc", "/etc/apt/sources.list.d/holdfast.list"
+    # An administrator's /etc/default/holdfast stays as it is.
+    INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold"
+
+    def pattern(self, package):
+        return rf"{package}_(\d[\w.+~]*)_{self.processor}\.deb"
+
+    def source(self, url):
+        return f"deb [signed-by={self.KEY}] {url}/apt stable main\n"
+
+    def install_files(self, _upgrade):
+        return f"{self.INSTALL} {INBOX}/*.deb"
+
+    def install_named(self, version, own_source):
+        # With our own source, another source that is broken must not fail the run.
+        only = f"-o Dir::Etc::SourceList={self.SOURCE} -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0 -o APT::Update::Error-Mode=any"
+        names = shlex.join(f"{name}={version}" if version else name for name in self.PACKAGES)
+        return f"apt-get update -q {only if own_source else ''} && {self.INSTALL} {names}"
+
+
+class Dnf(Systemd):
+    name = "dnf"
+    KEY, SOURCE = "/etc/pki/rpm-gpg/holdfast.asc", "/etc/yum.repos.d/holdfast.repo"
+
+    def pattern(self, package):
+        return rf"{package}-(\d[\w.+~]*)-1\.{self.processor}\.rpm"
+
+    def source(self, url):
+        return f"[holdfast]\nname=Holdfast\nbaseurl={url}/dnf\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=file://{self.KEY}\n"
+
+    def install_files(self, _upgrade):
+        return f"dnf install -y {INBOX}/*.rpm"
+
+    def install_named(self, version, _own_source):
+        return "dnf install -y --refresh " + shlex.join(f"{name}-{version}" if version else name for name in self.PACKAGES)
+
+
+class Aix:
+    name = "aix"
+    PACKAGES = ("holdfast",)
+    KEY = SOURCE = None
+    # Beside an installed PowerHA the subsystem is called holdfast; otherwise that is a synonym of clstrmgrES.
+    DAEMON = "daemon=clstrmgrES; lssrc -S -s clstrmgrES | grep -q /clstrmgrd: || daemon=holdfast; "
+
+    def __init__(self, processor):
+        self.processor = processor
+
+    def pattern(self, package):
+        return rf"{package}-(\d[\w.+~]*)\.aix\.ppc64\.tar\.gz"
+
+    def install_files(self, upgrade):
+        restart = f" && {{ {self.DAEMON} ! lssrc -s $daemon | grep -q active || ./install.sh restart; }}" if upgrade else ""
+        return f"cd {INBOX} && gzip -dc holdfast-*.tar.gz | tar -xf - && cd holdfast-*/ && ./install.sh install{restart}"
+
+    def install_named(self, _version, _own_source):
+        raise Failed("AIX has no repository of Holdfast. Set holdfast_packages to the directory that has the archive for AIX")
+
+    def running(self, witness_of):
+        if witness_of:
+            raise Failed("a witness must run Linux")
+        return self.DAEMON + "for name in hfdeadman $daemon; do lssrc -s $name | grep -q active || exit 1; done"
+
+    def start(self, _witness_of):
+        return self.DAEMON + "for name in hfdeadman $daemon; do lssrc -s $name | grep -q active || startsrc -s $name || exit 1; done"
+
+
+SYSTEMS = {system.name: system for system in (Apt, Dnf, Aix)}

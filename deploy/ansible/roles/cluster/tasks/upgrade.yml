@@ -1,0 +1,30 @@
+---
+- name: Upgrade {{ holdfast_turn }}
+  delegate_to: "{{ holdfast_turn }}"
+  run_once: true # so a failure ends the play for all
+  vars:
+    holdfast_of_turn: "{{ hostvars[holdfast_turn].holdfast_seen }}"
+    holdfast_check:
+      witness_of: "{{ holdfast_file.name if holdfast_of_turn.node in holdfast_file.witnesses else '' }}"
+  block:
+    - name: Wait until the cluster is well, before the upgrade of {{ holdfast_turn }}
+      holdfast.ha.check:
+        witness_of: "{{ holdfast_check.witness_of }}"
+        accept: "{{ holdfast_accepted_problems }}"
+        wait: "{{ holdfast_wait }}"
+      when: holdfast_of_turn.facts.member
+
+    - name: Install the new packages on {{ holdfast_turn }}
+      holdfast.ha.package:
+        directory: "{{ holdfast_packages }}"
+        repository: "{{ holdfast_repository }}"
+        key: "{{ holdfast_repository_key }}"
+        version: "{{ holdfast_version }}"
+        upgrade: true
+
+    - name: Wait until the cluster is well, after the upgrade of {{ holdfast_turn }}
+      holdfast.ha.check:
+        witness_of: "{{ holdfast_check.witness_of }}"
+        accept: "{{ holdfast_accepted_problems }}"
+        wait: "{{ holdfast_wait }}"
+      when: holdfast_of_turn.facts.member

@@ -1,0 +1,68 @@
+"""The decisions of the Ansible roles that the lab tests do not reach."""
+
+import unittest
+
+from ansible_collections.holdfast.ha.plugins.filter import cluster
+from ansible_collections.holdfast.ha.plugins.plugin_utils import node, stops
+
+FILE = {"name": "shop", "nodes": ["a", "b"], "witnesses": ["w"], "repositories": {}}
+
+
+def bare(name):
+    return {"node": name, "facts": {"member": False, "answers": True, "node": name, "status": {}}}
+
+
+def stopped(name):
+    return {"node": name, "facts": {"member": True, "answers": False, "node": "", "status": {}}}
+
+
+def member(name, of="shop", uuid="1", leader="a", b="DEAD"):
+    status = {"cluster": {"name": of, "uuid": uuid, "leader": leader}, "nodes": [{"name": "b", "state": b, "incarnation": 1}]}
+    return {"node": name, "facts": {"member": True, "answers": True, "node": name, "status": status}}
+
+
+class Decisions(unittest.TestCase):
+    def survey(self, *hosts):
+        return cluster.survey({f"host{i}": seen for i, seen in enumerate(hosts)}, FILE, [])
+
+    def test_founds_only_when_all_have_none(self):
+        self.assertEqual(self.survey(bare("w"), bare("b"), bare("a")), {"ask": "host2", "found": True})
+        self.assertEqual(self.survey(bare("b"), member("a")), {"ask": "host1", "found": False})
+        for hosts, error in [
+            ((bare("a"), bare("b")), "w may have one already"),
+            ((bare("a"), bare("b"), member("w")), "no node in the play has a leader"),
+            ((bare("a"), stopped("b"), bare("w")), "no node in the play has a leader"),
+            ((member("a", leader=""), bare("b"), bare("w")), "no node in the play has a leader"),
+            ((member("a"), member("b", of="mail")), "belongs to the cluster mail"),
+            ((member("a"), member("b", uuid="2")), "several clusters"),
+            ((member("a", b="NORMAL"), bare("b")), "another machine runs as the node b"),
+            ((member("a", b="SILENT"), bare("b")), "may still run"),
+            ((member("a"), bare("x")), "has no node x"),
+            ((member("a"), bare("b"), bare("b")), "are both the node b"),
+        ]:
+            self.assertIn(error, self.survey(*hosts).get("error", ""))
+
+    def test_forms_of_the_file(self):
+        for file in [
+            "name: shop\nnodes: [a, {name: b, witness: no}, {name: w, witness: Yes}]\n",
+            "\ufeffname: shop\r\nnodes:\r\n- a\r\n- b\r\n- {name: w, witness: true}\r\nrepositories:\r\n",
+            {"name": "shop", "nodes": ["a", "b", {"name": "w", "witness": True}], "repositories": None},
+            '{\n\t"name": "shop",\n\t"nodes": ["a", "b", {"name": "w", "witness": true}]\n}',
+        ]:
+            self.assertEqual(cluster.outline(file), FILE)
+        for file, error in [("cluster.yaml", "not its name"), ("", "empty"), ("name: shop", "list of nodes"), ("a: [s3cret\nb: c", "line 2")]:
+            self.assertIn(error, cluster.outline(file)["error"])
+            self.assertNotIn("s3cret", cluster.outline(file)["error"])
+
+    def test_stops_need_permission(self):
+        plan = {"stops": [{"group": "db", "sentence": "db stops"}, {"group": "web", "sentence": "web stops"}]}
+        for may_stop, left in [(False, 2), ("no", 2), (None, 2), ("", 2), ([], 2), ("db", 1), (["web"], 1), ("db, web", 0), (True, 0), ("True", 0)]:
+            self.assertEqual(len(stops.forbidden(plan, may_stop)), left, may_stop)
+        self.assertTrue(stops.forbidden({"disruptive": ["db stops"]}, ["db"]))
+        self.assertTrue(stops.forbidden({"steps": [{"op": "release", "group": "db", "node": "a"}]}, False))
+
+    def test_output_among_other_lines(self):
+        self.assertEqual(node.documents('[motd]\n{\n "a": [\n1]\n}\nWARNING: x\n[]'), [{"a": [1]}, []])
+
+
+unittest.main()
