@@ -26,8 +26,8 @@ GOVULNCHECK_VERSION := v1.11.0
 GOVULNCHECK := $(CACHE)/govulncheck-$(GOVULNCHECK_VERSION)
 VULNDB  ?= https://vuln.go.dev
 DIST    ?= $(CURDIR)/dist
-FORMATS ?= deb rpm
-LINUX_FORMATS := $(filter-out aix,$(FORMATS))
+FORMATS ?= deb rpm ansible
+LINUX_FORMATS := $(filter-out aix ansible,$(FORMATS))
 PACKAGE_PLATFORMS ?= $(shell $(GO) env GOARCH)
 RELEASE_PLATFORMS ?= $(PLATFORMS)
 PACKAGE_SOURCE ?= $(CURDIR)
@@ -56,7 +56,7 @@ PACKAGE_LDFLAGS = -s -w -X main.version=$(if $(filter file,$(origin VERSION)),$(
 package_programs = $(have_release_go); mkdir -p $(3); [ -e $(3)/clmgr ] || echo "Building the programs for $(1)/$(2): 2 to 7 minutes the first time."; \
   (umask 022; cd $(PACKAGE_SOURCE); GOTOOLCHAIN=$(RELEASE_GO) GOOS=$(1) GOARCH=$(2) CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(PACKAGE_LDFLAGS)' -o $(3)/ $(addprefix ./cmd/,$(4)))
 
-packages: $(if $(LINUX_FORMATS),$(NFPM)) ## packages into dist/: FORMATS="deb rpm" or aix, PACKAGE_PLATFORMS="amd64 ppc64le" (default: this machine's), PACKAGE_VERSION
+packages: $(if $(LINUX_FORMATS),$(NFPM)) ## packages into dist/: FORMATS="deb rpm ansible" or aix, PACKAGE_PLATFORMS="amd64 ppc64le" (default: this machine's), PACKAGE_VERSION
 ifneq ($(LINUX_FORMATS),)
 	@for a in $(PACKAGE_PLATFORMS); do \
 	  $(call package_programs,linux,$$a,$(CACHE)/package/$$a,$(CMDS)) && \
@@ -66,9 +66,12 @@ ifneq ($(filter aix,$(FORMATS)),)
 	@$(call package_programs,aix,ppc64,$(CACHE)/package/aix,$(filter-out cllab,$(CMDS))) && \
 	  LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
 endif
+ifneq ($(filter ansible,$(FORMATS)),)
+	@./deploy/package/ansible.sh $(DIST) $(PACKAGE_VERSION)
+endif
 	@ls $(DIST)
 
-release: $(NFPM) ## VERSION=x.y.z: all packages of this commit, reproducibly, with checksums and bills of materials, into dist/; SIGN_KEY=a key of gpg signs them
+release: $(NFPM) ## VERSION=x.y.z: all packages of this commit, reproducibly, with checksums and bills of materials, into dist/; SIGN_KEY=a key of gpg signs them, and repositories for apt and dnf
 	@NFPM=$(NFPM) GO='$(GO)' RELEASE_GO='$(RELEASE_GO)' SIGN_KEY='$(SIGN_KEY)' PLATFORMS='$(RELEASE_PLATFORMS)' \
 	  ./deploy/package/release.sh '$(if $(filter file,$(origin VERSION)),,$(VERSION))' '$(DIST)'
 
@@ -77,10 +80,13 @@ vuln: $(GOVULNCHECK) ## known vulnerabilities in what the packages link, with RE
 	@for t in linux/amd64 aix/ppc64; do echo "govulncheck for $$t with RELEASE_GO=$(RELEASE_GO)"; \
 	  GOTOOLCHAIN=$(RELEASE_GO) GOOS=$${t%/*} GOARCH=$${t#*/} $(GOVULNCHECK) -db $(VULNDB) ./cmd/... || exit 1; done
 
+lint-packages: ## lintian and rpmlint on the packages in DIST (Debian: lintian rpmlint python3-magic cpio)
+	@./deploy/package/lint.sh $(DIST)
+
 nfpm: $(NFPM) ## the program that makes packages
 
 package-built: $(NFPM) ## packages of the programs that are in BIN already, for tests
-	@NFPM=$(NFPM) LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/build.sh $(BIN) $(DIST) $(PACKAGE_VERSION) $(PACKAGE_PLATFORMS) $(FORMATS)
+	@NFPM=$(NFPM) LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/build.sh $(BIN) $(DIST) $(PACKAGE_VERSION) $(PACKAGE_PLATFORMS) $(LINUX_FORMATS)
 
 demo: build ## a cluster of three nodes on this machine, a crash, and a client that goes on
 	@./test/e2e/demo.sh
@@ -202,4 +208,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
+.PHONY: lint-packages aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean

@@ -39,7 +39,7 @@ func (c *releaseClone) must(script string) string {
 
 func newReleaseClone(t *testing.T) *releaseClone {
 	t.Helper()
-	for _, tool := range []string{"git", "gpg", "make"} {
+	for _, tool := range []string{"git", "gpg", "make", "apt-ftparchive", "createrepo_c", "rpmsign"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(tool + " is not installed")
 		}
@@ -71,10 +71,11 @@ func TestReleaseBuildIsReproducible(t *testing.T) {
 	c.must(`$RELEASE VERSION=1.2.3 SIGN_KEY='Release test'`)
 	// The second build has a different directory, umask and time zone, later file times, and an uncommitted file.
 	c.must(`umask 077; git clone -q . other; cd other; echo draft >docs/draft.md; TZ=Asia/Tokyo $RELEASE VERSION=1.2.3`)
-	c.must(`diff -r -x '*.asc' dist/holdfast-1.2.3 other/dist/holdfast-1.2.3`)
+	c.must(`diff -r -x '*.asc' -x repository dist/holdfast-1.2.3 other/dist/holdfast-1.2.3`)
 
+	c.must(`cd dist/holdfast-1.2.3/repository; gpg --verify apt/dists/stable/InRelease; gpg --verify dnf/repodata/repomd.xml.asc dnf/repodata/repomd.xml`)
 	checked := c.must(`cd dist/holdfast-1.2.3; gpg --verify SHA256SUMS.asc SHA256SUMS; sha256sum -c SHA256SUMS`)
-	for _, file := range []string{".deb", ".rpm", "holdfast-1.2.3.aix.ppc64.tar.gz", "aix.ppc64.cdx.json", "source.tar.gz"} {
+	for _, file := range []string{".deb", ".rpm", "holdfast-1.2.3.aix.ppc64.tar.gz", "aix.ppc64.cdx.json", "source.tar.gz", "holdfast-ha-1.2.3.tar.gz"} {
 		if !strings.Contains(checked, file+": OK") {
 			t.Errorf("the checksums cover no %s:\n%s", file, checked)
 		}

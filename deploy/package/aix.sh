@@ -28,6 +28,9 @@ for package in holdfast holdfast-client; do
     put 755 "$bin/clmgr" "$bin/clstat" "$top/bin"
     put 644 docs/man/*.1 deploy/man/clstat.1 "$top/man/man1"
     put 644 LICENSE CHANGELOG.md docs/guides/aix-first-run.md "$top"
+    put 644 docs/reference/cluster.schema.json "$top"
+    ./deploy/package/licenses.sh "$bin"/* >"$top/third-party-licenses"
+    chmod 644 "$top/third-party-licenses"
     if [ $package = holdfast ]; then
         put 755 "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" deploy/aix/holdfast_errnotify deploy/fence/fence_hmc deploy/aix/capture.sh "$top/sbin"
         put 755 deploy/aix/holdfast_shutdown deploy/aix/holdfast_migrate deploy/systemd/holdfast-services "$top/sbin"

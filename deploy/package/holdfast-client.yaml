@@ -1,18 +1,10 @@
-# The client package, for nfpm (`make packages`): the commands, which need no cluster on the machine.
+# The client package, for nfpm: the commands, which need no cluster on the machine.
+# build.sh adds what all packages have.
 name: holdfast-client
-arch: ${ARCH}
-platform: linux
-version: ${PACKAGE_VERSION}
-section: admin
-priority: optional
-maintainer: Holdfast developers
-vendor: Holdfast
-homepage: https://github.com/holdfast-ha/holdfast
-license: Apache-2.0
-rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, the commands
-  clmgr administers a Holdfast cluster, clstat watches it; clRGinfo and others print what their namesakes print.
+  clmgr administers a Holdfast cluster, and clstat watches it. clRGinfo and
+  others print what their namesakes in PowerHA print.
 contents:
   - {src: ${BIN}/clmgr, dst: /usr/bin/clmgr, file_info: {mode: 0755}}
   - {src: ${BIN}/clstat, dst: /usr/bin/clstat, file_info: {mode: 0755}}
@@ -27,7 +19,9 @@ ${LINKS}
   - {src: deploy/completion/_clmgr, dst: /usr/share/zsh/site-functions/_clmgr, file_info: {mode: 0644}, packager: rpm}
   - {dst: /usr/share/doc/holdfast-client, type: dir, file_info: {mode: 0755}}
   - {src: deploy/completion/clmgr.ksh, dst: /usr/share/doc/holdfast-client/clmgr.ksh, file_info: {mode: 0644}}
-  - {src: LICENSE, dst: /usr/share/doc/holdfast-client/copyright, file_info: {mode: 0644}}
+  - {src: "${WORK}/third-party-licenses", dst: /usr/share/doc/holdfast-client/third-party-licenses, file_info: {mode: 0644}}
+  - {dst: /usr/share/holdfast, type: dir, file_info: {mode: 0755}}
+  - {src: docs/reference/cluster.schema.json, dst: /usr/share/holdfast/cluster.schema.json, file_info: {mode: 0644}}
 scripts:
   postinstall: deploy/package/client-postinstall
   preremove: deploy/package/client-preremove

@@ -1,19 +1,11 @@
-# For nfpm (`make packages`): the names under which scripts and monitoring for PowerHA look for its tools.
+# For nfpm: the names under which scripts and monitoring for PowerHA look for its tools.
+# build.sh adds what all packages have.
 name: holdfast-powerha-names
-arch: ${ARCH}
-platform: linux
-version: ${PACKAGE_VERSION}
-section: admin
-priority: optional
-maintainer: Holdfast developers
-vendor: Holdfast
-homepage: https://github.com/holdfast-ha/holdfast
-license: Apache-2.0
-rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, the tools under PowerHA's names
-  Links below /usr/es/sbin/cluster to the commands of Holdfast, and an lssrc that answers for clstrmgrES: for scripts and monitoring that were
-  written for PowerHA.
+  Links below /usr/es/sbin/cluster to the commands of Holdfast, and an lssrc
+  that answers for clstrmgrES: for scripts and monitoring that were written
+  for PowerHA.
 depends:
   - holdfast-client
 contents:
@@ -32,4 +24,3 @@ ${POWERHA_LINKS}
   - {dst: /usr/es/sbin/cluster/cspoc, type: dir, file_info: {mode: 0755}}
   - {dst: /usr/es/sbin/cluster/etc, type: dir, file_info: {mode: 0755}}
   - {dst: /usr/share/doc/holdfast-powerha-names, type: dir, file_info: {mode: 0755}}
-  - {src: LICENSE, dst: /usr/share/doc/holdfast-powerha-names/copyright, file_info: {mode: 0644}}

@@ -1,19 +1,11 @@
-# The server package, for nfpm (`make packages`): what a node of the cluster needs.
+# The server package, for nfpm: what a node of the cluster needs.
+# build.sh adds what all packages have.
 name: holdfast
-arch: ${ARCH}
-platform: linux
-version: ${PACKAGE_VERSION}
-section: admin
-priority: optional
-maintainer: Holdfast developers
-vendor: Holdfast
-homepage: https://github.com/holdfast-ha/holdfast
-license: Apache-2.0
-rpm: {buildhost: holdfast} # else two builds differ
 description: |
   High-availability cluster manager, the node's part
-  Keeps resource groups (service addresses, file systems, applications) running on exactly one node of a cluster,
-  and moves them when a node, a network or an application fails.
+  Keeps resource groups (service addresses, file systems, applications)
+  running on exactly one node of a cluster, and moves them when a node, a
+  network or an application fails.
 overrides:
   deb: {depends: ["holdfast-client (= ${PACKAGE_VERSION})"], recommends: [fence-agents], suggests: [resource-agents]}
   rpm: {depends: ["holdfast-client = ${PACKAGE_VERSION}"], recommends: [fence-agents], suggests: [resource-agents]}
@@ -63,7 +55,6 @@ contents:
   - {dst: /usr/lib/firewalld/services, type: dir, file_info: {mode: 0755}}
   - {src: deploy/package/firewalld/holdfast.xml, dst: /usr/lib/firewalld/services/holdfast.xml, file_info: {mode: 0644}}
   - {src: "${WORK}/sbom.cdx.json", dst: /usr/share/doc/holdfast/sbom.cdx.json, file_info: {mode: 0644}}
-  - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright, file_info: {mode: 0644}}
   # As plain text, because its links lead into the source tree.
   - {src: CHANGELOG.md, dst: /usr/share/doc/holdfast/changelog, file_info: {mode: 0644}}
   - {src: "docs/*.md", dst: /usr/share/doc/holdfast/, file_info: {mode: 0644}}

@@ -24,6 +24,7 @@ target=$(cd "$dist" && pwd)/holdfast-$version
 if [ -n "$SIGN_KEY" ]; then
     echo test | gpg --local-user "$SIGN_KEY" --armor --detach-sign >/dev/null ||
         fail "gpg cannot sign with $SIGN_KEY. To list your keys: gpg --list-secret-keys"
+    ./deploy/package/repository.sh --can
 fi
 grep -Fq "## $version," CHANGELOG.md || echo "Warning: CHANGELOG.md has no section for $version." >&2
 
@@ -53,14 +54,21 @@ for platform in $PLATFORMS; do
     echo "Built $platform."
 done
 
+"$source/deploy/package/ansible.sh" "$out" "$version"
+
 (cd "$out" && sha256sum -- *) >"$work/SHA256SUMS"
 mv "$work/SHA256SUMS" "$out/"
 if [ -n "$SIGN_KEY" ]; then
     gpg --local-user "$SIGN_KEY" --armor --detach-sign --output "$out/SHA256SUMS.asc" "$out/SHA256SUMS"
     gpg --armor --export "$SIGN_KEY" >"$out/signing-key.asc"
     signed="signed by $SIGN_KEY"
+    case $PLATFORMS in *linux/*)
+        ./deploy/package/repository.sh "$out/repository" "$SIGN_KEY" "$out"/*.deb "$out"/*.rpm
+        signed="$signed. A web server can serve its directory repository to apt and dnf"
+        ;;
+    esac
 else
-    signed="NOT signed (SIGN_KEY is not set)"
+    signed="NOT signed and without repositories (SIGN_KEY is not set)"
 fi
 mv "$out" "$target"
 echo "Holdfast $version of commit $commit is in $target, $signed."
