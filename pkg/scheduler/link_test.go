@@ -91,13 +91,13 @@ func TestGroupStaysBehindBadLinkWithoutBetterNode(t *testing.T) {
 }
 
 func TestBadLinkMovesGroupsOnlyInNewClustersOrByChoice(t *testing.T) {
+	const upgraded, created = "8d77b026-a569-4b09-ba63-92ab85dedd4b", "8d77b026-a569-8b09-ba63-92ab85dedd4b"
 	for _, tc := range []struct {
-		setting string
-		founded int
-		want    []string
-	}{{"", 0, nil}, {"", 12, []string{"release a n1"}}, {cluster.BadLinkAdvise, 12, nil}} {
+		setting, id string
+		want        []string
+	}{{"", upgraded, nil}, {"", created, []string{"release a n1"}}, {cluster.BadLinkAdvise, created, nil}} {
 		w := onLink(t, tc.setting)
-		w.s.Founded = tc.founded
+		w.s.ClusterID = tc.id
 		w.linkOf("n1", linkLossy, linkBetter("n2"))
 		w.want(tc.want...)
 	}

@@ -16,7 +16,7 @@ func (t *tx) create(c *Create) {
 	case c.Definition == nil || c.ClusterID == "":
 		t.refuse("a cluster needs an id and a definition")
 	default:
-		t.s.ClusterID, t.s.Epoch, t.s.Founded = c.ClusterID, 1, c.Founded
+		t.s.ClusterID, t.s.Epoch = c.ClusterID, 1
 		t.s.Generation = 1 << generationBits
 		t.install(c.Definition)
 		t.event(EventConfiguration, "", "", "the cluster %s was created", c.Definition.Name)

@@ -131,7 +131,6 @@ type Result struct {
 type Create struct {
 	ClusterID  string              `json:"cluster_id"`
 	Definition *cluster.Definition `json:"definition"`
-	Founded    int                 `json:"founded,omitempty"` // see State.Founded
 }
 
 // SetDefinition replaces the whole definition, which the proposer has validated. It adds and removes nodes and groups

@@ -13,8 +13,6 @@ func (c *Command) Needs() int {
 	switch {
 	case c.PowerOn != nil, c.Cold != nil, c.Account != nil, c.Absent != nil, c.Forgotten != nil, c.NodeBoot != nil && c.NodeBoot.Anew:
 		return 12
-	case c.Create != nil && c.Create.Founded != 0:
-		return max(12, formats.OfDefinition(c.Create.Definition))
 	case c.Copy != nil && c.Copy.Keep != nil, c.NodeServices != nil && c.NodeServices.AwaitSilent:
 		return 11
 	case c.FenceCheck != nil && c.FenceCheck.Cause != "", c.DiskTrial != nil, c.Proof != nil && c.Proof.Kind == ProofDisks:
@@ -63,7 +61,7 @@ func (c *Command) Needs() int {
 // needs returns the oldest format in which the state can be written.
 func (s *State) needs() int {
 	least := formats.OfDefinition(s.Definition)
-	if s.usesEras() || s.Founded != 0 {
+	if s.usesEras() {
 		least = max(least, 12)
 	}
 	if len(s.Concerns) > 0 || usesTolerance(s) {

@@ -30,7 +30,7 @@ import (
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
 //	11 a node has its own copy kept; groups that move away wait for a silent node
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
-//	   nodes that are to be switched on again; the format in which the cluster was founded
+//	   nodes that are to be switched on again; the setting for bad links
 const Format = 12
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
@@ -38,10 +38,6 @@ const Format = 12
 type State struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id,omitempty"` // UUID, set once by Create
-	// Founded is the format of the daemon that created the cluster, or 0 if that was below 12. It chooses the defaults
-	// that an upgrade must not change. It is not in the definition, so a cluster file and an older clmgr need not know
-	// it.
-	Founded int `json:"founded,omitempty"`
 	// Epoch counts forced configurations. It appears in every RPC and in the high bits of every generation.
 	Epoch uint64 `json:"epoch"`
 	// Generation is the newest generation issued to any group: epoch<<40 | count.

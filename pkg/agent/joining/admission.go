@@ -68,7 +68,7 @@ func NewAdmission(own *member.Member, needs AdmissionNeeds) *Admission {
 func (adm *Admission) found(ctx context.Context, who api.Caller, d *cluster.Definition) error {
 	id := adm.needs.Identity
 	for _, c := range []*state.Command{
-		{Create: &state.Create{ClusterID: id.ClusterUUID, Definition: d, Founded: state.Format}},
+		{Create: &state.Create{ClusterID: id.ClusterUUID, Definition: d}},
 		{SetMember: &state.SetMember{Node: adm.Name(), RaftID: id.RaftID, Key: id.KeyDigest()}},
 	} {
 		c.By = who.String()

@@ -76,7 +76,7 @@ func inWorld(t *testing.T, l layout, seed uint64, test func(w *world)) {
 		w.view = &state.State{Definition: d, DefinitionVersion: 1, Nodes: map[string]*state.Node{}, Groups: map[string]*state.Group{
 			"db": {Instances: map[string]*state.Instance{"n1": {Held: true, State: state.Online, Incarnation: 1}}}}}
 		if !l.upgraded {
-			w.view.Founded = state.Format
+			w.view.ClusterID = "8d77b026-a569-8b09-ba63-92ab85dedd4b"
 		}
 		w.members = membertest.New(t, w.names...)
 		for _, name := range w.names {
