@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,6 +25,8 @@ type controller struct {
 	all  []*machine
 	dir  string
 	env  []string
+	// enter is put before each command, to reach the machines' network.
+	enter []string
 }
 
 // playLimit bounds one run of a playbook.
@@ -44,22 +47,31 @@ ssh_args = -F /dev/null -o ControlMaster=auto -o ControlPersist=20s -o UserKnown
 control_path_dir = %s
 `
 
-// newController boots machines with an sshd, and puts their packages into the controller's directory dist.
-func newController(t *testing.T, machines int) *controller {
+// bareController has the collection, and no machines yet.
+func bareController(t *testing.T) *controller {
 	t.Helper()
-	needPrograms(t, "ansible-playbook", "ssh", "/usr/sbin/sshd", "sudo", "apt-get")
+	needPrograms(t, "ansible-playbook")
 	c := &controller{t: t, dir: t.TempDir()}
-	c.room, c.all = bootRoom(t, hardware.Options{Machines: machines, Isolated: true, Disks: map[string]int64{recipeRepository: 64 << 20}})
 	sockets, err := os.MkdirTemp("", "ssh") // the path of a socket must be short
 	check(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(sockets) })
 	c.write("ansible.cfg", fmt.Sprintf(ansibleConfig, sockets))
-	newPackages(t, c.all[0])
-	must(t, "mv", filepath.Join(c.all[0].dir, "outside", newVersion), c.path("dist"))
 	must(t, "../../deploy/package/ansible.sh", c.dir, newVersion)
 	if out, err := c.run("ansible-galaxy", "collection", "install", "holdfast-ha-"+newVersion+".tar.gz"); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	return c
+}
+
+// newController boots machines with an sshd, and puts their packages into the controller's directory dist.
+func newController(t *testing.T, machines int) *controller {
+	t.Helper()
+	needPrograms(t, "ssh", "/usr/sbin/sshd", "sudo", "apt-get")
+	c := bareController(t)
+	c.room, c.all = bootRoom(t, hardware.Options{Machines: machines, Isolated: true, Disks: map[string]int64{recipeRepository: 64 << 20}})
+	c.enter = []string{"nsenter", "-t", fmt.Sprint(c.room.Hub()), "-n"}
+	newPackages(t, c.all[0])
+	must(t, "mv", filepath.Join(c.all[0].dir, "outside", newVersion), c.path("dist"))
 	must(t, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", c.path("key"))
 	must(t, "cp", c.path("key.pub"), c.room.Shared)
 	prepare(c.all...)
@@ -93,7 +105,8 @@ func (c *controller) edit(name, from, to string) {
 func (c *controller) run(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), playLimit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "nsenter", append([]string{"-t", fmt.Sprint(c.room.Hub()), "-n"}, args...)...)
+	args = slices.Concat(c.enter, args)
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir, cmd.WaitDelay = c.dir, time.Second
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + c.dir, "LANG=C.UTF-8"}, c.env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

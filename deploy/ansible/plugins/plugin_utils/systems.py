@@ -112,7 +112,7 @@ class Aix:
 
     def install_files(self, upgrade):
         restart = f" && {{ {self.DAEMON} ! lssrc -s $daemon | grep -q active || ./install.sh restart; }}" if upgrade else ""
-        return f"cd {INBOX} && gzip -dc holdfast-*.tar.gz | tar -xf - && cd holdfast-*/ && ./install.sh install{restart}"
+        return f"cd {INBOX} && gzip -dc holdfast-*.tar.gz | tar -xf - && cd $(dirname holdfast-*/install.sh) && ./install.sh install{restart}"
 
     def install_named(self, _version, _own_source):
         raise Failed("AIX has no repository of Holdfast. Set holdfast_packages to the directory that has the archive for AIX")
