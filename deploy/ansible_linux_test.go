@@ -20,7 +20,8 @@ func installedCollection(t *testing.T, programs ...string) (run func(script stri
 	run = func(script string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
-		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "LANG=C.UTF-8", "PYTHONDONTWRITEBYTECODE=1"}
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "LANG=C.UTF-8",
+			"ANSIBLE_COLLECTIONS_PATH=" + home + "/.ansible/collections", "PYTHONDONTWRITEBYTECODE=1"}
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)
@@ -48,7 +49,7 @@ func TestAnsibleCollectionPassesItsLinter(t *testing.T) {
 
 func TestAnsibleDecisions(t *testing.T) {
 	run := installedCollection(t)
-	run(`PYTHONPATH=~/.ansible/collections $(sed -n '1s/^#! *//p' "$(command -v ansible-galaxy)") testdata/ansible_decisions.py`)
+	run(`PYTHONPATH=~/.ansible/collections/ansible_collections/holdfast/ha $(sed -n '1s/^#! *//p' "$(command -v ansible-galaxy)") testdata/ansible_decisions.py`)
 }
 
 // The page shows the files that the lab tests run.

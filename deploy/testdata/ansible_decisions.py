@@ -2,8 +2,8 @@
 
 import unittest
 
-from ansible_collections.holdfast.ha.plugins.filter import cluster
-from ansible_collections.holdfast.ha.plugins.plugin_utils import node, stops
+from plugins.filter import cluster
+from plugins.plugin_utils import node, stops
 
 FILE = {"name": "shop", "nodes": ["a", "b"], "witnesses": ["w"], "repositories": {}}
 

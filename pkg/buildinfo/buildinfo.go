@@ -1,4 +1,4 @@
-// Package buildinfo tells a program its version.
+// Package buildinfo tells a program its version, whether make or the go command alone has built it.
 package buildinfo
 
 import "runtime/debug"

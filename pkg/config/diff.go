@@ -75,7 +75,7 @@ func withoutSecrets(change Change, c *attribute.Class, before, after func() *clu
 		return change
 	}
 	shown := func(masked *cluster.Definition, value string) string {
-		if masked == nil || value == "" || strings.HasSuffix(value, anotherSecret) {
+		if masked == nil || value == "" {
 			return value
 		}
 		return c.Values(masked, slices.Index(c.Names(masked), change.Name), change.Name)[at]

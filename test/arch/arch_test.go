@@ -99,6 +99,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/interrupt", ""}, // not internal, because the programs import it
 	{"pkg/durable", ""},
 	{"pkg/sleep", ""},
+	{"pkg/buildinfo", ""},
 	{"pkg/stall", ""},
 	{"pkg/crowd", ""},
 	{"pkg/logfile", ""},

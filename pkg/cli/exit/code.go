@@ -29,7 +29,7 @@ var Codes = []struct {
 	{api.CodeNotConfigured, "this node belongs to no cluster"},
 	{api.CodeForbidden, "the caller's role does not allow it"},
 	{api.CodeRefused, "the cluster's rules do not allow it now"},
-	{api.CodeConflict, "somebody else has changed the definition"},
+	{api.CodeConflict, "another user has changed the definition"},
 	{CodeWouldStop, "a service would stop, and `--no-stop` was given"},
 	{CodeUnreachable, "no daemon answers"},
 	{api.CodeUnavailable, "there is no leader or no quorum; nothing was done"},

@@ -34,11 +34,12 @@ def outline(cluster):
     try:
         nodes = [node if isinstance(node, dict) else {"name": node} for node in file["nodes"]]
         witnesses = [node["name"] for node in nodes if node.get("witness", "").lower() in YES]
+        volumes = file["repositories"] if isinstance(file.get("repositories"), list) else []
         return {
             "name": file["name"],
             "nodes": [node["name"] for node in nodes if node["name"] not in witnesses],
             "witnesses": witnesses,
-            "repositories": {volume["name"]: volume["device"] for volume in file.get("repositories") or []},
+            "repositories": {volume["name"]: volume["device"] for volume in volumes},
         }
     except (KeyError, TypeError, AttributeError):
         raise Failed("the cluster file needs a name and a list of nodes, and each repository a name and a device. "

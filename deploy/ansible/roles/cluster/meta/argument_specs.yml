@@ -39,3 +39,7 @@ argument_specs:
         type: int
   install:
     short_description: Only installs the packages, and starts nothing
+    options:
+      holdfast_version:
+        description: The wanted version. This entry point upgrades nothing.
+        type: str
