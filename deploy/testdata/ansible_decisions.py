@@ -3,7 +3,7 @@
 import unittest
 
 from plugins.filter import cluster
-from plugins.plugin_utils import node, stops
+from plugins.plugin_utils import health, node, stops
 
 FILE = {"name": "shop", "nodes": ["a", "b"], "witnesses": ["w"], "repositories": {}}
 
@@ -60,6 +60,35 @@ class Decisions(unittest.TestCase):
             self.assertEqual(len(stops.forbidden(plan, may_stop)), left, may_stop)
         self.assertTrue(stops.forbidden({"disruptive": ["db stops"]}, ["db"]))
         self.assertTrue(stops.forbidden({"steps": [{"op": "release", "group": "db", "node": "a"}]}, False))
+
+    def test_only_the_very_device_is_formatted(self):
+        volumes = [{"NAME": "a", "UUID": "", "DEVICE": "/dev/sda"}, {"NAME": "aa", "UUID": "", "DEVICE": "/dev/sdaa"},
+                   {"NAME": "b", "UUID": "1", "DEVICE": "/dev/sdb"}]
+        for named in ["/dev/sdaa", "/dev/sdb, /dev/sdaa", "/dev/sdb /dev/sdaa", '["/dev/sdaa"]', "[/dev/sdaa]", ["/dev/sdaa", "/dev/sdb"]]:
+            self.assertEqual(cluster.to_format(volumes, named), ["aa"], named)
+        for nothing in [None, "", [], False, True, "/dev/sd*"]:
+            self.assertEqual(cluster.to_format(volumes, nothing), [], nothing)
+
+    def test_only_the_very_group_gets_a_source(self):
+        status = {"groups": [{"name": "db", "copies": {"new": True}}, {"name": "db2", "copies": {"new": True}}, {"name": "old", "copies": {}}]}
+        for sources in ["db2=a,old=b", '{"db2": "a"}', {"db2": "a", "old": "b"}]:
+            self.assertEqual(cluster.first_starts(status, sources), [["online", "resource_group", "db2", "NODE=a"]])
+
+    def test_members_are_upgraded_after_a_join(self):
+        hosts = {"a": member("a"), "b": member("b")}
+        for seen in hosts.values():
+            seen["facts"]["notes"] = []
+        self.assertEqual(cluster.upgrades(hosts, ["a", "b"], FILE), {"first": ["a", "b"], "last": []})
+        self.assertEqual(cluster.upgrades(dict(hosts, b=bare("b")), ["a", "b"], FILE), {"first": ["b"], "last": ["a"]})
+
+    def test_a_machine_that_the_cluster_needs_is_not_patched(self):
+        def status(own, alive, *states):
+            nodes = [{"name": name, "state": state} for name, state in zip("ab", states)] + [{"name": "w", "state": "OFFLINE", "witness": True}]
+            return {"cluster": {"leader": "a", "local_node": own, "quorum": {"alive": alive, "voters": 3, "needed": 2}}, "nodes": nodes}
+
+        self.assertEqual(health.indispensable(status("b", 3, "NORMAL", "OFFLINE")), [])
+        for needed in [status("w", 2, "NORMAL", "DEAD"), status("b", 2, "NORMAL", "OFFLINE"), status("b", 3, "OFFLINE", "NORMAL"), None]:
+            self.assertTrue(health.indispensable(needed), needed)
 
     def test_output_among_other_lines(self):
         self.assertEqual(node.documents('[motd]\n{\n "a": [\n1]\n}\nWARNING: x\n[]'), [{"a": [1]}, []])

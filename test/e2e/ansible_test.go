@@ -48,7 +48,8 @@ func TestAnsibleDoesNoHarm(t *testing.T) {
 	if out, err := node2.try("clmgr", "--version"); err == nil {
 		t.Fatalf("a dry run or a refused one has installed %s", out)
 	}
-	c.play("site.yml")
+	c.fails("name it in holdfast_format_disks", "site.yml", "-e", "holdfast_format_disks="+hardware.DiskPath(recipeRepository)+"0")
+	c.play("site.yml", "-e", "holdfast_format_disks="+hardware.DiskPath(recipeRepository))
 
 	before := c.shopState()
 	c.edit("group_vars/all.yml", "10.78.1.100", "10.78.1.101")
@@ -153,7 +154,10 @@ func TestAnsibleAddsAndReplacesNodes(t *testing.T) {
 		t.Fatal("there is a second cluster")
 	}
 	check(t, node2.hw.SetCable(hardware.Connected))
-	c.play("site.yml")
+	// An upgrade needs a cluster that is well, and so must wait until the node is back.
+	must(t, "make", "-s", "-C", "../..", "package-built", "BIN="+*binDir, "DIST="+c.path("dist"), "PACKAGE_VERSION=1.2.0", "FORMATS=deb")
+	c.play("site.yml", "-e", "holdfast_version=1.2.0")
+	node2.shell("dpkg-query -W holdfast | grep -F 1.2.0")
 
 	c.write("inventory.ini", "node3\nnode1\nnode2\n")
 	c.edit("group_vars/all.yml", "  repositories:", "    - {name: node3, addresses: {lan: 10.78.1.3/24}}\n  repositories:")
@@ -255,9 +259,17 @@ func TestAnsiblePatchSparesTheLastGoodNode(t *testing.T) {
 	if patched(node1) || node2.takesPart() == "" {
 		t.Fatal("after a failed patch, the serving node was touched or the other takes part")
 	}
-	// This run goes on with node2. Its patch breaks the application in a way that only a start shows.
-	c.fails("node1 was not patched, because its groups are not well without it", "patch.yml", "-e",
-		`{"holdfast_wait": 20, "patch": "touch /run/broken"}`)
+	// The note of that run must not outweigh what an administrator has done since.
+	node1.shell("clmgr online node node2 && clmgr offline node node1 MANAGE=move")
+	c.fails("node1 is OFFLINE", "patch.yml", "-e", "patch=true holdfast_wait=0")
+	if node2.takesPart() != "" {
+		t.Fatal("the last node was stopped")
+	}
+	node1.shell("clmgr online node node1 && clmgr offline node node2 MANAGE=move")
+
+	// This run goes on with node2. Its patch breaks the application in a way that only a start shows. Waiting for the
+	// group would take longer than the run may.
+	c.fails("its groups are not well without it", "patch.yml", "-e", `{"holdfast_wait": 3600, "patch": "touch /run/broken"}`)
 	if patched(node1) {
 		t.Error("the last good node was patched")
 	}

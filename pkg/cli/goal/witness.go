@@ -17,7 +17,7 @@ func serving(st *api.Status, names []string) []*api.Node {
 func RefuseWitness(st *api.Status, what, verb string, names []string) error {
 	for _, name := range names {
 		if n := st.Node(name); n != nil && n.Witness {
-			return exit.Fail(exit.Failed, "%s: nothing was done, because %s is a witness and has no cluster services. It votes whenever its daemon runs. "+
+			return exit.FailAs(api.CodeRefused, "%s: nothing was done, because %s is a witness and has no cluster services. It votes whenever its daemon runs. "+
 				"To %s the daemon, run on %s: systemctl %s %s", what, name, verb, name, verb, verdict.WitnessUnit(st))
 		}
 	}

@@ -1,4 +1,4 @@
-from ..plugin_utils.node import NOTES, NodeAction
+from ..plugin_utils.node import NodeAction
 
 
 class ActionModule(NodeAction):
@@ -8,8 +8,4 @@ class ActionModule(NodeAction):
     }
 
     def act(self):
-        path, wanted = f"{NOTES}/{self.args['name']}", self.args["state"] == "present"
-        changed = (self.sh(f"[ -e {path} ]").status == 0) != wanted
-        if changed and not self.dry:
-            self.must("change " + path, f"umask 022; mkdir -p {NOTES} && : >{path}" if wanted else f"rm {path}")
-        return {"changed": changed}
+        return {"changed": self.set_note(self.args["name"], self.args["state"] == "present")}

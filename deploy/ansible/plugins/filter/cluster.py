@@ -4,6 +4,7 @@ from ansible.errors import AnsibleFilterError
 
 from ..plugin_utils import clusterfile
 from ..plugin_utils.node import Failed
+from ..plugin_utils.values import names, pairs
 
 # A node in one of these states has a daemon that the cluster hears.
 HEARD = ("NORMAL", "UNMANAGED", "JOINING", "LEAVING", "ISOLATED")
@@ -57,7 +58,7 @@ def founder(hosts, file, may_format):
         raise Failed(f"no cluster was created, because {', '.join(unheard)} may have one already. Run the play on all machines of the "
                      "file at once: each must be reachable, and the play must have no --limit or serial")
     devices = list(file["repositories"].values())
-    if devices and not file["witnesses"] and len(file["nodes"]) == 2 and not set(devices) & set(may_format):
+    if devices and not file["witnesses"] and len(file["nodes"]) == 2 and not set(devices) & set(names(may_format)):
         raise Failed(f"no cluster was created, because its third vote needs the disk {devices[0]} to be formatted. If its data may be "
                      "lost, name it in holdfast_format_disks")
     return by_node[file["nodes"][0]]
@@ -100,6 +101,28 @@ def unstarted(hosts, file):
             if seen["node"] in file["nodes"] and (not seen["facts"]["member"] or "unstarted" in seen["facts"]["notes"])]
 
 
+def upgrades(hosts, outdated, file):
+    """Splits the outdated hosts into those to upgrade first, and those to upgrade last.
+
+    A member is upgraded only while the cluster is well, and it is not while a machine has yet to join or start.
+    """
+    whole = not unstarted(hosts, file) and all(seen["facts"]["member"] for seen in hosts.values())
+    first = [host for host in outdated if whole or not hosts[host]["facts"]["member"]]
+    return {"first": first, "last": [host for host in outdated if host not in first]}
+
+
+def to_format(volumes, may_format):
+    """The names of the repositories that are not formatted, and whose very device is allowed."""
+    return [volume["NAME"] for volume in volumes if not volume["UUID"] and volume["DEVICE"] in names(may_format)]
+
+
+def first_starts(status, first_data):
+    """The commands that name the source of replicated data for which the cluster knows no copy."""
+    sources = pairs(first_data)
+    return [["online", "resource_group", group["name"], "NODE=" + sources[group["name"]]]
+            for group in status.get("groups") or [] if group.get("copies", {}).get("new") and group["name"] in sources]
+
+
 def patch_order(hosts):
     """A node whose patching broke off goes first, because the cluster is not well until it is back. Idle nodes follow."""
     def rank(host):
@@ -113,4 +136,4 @@ def patch_order(hosts):
 
 class FilterModule:
     def filters(self):
-        return {"outline": outline, "survey": survey, "unstarted": unstarted, "patch_order": patch_order}
+        return {f.__name__: f for f in (outline, survey, unstarted, upgrades, to_format, first_starts, patch_order)}

@@ -12,18 +12,10 @@ options:
     type: list
     elements: str
     default: []
-  only_groups:
-    description: "Ask only that these groups are online and healthy, and that nothing is CRITICAL."
-    type: list
-    elements: str
   wait:
     description: "How many seconds to wait."
     type: int
     default: 120
-  soak:
-    description: "For how many seconds the cluster must then stay well."
-    type: int
-    default: 0
 """
 
 EXAMPLES = """

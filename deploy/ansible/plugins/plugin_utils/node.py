@@ -125,3 +125,13 @@ class NodeAction(ActionBase):
         if (documents(ran.err) or [{}])[-1].get("code") == "not_configured":
             return {"cluster": {"state": "NOT_CONFIGURED"}}
         return None
+
+    def has_note(self, name):
+        return self.sh(f"[ -e {NOTES}/{name} ]").status == 0
+
+    def set_note(self, name, wanted):
+        """Makes or removes a note, and reports whether that is a change."""
+        changed = self.has_note(name) != wanted
+        if changed and not self.dry:
+            self.must(f"change {NOTES}/{name}", f"umask 022; mkdir -p {NOTES} && : >{NOTES}/{name}" if wanted else f"rm {NOTES}/{name}")
+        return changed

@@ -2,7 +2,7 @@
 
 from ansible.module_utils.parsing.convert_bool import BOOLEANS, boolean
 
-from .node import Failed
+from .values import names
 
 
 def forbidden(plan, may_stop):
@@ -19,14 +19,8 @@ def forbidden(plan, may_stop):
 
 def groups_of(may_stop):
     """True for all groups, or else a list of names."""
-    if isinstance(may_stop, list):
-        return [str(name) for name in may_stop]
-    if isinstance(may_stop, dict):
-        raise Failed("may_stop must be true, false or a list of groups")
-    word = str(may_stop or False).strip()
-    if word.lower() in BOOLEANS:
-        return boolean(word.lower()) or []
-    return word.replace(",", " ").split()
+    word = str(may_stop).strip().lower()
+    return (boolean(word) or []) if word in BOOLEANS else names(may_stop)
 
 
 def refusal(sentences):

@@ -24,9 +24,7 @@
     - name: Format the named disks
       holdfast.ha.clmgr:
         command: [-f, format, repository, "{{ item }}"]
-      loop: >-
-        {{ holdfast_volumes.result | default([]) | rejectattr('UUID') | selectattr('DEVICE', 'in', holdfast_format_disks)
-           | map(attribute='NAME') }}
+      loop: "{{ holdfast_volumes.result | default([]) | holdfast.ha.to_format(holdfast_format_disks) }}"
 
     # Cluster services that somebody has stopped stay stopped.
     - name: Start cluster services on the new nodes
@@ -55,11 +53,9 @@
 
     - name: Say whose data counts
       holdfast.ha.clmgr:
-        command: [online, resource_group, "{{ item }}", "NODE={{ holdfast_first_data[item] }}"]
+        command: "{{ item }}"
         may_stop: "{{ holdfast_may_stop }}"
-      loop: >-
-        {{ holdfast_status.result.groups | default([], true) | selectattr('copies.new', 'defined') | map(attribute='name')
-           | select('in', holdfast_first_data) }}
+      loop: "{{ holdfast_status.result | default({}) | holdfast.ha.first_starts(holdfast_first_data) }}"
 
     - name: Wait until the cluster is well
       holdfast.ha.check:

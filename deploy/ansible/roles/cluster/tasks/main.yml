@@ -10,9 +10,16 @@
 - name: Install
   ansible.builtin.import_tasks: install.yml
 
-- name: Upgrade one node after another
+- name: Choose when to upgrade
+  ansible.builtin.set_fact:
+    holdfast_upgrades: "{{ holdfast_seen_on | holdfast.ha.upgrades(holdfast_outdated, holdfast_file) }}"
+  vars:
+    holdfast_outdated: "{{ ansible_play_batch | map('extract', hostvars) | selectattr('holdfast_package.outdated') | map(attribute='inventory_hostname') }}"
+  run_once: true
+
+- name: Upgrade one machine after another, before the file may need that
   ansible.builtin.include_tasks: upgrade.yml
-  loop: "{{ ansible_play_batch | map('extract', hostvars) | selectattr('holdfast_package.outdated') | map(attribute='inventory_hostname') }}"
+  loop: "{{ holdfast_upgrades.first }}"
   loop_control:
     loop_var: holdfast_turn
 
@@ -41,3 +48,9 @@
 - name: Complete the cluster
   ansible.builtin.import_tasks: complete.yml
   when: not (ansible_check_mode and holdfast_next.found)
+
+- name: Upgrade the members that had to wait for a new machine
+  ansible.builtin.include_tasks: upgrade.yml
+  loop: "{{ holdfast_upgrades.last }}"
+  loop_control:
+    loop_var: holdfast_turn

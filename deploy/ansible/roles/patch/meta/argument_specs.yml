@@ -10,6 +10,9 @@ argument_specs:
       holdfast_witness_of:
         description: The name of the cluster, for a host that is its witness.
         type: str
+      holdfast_may_stop:
+        description: The groups that may be down meanwhile, because no other node can take them.
+        type: raw
       holdfast_patch_soak:
         description: For how many seconds the groups must be healthy elsewhere before a node is touched.
         type: int
