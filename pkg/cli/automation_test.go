@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -77,7 +76,6 @@ func TestConditionsOfApply(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
 			l.backend.OnDiff = func(api.DefinitionText) (api.Diff, error) { return c.plan, nil }
-			l.backend.Own = []api.Answer{api.CallTrial.Of(func(context.Context, api.TrialRequest) (api.Diff, error) { return c.plan, nil })}
 			_, version := l.backend.YAML()
 			file := l.file("c.yaml", strings.Replace(twoGroups, "startup: OFAN", "startup: OHN", 1))
 			options := strings.Fields(strings.ReplaceAll(c.options, "N", fmt.Sprint(version)))
@@ -103,7 +101,7 @@ func TestFileIsCheckedWithoutADaemon(t *testing.T) {
 		"valid":             {two + vote, exit.OK},
 		"no third vote":     {two, exit.Failed},
 		"no addresses":      {"name: c\nnodes: [a, b, c]\n", exit.Failed},
-		"broadcast address": {two + vote + "service_ips: [{name: s, address: 10.1.1.255/24, network: n}]\n", exit.Failed},
+		"broadcast address": {two + vote + "service_ips: [{name: s, address: 10.1.1.255, prefix: 24, network: n}]\n", exit.Failed},
 		"unknown key":       {two + vote + "node: a\n", exit.NotFound},
 	} {
 		if got := l.run("--socket", "/absent/socket", "verify", "cluster", "FILE="+l.file("c.yaml", c.text), "DAEMON=no"); got.status != c.status {

@@ -161,7 +161,11 @@ func TestActionTableIsConsistent(t *testing.T) {
 				}
 			}
 			for _, x := range o.Options {
-				if !strings.Contains(session.OptionsWithValue+"f", x.Name) && x.Name != session.BreakGlass || x.Doc == "" {
+				line := []string{a.Name, "-" + x.Name, "value"}
+				if x.Name == "f" {
+					line = append(line, "-"+session.BreakGlass)
+				}
+				if c, err := session.Parse(line); err != nil || c.Options[x.Name] == "" || x.Doc == "" {
 					t.Errorf("%s %s: option -%s cannot be given or has no help", a.Name, o.Class, x.Name)
 				}
 			}

@@ -133,8 +133,8 @@ func TestOutputFormIsStable(t *testing.T) {
 		"Diff":         {"same", "version", "changes ?", "effects ?", "disruptive ?"},
 		"Explanation":  {"group", "sentences"},
 		"Report":       {"name", "ok", "steps"},
-		"result":       {"what", "result", "index ?", "sentence"},
-		"errorOutput":  {"error", "status", "code ?", "faults ?"},
+		"result":       {"what", "result", "index ?", "sentence", "changed"},
+		"errorOutput":  {"error", "status", "code", "faults ?"},
 	}
 	page := manual.OutputReference()
 	for _, name := range slices.Sorted(maps.Keys(promised)) {

@@ -38,14 +38,14 @@ func TestPlanNeverPromisesNoStopForUntriedCondition(t *testing.T) {
 	}
 }
 
-func TestVerifyOfFileWithoutDaemonPointsToSimulate(t *testing.T) {
+func TestVerifyOfFileWithoutDaemonNamesTheWay(t *testing.T) {
 	l := newLab(t)
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
 	if err := os.WriteFile(file, []byte(twoGroups), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	l.socket += "-absent"
-	if got := l.run("verify", "cluster", "FILE="+file); got.status == 0 || !strings.Contains(got.errors, "clmgr simulate "+file) {
+	if got := l.run("verify", "cluster", "FILE="+file); got.status == 0 || !strings.Contains(got.errors, "add DAEMON=no") {
 		t.Errorf("%d %q", got.status, got.errors)
 	}
 }

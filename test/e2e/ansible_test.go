@@ -23,7 +23,7 @@ func TestAnsibleBuildsACluster(t *testing.T) {
 	c.edit("group_vars/all.yml", "10.78.1.100", "10.78.1.101")
 	c.edit("group_vars/all.yml", "shop_password: ", "shop_password: new-")
 	dry := c.play("site.yml", "-vvv", "--check", "--diff")
-	if !strings.Contains(dry, "\n!! application_controller shop_app of group shop is stopped and started again on node node1") {
+	if !strings.Contains(dry, "\n!! application shop_app of group shop is stopped and started again on node node1") {
 		t.Errorf("the dry run does not name the service that would restart:\n%s", dry)
 	}
 	if after := c.shopState(); after != before {
@@ -266,6 +266,9 @@ func TestAnsiblePatchSparesTheLastGoodNode(t *testing.T) {
 		t.Fatal("the last node was stopped")
 	}
 	node1.shell("clmgr online node node1 && clmgr offline node node2 MANAGE=move")
+	c.fails("it is OFFLINE, and the role would start it", "patch.yml", "-e", "patch=true holdfast_wait=0")
+	node1.must("clmgr", "online", "node", "node2")
+	c.fails("node2 has failed", "patch.yml", "-e", "patch=false")
 
 	// This run goes on with node2. Its patch breaks the application in a way that only a start shows. Waiting for the
 	// group would take longer than the run may.

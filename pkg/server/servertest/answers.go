@@ -65,6 +65,9 @@ func (b *Backend) answers() []api.Answer {
 		api.CallDefinition.Of(b.definition),
 		api.CallSetDefinition.By(b.setDefinition),
 		api.CallDiff.Of(hook(&b.OnDiff, api.Diff{Same: true})),
+		api.CallTrial.Of(func(ctx context.Context, q api.TrialRequest) (api.Diff, error) {
+			return hook(&b.OnDiff, api.Diff{Same: true})(ctx, api.DefinitionText(q))
+		}),
 		api.CallCheck.Of(hook(&b.OnCheck, api.CheckReport{})),
 		api.CallSync.Of(func(_ context.Context, r api.StagedRequest) (api.Reply, error) { return b.endStaging(r, true) }),
 		api.CallUndo.Of(func(_ context.Context, r api.StagedRequest) (api.Reply, error) { return b.endStaging(r, false) }),

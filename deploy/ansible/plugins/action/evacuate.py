@@ -1,5 +1,5 @@
 from ..plugin_utils import health, stops
-from ..plugin_utils.node import Failed, NodeAction, patiently
+from ..plugin_utils.node import NOTES, Failed, NodeAction, patiently
 from ..plugin_utils.values import names
 
 
@@ -19,8 +19,7 @@ class ActionModule(NodeAction):
 
     def evacuate(self):
         status = self.status()
-        # Only the cluster can say that an earlier run has left the node empty: somebody may have started it since.
-        left_empty = self.has_note("patching") and own_state(status) == "OFFLINE" and not self.args["witness_of"]
+        left_empty = own_state(status) == "OFFLINE" and not self.args["witness_of"] and self.stopped_by_us(status["cluster"]["local_node"])
         if obstacles := patiently(0 if self.dry else self.args["wait"], lambda: self.obstacles(left_empty)):
             raise Failed("the cluster cannot do without it now:\n" + "\n".join(obstacles))
         if left_empty or self.args["witness_of"]:
@@ -38,6 +37,15 @@ class ActionModule(NodeAction):
             self.leave(leave, node, [group["name"] for group in status["groups"] or [] if serves(group["instances"]) and group["name"] not in stranded])
         return {"changed": True, "diff": {"prepared": "".join(f"{step['op']} {step['group']} on {step['node']}\n" for step in plan.get("steps") or [])}}
 
+    def stopped_by_us(self, node):
+        """If somebody has started the node since an earlier run stopped it, its present stop is theirs."""
+        noted = self.sh(f"cat {NOTES}/patching")
+        return noted.status == 0 and self.last_start(node) in ("", noted.out.strip())  # the history forgets old events
+
+    def last_start(self, node):
+        starts = [event["time"] for event in self.clmgr("query", "events", "TAIL=1000") or [] if event["kind"] == "node_up" and event.get("node") == node]
+        return starts[-1] if starts else ""
+
     def obstacles(self, left_empty):
         status = self.status()
         if found := health.indispensable(status):
@@ -51,7 +59,7 @@ class ActionModule(NodeAction):
     def leave(self, command, node, groups):
         """clmgr returns when the moves have ended, so a group that does not serve then gets its node back at once."""
         found = []
-        self.set_note("patching", True)
+        self.must("write a note", f"umask 022; mkdir -p {NOTES} && cat >{NOTES}/patching", self.last_start(node).encode())
         try:
             self.clmgr(*command)
             patiently(self.args["soak"], lambda: not (found.extend(health.unserved(self.status(), groups)) or found))

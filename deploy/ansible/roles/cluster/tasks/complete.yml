@@ -18,7 +18,7 @@
       holdfast.ha.clmgr:
         command: [-v, query, repository]
       register: holdfast_volumes
-      when: holdfast_format_disks | length > 0
+      when: holdfast_format_disks is truthy
 
     # clmgr refuses a disk that has a file system, or the volume of another cluster.
     - name: Format the named disks
@@ -49,7 +49,7 @@
       holdfast.ha.clmgr:
         command: [query, status]
       register: holdfast_status
-      when: holdfast_first_data | length > 0
+      when: holdfast_first_data is truthy
 
     - name: Say whose data counts
       holdfast.ha.clmgr:
