@@ -3,7 +3,7 @@
 package e2e
 
 import (
-	"os/exec"
+	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -28,8 +28,8 @@ func versionOfAll(t *testing.T, dir string) (version string) {
 func TestProgramsPrintOneVersion(t *testing.T) {
 	long(t)
 	versionOfAll(t, *binDir)
-	if exec.Command("git", "-C", "../..", "rev-parse", "HEAD").Run() != nil {
-		t.Skip("without git, the go command records no version")
+	if _, err := os.Stat("../../.git/HEAD"); err != nil {
+		t.Skip("the go command records a version only in a clone, and not in a worktree or an archive")
 	}
 	dir := t.TempDir()
 	must(t, "env", "GOBIN="+dir, "go", "install", "-C", "../..", "-buildvcs=true", "-ldflags=-s -w", "./cmd/...")
