@@ -74,6 +74,13 @@ class Decisions(unittest.TestCase):
         for sources in ["db2=a,old=b", '{"db2": "a"}', {"db2": "a", "old": "b"}]:
             self.assertEqual(cluster.first_starts(status, sources), [["online", "resource_group", "db2", "NODE=a"]])
 
+    def test_a_new_node_does_not_start_a_stopped_cluster(self):
+        for state, started in [("NORMAL", ["a"]), ("OFFLINE", [])]:
+            hosts = {"a": bare("a"), "b": member("b", b=state)}
+            hosts["b"]["facts"]["notes"] = []
+            self.assertEqual(cluster.to_start(hosts, FILE), started)
+        self.assertEqual(cluster.to_start({"a": bare("a"), "b": bare("b")}, FILE), ["a", "b"])
+
     def test_members_are_upgraded_after_a_join(self):
         hosts = {"a": member("a"), "b": member("b")}
         for seen in hosts.values():

@@ -101,6 +101,14 @@ def unstarted(hosts, file):
             if seen["node"] in file["nodes"] and (not seen["facts"]["member"] or "unstarted" in seen["facts"]["notes"])]
 
 
+def to_start(hosts, file):
+    """The unstarted nodes, unless somebody has stopped the whole cluster: its first node would start all groups again."""
+    new = unstarted(hosts, file)
+    others = [node["state"] for seen in hosts.values() for node in seen["facts"]["status"].get("nodes") or []
+              if node["name"] in file["nodes"] and node["name"] not in new and node["incarnation"]]
+    return new if not others or "NORMAL" in others else []
+
+
 def upgrades(hosts, outdated, file):
     """Splits the outdated hosts into those to upgrade first, and those to upgrade last.
 
@@ -136,4 +144,4 @@ def patch_order(hosts):
 
 class FilterModule:
     def filters(self):
-        return {f.__name__: f for f in (outline, survey, unstarted, upgrades, to_format, first_starts, patch_order)}
+        return {f.__name__: f for f in (outline, survey, to_start, upgrades, to_format, first_starts, patch_order)}

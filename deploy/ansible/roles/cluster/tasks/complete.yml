@@ -33,13 +33,13 @@
         may_stop: "{{ holdfast_may_stop }}"
       when: holdfast_unstarted | length > 0 and not ansible_check_mode
       vars:
-        holdfast_unstarted: "{{ holdfast_seen_on | holdfast.ha.unstarted(holdfast_file) }}"
+        holdfast_unstarted: "{{ holdfast_seen_on | holdfast.ha.to_start(holdfast_file) }}"
 
 - name: Note that cluster services have run here
   holdfast.ha.note:
     name: unstarted
     state: absent
-  when: holdfast_node in holdfast_seen_on | holdfast.ha.unstarted(holdfast_file)
+  when: holdfast_node in holdfast_seen_on | holdfast.ha.to_start(holdfast_file)
 
 - name: Ask one node for the end
   delegate_to: "{{ holdfast_next.ask }}"
