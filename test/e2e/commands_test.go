@@ -52,7 +52,7 @@ func (w *world) expect(what string, r lab.Result, code int, words ...string) {
 			w.t.Errorf("%s: the message lacks %q:\n%s", what, word, all)
 		}
 	}
-	w.t.Logf("%s: exit status %d: %s", what, r.Code, firstLines(r.Stderr+r.Stdout, 3))
+	w.t.Logf("as expected: %s: exit status %d: %s", what, r.Code, firstLines(r.Stderr+r.Stdout, 3))
 }
 
 func firstLines(s string, n int) string {

@@ -188,8 +188,8 @@ var (
 	message = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+): (.*)(?:\n {8,}([^ \n-].*))?|^(panic): (.*)`)
 	// progress matches go test's lines for subtests that start or pass.
 	progress = regexp.MustCompile(`(?m)^ *(=== (RUN|PAUSE|CONT)|--- PASS:) .*\n`)
-	// routine matches the lines that every lab prints when it stops.
-	routine = regexp.MustCompile(`^dump_test\.go:|: (watcher: \d+ looks|timeline:|client: )`)
+	// routine matches the lines that every lab prints when it stops, and those that only confirm an expectation.
+	routine = regexp.MustCompile(`^dump_test\.go:|: (watcher: \d+ looks|timeline:|client: |as expected: )`)
 )
 
 // lastWords returns the last few messages of a test. go test prints errors and notes alike, so each line of code counts

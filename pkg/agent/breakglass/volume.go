@@ -105,7 +105,7 @@ func (v *volume) moved(group string) (alive string, err error) {
 		if h.Node == v.self {
 			return "the repository voter of this node still runs; it ends by itself a few seconds after the daemon: try again then", nil
 		}
-		return fmt.Sprintf("node %s is alive: the repository voter runs there", h.Node), nil
+		return fmt.Sprintf("node %s is alive: the repository volume shows that its voter runs there", h.Node), nil
 	}
 	return "", nil
 }
