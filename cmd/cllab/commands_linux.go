@@ -45,13 +45,13 @@ written there, for all nodes and for the machine. /shared is a directory of the 
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError(err) })
 	root.AddCommand(
 		upCommand(c), downCommand(c), statusCommand(c), execCommand(c),
-		nodeCommand(c, lab.OpCrash, "crash NODE ...", "End nodes at once: link, processes and mounts. The power stays on, as after a kernel panic; see power off"),
-		nodeCommand(c, lab.OpBoot, "boot NODE ...", "Boot nodes that are down"),
+		nodeCommand(c, lab.OpCrash, "crash NODE|SITE ...", "End nodes at once, as a kernel panic does; see power off. A site loses its power, with its power switch"),
+		nodeCommand(c, lab.OpBoot, "boot NODE|SITE ...", "Boot nodes that are down"),
 		stopCommand(c, lab.OpPause, "pause NODE [agent|deadman]", "Stop every process of a node (SIGSTOP), or one daemon"),
 		stopCommand(c, lab.OpResume, "resume NODE [agent|deadman]", "Continue what pause has stopped"),
-		linkCommand(c, lab.OpCut, "cut NODE [NETWORK|INTERFACE]", "Cut a node off in silence: the carrier stays"),
+		linkCommand(c, lab.OpCut, "cut NODE [NETWORK|INTERFACE] | cut SITE [SITE]", "Cut a node or a site off in silence: the carrier stays"),
 		linkCommand(c, lab.OpUnplug, "unplug NODE [NETWORK|INTERFACE]", "Pull a node's cable: the carrier is lost"),
-		linkCommand(c, lab.OpHeal, "heal [NODE] [NETWORK|INTERFACE]", "Undo cut and unplug, of one node or all"),
+		linkCommand(c, lab.OpHeal, "heal [NODE] [NETWORK|INTERFACE] | heal SITE [SITE]", "Undo cut and unplug, of one node or site, or of all"),
 		killCommand(c), powerCommand(c), fenceCommand(),
 		probeCommand(c), watchCommand(c), appCommand(),
 	)
@@ -254,6 +254,12 @@ func printStatus(w io.Writer, st *lab.Status) error {
 		st.Since.Format(time.DateTime), st.PID, st.Scheduling)
 	if len(st.Unreach) > 0 {
 		fmt.Fprintf(w, "power switch unreachable from: %s\n", strings.Join(st.Unreach, " "))
+	}
+	for _, s := range st.Config.Sites {
+		fmt.Fprintf(w, "site %s: %s\n", s.Name, strings.Join(s.Nodes, " "))
+	}
+	for _, fault := range st.SiteFaults {
+		fmt.Fprintln(w, "site", fault)
 	}
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "NODE\tSTATE\tPID\tBOOTS\tAGENT\tDEADMAN\tWATCHDOG\tLINKS")

@@ -28,7 +28,8 @@ const (
 func fenceCommand() *cobra.Command {
 	return &cobra.Command{Use: "fence", Short: "Fence agent for the lab's power switch (options on standard input)", Args: args(0, 0),
 		Long: `Fence agent with the public interface of fence agents: it reads name=value lines from standard input.
-Options: action=off|on|reboot|status|monitor|list|metadata, plug=NODE, power_timeout=SECONDS (default 20), socket=PATH.
+Options: action=off|on|reboot|status|monitor|list|metadata, plug=NODE, power_timeout=SECONDS (default 20), socket=PATH,
+site=NAME (the switch stands in that site).
 Exit status 0: done, or the node is on; 2: the node is off; 1: it failed or is not known.`,
 		RunE: func(*cobra.Command, []string) error {
 			if code := fenceMain(os.Stdin, os.Stdout, os.Stderr); code != 0 {
@@ -39,8 +40,8 @@ Exit status 0: done, or the node is on; 2: the node is off; 1: it failed or is n
 }
 
 type fenceOptions struct {
-	action, plug, socket string
-	timeout              time.Duration
+	action, plug, socket, site string
+	timeout                    time.Duration
 }
 
 func fenceMain(stdin io.Reader, stdout, stderr io.Writer) int {
@@ -74,6 +75,8 @@ func readFenceOptions(r io.Reader) (*fenceOptions, error) {
 			if o.plug == "" {
 				o.plug = value
 			}
+		case "site":
+			o.site = "@" + value + " "
 		case "socket":
 			o.socket = value
 		case "power_timeout":
@@ -147,7 +150,7 @@ func (o *fenceOptions) ask(line string) (string, error) {
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(o.timeout))
-	if _, err := fmt.Fprintln(conn, line); err != nil {
+	if _, err := fmt.Fprintln(conn, o.site+line); err != nil {
 		return "", fmt.Errorf("order %q: %w", line, err)
 	}
 	answer, err := bufio.NewReader(io.LimitReader(conn, 64<<10)).ReadString('\n')
@@ -184,6 +187,10 @@ const fenceMetadata = `<?xml version="1.0" ?>
 		<getopt mixed="--power-timeout=[seconds]" />
 		<content type="second" default="20" />
 		<shortdesc lang="en">How long to wait for the power switch</shortdesc>
+	</parameter>
+	<parameter name="site" unique="0" required="0">
+		<content type="string" />
+		<shortdesc lang="en">The site in which the switch stands</shortdesc>
 	</parameter>
 	<parameter name="socket" unique="0" required="0">
 		<getopt mixed="--socket=[path]" />

@@ -189,6 +189,9 @@ func clusterText(cfg *lab.Config) string {
 			addrs = append(addrs, fmt.Sprintf("net%d: %s/24", k, cfg.Address(n, k)))
 		}
 		fmt.Fprintf(&b, "  - name: %s\n    addresses: {%s}\n", lab.NodeName(n), strings.Join(addrs, ", "))
+		if site := cfg.SiteOf(n); site > 0 {
+			fmt.Fprintf(&b, "    site: %s\n", cfg.Sites[site-1].Name)
+		}
 		if cfg.IsWitness(n) {
 			b.WriteString("    witness: true\n")
 		} else if cfg.Links > 1 {
@@ -200,13 +203,13 @@ func clusterText(cfg *lab.Config) string {
 		fmt.Fprintf(&b, "  - {name: net%d, prefix: 24}\n", k)
 	}
 	if cfg.Fence {
-		var names []string
-		for n := 1; n <= cfg.Nodes; n++ {
-			if !cfg.IsWitness(n) {
-				names = append(names, lab.NodeName(n))
-			}
-		}
-		fmt.Fprintf(&b, "fence_devices:\n  - {name: power, agent: %s, nodes: [%s], timeout: 5s}\n", binPoint+"/fence_cllab", strings.Join(names, ", "))
+		b.WriteString("fence_devices:\n" + powerSwitches(cfg))
+	}
+	if len(cfg.Sites) > 0 {
+		b.WriteString("sites:\n")
+	}
+	for _, s := range cfg.Sites {
+		fmt.Fprintf(&b, "  - {name: %s}\n", s.Name)
 	}
 	if cfg.Nodes == 2 && len(cfg.Witnesses) == 0 {
 		fmt.Fprintf(&b, "repositories:\n  - {name: %s, device: %s}\n", labRepository, labVolume)

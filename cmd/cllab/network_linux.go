@@ -13,17 +13,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
-// A fabric is the lab's switch: one bridge per network in the supervisor's own network namespace, a port per link of a node,
+// A fabric is the lab's switch: one bridge per network and site in the supervisor's own network namespace, a port per link of a node,
 // and the client's namespace on the first address from the top of each network.
 type fabric struct {
 	cfg    *lab.Config
+	faults *siteFaults
 	client *os.File // the client's network namespace
 
 	mu     sync.Mutex // guards filter; the ports of one node are changed by one order at a time
 	filter oneWayFilter
 }
 
-func bridgeName(network int) string { return fmt.Sprintf("br%d", network) }
+func bridgeName(site, network int) string { return fmt.Sprintf("br%ds%d", network, site) }
 
 // portName returns the name of the switch's end of a node's cable. Node 0 is the client.
 func portName(node, network int) string { return fmt.Sprintf("p%dn%d", node, network) }
@@ -35,14 +36,19 @@ func hardwareAddr(node, network int) net.HardwareAddr {
 
 // newFabric builds the bridges and the client. It runs in the supervisor, which is alone in a fresh network namespace.
 func newFabric(cfg *lab.Config, forks *thread) (*fabric, error) {
-	f := &fabric{cfg: cfg}
+	f := &fabric{cfg: cfg, faults: newSiteFaults()}
 	_ = os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0) // a switch has no addresses of its own
 	if err := linkUp("lo"); err != nil {
 		return nil, fmt.Errorf("set up loopback of the switch: %w", err)
 	}
 	for k := 1; k <= cfg.Networks; k++ {
-		if err := addBridge(bridgeName(k)); err != nil {
+		if err := addBridge(bridgeName(0, k)); err != nil {
 			return nil, err
+		}
+		if len(cfg.Sites) > 0 {
+			if err := joinSites(cfg, k, f.faults); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if err := f.addClient(forks); err != nil {
@@ -91,7 +97,7 @@ func (f *fabric) addClient(forks *thread) (err error) {
 	}
 	for k := 1; k <= f.cfg.Networks; k++ {
 		peer := netlink.NsFd(int(f.client.Fd()))
-		if err := addCable(portName(0, k), interfaceName(k), peer, hardwareAddr(0, k), bridgeName(k)); err != nil {
+		if err := addCable(portName(0, k), interfaceName(k), peer, hardwareAddr(0, k), bridgeName(0, k)); err != nil {
 			return err
 		}
 	}
@@ -105,7 +111,21 @@ func (f *fabric) addClient(forks *thread) (err error) {
 		if err == nil && !f.cfg.NoGateway {
 			err = configureInterface(interfaceName(1), f.cfg.GatewayAddress()+"/24")
 		}
+		if err == nil && f.cfg.SiteSubnets {
+			err = routeBetweenSites(f.cfg)
+		}
 	})
+	return err
+}
+
+// routeBetweenSites makes the current network namespace the gateway of each site.
+func routeBetweenSites(cfg *lab.Config) (err error) {
+	for site := 2; site <= len(cfg.Sites); site++ {
+		err = errors.Join(err, configureInterface(interfaceName(1), cfg.GatewayIn(site)+"/24"))
+	}
+	for name, value := range map[string]string{"ip_forward": "1", "conf/all/send_redirects": "0", "conf/eth0/send_redirects": "0"} {
+		err = errors.Join(err, os.WriteFile("/proc/sys/net/ipv4/"+name, []byte(value), 0))
+	}
 	return err
 }
 
@@ -261,7 +281,7 @@ func (f *fabric) apply(node, k int, c cable) error {
 		// The port stays up, so the node keeps its carrier, but its frames go nowhere.
 		err = netlink.LinkSetNoMaster(l)
 	case !c.silentBoth() && !plugged:
-		err = plug(port, bridgeName(f.cfg.PortNetwork(k)))
+		err = plug(port, bridgeName(f.cfg.SiteOf(node), f.cfg.PortNetwork(k)))
 	}
 	if err != nil {
 		return fmt.Errorf("move port %s: %w", port, err)

@@ -168,6 +168,7 @@ func (n *node) bootLocked(why string) (err error) {
 		return err
 	}
 	n.event("boot", why)
+	n.sup.fabric.faults.setDark(n.site(), false)
 	run, err := n.fork()
 	if err != nil {
 		return err
@@ -321,7 +322,7 @@ func (n *node) initConfig(cgroup bool) initConfig {
 		c.Addresses = append(c.Addresses, n.ownAddress(k))
 	}
 	if !cfg.NoGateway {
-		c.Gateway = cfg.GatewayAddress()
+		c.Gateway = cfg.GatewayIn(n.site())
 	}
 	if cfg.Daemons {
 		c.Daemons = daemons(cfg, n.index)

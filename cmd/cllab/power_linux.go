@@ -16,6 +16,7 @@ import (
 // The lab's power switch cuts and gives power to nodes. From inside a node it is reached through a socket, one line per
 // connection: "off NODE", "on NODE", "status NODE" or "list". The answer is one line: "ok", "on", "off", names, or
 // "error ...". It is not on any of the lab's networks: a node that is cut off still reaches it, unless told otherwise.
+// A line that begins with "@SITE" goes to a switch in that site, which shares the site's power and links.
 type powerSwitch struct {
 	sup *supervisor
 
@@ -90,7 +91,7 @@ func (p *powerSwitch) listen(n *node, dir string) error {
 			if err != nil {
 				return
 			}
-			go p.serve(conn, n.name)
+			go p.serve(conn, n)
 		}
 	}()
 	return nil
@@ -98,14 +99,19 @@ func (p *powerSwitch) listen(n *node, dir string) error {
 
 // serve answers one request. An unreachable switch accepts the connection and stays silent, like a dead device on a
 // working network, so the caller must time out.
-func (p *powerSwitch) serve(conn net.Conn, from string) {
+func (p *powerSwitch) serve(conn net.Conn, from *node) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(5 * time.Minute))
 	line, err := bufio.NewReaderSize(conn, 256).ReadString('\n')
 	if err != nil {
 		return
 	}
-	delay, unreachable := p.settings(from)
+	delay, unreachable := p.settings(from.name)
+	words := strings.Fields(line)
+	if len(words) > 0 && strings.HasPrefix(words[0], "@") {
+		site := p.sup.cfg.SiteNumber(words[0][1:])
+		words, unreachable = words[1:], unreachable || site == 0 || !p.sup.fabric.faults.reaches(from.site(), site)
+	}
 	if unreachable {
 		var b [1]byte
 		_, _ = conn.Read(b[:]) // until the caller gives up
@@ -114,7 +120,7 @@ func (p *powerSwitch) serve(conn net.Conn, from string) {
 	if delay > 0 {
 		time.Sleep(delay)
 	}
-	fmt.Fprintln(conn, p.order(strings.Fields(line), from))
+	fmt.Fprintln(conn, p.order(words, from.name))
 }
 
 func (p *powerSwitch) order(words []string, from string) string {

@@ -358,6 +358,9 @@ func (s *supervisor) handle(conn *net.UnixConn) {
 
 // order carries out one request that is answered by one reply.
 func (s *supervisor) order(req lab.Request) (lab.Reply, error) {
+	if site := s.cfg.SiteNumber(req.Node); site > 0 {
+		return lab.Reply{}, s.orderSite(site, req)
+	}
 	switch req.Op {
 	case lab.OpStatus:
 		return lab.Reply{Status: s.status()}, nil
@@ -410,6 +413,7 @@ func (s *supervisor) heal(req lab.Request) error {
 		}
 		return n.spoil(req)
 	}
+	s.fabric.faults.healAll()
 	var errs []error
 	for _, n := range s.nodes {
 		errs = append(errs, n.spoil(req))
@@ -419,7 +423,8 @@ func (s *supervisor) heal(req lab.Request) error {
 
 func (s *supervisor) status() *lab.Status {
 	st := &lab.Status{Lab: s.cfg.Name, Dir: s.dir, PID: os.Getpid(), Since: s.since, Config: *s.cfg,
-		Client: s.cfg.ClientAddress(1), Unreach: s.power.unreachableFrom(), Scheduling: s.scheduling, Events: s.events.newest(100)}
+		Client: s.cfg.ClientAddress(1), Unreach: s.power.unreachableFrom(), Scheduling: s.scheduling, Events: s.events.newest(100),
+		SiteFaults: s.fabric.faults.describe(s.cfg.Sites)}
 	for _, n := range s.nodes {
 		st.Nodes = append(st.Nodes, n.status())
 	}

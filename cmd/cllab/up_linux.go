@@ -17,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
@@ -26,11 +28,26 @@ type upOptions struct {
 	cfg         lab.Config
 	clusterFile string
 	share       []string
+	sites       []string
 	witness     bool
 	bare        bool
 	noDaemons   bool
 	noAutoBoot  bool
 	keep        bool
+}
+
+// definition returns what the cluster file says, or nil. A file that cannot be read is reported later, and a file with
+// mistakes by clmgr.
+func (o *upOptions) definition() *cluster.Definition {
+	text, err := os.ReadFile(o.clusterFile)
+	if err != nil {
+		return nil
+	}
+	d, err := config.DecodeCluster(o.clusterFile, text)
+	if err != nil {
+		return nil
+	}
+	return d
 }
 
 func upCommand(c *common) *cobra.Command {
@@ -50,6 +67,9 @@ are online. The lab stays until "cllab down".`,
 	f.BoolVar(&o.witness, "witness", false, "add a witness as the last node; a cluster file can also name witnesses")
 	f.IntVar(&o.cfg.Networks, "networks", 1, "number of networks; each node has an address in each")
 	f.IntVar(&o.cfg.Links, "links", 1, "number of interfaces of each node on each network; those beyond the first have no address")
+	f.StringArrayVar(&o.sites, "site", nil, "a site and its nodes, such as a=node1,node2; may be repeated (default: the sites of the cluster file)")
+	f.DurationVar(&o.cfg.RoundTrip, "round-trip", 0, "how long a packet and its answer take between two sites")
+	f.BoolVar(&o.cfg.SiteSubnets, "site-subnets", false, "give the sites the subnets SUBNET.1.0, SUBNET.11.0 and so on, with a router between them")
 	f.StringVar(&o.cfg.Subnet, "subnet", "10.77", "first two numbers of the lab's addresses (labs do not see each other's)")
 	f.BoolVar(&o.cfg.NoGateway, "no-gateway", false, "give the nodes no default route; otherwise it leads to SUBNET.1.249, which the client has")
 	f.StringVar(&o.cfg.Profile, "profile", "default", "timing profile of the cluster: default, fast or careful")
@@ -144,6 +164,9 @@ func prepare(o *upOptions, dir string) (*os.File, error) {
 		return nil, usageError(err)
 	}
 	if err := chooseWitnesses(o); err != nil {
+		return nil, usageError(err)
+	}
+	if err := chooseSites(o); err != nil {
 		return nil, usageError(err)
 	}
 	if err := missing(o); err != nil {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/lab"
 )
 
@@ -20,14 +19,11 @@ func chooseWitnesses(o *upOptions) error {
 		o.cfg.Nodes++
 		o.cfg.Witnesses = []string{lab.NodeName(o.cfg.Nodes)}
 	}
-	// A file that cannot be read is reported later, and a file with mistakes by clmgr.
-	if text, err := os.ReadFile(o.clusterFile); err == nil {
-		if d, err := config.DecodeCluster(o.clusterFile, text); err == nil {
-			if o.witness && !d.IsWitness(o.cfg.Witnesses[0]) {
-				return fmt.Errorf("--witness adds %s, but %s has no such node with \"witness: true\"", o.cfg.Witnesses[0], o.clusterFile)
-			}
-			o.cfg.Witnesses = slices.DeleteFunc(o.cfg.NodeNames(), func(name string) bool { return !d.IsWitness(name) })
+	if d := o.definition(); d != nil {
+		if o.witness && !d.IsWitness(o.cfg.Witnesses[0]) {
+			return fmt.Errorf("--witness adds %s, but %s has no such node with \"witness: true\"", o.cfg.Witnesses[0], o.clusterFile)
 		}
+		o.cfg.Witnesses = slices.DeleteFunc(o.cfg.NodeNames(), func(name string) bool { return !d.IsWitness(name) })
 	}
 	if len(o.cfg.Witnesses) > 0 && onAIX(&o.cfg) {
 		return errors.New("a lab with --system aix cannot have a witness")

@@ -27,6 +27,9 @@ type Options struct {
 	Networks    int
 	Links       int // interfaces of each node on each network; only the first has an address
 	Subnet      string
+	Sites       []Site
+	RoundTrip   time.Duration // between two sites
+	SiteSubnets bool
 	Profile     string
 	ClusterFile string
 	Share       []string // files and directories to put into /shared before the cluster is formed
@@ -88,6 +91,11 @@ func (o *Options) arguments() []string {
 	add("networks", strconv.Itoa(o.Networks), o.Networks != 0)
 	add("links", strconv.Itoa(o.Links), o.Links != 0)
 	add("subnet", o.Subnet, o.Subnet != "")
+	for _, s := range o.Sites {
+		add("site", s.String(), true)
+	}
+	add("round-trip", o.RoundTrip.String(), o.RoundTrip != 0)
+	add("site-subnets", "true", o.SiteSubnets)
 	add("profile", o.Profile, o.Profile != "")
 	add("cluster", o.ClusterFile, o.ClusterFile != "")
 	for _, f := range o.Share {

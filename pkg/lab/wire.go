@@ -50,6 +50,9 @@ type Config struct {
 	NoGateway   bool          `json:"no_gateway,omitempty"` // the nodes have no default route
 	Rootless    bool          `json:"rootless"`
 	Witnesses   []string      `json:"witnesses,omitempty"` // the nodes that only vote; Nodes counts them too
+	Sites       []Site        `json:"sites,omitempty"`
+	RoundTrip   time.Duration `json:"round_trip,omitempty"`   // between two sites
+	SiteSubnets bool          `json:"site_subnets,omitempty"` // each site has a subnet of its own, and the client routes
 	// System and CommandDir go into the nodes' own files: whose executors the agents use, and where their commands are.
 	System     string `json:"system,omitempty"`
 	CommandDir string `json:"command_dir,omitempty"`
@@ -116,14 +119,14 @@ func (c *Config) PortNetwork(port int) int { return (port-1)%c.Networks + 1 }
 func InterfaceName(port int) string { return "eth" + strconv.Itoa(port-1) }
 
 // Address is the address of node n (counted from 1) on network k (counted from 1), without prefix length (which is 24).
-func (c *Config) Address(n, k int) string { return fmt.Sprintf("%s.%d.%d", c.Subnet, k, n) }
+func (c *Config) Address(n, k int) string { return c.AddressIn(c.SiteOf(n), k, n) }
 
 // ClientAddress is the address of the probing client on network k.
 func (c *Config) ClientAddress(k int) string { return c.Address(254, k) }
 
 // GatewayAddress is the nodes' default gateway, on the first network. It is a second address of the client: it answers,
-// and forwards nothing.
-func (c *Config) GatewayAddress() string { return c.Address(249, 1) }
+// and forwards only between the subnets of sites.
+func (c *Config) GatewayAddress() string { return c.GatewayIn(0) }
 
 // BaseDir is the directory that holds the labs of this user: $HOLDFAST_LAB_DIR, else /tmp/holdfast-lab-UID.
 func BaseDir() string {
@@ -170,8 +173,8 @@ const (
 // A Request is the one message a client sends on a connection.
 type Request struct {
 	Op        string   `json:"op"`
-	Node      string   `json:"node,omitempty"`
-	Network   string   `json:"network,omitempty"`   // a network or an interface (eth0); empty: all
+	Node      string   `json:"node,omitempty"`      // or a site
+	Network   string   `json:"network,omitempty"`   // a network, an interface (eth0) or another site; empty: all
 	Direction string   `json:"direction,omitempty"` // cut: "in", "out", empty for both
 	What      string   `json:"what,omitempty"`
 	Argv      []string `json:"argv,omitempty"`
@@ -216,6 +219,7 @@ type Status struct {
 	Nodes      []NodeStatus `json:"nodes"`
 	Client     string       `json:"client"` // address of the probing client on the first network
 	Unreach    []string     `json:"power_unreachable,omitempty"`
+	SiteFaults []string     `json:"site_faults,omitempty"`
 	Scheduling string       `json:"scheduling"` // what priority the supervisor got
 	Events     []Event      `json:"events"`     // the newest, oldest first
 }
