@@ -278,7 +278,7 @@ func TestDaemonWaitsForNoOtherService(t *testing.T) {
 func TestScriptsParse(t *testing.T) {
 	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "package/aix-selftest.sh",
 		"package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",
-		"examples/notify/syslog", "examples/notify/snmptrap", "examples/notify/icinga"} {
+		"examples/notify/syslog", "examples/notify/snmptrap", "examples/notify/icinga", "examples/events/nsupdate"} {
 		shell := "sh"
 		if strings.Contains(strings.SplitN(read(t, path), "\n", 2)[0], "ksh") {
 			shell = "bash" // close enough to ksh for the syntax; ksh is seldom installed

@@ -274,6 +274,7 @@ for g in $(words lsvg); do
     for v in $(lsvg -L -l "$g" 2>/dev/null | awk '$2 == "jfs2" && n++ < 3 {print $1}'); do
         run getlvcb -AT "$v"
         run lslv -L "$v"
+        run lslv -L -m "$v"
     done
 done
 run lsvg -L rootvg # is it a critical volume group?

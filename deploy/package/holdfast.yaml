@@ -45,6 +45,8 @@ contents:
   - {src: deploy/examples/notify/syslog, dst: /usr/share/doc/holdfast/examples/notify/syslog, file_info: {mode: 0755}}
   - {src: deploy/examples/notify/snmptrap, dst: /usr/share/doc/holdfast/examples/notify/snmptrap, file_info: {mode: 0755}}
   - {src: deploy/examples/notify/icinga, dst: /usr/share/doc/holdfast/examples/notify/icinga, file_info: {mode: 0755}}
+  - {dst: /usr/share/doc/holdfast/examples/events, type: dir, file_info: {mode: 0755}}
+  - {src: deploy/examples/events/nsupdate, dst: /usr/share/doc/holdfast/examples/events/nsupdate, file_info: {mode: 0755}}
   - {dst: /usr/share/doc/holdfast/snmp, type: dir, file_info: {mode: 0755}}
   - {src: deploy/snmp/RISC6000CLSMUXPD-MIB.txt, dst: /usr/share/doc/holdfast/snmp/RISC6000CLSMUXPD-MIB.txt, file_info: {mode: 0644}}
   - {src: deploy/snmp/RISC6000CLSMUXPD-MIB.defs, dst: /usr/share/doc/holdfast/snmp/RISC6000CLSMUXPD-MIB.defs, file_info: {mode: 0644}}

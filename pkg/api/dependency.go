@@ -13,6 +13,7 @@ const (
 	OnSameNode      DependencyKind = "same_node"
 	OnOtherNodes    DependencyKind = "different_nodes"
 	ApartIfPossible DependencyKind = "apart"
+	InSameSite      DependencyKind = "same_site"
 )
 
 // A Dependency ties groups to each other.

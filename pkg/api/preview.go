@@ -17,11 +17,13 @@ type PreviewRequest struct {
 	Manage string   `json:"manage,omitempty"`
 	// RestartChildren is for OpMove.
 	RestartChildren bool `json:"restart_children,omitempty"`
+	// Site takes the place of Node for OpMove and OpOnline.
+	Site string `json:"site,omitempty"`
 }
 
 // Request returns the operation to be previewed.
 func (q PreviewRequest) Request() Request {
-	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage, RestartChildren: q.RestartChildren}
+	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage, RestartChildren: q.RestartChildren, Site: q.Site}
 }
 
 // Previewed lists the operations that the console previews, and that its logins may run.

@@ -213,7 +213,7 @@ func (r *Request) Check() error {
 	case OpOnline, OpOffline, OpUnsetPriority, OpRestart, OpSuspend, OpResume, OpUnmanage, OpManage:
 		return need(len(r.Groups) > 0, "a group")
 	case OpMove:
-		return need(len(r.Groups) > 0 && r.Node != "", "a group and a node")
+		return need(len(r.Groups) > 0 && r.Node+r.Site != "", "a group and a node")
 	case OpClear:
 		return need(len(r.Groups) > 0 || r.Node != "", "a group or a node")
 	case OpConfirmDown, OpStartMigration, OpStopMigration:

@@ -108,6 +108,8 @@ type Request struct {
 	// the Copies.Version that the operator was shown.
 	Confirm       string `json:"confirm,omitempty"`
 	CopiesVersion uint64 `json:"copies_version,omitempty"`
+	// Site takes the place of Node for OpMove and OpOnline. The cluster chooses a node there for each group.
+	Site string `json:"site,omitempty"`
 }
 
 // A Reply means that a command was committed and applied, or has the reason why it was refused.

@@ -101,6 +101,8 @@ type Status struct {
 	Conditions []Condition `json:"conditions,omitempty"`
 	// Dependencies are in the definition's order. Older daemons leave them out.
 	Dependencies []Dependency `json:"dependencies,omitempty"`
+	// Sites are in the definition's order.
+	Sites []Site `json:"sites,omitempty"`
 }
 
 // Node returns the named node, or nil if there is none.
@@ -227,6 +229,7 @@ type Repository struct {
 	// Replacement is set for a volume that does not answer and has backups. It says when a backup will replace it, or
 	// why none will.
 	Replacement string `json:"replacement,omitempty"`
+	Site        string `json:"site,omitempty"`
 }
 
 // A FenceDevice is the result of the last checks of a fence device.
@@ -239,7 +242,8 @@ type FenceDevice struct {
 	// FalseOff means that the device is down because it has reported a running node as off.
 	FalseOff bool `json:"false_off,omitempty"`
 	// OffFailed means that the device is down because it could not switch a node off, although it answers.
-	OffFailed bool `json:"off_failed,omitempty"`
+	OffFailed bool   `json:"off_failed,omitempty"`
+	Site      string `json:"site,omitempty"`
 }
 
 // The values of FenceDevice.State.
@@ -413,6 +417,8 @@ type Group struct {
 	Copies *Copies `json:"copies,omitempty"`
 	// Obstacles lists the objects behind Why, Recovery or NoTakeover.
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
+	// AwaitsSite is the site in which the group would start at an operator's command, while it waits for that.
+	AwaitsSite string `json:"awaits_site,omitempty"`
 }
 
 // An Obstacle is a node that cannot have a group, or a network, condition or other group that it lacks there.
@@ -558,6 +564,8 @@ type Resource struct {
 	Address string `json:"address,omitempty"`
 	Network string `json:"network,omitempty"`
 	Detail  string `json:"detail,omitempty"`
+	// Site is set for an address that the group has only in that site.
+	Site string `json:"site,omitempty"`
 }
 
 // A PendingStep is one action that is planned or being done.

@@ -178,7 +178,7 @@ func TestRefusals(t *testing.T) {
 		{"add dependency PARENT=rg1", ErrMissing, "CHILD"},
 		{"add dependency PARENT=rg1 START=rg2 AFTER=rg3 CHILD=rg2", ErrIncorrect, "together"},
 		{"add dependency PARENT=rg1 CHILD=rg2", ErrExists, "parent/rg1/child/rg2"},
-		{"add dependency SAME=SITE GROUPS=rg1,rg2", ErrIncorrect, "NODE"},
+		{"add dependency SAME=RACK GROUPS=rg1,rg2", ErrIncorrect, "NODE or SITE"},
 		{"add dependency START=rg1 AFTER=nix", ErrNotFound, "nix"},
 	} {
 		d := session(t)

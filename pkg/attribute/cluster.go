@@ -37,6 +37,7 @@ var classTable = []Class{
 	storeClass(),
 	backupClass(),
 	repositoryClass(),
+	siteClass(),
 }
 
 // policyWords maps the policies' abbreviations to the words that status tools print.
@@ -67,14 +68,7 @@ func clusterClass() Class {
 	fields := []field[cluster.Definition]{
 		{Attribute{Name: "NODES", Kind: KindNames, Refers: "node", Doc: "the member nodes"},
 			func(d *cluster.Definition, _ *cluster.Definition) string { return strings.Join(d.NodeNames(), ",") }, setNodes},
-		{Attribute{Name: "TYPE", Kind: KindEnum, Values: []string{"NSC"}, Default: "NSC", Doc: "a standard cluster, without sites"},
-			func(*cluster.Definition, *cluster.Definition) string { return "NSC" },
-			func(_, _ *cluster.Definition, v string) error {
-				if v != "" && !strings.EqualFold(v, "NSC") {
-					return fmt.Errorf("only NSC (a standard cluster) is possible")
-				}
-				return nil
-			}},
+		clusterType(),
 		seconds(Attribute{Name: "RG_SETTLING_TIME", Aliases: []string{"SETTLING_TIME"}, Default: "0",
 			Doc: "how long a group with STARTUP=OFAN waits for a better node at start"}, settings(func(s *cluster.Settings) *time.Duration { return &s.SettlingTime })),
 		seconds(Attribute{Name: "MAX_EVENT_TIME", Default: "180", Doc: "how long an event may take before config_too_long is raised"},
@@ -141,7 +135,8 @@ func clusterClass() Class {
 			func(d *cluster.Definition) *string { return &d.Settings.Dialect }, map[string]string{"holdfast": ""}),
 		enum(Attribute{Name: "BAD_LINK", Values: []string{"auto", cluster.BadLinkMove, cluster.BadLinkAdvise}, Default: "auto",
 			Doc: "whether addresses and groups leave a link that loses packets; auto: move, but advise in a cluster that 0.1.2416 or an earlier release has created"},
-			func(d *cluster.Definition) *string { return &d.Settings.BadLink }, map[string]string{"auto": ""}))
+			func(d *cluster.Definition) *string { return &d.Settings.BadLink }, map[string]string{"auto": ""}),
+		siteFailure())
 	c := Class{Name: "cluster", Aliases: []string{"cl"}, Singleton: true, Doc: "the cluster itself"}
 	c.names = func(d *cluster.Definition) []string {
 		if d.Name == "" {

@@ -20,7 +20,7 @@ func dependencyClass() Class {
 		return nil
 	}
 	c := Class{Name: "dependency", Aliases: []string{"de"}, Derived: true,
-		Doc: "a relation between groups: PARENT= CHILD=; START= AFTER=; STOP= AFTER=; SAME=NODE GROUPS=; SEPARATE=NODE HIGH= INTERMEDIATE= LOW=; APART="}
+		Doc: "a relation between groups: PARENT= CHILD=; START= AFTER=; STOP= AFTER=; SAME=NODE|SITE GROUPS=; SEPARATE=NODE HIGH= INTERMEDIATE= LOW=; APART="}
 	c.names = func(d *cluster.Definition) []string {
 		var out []string
 		for i := range d.Dependencies {
@@ -47,11 +47,16 @@ func dependencyClass() Class {
 		text(Attribute{Name: "START", Kind: KindNames, Refers: "resource_group", Doc: "the group, or several, that start only when AFTER is online"}, func(x *cluster.Dependency) *string { return &x.Start }),
 		text(Attribute{Name: "STOP", Kind: KindNames, Refers: "resource_group", Doc: "the group, or several, that stop only after AFTER is offline"}, func(x *cluster.Dependency) *string { return &x.Stop }),
 		text(Attribute{Name: "AFTER", Kind: KindName, Refers: "resource_group", Doc: "the target of START or STOP"}, func(x *cluster.Dependency) *string { return &x.After }),
-		{Attribute{Name: "SAME", Kind: KindEnum, Values: []string{"NODE"}, Doc: "GROUPS run on the same node"},
+		{Attribute{Name: "SAME", Kind: KindEnum, Values: []string{"NODE", "SITE"}, Doc: "GROUPS run on the same node, or in the same site"},
 			func(_ *cluster.Definition, x *cluster.Dependency) string {
-				return phrase.If(len(x.SameNode) > 0, "NODE")
+				return phrase.If(len(x.SameNode) > 0, "NODE") + phrase.If(len(x.SameSite) > 0, "SITE")
 			}, nil},
-		names(Attribute{Name: "GROUPS", Refers: "resource_group", Doc: "the members of a SAME=NODE set"}, func(x *cluster.Dependency) *[]string { return &x.SameNode }),
+		names(Attribute{Name: "GROUPS", Refers: "resource_group", Doc: "the members of a set with SAME"}, func(x *cluster.Dependency) *[]string {
+			if len(x.SameSite) > 0 {
+				return &x.SameSite
+			}
+			return &x.SameNode
+		}),
 		{Attribute{Name: "SEPARATE", Kind: KindEnum, Values: []string{"NODE"}, Doc: "no two of HIGH, INTERMEDIATE and LOW run on one node"},
 			func(_ *cluster.Definition, x *cluster.Dependency) string {
 				return phrase.If(x.DifferentNodes != nil, "NODE")
@@ -66,8 +71,8 @@ func dependencyClass() Class {
 		a := bind(f, find)
 		if a.Name == "SAME" || a.Name == "SEPARATE" {
 			a.set = func(_ *cluster.Definition, _, v string) error {
-				if !strings.EqualFold(v, "NODE") {
-					return fmt.Errorf("use NODE")
+				if !slices.Contains(a.Values, strings.ToUpper(v)) {
+					return fmt.Errorf("use %s", strings.Join(a.Values, " or "))
 				}
 				return nil
 			}
@@ -115,6 +120,9 @@ func addDependencies(class *Class, d *cluster.Definition, set []Assignment) erro
 			made = append(made, cluster.Dependency{Stop: g, After: v["AFTER"]})
 		}
 	case "SAME":
+		if strings.EqualFold(v["SAME"], "SITE") {
+			return appendDependencies(d, []cluster.Dependency{{SameSite: groups("GROUPS")}})
+		}
 		made = append(made, cluster.Dependency{SameNode: groups("GROUPS")})
 	case "APART":
 		if len(v) > 1 || len(groups("APART")) != 2 {
@@ -140,8 +148,8 @@ func dependencyValues(class *Class, set []Assignment) (map[string]string, error)
 			bad = append(bad, because(ErrIncorrect, "add dependency: %s is read-only", a.Name))
 		case v[a.Name] != "":
 			bad = append(bad, because(ErrIncorrect, "add dependency: %s is given twice", a.Name))
-		case a.Kind == KindEnum && !strings.EqualFold(strings.TrimSpace(s.Value), "NODE"):
-			bad = append(bad, because(ErrIncorrect, "add dependency: %s=%s: only NODE is possible", a.Name, s.Value))
+		case a.Kind == KindEnum && !slices.Contains(a.Values, strings.ToUpper(strings.TrimSpace(s.Value))):
+			bad = append(bad, because(ErrIncorrect, "add dependency: %s=%s: only %s is possible", a.Name, s.Value, strings.Join(a.Values, " or ")))
 		default:
 			v[a.Name] = strings.TrimSpace(s.Value)
 		}
@@ -175,9 +183,11 @@ func appendDependencies(d *cluster.Definition, made []cluster.Dependency) error 
 // changeMembers replaces the members of a set of groups. The set keeps its position, and its name follows the members.
 func changeMembers(class *Class, d *cluster.Definition, name string, set []Assignment) error {
 	at := slices.Index(class.names(d), name)
-	form, lists := "SAME", []string{"GROUPS"}
+	form, scope, lists := "SAME", "NODE", []string{"GROUPS"}
 	if d.Dependencies[at].DifferentNodes != nil {
 		form, lists = "SEPARATE", []string{"HIGH", "INTERMEDIATE", "LOW"}
+	} else if len(d.Dependencies[at].SameSite) > 0 {
+		scope = "SITE"
 	} else if len(d.Dependencies[at].SameNode) == 0 {
 		return because(ErrIncorrect, "modify dependency %s: it is between two groups; for another group, add another dependency", name)
 	}
@@ -193,7 +203,7 @@ func changeMembers(class *Class, d *cluster.Definition, name string, set []Assig
 	}
 	work := d.Clone()
 	class.remove(work, name)
-	if err := class.Add(work, "", append(set, Assignment{Attribute: form, Value: "NODE"})); err != nil {
+	if err := class.Add(work, "", append(set, Assignment{Attribute: form, Value: scope})); err != nil {
 		return err
 	}
 	last := len(work.Dependencies) - 1

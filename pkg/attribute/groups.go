@@ -29,8 +29,7 @@ func groupClass() Class {
 		}
 		return nil
 	}
-	return newClass(Class{Name: "resource_group", Aliases: []string{"rg"}, Doc: "addresses, storage and applications that run and move together"},
-		func(d *cluster.Definition) *[]G { return &d.ResourceGroups }, func(g *G) *string { return &g.Name },
+	fields := []field[G]{
 		names(Attribute{Name: "NODES", Refers: "node", Required: true, Doc: "its nodes in order of priority; the first is the home node"}, func(g *G) *[]string { return &g.Nodes }),
 		startup,
 		enum(Attribute{Name: "FALLOVER", Aliases: []string{"FAILOVER"}, Values: []string{"FNPN", "FUDNP", "BO"}, Default: "FNPN",
@@ -83,7 +82,9 @@ func groupClass() Class {
 			func(g *G) *[]string { return &g.Conditions }),
 		names(Attribute{Name: "MIRRORED_DISK", Aliases: []string{"MIRRORED_DISKS"}, Refers: "mirrored_disk", Doc: "its mirrored disk; the group then has two nodes"},
 			func(g *G) *[]string { return &g.MirroredDisks }),
-	)
+	}
+	return newClass(Class{Name: "resource_group", Aliases: []string{"rg"}, Doc: "addresses, storage and applications that run and move together"},
+		func(d *cluster.Definition) *[]G { return &d.ResourceGroups }, func(g *G) *string { return &g.Name }, append(fields, siteFieldsOfGroup()...)...)
 }
 
 // fileSystemsOfGroup is the list of a group's file systems, or ALL: those of its volume groups.

@@ -25,7 +25,7 @@ type Foreign struct {
 
 const (
 	byProfile  = "use TOLERANCE, the whole time for which a node may be silent, or PROFILE"
-	noSites    = "Holdfast does not support sites yet"
+	oneTiming  = "all nodes have the same timings, whatever their site; use TOLERANCE"
 	noCSPOC    = "it is possible only when clmgr add volume_group creates one on AIX; change an existing one with chvg"
 	byDefaults = "it is possible only when clmgr add file_system creates one on AIX; change an existing one with chfs"
 	noJFS      = "Holdfast creates only JFS2, which does not have it"
@@ -48,12 +48,11 @@ var foreign = []Foreign{
 	{Scopes: []string{"cluster"}, Name: "GRACE_PERIOD", Why: "it works only together with HEARTBEAT_FREQUENCY, and their sum is TOLERANCE"},
 	{Scopes: []string{"cluster"}, Name: "NETWORK_FAILURE_DETECTION_TIME", Why: byProfile},
 	{Scopes: []string{"cluster"}, Name: "HEARTBEAT_FREQUENCY_DURING_LPM", Why: "clmgr start migration gives a node 120 s, and on AIX each migration runs it"},
-	{Scopes: []string{"cluster"}, Name: "SITE_HEARTBEAT_CYCLE", Why: noSites},
-	{Scopes: []string{"cluster"}, Name: "SITE_GRACE_PERIOD", Why: noSites},
-	{Scopes: []string{"cluster"}, Name: "SITE_POLICY_FAILURE_ACTION", Why: noSites},
-	{Scopes: []string{"cluster"}, Name: "SITE_POLICY_NOTIFY_METHOD", Why: noSites},
-	{Scopes: []string{"cluster"}, Name: "DEFAULT_SURVIVING_SITE", Why: noSites},
-	{Scopes: []string{"cluster"}, Name: "APPLY_TO_PPRC_TAKEOVER", Why: noSites},
+	{Scopes: []string{"cluster"}, Name: "SITE_HEARTBEAT_CYCLE", Why: oneTiming},
+	{Scopes: []string{"cluster"}, Name: "SITE_GRACE_PERIOD", Why: oneTiming},
+	{Scopes: []string{"cluster"}, Name: "SITE_POLICY_NOTIFY_METHOD", Why: "use the event site_down, with clmgr add event_command or clmgr add method TYPE=notify"},
+	{Scopes: []string{"cluster"}, Name: "DEFAULT_SURVIVING_SITE", Why: byProof},
+	{Scopes: []string{"cluster"}, Name: "APPLY_TO_PPRC_TAKEOVER", Why: "storage replication is not supported yet"},
 	{Scopes: []string{"cluster"}, Name: "SPLIT_POLICY", Taken: true, Values: []string{"majority", "tiebreaker"}, Why: byProof, Not: [][2]string{
 		{"none", "both halves would continue and take over each other's groups, so two nodes would write to one file system"},
 		{"manual", "an operator cannot restart the half without a majority, because it cannot tell whether the other half still runs. The half with the majority " +
@@ -91,7 +90,7 @@ var foreign = []Foreign{
 	{Scopes: []string{"cluster"}, Name: "VERIFICATION_NODE", Taken: true, Why: "the leader always runs the verification"},
 	{Scopes: []string{"cluster"}, Name: "VERIFICATION_DEBUGGING", Taken: true, Why: "clverify.log contains every report"},
 	{Scopes: []string{"cluster"}, Name: "REPOSITORIES", Why: "use clmgr add repository NAME DEVICE=..., then clmgr format repository NAME"},
-	{Scopes: []string{"cluster"}, Name: "SITES", Why: noSites},
+	{Scopes: []string{"cluster"}, Name: "SITES", Why: "use clmgr add site NAME NODES=..., and clmgr query site"},
 	{Scopes: []string{"cluster", "volume_group"}, Name: "LVM_PREFERRED_READ", Taken: true, Values: []string{"roundrobin"}, Why: "AIX reads from all copies, unless you use chlv -R"},
 
 	{Scopes: []string{"node"}, Name: "RUN_DISCOVERY", Taken: true, Why: "Holdfast needs no discovery"},
@@ -105,10 +104,12 @@ var foreign = []Foreign{
 
 	{Scopes: []string{"network"}, Name: "IPALIASING", Taken: true, Values: []string{"true", "yes", "enabled"}, Why: "service IPs are aliases"},
 	{Scopes: []string{"service_ip"}, Name: "HWADDR", Why: "the address moves with gratuitous ARP, and hardware addresses do not change"},
-	{Scopes: []string{"service_ip", "persistent_ip", "repository"}, Name: "SITE", Why: noSites},
+	{Scopes: []string{"persistent_ip"}, Name: "SITE", Why: "it is in the site of its node"},
+	{Scopes: []string{"site"}, Name: "SITE_IP", Taken: true, Why: "heartbeats are unicast"},
+	{Scopes: []string{"site"}, Name: "RECOVERY_PRIORITY", Taken: true, Values: []string{"1", "2"}, Why: byProof,
+		Not: [][2]string{{"MANUAL", "use clmgr modify cluster SITE_POLICY_FAILURE_ACTION=notify"}}},
+	{Scopes: []string{"site"}, Name: "REPOSITORIES", Why: "a stretched cluster has one repository for all sites; see clmgr add repository"},
 
-	{Scopes: []string{"resource_group"}, Name: "SITE_POLICY", Taken: true, Values: []string{"ignore"}, Why: noSites},
-	{Scopes: []string{"resource_group"}, Name: "SECONDARYNODES", Why: noSites},
 	{Scopes: []string{"resource_group"}, Name: "SHARED_TAPE_RESOURCES", Why: "Holdfast does not support tapes"},
 	{Scopes: []string{"resource_group"}, Name: "STABLE_STORAGE_PATH", Why: "use an application controller with AGENT=user:nfs_state to keep the state of NFSv4 clients; see docs/tasks/nfs.md"},
 	{Scopes: []string{"resource_group"}, Name: "WPAR_NAME", Why: "Holdfast does not support workload partitions"},
@@ -163,8 +164,8 @@ var foreign = []Foreign{
 	{Scopes: []string{"online"}, Name: "FORCE", Taken: true, Why: "a start runs no verification, so no errors have to be ignored"},
 	{Scopes: []string{"online"}, Name: "FIX", Taken: true, Why: "a start runs no verification; clmgr verify cluster FIX=yes repairs"},
 	{Scopes: []string{"offline"}, Name: "STOP_CAA", Taken: true, Values: []string{"no", "false"}, Why: "the daemon stays a member of the cluster; to stop it, stop its systemd unit"},
-	{Scopes: []string{"move", "online", "offline"}, Name: "SITE", Why: noSites},
-	{Scopes: []string{"move", "online", "offline"}, Name: "SECONDARY", Why: noSites},
+	{Scopes: []string{"offline"}, Name: "SITE", Why: "name a node, or use clmgr offline site"},
+	{Scopes: []string{"move", "online", "offline"}, Name: "SECONDARY", Taken: true, Values: []string{"false"}, Why: "a standby runs by itself on each other node of a group with replicated data"},
 	{Scopes: []string{"move"}, Name: "STATE", Taken: true, Values: []string{"online"}, Why: alwaysThat},
 	{Scopes: []string{"delete"}, Name: "NODES", Why: "run clmgr delete cluster on each node, after clmgr offline cluster"},
 	{Scopes: []string{"event_command"}, Name: "COMMAND", Why: "the work of an event cannot be replaced; use PRECOMMAND and POSTCOMMAND to run commands before and after it"},

@@ -15,6 +15,8 @@ var otherSpelling = map[string]string{
 	"application_controller.stop_args":              "STOPSCRIPT",
 	"application_controller.assistant_args":         "ASSISTANT",
 	"application_controller.standby_assistant_args": "STANDBY_ASSISTANT",
+	"resource_group.site_failure":                   "SITE_POLICY_FAILURE_ACTION",
+	"cluster.site_failure":                          "SITE_POLICY_FAILURE_ACTION",
 	"resource_group.fs_before_ip":                   "FS_BEFORE_IPADDR",
 	"resource_group.all_file_systems":               "FILESYSTEM",
 	"cluster.max_group_time":                        "MAX_RG_PROCESSING_TIME",

@@ -71,7 +71,7 @@ func nodeClass() Class {
 				}
 				return strings.Join(out, ",")
 			}, setInterfaces},
-		text(Attribute{Name: "SITE", Doc: "the place of the machine, for information"}, func(n *cluster.Node) *string { return &n.Site }),
+		nodeSite(),
 		integer(Attribute{Name: "CAPACITY", Default: "0", Doc: "the highest total WEIGHT of the groups that the node takes; 0: no limit"},
 			0, 1_000_000, func(n *cluster.Node) *int { return &n.Capacity }),
 		boolean(Attribute{Name: "START_ON_BOOT", Default: "true", Doc: "cluster services that ran before the node went down start again at boot"},
@@ -172,6 +172,7 @@ func serviceIPClass() Class {
 		boolean(Attribute{Name: "RESET_CONNECTIONS", Default: "true",
 			Doc: "after a move or a failover, the cluster resets old connections, so that clients do not wait for an answer that cannot come"},
 			func(s *cluster.ServiceIP) bool { return !s.NoConnectionReset }, func(s *cluster.ServiceIP, v bool) { s.NoConnectionReset = !v }),
+		inSite("its group has it only in this site; default: in all", func(s *cluster.ServiceIP) *string { return &s.Site }),
 	)
 	plain := c.create
 	c.create = func(d *cluster.Definition, name string) {
@@ -210,6 +211,7 @@ func repositoryClass() Class {
 			Doc:    "active: in use; backup: can replace the active one; lost: a backup has replaced it; unformatted: run clmgr format repository"},
 			func(d *cluster.Definition, f *F) string { return d.RepositoryState(f) },
 			func(*cluster.Definition, *F, string) error { return nil }},
+		inSite("where the disk or its server stands", func(f *F) *string { return &f.Site }),
 	)
 }
 
@@ -268,5 +270,6 @@ func fenceClass() Class {
 			func(f *F) bool { return f.Storage }, func(f *F, v bool) { f.Storage = v }),
 		boolean(Attribute{Name: "POWER_ON", Default: "false", Doc: "switch a node on again after fencing it; at most 3 times in 24 hours"},
 			func(f *F) bool { return f.PowerOn }, func(f *F, v bool) { f.PowerOn = v }),
+		inSite("where the device itself stands", func(f *F) *string { return &f.Site }),
 	)
 }

@@ -55,7 +55,7 @@ var (
 		Advice:  "Make the files equal. To see the differences, and to copy or accept them", Command: compareGroup})
 	VariableDiffers = ConfigDiffers.variant(Kind{
 		Advice: "Make it equal with systemctl set-environment or unset-environment. To see the differences, and to accept them", Command: compareGroup})
-	RunsWithOtherFile = ConfigDiffers.variant(Kind{What: "{object} now runs on {holder} with another {subject} than it had on {former}",
+	RunsWithOtherFile = ConfigDiffers.variant(Kind{What: "{object} was started on {holder} with another {subject} than it had on {former}",
 		Advice: "Find out which is the right one. To see the differences, and to copy or accept them", Command: compareGroup})
 
 	NotReviewed = declare(Kind{Code: "not_reviewed", Severity: Info, Class: "resource_group",

@@ -19,7 +19,7 @@ import (
 // The table is built in init because help refers back to it, which would be an initialisation cycle in a variable.
 func init() {
 	grammar.Actions = buildTable(actions(),
-		clusterCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
+		clusterCommands(), siteCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
 		replicated.Commands(), differences.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),

@@ -90,9 +90,10 @@ func clusterCommands() commands {
 func groupCommands() commands {
 	return commands{
 		"online": {
-			{Class: "resource_group", Usage: "RG[,RG] [NODE=node]", Names: grammar.NamesList, Run: onlineGroups,
+			{Class: "resource_group", Usage: "RG[,RG] [NODE=node|SITE=site]", Names: grammar.NamesList, Run: onlineGroups,
 				Doc: "bring groups online. With --break-glass, start one group on this node without the cluster",
-				Attrs: []grammar.Argument{{"NODE", "node", "start them on this node, which becomes their first priority"}, grammar.TimeoutAttr,
+				Attrs: []grammar.Argument{{"NODE", "node", "start them on this node, which becomes their first priority"},
+					{"SITE", "site", "likewise, on a node of this site that the cluster chooses"}, grammar.TimeoutAttr,
 					{"CONFIRM", "\"RG NODE...\"", "with --break-glass in a script: the group, and every other node of the cluster. This confirms that " +
 						"these nodes are down"}},
 				Options: []grammar.Argument{{session.BreakGlass, "", "start the group without the cluster, on a node where cluster services do not " +
@@ -105,9 +106,9 @@ func groupCommands() commands {
 				Options: []grammar.Argument{{session.BreakGlass, "", "stop a group that was started on this node with --break-glass"}}},
 		},
 		"move": {
-			{Class: "resource_group", Usage: "RG[,RG] NODE=node", Names: grammar.NamesList, Run: moveGroups,
+			{Class: "resource_group", Usage: "RG[,RG] NODE=node|SITE=site", Names: grammar.NamesList, Run: moveGroups,
 				Doc: "move groups to a node. The node is their first priority until you run clmgr unset priority RG",
-				Attrs: []grammar.Argument{{"NODE", "node", "the node to move them to"},
+				Attrs: []grammar.Argument{{"NODE", "node", "the node to move them to"}, {"SITE", "site", "the site to move them to; the cluster chooses a node there"},
 					{"CHILDREN", "restart", "stop the groups that depend on them first, and start those again afterwards"}, grammar.TimeoutAttr}},
 		},
 		"set": {

@@ -13,7 +13,7 @@ import (
 
 // Every key that a cluster file has for an object is accepted on the command line too.
 func TestFileKeysAreAttributes(t *testing.T) {
-	classes := map[string]string{"settings": "cluster", "events": "event_command"} // by the file's word, where it is not the plural
+	classes := map[string]string{"sites": "site", "settings": "cluster", "events": "event_command"} // by the file's word, where it is not the plural
 	for _, c := range attribute.Classes() {
 		classes[c.Name+"s"], classes[strings.TrimSuffix(c.Name, "y")+"ies"] = c.Name, c.Name
 	}
@@ -21,6 +21,7 @@ func TestFileKeysAreAttributes(t *testing.T) {
 		"repository lost":                   "set by clmgr confirm quorum_lost alone",
 		"cluster timings":                   "each timing is an attribute: L_HARD, L_SOFT, ...",
 		"dependency different_nodes":        "an object in the file: SEPARATE=NODE HIGH= INTERMEDIATE= LOW=",
+		"dependency same_site":              "see below",
 		"dependency same_node":              "see below",
 		"application_controller start_args": "see below", "application_controller stop_args": "see below",
 		"application_controller assistant_args": "see below", "application_controller standby_assistant_args": "see below",
@@ -71,6 +72,7 @@ func TestClusterFileSpellingIsAccepted(t *testing.T) {
 		{"add application_controller app START_SCRIPT=/a/start STOP_SCRIPT=/a/stop ASSISTANT=/a/check assistant_args=x", "STARTSCRIPT=/a/start|STOPSCRIPT=/a/stop|ASSISTANT=/a/check x"},
 		{"add application_controller app START_SCRIPT=/a/start start_args='x y' STOP_SCRIPT=/a/stop", "STARTSCRIPT=/a/start x y|STOPSCRIPT=/a/stop"},
 		{"add dependency SAME_NODE=rg1,rg2", "SAME=NODE|GROUPS=rg1,rg2"},
+		{"add dependency SAME_SITE=rg1,rg2", "SAME=SITE|GROUPS=rg1,rg2"},
 		{"modify network lan PRIVATE=yes", "PUBLIC=no"},
 		{"add rg rg1 NODES=a,b service_ips=x ALL_FILE_SYSTEMS=yes", "NODES=a,b|SERVICE_LABEL=x|FILESYSTEM=ALL"},
 		{"query ac START_SCRIPT=/a", "STARTSCRIPT=/a"},

@@ -25,6 +25,7 @@ nodes:
   - {name: node2, addresses: {net1: 10.1.1.2/24}}
   - {name: node3, addresses: {net1: 10.1.1.3/24}}
 networks: [net1]
+sites: [{name: site1}]
 service_ips:
   - {name: svc1, address: 10.1.1.10, network: net1}
 persistent_ips:

@@ -35,6 +35,11 @@ func serviceNodes(ctx context.Context, s *session.Session, t *grammar.Target, op
 	var nodes []string
 	if t.Class.Name == "node" {
 		nodes = t.Names
+	} else if t.Class.Name == "site" {
+		var err error
+		if nodes, err = nodesOfSites(ctx, s, t.Names); err != nil {
+			return nil, nil, err
+		}
 	} else if v, ok := s.Take("NODES"); ok {
 		if nodes = cluster.SplitList(v); len(nodes) == 0 {
 			return nil, nil, exit.Fail(exit.Missing, "NODES= is empty; name at least one node")
@@ -152,6 +157,9 @@ func onlineGroups(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
+	if done, err := toSite(ctx, s, t, st, api.Request{Op: api.OpOnline, Groups: t.Names, Node: node}); done {
+		return err
+	}
 	if named := goal.Sources(st, t.Names, node); len(named) > 0 && s.PlanOnly {
 		s.Notice("this would make the data on %s the source of %s", node, console.Join(named))
 	}
@@ -169,10 +177,13 @@ func moveGroups(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	if err != nil {
 		return err
 	}
+	r := api.Request{Op: api.OpMove, Groups: t.Names, Node: node, RestartChildren: restart}
+	if done, err := toSite(ctx, s, t, st, r); done {
+		return err
+	}
 	if node == "" {
 		return exit.Fail(exit.Missing, "%s needs NODE=node; usage: %s", t.What(), t.Usage())
 	}
-	r := api.Request{Op: api.OpMove, Groups: t.Names, Node: node, RestartChildren: restart}
 	session.Announce(ctx, s, r)
 	return s.Do(ctx, t.WhatOf(node), r, goal.MoveGoal(st, t.Names, node))
 }

@@ -54,7 +54,7 @@ func (d *Definition) Clone() *Definition {
 		}
 	})
 	c.Dependencies = cloneEach(d.Dependencies, func(p *Dependency) {
-		p.SameNode, p.Apart = slices.Clone(p.SameNode), slices.Clone(p.Apart)
+		p.SameNode, p.Apart, p.SameSite = slices.Clone(p.SameNode), slices.Clone(p.Apart), slices.Clone(p.SameSite)
 		if p.DifferentNodes != nil {
 			p.DifferentNodes = &DifferentNodes{High: slices.Clone(p.DifferentNodes.High),
 				Intermediate: slices.Clone(p.DifferentNodes.Intermediate), Low: slices.Clone(p.DifferentNodes.Low)}
@@ -78,6 +78,7 @@ func (d *Definition) Clone() *Definition {
 	c.Conditions = cloneEach(d.Conditions, func(x *Condition) {
 		x.Processes, x.Args, x.Ping = slices.Clone(x.Processes), slices.Clone(x.Args), slices.Clone(x.Ping)
 	})
+	c.Sites = cloneEach(d.Sites, func(s *Site) { s.MirrorPools = slices.Clone(s.MirrorPools) })
 	c.Settings.Timings = cloneMap(d.Settings.Timings)
 	c.Settings.AcquisitionOrder, c.Settings.ReleaseOrder = slices.Clone(d.Settings.AcquisitionOrder), slices.Clone(d.Settings.ReleaseOrder)
 	return &c

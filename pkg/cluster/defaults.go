@@ -68,6 +68,8 @@ func (d *Definition) Defaults() {
 			unset.Default(&g.Fallback, NeverFallback)
 		}
 		g.defaultPolicies()
+		drop(&g.SitePolicy, "ignore") // left empty, so that older daemons understand the definition
+		drop(&g.WritesReach, "any")
 	}
 	for i := range d.MirroredDisks { // written down, so that it stays when a second network is added
 		if len(d.Networks) == 1 {
@@ -85,6 +87,7 @@ func (d *Definition) Defaults() {
 	s := &d.Settings
 	drop(&s.ActionPlan, ActionPlanReboot) // these are left empty: see verification.go
 	drop(&s.RepositoryLossTime, DefaultRepositoryLossTime)
+	drop(&s.SiteFailure, SiteFailureFallover)
 	drop(&s.Changes, DefaultChanges)
 	drop(&s.VerificationInterval, DefaultVerificationInterval)
 	drop(&s.CollectionInterval, DefaultCollectionInterval)

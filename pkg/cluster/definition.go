@@ -35,6 +35,7 @@ type Definition struct {
 	Settings               Settings                `json:"settings"`
 	Conditions             []Condition             `json:"conditions,omitempty"`
 	MirroredDisks          []MirroredDisk          `json:"mirrored_disks,omitempty"`
+	Sites                  []Site                  `json:"sites,omitempty"`
 
 	index index // see Indexed
 }
@@ -94,6 +95,8 @@ type ServiceIP struct {
 	// NoConnectionReset disables resetting the connections that break when the address moves. Clients then find out by
 	// themselves.
 	NoConnectionReset bool `json:"no_connection_reset,omitempty"`
+	// Site limits the address to the nodes of one site. Elsewhere its group runs without it.
+	Site string `json:"site,omitempty"`
 }
 
 // A PersistentIP is an alias that stays on one node while the node's daemon runs, whatever groups are there.
@@ -265,6 +268,8 @@ type FenceDevice struct {
 	Storage bool `json:"storage,omitempty"`
 	// PowerOn lets the device power a fenced node on again once the node's death is in the log.
 	PowerOn bool `json:"power_on,omitempty"`
+	// Site is where the device itself stands.
+	Site string `json:"site,omitempty"`
 }
 
 // Switches reports whether the device can act on a hung node, judging by its agent's name. fence_kdump only listens for
@@ -398,6 +403,8 @@ type Settings struct {
 	// BadLink says whether addresses and groups leave a link that loses packets: BadLinkMove or BadLinkAdvise. If it is
 	// empty, the release that created the cluster decides.
 	BadLink string `json:"bad_link,omitempty"`
+	// SiteFailure is the default of ResourceGroup.SiteFailure. If it is empty, groups change their site by themselves.
+	SiteFailure string `json:"site_failure,omitempty"`
 }
 
 // Values of Settings.BadLink.
@@ -421,6 +428,8 @@ type Repository struct {
 	// Lost means that the cluster replaced this volume with a backup because no node could use it. It stays unused
 	// until an operator runs clmgr format repository, or clmgr replace repository with its name.
 	Lost bool `json:"lost,omitempty"`
+	// Site is where the disk or its server stands.
+	Site string `json:"site,omitempty"`
 }
 
 // RepositoryVoter is the name of the repository voter when it is listed among nodes. No node may have this name, nor

@@ -39,7 +39,7 @@ func (d *Definition) place(node string, serves func(*ResourceGroup) bool) endpoi
 		if !serves(&d.ResourceGroups[i]) {
 			continue
 		}
-		for _, label := range d.ResourceGroups[i].ServiceIPs {
+		for _, label := range d.ServiceIPsOn(&d.ResourceGroups[i], node) {
 			if s := d.ServiceIP(label); s != nil {
 				p.Service = withAddress(p.Service, s.Address)
 			}

@@ -103,6 +103,12 @@ type ResourceGroup struct {
 	Conditions []string `json:"conditions,omitempty"`
 	// MirroredDisks has at most one entry, because a group has at most one replicated resource.
 	MirroredDisks []string `json:"mirrored_disks,omitempty"`
+
+	SitePolicy SitePolicy `json:"site_policy,omitempty"`
+	// SiteFailure is SiteFailureFallover, SiteFailureNotify, or empty for the cluster's setting.
+	SiteFailure string `json:"site_failure,omitempty"`
+	// WritesReach is WritesReachOtherSite, or empty if any standby will do.
+	WritesReach string `json:"writes_reach,omitempty"`
 }
 
 // Concurrent reports whether the group may run on several nodes at once.
@@ -122,7 +128,7 @@ func (g *ResourceGroup) Rank(node string) int {
 }
 
 // A Dependency is one relation between groups. Exactly one of the forms is filled: Parent and Child; Start and After;
-// Stop and After; SameNode; DifferentNodes; Apart.
+// Stop and After; SameNode; DifferentNodes; Apart; SameSite.
 type Dependency struct {
 	Parent         string          `json:"parent,omitempty"`
 	Child          string          `json:"child,omitempty"`
@@ -133,6 +139,8 @@ type Dependency struct {
 	DifferentNodes *DifferentNodes `json:"different_nodes,omitempty"`
 	// Apart names two groups, the more important one first. They run on different nodes if there are enough.
 	Apart []string `json:"apart_if_possible,omitempty"`
+	// SameSite names groups that run in one site. Only the first one's policies take them back to another.
+	SameSite []string `json:"same_site,omitempty"`
 }
 
 // DifferentNodes is a set of groups of which no two run on one node; a higher tier may displace a lower one.
@@ -172,6 +180,8 @@ func (x *Dependency) Name() string {
 		return "stop/" + x.Stop + "/after/" + x.After
 	case len(x.Apart) > 0:
 		return "apart_if_possible/" + strings.Join(x.Apart, "/")
+	case len(x.SameSite) > 0:
+		return "same_site/" + strings.Join(x.SameSite, "/")
 	case x.DifferentNodes != nil:
 		return "different_nodes/" + strings.Join(x.DifferentNodes.All(), "/")
 	}
@@ -189,7 +199,7 @@ func (x *Dependency) Groups() []string {
 			out = append(out, g)
 		}
 	}
-	out = slices.Concat(out, x.SameNode, x.Apart)
+	out = slices.Concat(out, x.SameNode, x.Apart, x.SameSite)
 	if x.DifferentNodes != nil {
 		out = append(out, x.DifferentNodes.All()...)
 	}

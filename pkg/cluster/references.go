@@ -45,6 +45,7 @@ func (d *Definition) references(visit func(reference)) {
 	for i := range d.ServiceIPs {
 		s := &d.ServiceIPs[i]
 		one("network", fmt.Sprintf("service_ips[%d].network", i), "service_ip "+s.Name, &s.Network)
+		one("site", fmt.Sprintf("service_ips[%d].site", i), "service_ip "+s.Name, &s.Site)
 	}
 	for i := range d.PersistentIPs {
 		p := &d.PersistentIPs[i]
@@ -59,6 +60,7 @@ func (d *Definition) references(visit func(reference)) {
 		f := &d.FenceDevices[i]
 		owner := "fence_device " + f.Name
 		all("node", fmt.Sprintf("fence_devices[%d].nodes", i), owner, &f.Nodes)
+		one("site", fmt.Sprintf("fence_devices[%d].site", i), owner, &f.Site)
 		for _, k := range slices.Sorted(maps.Keys(f.Plugs)) {
 			key := k
 			visit(reference{"node", fmt.Sprintf("fence_devices[%d].plugs.%s", i, k), owner, &key, nil})
@@ -81,6 +83,9 @@ func (d *Definition) references(visit func(reference)) {
 	for i := range d.MirroredDisks {
 		m := &d.MirroredDisks[i]
 		one("network", fmt.Sprintf("mirrored_disks[%d].network", i), "mirrored_disk "+m.Name, &m.Network)
+	}
+	for i := range d.Repositories {
+		one("site", fmt.Sprintf("repositories[%d].site", i), "repository "+d.Repositories[i].Name, &d.Repositories[i].Site)
 	}
 	for i := range d.Conditions {
 		c := &d.Conditions[i]
@@ -123,6 +128,7 @@ func (d *Definition) references(visit func(reference)) {
 		one("resource_group", p+".after", owner, &x.After)
 		all("resource_group", p+".same_node", owner, &x.SameNode)
 		all("resource_group", p+".apart_if_possible", owner, &x.Apart)
+		all("resource_group", p+".same_site", owner, &x.SameSite)
 		if t := x.DifferentNodes; t != nil {
 			all("resource_group", p+".different_nodes.high", owner, &t.High)
 			all("resource_group", p+".different_nodes.intermediate", owner, &t.Intermediate)
@@ -159,6 +165,17 @@ func (d *Definition) RenameReferences(class, from, to string) {
 	case "node":
 		for i := range d.FenceDevices {
 			rekey(d.FenceDevices[i].Plugs, from, to)
+		}
+	case "site":
+		d.relabelNodes(from, to)
+	}
+}
+
+// relabelNodes changes the site of nodes. That is no reference, because it may be a mere note.
+func (d *Definition) relabelNodes(from, to string) {
+	for i := range d.Nodes {
+		if d.Nodes[i].Site == from {
+			d.Nodes[i].Site = to
 		}
 	}
 }
@@ -215,6 +232,8 @@ func (d *Definition) Forget(class, name string) {
 		}
 		d.PersistentIPs = slices.DeleteFunc(d.PersistentIPs, func(p PersistentIP) bool { return p.Node == "" })
 		d.FenceDevices = slices.DeleteFunc(d.FenceDevices, func(f FenceDevice) bool { return len(f.Nodes) == 0 })
+	case "site":
+		d.relabelNodes(name, "")
 	case "resource_group":
 		d.Dependencies = slices.DeleteFunc(d.Dependencies, func(x Dependency) bool { return !x.Whole() })
 	}
@@ -225,8 +244,8 @@ func (x *Dependency) Whole() bool {
 	switch {
 	case x.DifferentNodes != nil:
 		return len(x.DifferentNodes.High)+len(x.DifferentNodes.Intermediate)+len(x.DifferentNodes.Low) > 1
-	case x.SameNode != nil || x.Apart != nil:
-		return len(x.SameNode)+len(x.Apart) > 1
+	case x.SameNode != nil || x.Apart != nil || x.SameSite != nil:
+		return len(x.SameNode)+len(x.Apart)+len(x.SameSite) > 1
 	case x.Parent != "" || x.Child != "":
 		return x.Parent != "" && x.Child != ""
 	default:

@@ -105,6 +105,7 @@ func (d *Definition) Validate() []Problem {
 	groups.replicated()
 	groups.ordersInGroups()
 	dependencyRules{&v}.dependencies()
+	siteRules{&v}.sites()
 	topology.timers()
 	methods.methods()
 	methods.events()
@@ -145,7 +146,7 @@ func (v *validator) add(path, want, format string, args ...any) {
 // sizes reports lists that are too long, and cuts them so that the other checks stay quick.
 func (v *validator) sizes() {
 	d := v.d
-	limits := map[string]int{"nodes": MaxNodes, "repositories": maxRepositories, "file_collections": MaxCollections,
+	limits := map[string]int{"nodes": MaxNodes, "sites": MaxNodes, "repositories": maxRepositories, "file_collections": MaxCollections,
 		"stores": MaxCollections, "backups": MaxCollections}
 	for key, objects := range listsIn(d) {
 		v.cut(objects, key, cmp.Or(limits[key], MaxObjects))

@@ -22,7 +22,7 @@ func (v dependencyRules) dependencies() {
 			continue
 		}
 		seen[x.Name()] = i
-		if len(x.SameNode) > 0 || x.DifferentNodes != nil {
+		if len(x.SameNode)+len(x.SameSite) > 0 || x.DifferentNodes != nil {
 			v.set(p, x)
 		}
 		if len(x.Apart) > 0 {
@@ -39,13 +39,14 @@ func (v dependencyRules) dependencies() {
 // form checks that exactly one of the forms is given, and that it is complete.
 func (v dependencyRules) form(p string, x *Dependency) bool {
 	const want = "{parent: a, child: b}, {start: a, after: b}, {stop: a, after: b}, {same_node: [a, b]}, " +
-		"{different_nodes: {high: [a], low: [b]}} or {apart_if_possible: [a, b]}"
+		"{different_nodes: {high: [a], low: [b]}}, {same_site: [a, b]} or {apart_if_possible: [a, b]}"
 	var forms []string
 	for _, f := range []struct {
 		name  string
 		given bool
 	}{{"parent/child", x.Parent != "" || x.Child != ""}, {"start/after", x.Start != ""}, {"stop/after", x.Stop != ""},
-		{"same_node", x.SameNode != nil}, {"different_nodes", x.DifferentNodes != nil}, {"apart_if_possible", x.Apart != nil}} {
+		{"same_node", x.SameNode != nil}, {"different_nodes", x.DifferentNodes != nil}, {"apart_if_possible", x.Apart != nil},
+		{"same_site", x.SameSite != nil}} {
 		if f.given {
 			forms = append(forms, f.name)
 		}
@@ -64,14 +65,14 @@ func (v dependencyRules) form(p string, x *Dependency) bool {
 		v.add(p, want, "%s needs at least two groups", forms[0])
 		return false
 	}
-	if g := x.Groups(); x.SameNode == nil && x.DifferentNodes == nil && g[0] == g[1] {
+	if g := x.Groups(); x.SameNode == nil && x.SameSite == nil && x.DifferentNodes == nil && g[0] == g[1] {
 		v.add(p, "two groups", "%s cannot depend on itself", x.Groups()[0])
 		return false
 	}
 	return true
 }
 
-// set checks one same-node set, different-nodes set or pair that stays apart by itself.
+// set checks one same-node set, same-site set, different-nodes set or pair that stays apart by itself.
 func (v dependencyRules) set(p string, x *Dependency) {
 	members := x.Groups()
 	for i, name := range members {

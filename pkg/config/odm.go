@@ -237,7 +237,7 @@ func (o *odm) group(s stanza) {
 		o.leave(s, "group %s has the startup policy %q", g.Name, v)
 	}
 	if v := s.value["secondarynodes"]; strings.TrimSpace(v) != "" {
-		o.leave(s, "group %s has secondary nodes (%s), but Holdfast has no sites", g.Name, v)
+		o.leave(s, "group %s has secondary nodes (%s); add the sites, and then set its SECONDARYNODES", g.Name, v)
 	}
 	o.d.ResourceGroups = append(o.d.ResourceGroups, g)
 }

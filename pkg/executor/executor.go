@@ -75,6 +75,8 @@ type Resource struct {
 
 	// PrimaryAddress is where the standbys of a promotable application reach the primary, unless its parameters say.
 	PrimaryAddress string
+	// OwnAddress is what PrimaryAddress would be with the primary on this node. It is empty if that is the same.
+	OwnAddress string `json:",omitempty"`
 	// LeastStart is how long a unit's start gets, even if its own limit is shorter.
 	LeastStart time.Duration
 }

@@ -1,6 +1,10 @@
 package executor
 
-import "context"
+import (
+	"context"
+
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
+)
 
 // A LayoutReader is an executor of volume groups on a system where each node keeps its own description of them, and
 // where nothing stops a second node from using one. Its methods change nothing, and wait for no lock.
@@ -46,6 +50,11 @@ type UnmountedLister interface {
 	// Unmounted lists those that are not in use, in a volume group that is active here. It names their mount points, or
 	// else their devices.
 	Unmounted(ctx context.Context, r Resource) ([]string, error)
+}
+
+// A SpreadReader is an executor of volume groups that reads on which disks their copies lie.
+type SpreadReader interface {
+	Spread(ctx context.Context, r Resource) (lvm.Spread, error)
 }
 
 // A RiskReader is an executor of volume groups that reads the settings which endanger a takeover.

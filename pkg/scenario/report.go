@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -35,6 +36,8 @@ type StepReport struct {
 	Failed []string                     `json:"failed"` // the checks that failed
 	// NoMajority says why the cluster cannot decide anything after this step. It is empty if it can.
 	NoMajority string `json:"no_majority,omitempty"`
+	// Site has the answers about the site that this step has crashed, as they were before it.
+	Site *api.SiteLoss `json:"site,omitempty"`
 
 	notes    []string      // for the text
 	holdsOff bool          // the planner may act on this step only after a while
@@ -137,6 +140,7 @@ func (r *Report) Text(out io.Writer) error {
 	for _, s := range r.Steps {
 		head := fmt.Sprintf("step %d  %s: ", s.Step, s.Do)
 		n := 0
+		s.tellOfSite(&b, head)
 		for _, other := range s.other {
 			if other != "" {
 				fmt.Fprintf(&b, "%s%s\n", head, other)

@@ -23,10 +23,10 @@ type action func(w *world)
 var verbs = map[string]func(p *parser, args []string) action{
 	"online":         (*parser).online,
 	"offline":        (*parser).offline,
-	"crash":          nodeVerb((*world).crash),
-	"lose":           nodeVerb((*world).lose),
-	"prove":          nodeVerb((*world).prove),
-	"join":           nodeVerb((*world).join),
+	"crash":          siteVerb((*world).crash, (*world).crashSite),
+	"lose":           siteVerb((*world).lose, eachNode((*world).lose)),
+	"prove":          siteVerb((*world).prove, eachNode((*world).prove)),
+	"join":           siteVerb((*world).join, (*world).joinSite),
 	"move":           (*parser).move,
 	"unset-priority": groupVerb(func(g string) state.Command { return state.Command{UnsetPriority: &state.UnsetPriority{Group: g}} }),
 	"clear": groupVerb(func(g string) state.Command {
@@ -219,14 +219,16 @@ func (p *parser) online(args []string) action {
 		}
 		return func(w *world) { w.request(state.Command{NodeServices: &state.NodeServices{Nodes: nodes, Start: mode}}) }
 	}
-	c := &state.OnlineGroup{Group: args[0], Anew: true}
-	if !p.nodeOrGroup(args[0]) || len(args) == 2 && !p.node(args[1]) {
+	if !p.nodeOrGroup(args[0]) {
 		return nil
 	}
+	node := func(*world) string { return "" }
 	if len(args) == 2 {
-		c.Node = args[1]
+		node = p.place(args[0], args[1])
 	}
-	return func(w *world) { w.request(state.Command{OnlineGroup: c}) }
+	return func(w *world) {
+		w.request(state.Command{OnlineGroup: &state.OnlineGroup{Group: args[0], Node: node(w), Anew: true}})
+	}
 }
 
 // offline reads: offline cluster [move|unmanage] | offline NODE [move|unmanage] | offline GROUP [NODE].
@@ -261,6 +263,9 @@ func (p *parser) services(word string) ([]string, bool) {
 		return nil, false
 	case p.def.Node(word) != nil:
 		return []string{word}, true
+	case p.isSite(word):
+		nodes := p.def.NodesIn(word, p.def.ServingNodes())
+		return nodes, len(nodes) > 0
 	}
 	return nil, word == "cluster"
 }
@@ -275,11 +280,12 @@ func (p *parser) nodeOrGroup(name string) bool {
 }
 
 func (p *parser) move(args []string) action {
-	if !p.count(args, 2, 2, "move GROUP NODE") || !p.group(args[0]) || !p.node(args[1]) {
+	if !p.count(args, 2, 2, "move GROUP NODE") || !p.group(args[0]) {
 		return nil
 	}
+	node := p.place(args[0], args[1])
 	return func(w *world) {
-		w.request(state.Command{MoveGroup: &state.MoveGroup{Group: args[0], Node: args[1], Anew: true}})
+		w.request(state.Command{MoveGroup: &state.MoveGroup{Group: args[0], Node: node(w), Anew: true}})
 	}
 }
 

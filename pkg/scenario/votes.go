@@ -20,6 +20,8 @@ type Votes struct {
 
 	RepositoryVotes, RepositoryAnswers bool
 
+	Cuts voting.Cuts // known only with sites
+
 	Remedy string // what is missing already and how to fix it; empty if nothing is known
 }
 
@@ -36,6 +38,13 @@ func VotesOf(st *api.Status) *Votes {
 	for i := range st.Nodes {
 		if st.Nodes[i].Voter {
 			v.Nodes = append(v.Nodes, st.Nodes[i].Name)
+		}
+	}
+	for _, site := range st.Sites {
+		for node, others := range site.CutFrom {
+			for _, other := range others {
+				v.Cuts = append(v.Cuts, [2]string{node, other})
+			}
 		}
 	}
 	v.RepositoryVotes = q.Voters > len(v.Nodes)
@@ -143,11 +152,11 @@ func (w *world) members() []voting.Member {
 		leads := !led && up && votes && !n.Witness
 		led = led || leads
 		out = append(out, voting.Member{ID: n.Name, Rank: rank, Voter: votes, Leader: leads, Alive: up, CaughtUp: up,
-			Witness: n.Witness, Dead: w.s.Nodes[n.Name].Dead != nil})
+			Witness: n.Witness, Dead: w.s.Nodes[n.Name].Dead != nil, Site: w.def.SiteOf(n.Name)})
 	}
 	if v.RepositoryVotes || v.RepositoryAnswers {
 		out = append(out, voting.Member{ID: cluster.RepositoryVoter, Repository: true, Voter: v.RepositoryVotes,
-			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers, Dead: !v.RepositoryAnswers})
+			Alive: v.RepositoryAnswers, CaughtUp: v.RepositoryAnswers, Dead: !v.RepositoryAnswers, Site: w.def.RepositorySite()})
 	}
 	return out
 }

@@ -209,6 +209,9 @@ func (m *model) refusePlace(g *group, k int) (string, obstacle) {
 	if o.bar == barNone {
 		o, of = m.checks.objection(members, k, m.v.Index)
 	}
+	if o.bar == barNone && m.sites.of != nil {
+		o, of = m.sites.leftBehind(members, m.sites.of[k], true), g
+	}
 	for x, i := range members {
 		g := &m.groups[i]
 		if g.st = kept[x]; booked(g) {

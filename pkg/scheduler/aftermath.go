@@ -19,10 +19,17 @@ type aftermath struct {
 
 // afterDeath plans as if the node's death were proven. prepare, which may be nil, adjusts each plan before it is made.
 func afterDeath(v *state.State, now time.Time, n *state.Node, prepare func(*model)) aftermath {
-	proof := state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}
+	return afterDeaths(v, now, []*state.Node{n}, prepare)
+}
+
+// afterDeaths is like afterDeath, for nodes that die together.
+func afterDeaths(v *state.State, now time.Time, nodes []*state.Node, prepare func(*model)) aftermath {
 	r, a := rehearsal.Run{State: v, Now: now}, aftermath{reasons: map[string]string{}, displaced: map[string]string{}}
-	if !r.Apply(proof) {
-		a.refused = rehearsal.Refusal(v, proof, now)
+	for _, n := range nodes {
+		proof := state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}
+		if !r.Apply(proof) {
+			a.refused = rehearsal.Refusal(r.State, proof, now)
+		}
 	}
 	for range r.Rounds() {
 		a.last = newModel(r.State, now)

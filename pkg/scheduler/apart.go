@@ -203,11 +203,14 @@ func (p pairs) separate(members []int, lead *group, at int) (c choice, why strin
 		return stays("its move would stop " + first.def.Name)
 	}
 	var reasons []string
-	for _, k := range lead.list {
+	for _, k := range m.sites.order(members, lead, lead.list, false) {
 		if k == at {
 			continue
 		}
 		o, of := m.obstacle(members, k, situation{leaving: at, fallback: true})
+		if o.bar == barNone && m.sites.keeps(lead, at, k) {
+			o = obstacle{bar: barSite, other: "it does not change its site for that"}
+		}
 		if o.bar == barNone && avoids(m, members, k) {
 			o, of = obstacle{bar: barMarked}, m.markedMember(members, k)
 		}

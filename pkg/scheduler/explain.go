@@ -151,6 +151,10 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 	if o.bar == barNone && m.marked(members, k, true) == marked {
 		o, of = obstacle{bar: barMarked}, g
 	}
+	bySite := m.sites.obstacle(members, k)
+	if o.bar == barNone && bySite.bar == barSiteSet {
+		o, of = bySite, g
+	}
 	if o.bar != barNone {
 		v.Reason = m.sentence(of, n, o)
 		return v
@@ -166,6 +170,8 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		v.Reason = "only if an operator moves it there, because the cluster could not decide anything after a failure of " + m.nodes[g.holder].name
 	case g.def.Fallover == cluster.FalloverBringOffline:
 		v.Reason = "only if an operator moves it there, because its failover policy is BO"
+	case bySite.bar == barSite:
+		v.Reason = bySite.other
 	case m.displacedTier(members, k) >= 0:
 		v.Reason = "it would displace a group of a lower tier there"
 	case m.marked(members, k, true) != unmarked:
@@ -218,14 +224,19 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 		}
 		out = append(out, s+" ("+why+")"+proof.Caveat(m.v, m.nodes[g.holder].st, g.inst))
 	} else {
-		gap, _ := (&gapFinder{before: m, unfit: unfit}).explain(end.last, &end.last.groups[g.index], g.holder)
+		gap, _ := (&gapFinder{before: m, unfit: unfit}).explain(end.last, &end.last.groups[g.index], m.nodes[g.holder].st)
 		out = append(out, "if "+here+" fails, it stays offline, because "+gap.Why)
 	}
+	returns := g.def.SitePolicy == cluster.PreferPrimarySite && m.sites.crosses(g.list[0], g.holder)
 	switch {
-	case g.def.Fallback == cluster.NeverFallback:
+	case g.def.Fallback == cluster.NeverFallback && !returns:
 		out = append(out, "it never falls back by itself (NFB)")
 	case g.st.Override != nil:
 		out = append(out, "it does not fall back while it stays where the operator has placed it")
+	case returns:
+		out = append(out, "it returns to its primary site "+m.sites.of[g.list[0]]+" when a node there can take it")
+	case g.def.SitePolicy == cluster.OnEitherSite:
+		out = append(out, "it falls back only inside its site (SITE_POLICY=either)")
 	case g.def.Rank(here) > 0:
 		out = append(out, "it falls back when a node that comes before "+here+" in its list can take it")
 	}

@@ -460,6 +460,9 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 	if silent != "" { // the release would hang, which no lesser reason is worth
 		return "", c, "", ""
 	}
+	if c, why = m.sites.follow(members, lead, at); why != "" {
+		return state.CauseSameNode, c, why, ""
+	}
 	if c, why = escapeLink(m, members, lead, at); why != "" {
 		return state.CauseNetwork, c, why, ""
 	}
@@ -510,15 +513,15 @@ func (m *model) lostNetwork(members []int, at int) (string, *group) {
 	return "", nil
 }
 
-// fallback looks for a node that comes before this one in the list and can take the members now.
+// fallback looks for a node that the policies prefer to this one, and that can take the members now.
 func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause, c choice, why, timer string) {
-	if lead.def.Fallback != cluster.FallbackToHigherPriority {
+	if lead.def.Fallback != cluster.FallbackToHigherPriority && lead.def.SitePolicy != cluster.PreferPrimarySite || at == lead.list[0] {
 		return "", c, "", ""
 	}
 	here := m.nodes[at].name
-	for _, k := range lead.list {
-		if k == at {
-			break
+	for _, k := range m.sites.homeFirst(lead) {
+		if !m.sites.fallsBack(members, lead, at, k) {
+			continue
 		}
 		if lead.st.Dynamic != 0 && m.nodes[k].st.AbleSince <= lead.st.Dynamic && !m.checks.passedSince(members, k, lead.st.Dynamic) {
 			continue // it was already available when dynamic node priority chose another
@@ -536,6 +539,9 @@ func (m *model) fallback(members []int, lead *group, at int) (cause state.Cause,
 			return "", c, "", ""
 		}
 		why = m.nodes[k].name + " comes before " + here + " in its list and can take it"
+		if lead.def.SitePolicy == cluster.PreferPrimarySite && m.sites.crosses(at, k) {
+			why = m.nodes[k].name + " is in its primary site and can take it"
+		}
 		if timer != "" {
 			why += ", and the fallback timer " + timer + " has fired"
 		}

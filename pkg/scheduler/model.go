@@ -39,6 +39,7 @@ type model struct {
 
 	checks checks
 	pairs  pairs
+	sites  sites
 }
 
 // node is a member with the load that the plan has put on it.
@@ -141,7 +142,8 @@ func newModel(v *state.State, now time.Time) *model {
 	m.indexDependencies()
 	m.rank()
 	m.sortUnits()
-	m.checks.m, m.pairs.m = m, m
+	m.checks.m, m.pairs.m, m.sites.m = m, m, m
+	m.sites.index()
 	m.checks.index()
 	m.pairs.index()
 	m.dueTimers()

@@ -38,6 +38,8 @@ const (
 	barCopy
 	barUnready
 	barLink
+	barSite // only an operator takes it there
+	barSiteSet
 	barSuspended // a member of its same-node set is suspended; only for requests
 )
 
@@ -109,6 +111,8 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 		return "it runs on " + n.name
 	case barCondition, barUnready, barLink:
 		return o.other
+	case barSite, barSiteSet:
+		return n.name + " is in another site, and " + o.other
 	case barCopy:
 		return replicas.Sentence(o.of, n.name)
 	case barApart:
@@ -137,6 +141,8 @@ type situation struct {
 	among []string
 	// clean, unless nil, names the only nodes that are a way out of a bad link.
 	clean []string
+	// unasked means that no operator has chosen the node, so the rules of sites apply.
+	unasked bool
 }
 
 // obstacle says why the unit's wanted members cannot go to the node under the current plan. It ignores marks; see
@@ -204,6 +210,11 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 			return obstacle{bar: barLink, other: r.What}, first
 		}
 		if o := m.pairs.obstacle(members, k); o.bar != barNone {
+			return o, first
+		}
+	}
+	if s.unasked {
+		if o := m.sites.obstacle(members, k); o.bar != barNone {
 			return o, first
 		}
 	}

@@ -379,6 +379,9 @@ func againstPlacement(m *model, members []int, o *state.Override) (obstacle, *gr
 	if first := m.pairs.overrules(members, o); first != nil {
 		return obstacle{bar: barApart, other: first.def.Name}, &m.groups[members[0]]
 	}
+	if m.sites.apartFromSet(members, m.nodeIdx[o.Node]) {
+		return obstacle{bar: barSiteSet, other: "its same-site set cannot run there"}, &m.groups[members[0]]
+	}
 	if r := shunnedLink(m, members, m.nodeIdx[o.Node]); r != nil {
 		return obstacle{bar: barLink, other: r.What}, &m.groups[members[0]]
 	}
@@ -404,6 +407,7 @@ type intent struct {
 	than  []finding
 	among []string // see situation
 	clean []string // likewise
+	site  string   // unless empty, only its nodes
 }
 
 // byMeasure reports whether dynamic node priority chooses the node.
@@ -453,7 +457,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		if mk := m.marked(members, k, in.alone); mk == marked || mk == markedOld && (first != in.to || first == in.override) {
 			continue
 		}
-		if first != in.override && first == in.from && in.dragged && m.pairs.firstOn(members, k) != nil {
+		if first != in.override && first == in.from && (in.dragged && m.pairs.firstOn(members, k) != nil || m.sites.apartFromSet(members, k)) {
 			continue // it would have to move away at once
 		}
 		if first != in.to && in.to != "" && in.fallover != cluster.FalloverBringOffline && shunnedLink(m, members, k) != nil {
@@ -482,21 +486,30 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	if in.retry {
 		candidates = backoff.OldestFirst(m.v, members, candidates)
 	}
+	if in.site != "" {
+		candidates = slices.DeleteFunc(slices.Clone(candidates), func(k int) bool { return m.sites.of[k] != in.site })
+	}
 	inOrder := candidates
-	if !s.startup && !s.request && !in.retry {
-		candidates = badLinksLast(m, members, advisedLast(m, members, candidates))
+	if !in.retry {
+		inOrder = m.sites.order(members, in.lead, candidates, s.startup || s.request)
+	}
+	if candidates = inOrder; !s.startup && !s.request && !in.retry { // a warning is no reason to change the site
+		candidates = badLinksLast(m, members, m.sites.order(members, in.lead, advisedLast(m, members, candidates), false))
 	}
 	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
 	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {
 		candidates = slices.Concat([]int{last}, candidates[:at], candidates[at+1:])
 	}
-	s.spares = true
-	c := m.pick(members, m.pairs.sharedLast(members, candidates), in, s)
+	s.spares, s.unasked = true, true
+	if candidates = m.pairs.sharedLast(members, candidates); !preferred && !in.retry {
+		candidates = m.sites.withSetFirst(members, candidates)
+	}
+	c := m.pick(members, candidates, in, s)
 	if preferred && c.node == last {
 		c.why = m.nodes[last].name + " was its last primary"
 	}
 	if c.node >= 0 {
-		c.why += passedOver(m, members, inOrder, c.node) + m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
+		c.why += m.sites.words(in.lead, c.node) + passedOver(m, members, inOrder, c.node) + m.pairs.words(members, c.node) + m.checks.words(members, in.lead, c.node)
 	}
 	return c
 }
@@ -509,7 +522,7 @@ func (m *model) candidates(members []int, in *intent, s *situation) (list []int,
 		s.startup = true
 		if in.startup == cluster.OnlineOnHomeNode && len(g.list) > 0 {
 			if !leavesHome(m, members, in) {
-				return g.list[:1], ""
+				return m.sites.homes(members, g), ""
 			}
 			in.startup = cluster.OnlineOnFirstAvailable
 		}
@@ -664,6 +677,8 @@ func (m *model) displacedTier(members []int, k int) int {
 func (m *model) whyHere(k int, in intent, s situation) string {
 	n := m.nodes[k].name
 	switch {
+	case s.startup && in.startup == cluster.OnlineOnHomeNode && k != in.lead.list[0]:
+		return n + " is its home node in that site"
 	case s.request:
 		return n + " is the first node of its list that can take it"
 	case s.startup && in.startup == cluster.OnlineOnHomeNode:

@@ -81,7 +81,7 @@ func (m *model) fits(ring, to []int) bool {
 	for x, i := range ring {
 		o, _ := m.obstacle([]int{i}, to[x], situation{leaving: -1, fallback: true})
 		well = well && o.bar == barNone && !m.anyMark([]int{i}, to[x]) && !m.tooDear(&m.groups[i]) &&
-			!preferenceWaits(m, []int{i}, m.groups[i].holder, to[x])
+			!preferenceWaits(m, []int{i}, m.groups[i].holder, to[x]) && m.sites.fallsBack([]int{i}, &m.groups[i], m.groups[i].holder, to[x])
 		m.reserve(&m.groups[i], to[x])
 	}
 	for x, i := range ring {

@@ -95,7 +95,7 @@ func (f *gapFinder) crash(k int) {
 				f.gaps[g.def.Name] = Gap{Node: n.Name, Why: why, ByDesign: true}
 			}
 		case end.nodeOf(g) < 0:
-			if gap, lasts := f.explain(after, g, k); lasts {
+			if gap, lasts := f.explain(after, g, n); lasts {
 				f.gaps[g.def.Name] = gap
 			}
 		case !proof.Unaided(f.before.v, n, was.inst):
@@ -131,10 +131,10 @@ func (f *gapFinder) excludeUnfit(m *model, g *group) {
 	}
 }
 
-// explain says why the plan has no node for a group of the crashed node. lasts is false if the only cause may be that
+// explain says why the plan has no node for a group of the crashed nodes. lasts is false if the only cause may be that
 // other groups are moving.
-func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts bool) {
-	gap = Gap{Node: m.nodes[crashed].name, ByDesign: true}
+func (f *gapFinder) explain(m *model, g *group, crashed ...*state.Node) (gap Gap, lasts bool) {
+	gap = Gap{Node: crashed[0].Name, ByDesign: true}
 	if m.leader(&m.units[g.unit]).def.Fallover == cluster.FalloverBringOffline {
 		gap.Why = "its failover policy is BO"
 		return gap, true
@@ -142,17 +142,17 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 	var reasons []string
 	lasts = true
 	for _, k := range g.list {
-		if k == crashed {
+		if slices.ContainsFunc(crashed, func(n *state.Node) bool { return n.Name == m.nodes[k].name }) {
 			continue
 		}
 		o, why := f.obstacle(m, g, k)
 		b := o.bar
 		if b == barNone {
-			return f.waits(m, g, gap.Node), f.atRest
+			return f.waits(m, g, crashed), f.atRest
 		}
 		reasons, gap.Obstacles = append(reasons, why), append(gap.Obstacles, m.obstaclesOn(g, k)...)
 		// A required script may pass on one node at a time, such as "this database is the leader".
-		gap.ByDesign = gap.ByDesign && (b == barList || b == barExclusion || b == barCondition && o.condition.Required && o.condition.Script != "")
+		gap.ByDesign = gap.ByDesign && (b == barList || b == barSite || b == barExclusion || b == barCondition && o.condition.Required && o.condition.Script != "")
 		if b == barCondition && gap.Condition == "" {
 			gap.Condition = o.condition.Name
 		}
@@ -165,20 +165,22 @@ func (f *gapFinder) explain(m *model, g *group, crashed int) (gap Gap, lasts boo
 	if gap.Why = strings.Join(reasons, "; "); gap.Why == "" {
 		gap.Why = "its list has no other node"
 	}
+	// Its neighbours never have a current copy, so it waits for its operator as it was told to.
+	gap.ByDesign = gap.ByDesign || g.def.WritesReach != "" && m.sites.awaited(g) != ""
 	return gap, lasts
 }
 
 // waits returns the gap of a group that some node could take alone, but not with its same-node set or without its
 // parent.
-func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
-	gap := Gap{Node: crashed, Why: g.wait}
+func (f *gapFinder) waits(m *model, g *group, crashed []*state.Node) Gap {
+	gap := Gap{Node: crashed[0].Name, Why: g.wait}
 	for _, i := range slices.Backward(slices.Concat(g.parents, g.targets)) {
 		up := &m.groups[i]
 		if up.status == unknown {
 			gap.Obstacles = append(gap.Obstacles, Obstacle{"node", m.nodes[up.holder].name})
 		}
 		if g.blocked && up.status == free && up.target < 0 && !up.def.Concurrent() && f.before.groups[i].status == online {
-			cause, _ := f.explain(m, up, m.nodeIdx[crashed])
+			cause, _ := f.explain(m, up, crashed...)
 			gap.Why, gap.ByDesign = "it needs "+up.def.Name+", which would run nowhere", cause.ByDesign
 			gap.Obstacles, gap.Advice, gap.Command = cause.Obstacles, cause.Advice, cause.Command
 			break // one chain is enough; there may be far more chains than groups
@@ -190,7 +192,7 @@ func (f *gapFinder) waits(m *model, g *group, crashed string) Gap {
 // obstacle says why a node would not take the group. barTried stands for a node that is unfit.
 func (f *gapFinder) obstacle(m *model, g *group, k int) (obstacle, string) {
 	n, members := &m.nodes[k], []int{g.index}
-	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
+	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true, unasked: true})
 	if why := f.unfit.doomed(g, n.name); why != "" && o.bar == barTried {
 		if f.unfit(g.def.Name, n.name) == "" {
 			return obstacle{bar: barMarked}, why

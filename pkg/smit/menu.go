@@ -20,7 +20,7 @@ type entry struct{ to, title string }
 // menus is the menu tree, with the root first. The order follows PowerHA's menus.
 var menus = []menu{
 	{"sysmirror", "Holdfast", list("@nodes @resources @services @verification @move @cspoc @status @snapshots @backups @problems @custom")},
-	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @network @interface @persistent_ip @repository @fence_device @fence_agent")},
+	{"nodes", "Cluster Nodes and Networks", list("@cluster @node @site @network @interface @persistent_ip @repository @fence_device @fence_agent")},
 	{"resources", "Cluster Applications and Resources",
 		list("@resource_group @dependency @policies @service_ip @application_controller @application_monitor @condition @agent @volume_group @file_system @nfs_export @raw_disk @mirrored_disk @fallback_timer")},
 	{"policies", "Startup, Fallover and Fallback Policies", []entry{{to: "set startup"}, {to: "set failover"}, {to: "set fallback"}, {to: "unset priority"}}},

@@ -236,6 +236,7 @@ func (t *tx) install(d *cluster.Definition) {
 	}
 	for i := range d.ResourceGroups {
 		t.fitGroup(&d.ResourceGroups[i])
+		fitRanOn(t.group(d.ResourceGroups[i].Name), d, &d.ResourceGroups[i])
 	}
 	t.fitTimers(old, d)
 	fitRebuilds(t)

@@ -238,6 +238,7 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 		t.unmark(d.Name, c.Node)
 	}
 	t.event(EventGroupMoveComplete, c.Node, d.Name, "group %s is online on node %s%s", d.Name, c.Node, colon(c.Sentence))
+	arriveInSite(t, d, c.Node)
 }
 
 // reportStopped handles the three outcomes after which the group may start elsewhere.

@@ -119,6 +119,9 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 	})
 	t.dropFormers()
 	t.event(EventNodeBoot, c.Node, "", "node %s has booted: incarnation %d%s", c.Node, w.Incarnation, afterReset(c.Reset))
+	if old.Dead != nil {
+		tellOfSite(t, c.Node, cluster.EventSiteUp, "is up again")
+	}
 	if c.Reset != "" && !sameBoot {
 		t.restrain(w)
 	}
@@ -524,6 +527,7 @@ func (t *tx) die(node string, incarnation uint64, kind ProofKind, sentence strin
 	if kind.endsLocks() {
 		t.endSessions(node, incarnation, "the node is dead: proof "+string(kind))
 	}
+	tellOfSite(t, node, cluster.EventSiteDown, "is down")
 	t.dropOverrides(node)
 	endStandbys(t, node)
 	t.free(node, incarnation, kind, sentence)

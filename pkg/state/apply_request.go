@@ -42,6 +42,7 @@ func (t *tx) moveGroup(group, node string, anew bool) {
 	w.Offline, w.Dynamic, w.Retry = false, 0, nil
 	t.unmark(group, node)
 	t.supersede(group, node)
+	supersedeInOtherSites(t, group, node)
 	t.again(d, PhaseRequest)
 	if anew {
 		t.afterRelease(d)

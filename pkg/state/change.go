@@ -79,7 +79,7 @@ func (s *State) Taken(d *cluster.Definition) string {
 					held[c.Holds] = append(held[c.Holds], holder{name, node, true})
 				}
 			}
-			for _, t := range s.Definition.Things(def) {
+			for _, t := range s.Definition.Things(s.Definition.GroupOn(def.Name, node)) {
 				if t.Holds != "" {
 					held[t.Holds] = append(held[t.Holds], holder{name, node, false})
 				}
@@ -119,12 +119,12 @@ func (t *tx) keepChanges(d *cluster.Definition) {
 		if g == nil || now == nil {
 			continue
 		}
-		before, after := old.Things(was), d.Things(now)
-		list := append(differ(before, after, Change{Gone: true, Version: version, From: from}), differ(after, before, Change{Version: version})...)
-		if len(list) == 0 {
-			continue
-		}
 		for _, node := range heldNodes(g) {
+			before, after := old.Things(old.GroupOn(was.Name, node)), d.Things(d.GroupOn(was.Name, node))
+			list := append(differ(before, after, Change{Gone: true, Version: version, From: from}), differ(after, before, Change{Version: version})...)
+			if len(list) == 0 {
+				continue
+			}
 			w := t.instance(was.Name, node)
 			w.Changes = slices.DeleteFunc(slices.Clone(w.Changes), func(c Change) bool {
 				return slices.ContainsFunc(list, func(n Change) bool { return n.Thing == c.Thing })

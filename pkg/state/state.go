@@ -30,7 +30,7 @@ import (
 //	   conditions, witnesses, groups that stay apart; the copies of replicated resources
 //	11 a node has its own copy kept; groups that move away wait for a silent node
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
-//	   nodes that are to be switched on again; the setting for bad links
+//	   nodes that are to be switched on again; the setting for bad links; sites
 const Format = 12
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
@@ -296,6 +296,8 @@ type Group struct {
 	Unreleased string `json:"unreleased,omitempty"`
 	// Copies says which copies of the group's replicated resource are current. It is nil if the group has none.
 	Copies *copies.Set `json:"copies,omitempty"`
+	// RanOn is the node on which an exclusive group was online last. It is kept only while the cluster has sites.
+	RanOn string `json:"ran_on,omitempty"`
 }
 
 // A Retry says how often all nodes have failed to take a group, and when they are tried again. It survives a successful

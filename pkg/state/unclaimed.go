@@ -1,6 +1,10 @@
 package state
 
-import "github.com/holdfast-ha/holdfast/pkg/cluster"
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
 
 // Unclaimed reports whether the cluster has never started the group (a concurrent one: on this node), and the node's
 // cluster services are stopped. Whatever of the group runs there was started by a person or by another cluster manager.
@@ -17,7 +21,7 @@ func Unclaimed(s *State, group, node string) bool {
 func claim(t *tx, d *cluster.ResourceGroup, c *Acquire) {
 	t.begins(d, c)
 	t.turn(t.instance(d.Name, c.Node), Unmanaged, c.Reason)
-	if !d.Concurrent() && d.Fallback == cluster.FallbackToHigherPriority && d.Nodes[0] != c.Node {
+	if !d.Concurrent() && slices.ContainsFunc(d.Nodes, func(to string) bool { return t.s.Definition.FallsBack(d, c.Node, to) }) {
 		t.group(d.Name).Override = &Override{Node: c.Node, By: t.e.Command.By, At: t.at()}
 	}
 }

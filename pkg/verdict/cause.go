@@ -70,6 +70,8 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 	switch root.Code {
 	case cause.NodeDown.Code, cause.WitnessDown.Code:
 		return followsFromNode(st, root.Object, effect)
+	case cause.SiteDown.Code:
+		return followsFromSite(st, root.Object, effect)
 	case cause.NodeQuarantined.Code, cause.NodeStopped.Code:
 		return lacks(st, effect, aNode, root.Object)
 	case cause.AddressConflict.Code:

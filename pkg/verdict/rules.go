@@ -25,11 +25,12 @@ const (
 // rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []func(*judge){
 	notConfigured, cutOff, starting, witnessAlone, noQuorum, stale, noLeader, clusterStopped,
-	groupError, groupUnknown, changeFailed, groupLeft, copyApart, groupRecovering, groupMoving,
+	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, groupRecovering, groupMoving,
 	groupOffline, groupLacksData, groupBarred, groupNowhere,
 	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
-	nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
-	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby, unsynced,
+	siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
+	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
+	siteUnset, siteLoss, unsynced,
 }
 
 func notConfigured(j *judge) {

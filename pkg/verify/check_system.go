@@ -181,7 +181,7 @@ func checkForcedInterface(in *Input, h *hits) {
 	in.each([]string{"interfaces"}, func(n *cluster.Node, f *Facts) {
 		in.eachService(func(s *cluster.ServiceIP, _ netip.Addr) {
 			g := in.groupWith(s.Name, func(g *cluster.ResourceGroup) []string { return g.ServiceIPs })
-			if s.Interface == "" || g == nil || !g.Has(n.Name) {
+			if s.Interface == "" || g == nil || !g.Has(n.Name) || !in.Definition.MayHave(n.Name, s) {
 				return
 			}
 			if !slices.ContainsFunc(f.Interfaces, func(i Interface) bool { return i.Name == s.Interface }) {
@@ -198,7 +198,7 @@ func checkIPv6(in *Input, h *hits) {
 		}
 		in.eachService(func(s *cluster.ServiceIP, a netip.Addr) {
 			g := in.groupWith(s.Name, func(g *cluster.ResourceGroup) []string { return g.ServiceIPs })
-			if a.Is6() && g != nil && g.Has(n.Name) {
+			if a.Is6() && g != nil && g.Has(n.Name) && in.Definition.MayHave(n.Name, s) {
 				h.add(n.Name, "service_ip "+s.Name, "%s is an IPv6 address, but IPv6 is switched off on the node", a)
 			}
 		})
@@ -212,8 +212,9 @@ func checkOnePrefix(in *Input, h *hits) {
 	}
 	first := map[string]seen{}
 	in.eachLink([]string{"interfaces"}, func(n *cluster.Node, w *cluster.Network, i *Interface, bits int, _ *Facts) {
-		if s, ok := first[w.Name]; !ok {
-			first[w.Name] = seen{n.Name, bits}
+		link := w.Name + " " + in.Definition.SiteOf(n.Name) // each site may have a subnet of its own
+		if s, ok := first[link]; !ok {
+			first[link] = seen{n.Name, bits}
 		} else if s.bits != bits {
 			h.add(n.Name, "network "+w.Name, "%s has the prefix length %d, but on node %s it is %d", i.Name, bits, s.node, s.bits)
 		}

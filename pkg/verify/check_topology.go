@@ -13,7 +13,7 @@ import (
 
 // checkTable lists all checks in numerical order. A number is never reused, even after its check is removed.
 var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, mirrorChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
-	serviceChecks, thirdVoteChecks, safetyChecks, securityChecks, capacityChecks, stateChecks, conditionChecks)
+	serviceChecks, thirdVoteChecks, siteChecks, safetyChecks, securityChecks, capacityChecks, stateChecks, conditionChecks)
 
 var definitionChecks = []Check{
 	{ID: "V0101", Severity: api.SeverityError, Title: "the configuration is valid", run: checkValid,
@@ -390,7 +390,7 @@ func checkLostAddress(in *Input, h *hits) {
 		}
 		for _, g := range in.Status.Groups {
 			for _, r := range g.Resources {
-				if r.Kind == "service_ip" && in.has(g.Name, n.Name, r.Name) {
+				if r.Kind == "service_ip" && (r.Site == "" || r.Site == in.Status.SiteOf(n.Name)) && in.has(g.Name, n.Name, r.Name) {
 					lost("service_ip "+r.Name, r.Address)
 				}
 			}

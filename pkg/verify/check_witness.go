@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/siteloss"
 )
 
 var thirdVoteChecks = []Check{
@@ -108,7 +109,12 @@ func (in *Input) routerBetween(a, b, network string) string {
 func checkWitnessUseful(in *Input, h *hits) {
 	var earlier []string
 	in.eachWitness(func(w *cluster.Node) {
-		switch nodes := len(in.Definition.ServingNodes()); nodes {
+		nodes := len(in.Definition.ServingNodes())
+		if len(in.Definition.Sites) > 0 && slices.Contains(siteloss.PlannedVoters(in.Definition), siteloss.Voter{Name: w.Name, Answers: true}) {
+			earlier = append(earlier, w.Name)
+			return
+		}
+		switch nodes {
 		case 2, 4:
 			if len(earlier) > 0 {
 				h.add(w.Name, "node "+w.Name, "only one witness votes at a time, so it and %s add only one vote together", strings.Join(earlier, " and ")).

@@ -1,6 +1,10 @@
 package verify
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
+)
 
 // Facts holds one node's observations of itself for one verification.
 type Facts struct {
@@ -59,6 +63,8 @@ type Facts struct {
 	Unguarded map[string][]string `json:"unguarded,omitempty"`
 	// Volumes has what is doubtful in those volume groups.
 	Volumes map[string]VolumeDoubts `json:"volumes,omitempty"`
+	// Spreads says where their copies lie, if the cluster has sites.
+	Spreads map[string]lvm.Spread `json:"spreads,omitempty"`
 
 	// UnpolledAdapters lists AIX's virtual adapters on the cluster's networks that have poll_uplink=no.
 	UnpolledAdapters []string `json:"unpolled_adapters,omitempty"`

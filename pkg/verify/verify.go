@@ -176,7 +176,7 @@ func judge(in *Input) (api.VerifyReport, []hit) {
 }
 
 // notLookedAt lists the subjects that PowerHA verifies and Holdfast does not.
-var notLookedAt = []string{"the repository volume's content", "sites and replication"}
+var notLookedAt = []string{"the repository volume's content", "the replication of disk arrays"}
 
 func (f *hit) sortKey() string { return f.Node + "|" + f.Object + "|" + f.Saw }
 

@@ -48,7 +48,7 @@ var (
 	lineWords  = map[api.DependencyKind]string{api.DependsOnParent: "a solid arrow leads from a parent to its child",
 		api.StartsAfter: "a dashed arrow leads to the group that starts later", api.StopsAfter: "a dotted arrow leads to the group that stops later"}
 	ruleWords = map[api.DependencyKind]string{api.OnSameNode: "On one node", api.OnOtherNodes: "On different nodes",
-		api.ApartIfPossible: "Apart, if there are enough nodes"}
+		api.InSameSite: "In one site", api.ApartIfPossible: "Apart, if there are enough nodes"}
 )
 
 // dependencies returns those that concern a group, or all if the name is empty.

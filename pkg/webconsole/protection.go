@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ func (c *console) safeguards(r *http.Request, o *one) []row {
 	if len(o.status.Nodes) == 0 {
 		return nil
 	}
-	rows := []row{o.votesRow()}
+	rows := append([]row{o.votesRow()}, o.siteRows()...)
 	if repo := o.status.Cluster.Repository; repo != nil {
 		f := o.repositoryRow(repo)
 		f.Name, f.Note, f.Settings = "Repository disk", "", nil
@@ -61,8 +62,8 @@ func (c *console) protection(r *http.Request, o *one) (*page, error) {
 		s := map[string]sign{api.FenceAnswers: well, api.FenceDown: warning}[f.State]
 		fences.Rows = append(fences.Rows, o.aged(row{Sign: cmp.Or(s, unknown), Name: f.Name, State: f.State, Note: f.Sentence}))
 	}
-	tables := []table{votes, c.evidenceTable(r, o, ""), disks, fences, o.backupsTable(c.backupList(r, o, pageWait)),
-		o.verificationTable(c.lastVerification(r, o, pageWait))}
+	tables := slices.Concat([]table{votes}, o.siteTables(), []table{c.evidenceTable(r, o, ""), disks, fences,
+		o.backupsTable(c.backupList(r, o, pageWait)), o.verificationTable(c.lastVerification(r, o, pageWait))})
 	return o.page("protection").addAll("title", "Protection", "seen", o.seenBy(), "tables", tables)
 }
 

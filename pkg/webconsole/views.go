@@ -116,7 +116,9 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 	var answer struct {
 		Refused string
 		Nodes   []failure
+		Sites   []table
 	}
+	answer.Sites = o.siteTables()
 	effects, err := c.simulate(r.Context(), o)
 	if err != nil {
 		answer.Refused = err.Error()

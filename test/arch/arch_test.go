@@ -169,7 +169,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
-	{"pkg/agent/paths", parts + " pkg/agent/heartbeat"},
+	{"pkg/agent/paths", parts + " pkg/consensus/voting pkg/agent/heartbeat"},
 	{"pkg/agent/salvage", parts + " pkg/config pkg/executor"},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
@@ -186,7 +186,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/loss", parts + " pkg/agent/nics"},
 	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/agent/resources pkg/executor pkg/executor/account pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/agent/resources pkg/executor pkg/executor/fence pkg/peer"},
-	{"pkg/agent/status", parts + " pkg/cluster/shellwords pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
+	{"pkg/agent/status", parts + " pkg/siteloss pkg/cluster/shellwords pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
 	{"pkg/agent/scripts", parts + " pkg/executor"},
 	{"pkg/agent/scripts/scriptstest", "pkg/executor"},
 	{"pkg/agent", "pkg/..."},
@@ -235,10 +235,11 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/client", "pkg/api pkg/durable"},
 
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},
-	{"pkg/scenario", "pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
+	{"pkg/siteloss", "pkg/api pkg/cause pkg/cluster pkg/consensus/voting pkg/lease pkg/scheduler pkg/scheduler/proof pkg/state"},
+	{"pkg/scenario", "pkg/siteloss pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/verdict", "pkg/api pkg/cluster/shellwords"},
 	{"pkg/verdict/overview", "pkg/api pkg/verdict"},
-	{"pkg/verify", "pkg/cluster/shellwords pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
+	{"pkg/verify", "pkg/siteloss pkg/lvm pkg/cluster/shellwords pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs
 	{"pkg/lab/demo", ""},
 	{"pkg/lab", "pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},

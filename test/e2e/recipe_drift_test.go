@@ -50,7 +50,7 @@ func TestDriftIsNamed(t *testing.T) {
 	if out := node1.shell("clmgr move resource_group web NODE=node2 2>&1"); !strings.Contains(out, "/etc/nginx/nginx.conf") {
 		t.Errorf("a script is not told:\n%s", out)
 	}
-	says(1, "web now runs on node2 with another /etc/nginx/nginx.conf")
+	says(1, "web was started on node2 with another /etc/nginx/nginx.conf")
 	node1.must("clmgr", "accept", "differences", "web")
 	s.settled("the difference was accepted", node2)
 }

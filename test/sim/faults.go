@@ -107,6 +107,8 @@ func (w *world) choose() *fault {
 		return named([]string{"revert behind a pause"})
 	case w.reverts && w.fr.IntN(3) == 0:
 		return named(revertFaults)
+	case len(w.def0.Sites) > 0 && w.fr.IntN(3) == 0:
+		return named(siteFaultNames)
 	case w.volume != nil && w.fr.IntN(6) == 0:
 		return named(voterFaults)
 	case len(w.def0.Conditions) > 0 && w.fr.IntN(3) == 0:
@@ -242,7 +244,7 @@ var faults []fault
 var faultWeights int
 
 func init() {
-	faults = allFaults()
+	faults = append(allFaults(), siteFaults()...)
 	for i := range faults {
 		faultWeights += faults[i].weight
 	}

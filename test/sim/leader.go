@@ -548,6 +548,7 @@ func (a *agent) reconcileVoters(l *leadership, v *state.State) {
 		c := a.s.heardOf[name]
 		fresh := c != 0 && now.Sub(c) < time.Second
 		list = append(list, voting.Member{ID: name, Voter: slices.Contains(a.s.voters, name), Leader: self, Rank: rank, Witness: v.Definition.IsWitness(name),
+			Site: v.Definition.SiteOf(name),
 			Dead: n.Dead != nil && !fresh, Alive: self || n.Alive() || fresh, CaughtUp: self || fresh && a.s.match[name]+16 >= last})
 	}
 	if a.w.volume != nil {

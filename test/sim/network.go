@@ -36,7 +36,7 @@ func (a *agent) send(to, kind string, f func(*agent)) {
 			w.ops.arrives = max(w.ops.arrives, w.now+after)
 		}
 	}
-	d := w.delay() + a.n.queue
+	d := w.delay() + a.n.queue + w.distance(a.n, dst)
 	if by := a.n.late[kind]; by > 0 {
 		d += by
 		delete(a.n.late, kind)
@@ -106,5 +106,5 @@ func (a *agent) answer(asker *agent, epoch int, kind string, f func()) {
 		return
 	}
 	w.stats.Messages++
-	w.schedule(&event{p: asker.p, epoch: epoch, kind: kind, fn: f}, w.delay()+a.n.queue+asker.n.slowAnswers)
+	w.schedule(&event{p: asker.p, epoch: epoch, kind: kind, fn: f}, w.delay()+a.n.queue+asker.n.slowAnswers+w.distance(a.n, asker.n))
 }

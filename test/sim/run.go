@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -90,6 +91,9 @@ func newWorld(o Options, stats *Stats) *world {
 		w.def0 = draw.WithExtras(xr, count)
 	} else {
 		w.def0 = draw.Definition(w.fr, count)
+	}
+	if sr := rand.New(rand.NewPCG(o.Seed, 5)); o.Bug == nil && (o.Sites || sr.IntN(4) == 0) {
+		w.def0 = draw.WithSites(sr, w.def0)
 	}
 	if o.Bug != nil {
 		w.def0.Settings.DeadmanMode = "a"
@@ -472,9 +476,12 @@ func (w *world) groupUnsettled(v *state.State, name string, wall time.Time) stri
 		return ""
 	}
 	x := scheduler.Admit(v, &state.Command{OnlineGroup: &state.OnlineGroup{Group: name}}, wall)
-	if x.Refused != "" || atRest(w).Barred(name) {
+	keptInSite := g.Phase == state.PhaseRecover && (v.Definition.WaitsAtSiteFailure(name) || v.Definition.SameSiteSet(name) != nil)
+	broughtOffline := g.Phase == state.PhaseRecover && d.Fallover == cluster.FalloverBringOffline && atRest(w).FailsSomewhere(d)
+	if x.Refused != "" || atRest(w).Barred(name) || keptInSite || broughtOffline {
 		w.stats.Unplaceable++
 		return ""
 	}
-	return fmt.Sprintf("group %s is nowhere online (phase %s, reason %s), and could be", name, g.Phase, g.LastReason)
+	return fmt.Sprintf("group %s is nowhere online (phase %s, reason %s), and could be: %q", name, g.Phase, g.LastReason,
+		scheduler.Explain(v, name, wall).Sentences)
 }

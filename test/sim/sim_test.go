@@ -23,6 +23,7 @@ var (
 	flagSeed    = flag.Uint64("sim.seed", 1, "the first run's seed")
 	flagBug     = flag.String("sim.bug", "", "plant this fault")
 	flagReverts = flag.Bool("sim.reverts", false, "revert members in every run")
+	flagSites   = flag.Bool("sim.sites", false, "give every cluster sites")
 	flagTrace   = flag.Bool("sim.trace", false, "print what happens, as it happens")
 )
 
@@ -43,7 +44,7 @@ func TestSim(t *testing.T) {
 		}
 	}
 	run := func() bool {
-		o := Options{Seed: seed, Steps: min(runSteps, *flagSteps), Bug: planted, Reverts: *flagReverts}
+		o := Options{Seed: seed, Steps: min(runSteps, *flagSteps), Bug: planted, Reverts: *flagReverts, Sites: *flagSites}
 		if v := Run(o, stats); v != nil {
 			report(t, o, v)
 			return false
@@ -122,7 +123,7 @@ func (s *Stats) missing() []string {
 		}
 	}
 	for _, f := range faults {
-		if (f.weight > 0 || slices.Contains(slices.Concat(extraFaults, voterFaults, revertFaults), f.name)) && s.Faults[f.name] == 0 {
+		if (f.weight > 0 || slices.Contains(slices.Concat(extraFaults, voterFaults, revertFaults, siteFaultNames), f.name)) && s.Faults[f.name] == 0 {
 			out = append(out, "fault "+f.name)
 		}
 	}
@@ -148,7 +149,7 @@ func report(t *testing.T, o Options, v *Violation) {
 	}
 	t.Errorf("seed %d: %s", o.Seed, v)
 	t.Errorf("with the first %d faults only: %s\n%s", small.MaxFaults, shrunk, strings.Join(shrunk.Trace, "\n"))
-	t.Errorf("again: go test ./test/sim -run 'TestSim$' -v -sim.seed=%d -sim.steps=%d -sim.reverts=%v", o.Seed, o.Steps, o.Reverts)
+	t.Errorf("again: go test ./test/sim -run 'TestSim$' -v -sim.seed=%d -sim.steps=%d -sim.reverts=%v -sim.sites=%v", o.Seed, o.Steps, o.Reverts, o.Sites)
 }
 
 // text formats all counters for a reader.

@@ -27,6 +27,7 @@ type Options struct {
 	Quiet bool
 	// Reverts gives every run reverts. Otherwise a third of them have some.
 	Reverts bool
+	Sites   bool // the cluster has sites, whatever the seed
 }
 
 // A world is one run: true time, the event queue, and all simulated state.

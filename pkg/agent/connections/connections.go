@@ -124,22 +124,31 @@ func (c *Connections) held(view *state.State) (out []address) {
 		if g == nil || len(g.ServiceIPs) == 0 || !view.Instance(name, c.Name()).Held {
 			continue
 		}
-		var next []string
-		for _, n := range g.Nodes {
-			if n != c.Name() && view.Node(n).Up() && len(next) < standbys {
-				next = append(next, n)
-			}
-		}
-		if len(next) == 0 {
-			continue
-		}
-		for _, label := range g.ServiceIPs {
+		for _, label := range view.Definition.ServiceIPsOn(g, c.Name()) {
 			if ip, ok := addressOf(view, label); ok && !c.isLeaving(ip) {
-				out = append(out, address{ip, next})
+				if next := successors(view, g, label, c.Name()); len(next) > 0 {
+					out = append(out, address{ip, next})
+				}
 			}
 		}
 	}
 	return out
+}
+
+// successors returns the nodes that are most likely to have an address next: one in each site first.
+func successors(view *state.State, g *cluster.ResourceGroup, label, holder string) []string {
+	d := view.Definition
+	var first, others []string
+	for _, n := range g.Nodes {
+		switch {
+		case n == holder || !view.Node(n).Up() || !d.MayHave(n, d.ServiceIP(label)):
+		case len(d.NodesIn(d.SiteOf(n), first)) == 0:
+			first = append(first, n)
+		default:
+			others = append(others, n)
+		}
+	}
+	return append(first, others...)[:min(len(first)+len(others), standbys)]
 }
 
 // addressOf returns the address of a service IP; ok is false if its connections are to be left alone.

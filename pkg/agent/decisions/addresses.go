@@ -98,7 +98,7 @@ func addressesOf(view *state.State, node string) []string {
 		if g == nil || i == nil || !i.Held {
 			continue
 		}
-		for _, label := range g.ServiceIPs {
+		for _, label := range view.Definition.ServiceIPsOn(g, node) {
 			if ip := view.Definition.ServiceIP(label); ip != nil {
 				out = append(out, ip.Address)
 			}

@@ -52,6 +52,11 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects []string, stop
 			tells("node %s can join with a token (clmgr add token %s)", n, n)
 		}
 	}
+	for _, x := range d.Dependencies {
+		if len(sitesOf(view, d, x.SameSite)) > 1 && (len(sitesOf(view, old, x.SameSite)) < 2 || old.SameSiteSet(x.SameSite[0]) == nil) {
+			tells("the groups %s then run in different sites; one stops and follows the others as soon as it can", strings.Join(x.SameSite, ", "))
+		}
+	}
 	was, err1 := timings.Of(old)
 	is, err2 := timings.Of(d)
 	if err1 == nil && err2 == nil && was != is {
@@ -60,10 +65,22 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects []string, stop
 	return effects, stops
 }
 
+// sitesOf lists the sites in which the groups are held.
+func sitesOf(view *state.State, d *cluster.Definition, groups []string) (sites []string) {
+	for _, name := range groups {
+		if g := view.Group(name); g != nil {
+			if node, _ := g.Holder(); node != "" && !slices.Contains(sites, d.SiteOf(node)) {
+				sites = append(sites, d.SiteOf(node))
+			}
+		}
+	}
+	return sites
+}
+
 // planOf returns the node's plan for the definition, including work left over from earlier changes. after is the state
 // with that definition, or nil if the log would refuse it.
 func planOf(view, after *state.State, d *cluster.Definition, group, node string) rework.Plan {
-	plan := rework.Between(view.Definition, d, group)
+	plan := rework.Between(view.Definition, d, group, node)
 	if after != nil && member.KeepsChanges(view) && len(plan.Stop)+len(plan.Start) > 0 {
 		return rework.Pending(after, group, node)
 	}

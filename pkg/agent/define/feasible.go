@@ -61,7 +61,10 @@ func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *clu
 		if g := view.Group(name); g == nil || g.Suspended || d.Group(name) == nil {
 			continue
 		}
-		if !resources.ThingsDiffer(view.Definition, d, name) && len(resources.Remounted(view.Definition, d, name)) == 0 {
+		differs := func(node string) bool {
+			return view.Instance(name, node).Held && resources.ThingsDiffer(view.Definition, d, name, node)
+		}
+		if !slices.ContainsFunc(view.Definition.Group(name).Nodes, differs) && len(resources.Remounted(view.Definition, d, name)) == 0 {
 			continue
 		}
 		for _, node := range view.Definition.Group(name).Nodes {

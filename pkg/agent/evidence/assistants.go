@@ -74,7 +74,7 @@ func (s *sight) advise(f *fact, d *cluster.Definition, g *cluster.ResourceGroup,
 		if doubted {
 			c.service.asked, c.own.asked = time.Time{}, time.Time{}
 		}
-		q := look.Consultation{Application: *a, MountPoints: uses.MountPoints, Addresses: addressesOf(a.Name, serviceAddresses(d, g), ports),
+		q := look.Consultation{Application: *a, MountPoints: uses.MountPoints, Addresses: addressesOf(a.Name, serviceAddresses(d, g, s.Name()), ports),
 			Clients: time.Now().After(c.shyUntil)}
 		if !a.OwnFiles && a.Running.Oldest != 0 {
 			s.askShipped(c, q, every, fmt.Sprint(a.Running.Oldest, changed, stampOf(latest), len(q.Addresses)))

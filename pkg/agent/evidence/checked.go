@@ -45,7 +45,7 @@ func (s *sight) namedByCommands(d *cluster.Definition, g *cluster.ResourceGroup,
 			taken = append(taken, known[i].Processes()...)
 		}
 	}
-	addresses := serviceAddresses(d, g)
+	addresses := serviceAddresses(d, g, s.Name())
 	all, _ := s.listeners() // the look at the ports reports an error
 	for _, word := range words {
 		a := s.standing([]string{word})

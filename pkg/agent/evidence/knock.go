@@ -150,7 +150,7 @@ func (e *Evidence) knockAt(ctx context.Context, from, to netip.Addr, ports []uin
 // knockAtHolder tries the service addresses, and the holder's own.
 func (s *standby) knockAtHolder(ctx context.Context, d *cluster.Definition, v *visit) {
 	own := addressOf(d, s.Name(), v.network)
-	for _, address := range serviceAddresses(d, v.group) {
+	for _, address := range serviceAddresses(d, v.group, v.holder) {
 		answers, err := s.knockAt(ctx, own, address, v.servedAt(address))
 		if err != nil {
 			v.fact.unchecked = append(v.fact.unchecked, "the service address: "+err.Error())
@@ -182,7 +182,7 @@ func (s *standby) knockAtHolder(ctx context.Context, d *cluster.Definition, v *v
 		v.fact.unchecked = append(v.fact.unchecked, "its own firewall: it shares no network of the group with "+v.holder)
 		return
 	}
-	addresses := serviceAddresses(d, v.group)
+	addresses := serviceAddresses(d, v.group, v.holder)
 	others := slices.DeleteFunc(slices.Clone(addresses), func(a netip.Addr) bool { return a.Is4() == there.Is4() })
 	for _, a := range others { // a firewall has other rules for each version of IP
 		v.fact.unchecked = append(v.fact.unchecked, "its own firewall for "+a.String()+": the nodes' own addresses have another version of IP")

@@ -110,7 +110,7 @@ func (e *Evidence) keepLatest(h *holding, d *look.Description) {
 // unknownAddresses notes the holder's further addresses beside a service address. That is no fault, because nothing tells
 // one that clients use from one for management or backups. IPv6 makes such addresses by itself.
 func (s *sight) unknownAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (notes []finding) {
-	service := serviceAddresses(d, g)
+	service := serviceAddresses(d, g, s.Name())
 	if s.needs.Addresses == nil || len(service) == 0 {
 		return nil
 	}

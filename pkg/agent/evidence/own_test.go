@@ -63,10 +63,10 @@ func TestEachNodeWarnsOfItsCertificate(t *testing.T) {
 
 // An address that was added by hand beside the service address was gone after a takeover.
 func TestUnknownAddressIsANote(t *testing.T) {
-	inRig(t, nil, func(r *rig, _, _ *machine) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
 		d := r.definition.Clone()
 		d.PersistentIPs = []cluster.PersistentIP{{Address: "192.0.2.50", Node: "n1"}}
-		e := &Evidence{needs: Needs{Addresses: func() (list []netip.Prefix) {
+		e := &Evidence{Member: n1.Member, needs: Needs{Addresses: func() (list []netip.Prefix) {
 			for _, a := range []string{"192.0.2.1", service, "192.0.2.50", "198.51.100.1", "192.0.2.101"} {
 				list = append(list, netip.MustParsePrefix(a+"/24"))
 			}

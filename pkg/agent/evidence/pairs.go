@@ -116,11 +116,7 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 
 // dataFallsBack reports whether a group with disks would go from one node to the other without being asked.
 func dataFallsBack(d *cluster.Definition, group, from, to string) bool {
-	if !hasData(d, group) {
-		return false
-	}
-	g := d.Group(group)
-	return g.Fallback == cluster.FallbackToHigherPriority && slices.Index(g.Nodes, to) < slices.Index(g.Nodes, from)
+	return hasData(d, group) && d.FallsBack(d.Group(group), from, to)
 }
 
 // runsWithOtherFiles warns of the files that had drifted when the group came here, until their other node compares itself

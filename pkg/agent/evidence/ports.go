@@ -71,8 +71,8 @@ func (e *Evidence) listeners() ([]listener, error) {
 	return out, err
 }
 
-func serviceAddresses(d *cluster.Definition, g *cluster.ResourceGroup) (out []netip.Addr) {
-	for _, name := range g.ServiceIPs {
+func serviceAddresses(d *cluster.Definition, g *cluster.ResourceGroup, node string) (out []netip.Addr) {
+	for _, name := range d.ServiceIPsOn(g, node) {
 		if a, err := netip.ParseAddr(d.ServiceIP(name).Address); err == nil {
 			out = append(out, a)
 		}
@@ -118,7 +118,7 @@ func (e *Evidence) portsOf(uses *look.Group, addresses []netip.Addr, all []liste
 
 // watchPorts finds out whether the group still listens, and accepts connections.
 func (s *sight) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *holding, all []listener) {
-	public, ports := s.portsOf(h.uses, serviceAddresses(d, g), all)
+	public, ports := s.portsOf(h.uses, serviceAddresses(d, g, s.Name()), all)
 	s.holder.mu.Lock()
 	h.listening = ports
 	s.holder.mu.Unlock()
@@ -162,7 +162,7 @@ func (s *sight) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *h
 				fault: "is open only at " + ports[i].At.Addr().String()})
 		}
 	}
-	f.findings = slices.Concat(f.findings, s.serviceFaults(h), s.missedReloads(d, g.Name), s.unsavedBinding(serviceAddresses(d, g), ports),
+	f.findings = slices.Concat(f.findings, s.serviceFaults(h), s.missedReloads(d, g.Name), s.unsavedBinding(serviceAddresses(d, g, s.Name()), ports),
 		s.ownFaults(s.usedHere(d, h)), s.unknownAddresses(d, g))
 	s.conclude(key{api.FactAnswers, g.Name}, f)
 }
@@ -171,7 +171,7 @@ func (s *sight) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *h
 // listens on localhost. It reports false if anything else could be the service: an export, an application without a port of
 // its own, datagrams, a port in the kernel's range, or another program that listens at such an address.
 func (s *sight) unreachable(d *cluster.Definition, g *cluster.ResourceGroup, uses *look.Group) bool {
-	addresses := serviceAddresses(d, g)
+	addresses := serviceAddresses(d, g, s.Name())
 	if len(addresses) == 0 || len(g.NFSExports) > 0 {
 		return false
 	}

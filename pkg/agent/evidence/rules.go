@@ -36,7 +36,7 @@ func (e *Evidence) serveRules(ctx context.Context, _ string, q rulesRequest) (ma
 		}
 	}
 	return look.Firewall.Ask(ctx, e.needs.Looker, look.Site{}, look.Clients{Ports: q.Ports[:min(len(q.Ports), maxPorts)],
-		Addresses: serviceAddresses(d, d.Group(q.Group)), Members: members, Fresh: q.Fresh})
+		Addresses: serviceAddresses(d, d.Group(q.Group), e.Name()), Members: members, Fresh: q.Fresh})
 }
 
 // compareRules finds the ports that this node's firewall would close to clients, although a member gets through.

@@ -203,7 +203,7 @@ func (s *standby) addOthers(sight *sight, d *cluster.Definition, group string, w
 			fault: "has another value in systemctl show-environment than on " + w.holder})
 	}
 	w.ahead = sight.compareLoads(group, w.Description.Loads)
-	f.findings = slices.Concat(f.findings, sight.missedReloads(d, group), sight.unsavedBinding(serviceAddresses(d, d.Group(group)), w.Ports))
+	f.findings = slices.Concat(f.findings, sight.missedReloads(d, group), sight.unsavedBinding(serviceAddresses(d, d.Group(group), s.Name()), w.Ports))
 	for _, x := range sight.ownFaults(w.Description) {
 		if !slices.ContainsFunc(f.findings, func(y finding) bool { return y.alarms() && y.kind == cause.StandbyDiffers && y.subject == x.subject }) {
 			f.findings = append(f.findings, x)

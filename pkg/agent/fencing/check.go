@@ -239,7 +239,7 @@ func Status(view *state.State) []api.FenceDevice {
 	var out []api.FenceDevice
 	for i := range view.Definition.FenceDevices {
 		d := &view.Definition.FenceDevices[i]
-		f := api.FenceDevice{Name: d.Name, State: api.FenceUnknown, Storage: d.Storage}
+		f := api.FenceDevice{Name: d.Name, State: api.FenceUnknown, Storage: d.Storage, Site: d.Site}
 		switch c, asked := view.FenceChecks[d.Name]; {
 		case c.Cause == cause.OffFailed.Code:
 			f.State, f.Since, f.Sentence, f.OffFailed = api.FenceDown, c.Since, c.Failed, true

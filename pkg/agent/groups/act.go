@@ -162,7 +162,7 @@ func (gs *Groups) finishWork(d Finished) {
 	g := gs.Get(d.Group)
 	g.Job, g.Cancel, g.Events, g.Extending = "", nil, nil, false
 	g.Status, g.SeenAt = d.Status, gs.Now()
-	if d.Definition != nil && resources.ThingsDiffer(d.Definition, gs.View().Definition, d.Group) {
+	if d.Definition != nil && resources.ThingsDiffer(d.Definition, gs.View().Definition, d.Group, gs.Name()) {
 		g.SeenAt = 0 // the group's resources have changed since
 	}
 	if d.Sentence != "" {

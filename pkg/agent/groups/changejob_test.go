@@ -64,7 +64,7 @@ func TestChangeKeepsAsMuchRunningAsIsSafe(t *testing.T) {
 		x := &stepRecorder{stuck: c.stuck}
 		m := newNode(t, oneGroup(), x)
 		m.needs.Executors[executor.KindFileSystem] = x
-		w, err := resources.Resolve(rework.Between(define("old"), define("new"), "rg"), "rg", "n1")
+		w, err := resources.Resolve(rework.Between(define("old"), define("new"), "rg", "n1"), "rg", "n1")
 		if err != nil {
 			t.Fatal(err)
 		}

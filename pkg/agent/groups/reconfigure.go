@@ -68,10 +68,10 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 		if old == nil || old.Group(name) == nil || fresh.Group(name) == nil {
 			continue
 		}
-		if resources.ThingsDiffer(old, fresh, name) {
+		if resources.ThingsDiffer(old, fresh, name, cs.Name()) {
 			g.SeenAt = 0 // the observation was of other resources
 			if g.Known.Started != 0 && g.Job == "" && view.KeptVersion != view.DefinitionVersion && !suspended(view, name) {
-				cs.begin(view, name, rework.Between(old, fresh, name), nil)
+				cs.begin(view, name, rework.Between(old, fresh, name, cs.Name()), nil)
 			}
 		}
 		if g.Known.Started != 0 && g.Watch != nil { // monitors may have changed as well

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
@@ -70,7 +71,8 @@ func (ins *Inspection) inspectGuards(ctx context.Context, d *cluster.Definition)
 func (ins *Inspection) inspectVolumes(ctx context.Context, d *cluster.Definition) func(*verify.Facts) {
 	lister, lists := ins.needs.Executors[executor.KindVolumeGroup].(executor.UnmountedLister)
 	reader, reads := ins.needs.Executors[executor.KindVolumeGroup].(executor.RiskReader)
-	found := map[string]verify.VolumeDoubts{}
+	spreader, spreads := ins.needs.Executors[executor.KindVolumeGroup].(executor.SpreadReader)
+	found, copies, unread := map[string]verify.VolumeDoubts{}, map[string]lvm.Spread{}, error(nil)
 	var looks sync.WaitGroup
 	looks.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, resourcesLimit)
@@ -92,11 +94,22 @@ func (ins *Inspection) inspectVolumes(ctx context.Context, d *cluster.Definition
 				if len(v.Unmounted)+len(v.Inconsistent) > 0 || v.Encrypted {
 					found[r.Name] = v
 				}
+				if !spreads || len(d.Sites) == 0 {
+					continue
+				}
+				if s, err := spreader.Spread(ctx, r); err != nil {
+					unread = err
+				} else {
+					copies[r.Name] = s
+				}
 			}
 		}
 	})
 	return func(f *verify.Facts) {
 		looks.Wait()
-		f.Volumes = found
+		if f.Volumes, f.Spreads = found, copies; unread != nil {
+			f.Missed = orMap(f.Missed)
+			f.Missed["mirror pools"] = unread.Error()
+		}
 	}
 }

@@ -22,14 +22,15 @@ func needlessStop(view *state.State, concerns concern.Board, r api.Request, now 
 	case r.Force || view.Definition == nil:
 	case r.Op == api.OpOffline:
 		return strandsFollower(view, r)
-	case (r.Op == api.OpMove || r.Op == api.OpOnline) && r.Node != "":
+	case (r.Op == api.OpMove || r.Op == api.OpOnline) && r.Node+r.Site != "":
+		to := destinations(view, r, now)
 		for _, name := range r.Groups {
 			g := view.Definition.Group(name)
 			if g == nil || g.Concurrent() {
 				continue
 			}
 			holder, inst := view.Group(name).Holder()
-			if why := concerns.Unready()(name, r.Node); why != "" && inst != nil && inst.State == state.Online && holder != r.Node {
+			if why := concerns.Unready()(name, to[name]); why != "" && inst != nil && inst.State == state.Online && holder != to[name] {
 				return "group " + name + " stays on " + holder + ", because " + why + anyway
 			}
 		}

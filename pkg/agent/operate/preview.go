@@ -27,7 +27,7 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 		return out, err
 	}
 	r.Groups = inOrder(view, r)
-	commands, err := translate(r)
+	commands, err := commandsOf(view, r, o.Wall())
 	if err != nil {
 		return out, err
 	}

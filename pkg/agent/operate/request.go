@@ -48,7 +48,7 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 // commit commits a request, group by group.
 func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
 	r.Groups = inOrder(o.View(), r)
-	commands, err := translate(r)
+	commands, err := commandsOf(o.View(), r, o.Wall())
 	if err != nil {
 		return api.Reply{}, err
 	}

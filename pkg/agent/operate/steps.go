@@ -21,7 +21,7 @@ func unforcedSteps(view *state.State, r api.Request, now time.Time) (steps []con
 		return nil
 	}
 	r.Groups = inOrder(view, r)
-	commands, err := translate(r)
+	commands, err := commandsOf(view, r, now)
 	if err != nil {
 		return nil // the request itself reports it
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -68,15 +69,20 @@ func (b Broken) otherEnds(code, node string) (ends []string) {
 	return slices.Compact(ends)
 }
 
+// Cuts lists the pairs of members without a direct connection.
+func (b Broken) Cuts() (cuts voting.Cuts) {
+	for _, r := range b {
+		if r.Code == cause.NoDirectPath.Code {
+			cuts = append(cuts, [2]string{r.Node, r.Object})
+		}
+	}
+	return cuts
+}
+
 // Bridge returns a member without which the others could not gather the needed votes, because they reach each other only
 // through it. It returns "" if there is none.
 func (b Broken) Bridge(view *state.State, voters []string, needed int) string {
-	cut := map[[2]string]bool{}
-	for _, r := range b {
-		if r.Code == cause.NoDirectPath.Code {
-			cut[[2]string{r.Node, r.Object}], cut[[2]string{r.Object, r.Node}] = true, true
-		}
-	}
+	cut := b.Cuts()
 	if len(cut) == 0 {
 		return ""
 	}
@@ -84,14 +90,7 @@ func (b Broken) Bridge(view *state.State, voters []string, needed int) string {
 	for _, lost := range alive {
 		left := slices.DeleteFunc(slices.Clone(alive), func(node string) bool { return node == lost })
 		couldLead := func(leader string) bool {
-			votes := 0
-			for _, voter := range voters {
-				// Messages pass through one other member at most. A member is never cut from itself.
-				relays := func(via string) bool { return !cut[[2]string{leader, via}] && !cut[[2]string{via, voter}] }
-				if slices.Contains(left, voter) && slices.ContainsFunc(left, relays) {
-					votes++
-				}
-			}
+			votes := len(slices.DeleteFunc(cut.Reached(leader, left), func(node string) bool { return !slices.Contains(voters, node) }))
 			return votes >= needed && slices.Contains(voters, leader) && !view.Definition.IsWitness(leader)
 		}
 		if !slices.ContainsFunc(left, couldLead) {

@@ -53,7 +53,7 @@ func TestReleaseMustNotUncoverFilesForAnApplication(t *testing.T) {
 		"the application goes too": {func(_ *cluster.Definition, g *cluster.ResourceGroup) { g.FileSystems, g.Applications = nil, nil }, false},
 	} {
 		old := define(func(*cluster.Definition, *cluster.ResourceGroup) {})
-		w, err := Resolve(rework.Between(old, define(tc.change), "db"), "db", "n1")
+		w, err := Resolve(rework.Between(old, define(tc.change), "db", "n1"), "db", "n1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestNewFileSystemMustNotHideFilesOfARunningApplication(t *testing.T) {
 			if tc.mounted {
 				x.status = executor.Running
 			}
-			w, err := Resolve(rework.Between(old, define("/dev/sdc"), "db"), "db", "n1")
+			w, err := Resolve(rework.Between(old, define("/dev/sdc"), "db", "n1"), "db", "n1")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -26,7 +26,7 @@ func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executo
 	if err != nil {
 		return nil, err
 	}
-	for _, label := range g.ServiceIPs {
+	for _, label := range d.ServiceIPsOn(g, node) {
 		s := d.ServiceIP(label)
 		if s == nil {
 			return nil, fmt.Errorf("service IP %s of group %s is not defined", label, g.Name)
@@ -55,7 +55,7 @@ func Of(d *cluster.Definition, g *cluster.ResourceGroup, node string) ([]executo
 		}
 		r := executor.Resource{Kind: executor.KindOf(a), Name: a.Name, Group: g.Name, App: a}
 		if a.Promotable {
-			r.PrimaryAddress = replica.PrimaryAddress(d, g)
+			r.PrimaryAddress = replica.PrimaryAddress(d, g, node)
 		}
 		apps = append(apps, r)
 	}

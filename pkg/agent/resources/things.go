@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
-// ThingsDiffer reports whether the group's resources differ between the two definitions.
-func ThingsDiffer(a, b *cluster.Definition, group string) bool {
-	x, y := a.Group(group), b.Group(group)
+// ThingsDiffer reports whether the group's resources on the node differ between the two definitions.
+func ThingsDiffer(a, b *cluster.Definition, group, node string) bool {
+	x, y := a.GroupOn(group, node), b.GroupOn(group, node)
 	if x == nil || y == nil {
 		return x != y
 	}

@@ -199,7 +199,7 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		if k == nil || k.Kind != cluster.EventOfCluster || view.Definition == nil || now.Sub(e.At) > oldestEvent {
 			continue
 		}
-		o := occurrence{name: e.Name, node: e.Node, group: e.Group, sentence: e.Sentence, id: e.ID}
+		o := occurrence{name: e.Name, node: e.Node, group: e.Group, sentence: e.Sentence, id: e.ID, site: siteVariables(view.Definition, e)}
 		if c := view.Definition.EventCommands(e.Name); c != nil {
 			o.commands = *c
 		}
@@ -270,6 +270,7 @@ type occurrence struct {
 	id                                    uint64 // in the history; 0 for this node's own work
 	commands                              cluster.EventCommands
 	own                                   *cluster.UserEvent // the event whose recovery program runs here, or nil
+	site                                  []string           // more variables for its commands
 
 	began   time.Time
 	actions []string // for the summary
@@ -384,6 +385,7 @@ func (d *Scripts) environment(o *occurrence, phase string, failed error, try int
 	env := []string{"HOLDFAST_CLUSTER=" + d.cluster, "HOLDFAST_NODE=" + d.node, "HOLDFAST_EVENT=" + o.name, "HOLDFAST_PHASE=" + phase,
 		"HOLDFAST_EVENT_NODE=" + o.node, "HOLDFAST_GROUP=" + o.group, "HOLDFAST_RESOURCE=" + o.resource, "HOLDFAST_STATUS=" + status,
 		"HOLDFAST_SENTENCE=" + text.OneLine(o.sentence), "LOCALNODENAME=" + d.node, "GROUPNAME=" + o.group}
+	env = append(env, o.site...)
 	if o.id != 0 {
 		env = append(env, "HOLDFAST_EVENT_ID="+strconv.FormatUint(o.id, 10))
 	}
@@ -391,6 +393,21 @@ func (d *Scripts) environment(o *occurrence, phase string, failed error, try int
 		env = append(env, "HOLDFAST_TRY="+strconv.Itoa(try))
 	}
 	return env
+}
+
+// siteVariables names the site of an event's node, and the addresses that its group has there.
+func siteVariables(d *cluster.Definition, e state.Event) []string {
+	site := d.SiteOf(e.Node)
+	if site == "" {
+		return nil
+	}
+	var addresses []string
+	if g := d.Group(e.Group); g != nil {
+		for _, label := range d.ServiceIPsOn(g, e.Node) {
+			addresses = append(addresses, d.ServiceIP(label).Address)
+		}
+	}
+	return []string{"HOLDFAST_SITE=" + site, "HOLDFAST_ADDRESSES=" + strings.Join(addresses, " ")}
 }
 
 // A Work runs the events of one job on a group. A nil Work runs no commands and writes nothing.

@@ -47,6 +47,7 @@ func (s *Standbys) serveDescribe(ctx context.Context, from string, q describeQue
 		return description{}, fmt.Errorf("node %s does not hold group %s", from, q.Group)
 	}
 	if r := replica.Of(view.Definition, q.Group, s.own.Name()); r != nil {
+		r = replica.Following(view.Definition, *r, view.Group(q.Group).RanOn)
 		if x, ok := s.needs.Executors[r.Kind].(replica.Describer); ok {
 			standby, err := x.Describe(ctx, *r, q.Behind)
 			return description{standby}, err

@@ -150,6 +150,7 @@ func (s *Standbys) viewOf(name string) replica.View {
 	v := replica.View{Self: s.own.Name()}
 	if logged := view.Group(name); logged != nil {
 		v.Nodes, v.Copies, v.HandsOff = view.Definition.Group(name).Nodes, logged.Copies, handsOff(logged)
+		v.Awaited = view.Definition.AwaitedStandbys(view.Definition.Group(name), v.Self)
 		v.Alive = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return !view.Node(n).Alive() })
 		if holder, i := logged.Holder(); i != nil {
 			v.Holder, v.Generation, v.Online = holder, i.Generation, i.State == state.Online
@@ -184,7 +185,8 @@ func isolated(view *state.State, g *state.Group, holder string) bool {
 
 func sameView(a, b replica.View) bool {
 	return a.Copies == b.Copies && a.Holder == b.Holder && a.Generation == b.Generation && a.Online == b.Online &&
-		a.HandsOff == b.HandsOff && a.Planned == b.Planned && a.Isolated == b.Isolated && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Alive, b.Alive)
+		a.HandsOff == b.HandsOff && a.Planned == b.Planned && a.Isolated == b.Isolated && slices.Equal(a.Nodes, b.Nodes) && slices.Equal(a.Alive, b.Alive) &&
+		slices.Equal(a.Awaited, b.Awaited)
 }
 
 // replicator returns the executor of a replicated resource, or nil if this system has none.

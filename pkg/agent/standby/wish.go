@@ -43,6 +43,9 @@ func (s self) holds(view *state.State, group string) (state.Instance, bool) {
 func (s self) wish(view *state.State, group string) wish {
 	w := wish{resource: replica.Of(view.Definition, group, s.node)}
 	i, mine := s.holds(view, group)
+	if w.resource != nil && !mine {
+		w.resource = replica.Following(view.Definition, *w.resource, view.Group(group).RanOn)
+	}
 	duty, n := nodeplan.Standby(view, group, s.node, s.incarnation), view.Node(s.node)
 	switch {
 	case mine: // also while suspended or unmanaged, because the death of a standby would hold all writes otherwise

@@ -23,6 +23,8 @@ func dependencies(def *cluster.Definition) (out []api.Dependency) {
 			add(api.OnSameNode, d.SameNode...)
 		case d.DifferentNodes != nil:
 			add(api.OnOtherNodes, slices.Concat(d.DifferentNodes.High, d.DifferentNodes.Intermediate, d.DifferentNodes.Low)...)
+		case d.SameSite != nil:
+			add(api.InSameSite, d.SameSite...)
 		case d.Apart != nil:
 			add(api.ApartIfPossible, d.Apart...)
 		}

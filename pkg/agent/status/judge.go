@@ -87,6 +87,9 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
 	for i := range groups {
 		g := &groups[i]
+		if g.Wanted == api.GroupOnline && quorum && len(g.OnlineOn()) == 0 {
+			g.AwaitsSite = outlook.AwaitsSite(g.Name)
+		}
 		if g.Recovery != nil {
 			addObstacles(g, outlook.Obstacles(g.Name, failedOn(view, g)))
 		}

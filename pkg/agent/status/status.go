@@ -50,7 +50,7 @@ func (bd *Board) Status() api.Status {
 		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
 	}
 	s.Conditions = conditions(view, bd.missing.of(view, now), now)
-	s.Fences, s.Dependencies = fencing.Status(view), dependencies(d)
+	s.Fences, s.Dependencies, s.Sites = fencing.Status(view), dependencies(d), sites(view)
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
@@ -118,6 +118,9 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		}
 	}
 	c.Repository = bd.needs.Volume.Status(view, c.Quorum.Have)
+	if c.Repository != nil {
+		c.Repository.Site = view.Definition.RepositorySite()
+	}
 	c.Backups = bd.needs.Spares.Status(view.Definition)
 	for i := range c.Backups {
 		if w := c.Backups[i].Warning(); w != "" {
@@ -293,7 +296,7 @@ func addressesOf(view *state.State, def *cluster.Node, n *state.Node) ([]api.Add
 		if view.Shown(g.Name, def.Name).State != state.Online {
 			continue
 		}
-		for _, label := range g.ServiceIPs {
+		for _, label := range d.ServiceIPsOn(g, def.Name) {
 			if s := d.ServiceIP(label); s != nil {
 				addrs = append(addrs, api.Address{Label: s.Name, Address: s.Address, Network: s.Network, Prefix: s.Prefix,
 					Kind: api.AddressService, State: stateOf(true)})
@@ -330,7 +333,7 @@ func networkState(view *state.State, network string) string {
 
 func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id int, loc *Local) api.Group {
 	out := api.Group{Name: def.Name, ID: id, Nodes: def.Nodes, Startup: string(def.Startup), Fallover: string(def.Fallover),
-		Fallback: string(def.Fallback), Conditions: def.Conditions, ApartFrom: apartFrom(view.Definition, def.Name)}
+		Fallback: string(def.Fallback), SitePolicy: string(def.SitePolicy), Conditions: def.Conditions, ApartFrom: apartFrom(view.Definition, def.Name)}
 	g := view.Group(def.Name)
 	if g != nil {
 		out.Generation, out.Suspended, out.Sentence, out.Wanted = g.Generation, g.Suspended, g.LastReason, wanted(view, def, g)
@@ -352,7 +355,11 @@ func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id i
 	out.Applications = applications(view, def, bd.Name(), loc)
 	for _, label := range def.ServiceIPs {
 		if s := view.Definition.ServiceIP(label); s != nil {
-			out.Resources = append(out.Resources, bd.resource(view, def, loc, "service_ip", s.Name, s.Address, s.Network))
+			r := bd.resource(view, def, loc, "service_ip", s.Name, s.Address, s.Network)
+			if r.Site = s.Site; r.Node != "" && !view.Definition.MayHave(r.Node, s) {
+				r.Node, r.State = "", "stopped"
+			}
+			out.Resources = append(out.Resources, r)
 		}
 	}
 	for _, name := range def.MirroredDisks {

@@ -14,12 +14,12 @@ import (
 
 // takeovers notes in the status which groups would not survive a crash, correcting the estimate from the votes alone.
 func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.Raised) {
-	gaps, waiting := bd.gaps.of(view, concerns, s.Time)
-	sayWhatWaits(s, waiting)
+	found := bd.gaps.of(view, concerns, s.Time)
+	sayWhatWaits(s, found.waiting)
 	all := true
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		if gap, ok := gaps[g.Name]; ok {
+		if gap, ok := found.gaps[g.Name]; ok {
 			g.NoTakeover = &api.NoTakeover{Node: gap.Node, Why: gap.Why, ByDesign: gap.ByDesign, Advice: gap.Advice, Command: gap.Command}
 			addObstacles(g, gap.Obstacles)
 		}
@@ -28,8 +28,13 @@ func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.
 		})
 		all = all && g.NoTakeover == nil && !pinned
 	}
-	if q := &s.Cluster.Quorum; !all && q.Spare() > 0 {
+	ofSites := bd.answerForSites(s, view, found.sites)
+	switch q := &s.Cluster.Quorum; {
+	case q.Spare() <= 0:
+	case !all:
 		q.Sentence = "the votes survive another failure, but not every group does"
+	case ofSites != "" && !waitsAfterServerLoss(view):
+		q.Sentence = "one more failure is survived" + ofSites
 	}
 }
 
@@ -52,26 +57,34 @@ const gapsKept = 5 * time.Second
 
 // A gapCache keeps the newest gaps: finding them takes a plan for each node, and many callers ask about one state.
 type gapCache struct {
-	mu      sync.Mutex
-	view    *state.State
-	blocks  []concern.Raised
-	at      time.Time
-	gaps    map[string]scheduler.Gap
-	waiting []scheduler.Wait
+	mu     sync.Mutex
+	view   *state.State
+	blocks []concern.Raised
+	at     time.Time
+	found  forecasts
 }
 
-// of returns the gaps of a view, and the moves that wait. The caller must not change them.
-func (c *gapCache) of(view *state.State, concerns []concern.Raised, now time.Time) (map[string]scheduler.Gap, []scheduler.Wait) {
+// forecasts are what the planner says of one view.
+type forecasts struct {
+	gaps    map[string]scheduler.Gap
+	waiting []scheduler.Wait // the moves that wait
+	sites   map[string][]scheduler.Fate
+}
+
+// of returns the forecasts of a view. The caller must not change them.
+func (c *gapCache) of(view *state.State, concerns []concern.Raised, now time.Time) forecasts {
 	blocks := blocking(concerns)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.view != view || now.Sub(c.at).Abs() > gapsKept || !slices.Equal(c.blocks, blocks) {
-		c.view, c.blocks, c.at, c.gaps = view, blocks, now, scheduler.Gaps(view, now, concern.Board(blocks).Unready())
-		if c.waiting = nil; len(view.Concerns.Advice()) > 0 {
-			c.waiting = scheduler.Plan(view, now).Waiting
+		unready := concern.Board(blocks).Unready()
+		c.view, c.blocks, c.at = view, blocks, now
+		c.found = forecasts{gaps: scheduler.Gaps(view, now, unready), sites: lossesOfSites(view, now, unready)}
+		if len(view.Concerns.Advice()) > 0 {
+			c.found.waiting = scheduler.Plan(view, now).Waiting
 		}
 	}
-	return c.gaps, c.waiting
+	return c.found
 }
 
 func blocking(concerns []concern.Raised) []concern.Raised {

@@ -182,7 +182,7 @@ func (v *Voters) plan(led *member.Term, view *state.State) []voting.VoterChange 
 			alive := inUse != "" && v.needs.Volume.Alive(s.ID)
 			silent := v.Now().Sub(max(led.Began, v.needs.Log.Followers()[s.ID].Contact))
 			members = append(members, voting.Member{ID: s.ID, Voter: s.Voter, Repository: true, Alive: alive, CaughtUp: alive && v.caughtUp(s.ID),
-				Dead: inUse == "" || silent >= repositoryPatience})
+				Dead: inUse == "" || silent >= repositoryPatience, Site: view.Definition.RepositorySite()})
 		}
 	}
 	return voting.PlanVoters(members, len(view.Definition.ServingNodes()))
@@ -204,7 +204,8 @@ func (v *Voters) node(view *state.State, s consensus.Server) voting.Member {
 	// A newcomer that has not introduced itself yet is alive if it is receiving the log.
 	n, self, answers := view.Node(name), s.ID == v.needs.RaftID, v.answers(s.ID)
 	return voting.Member{ID: s.ID, Voter: s.Voter, Leader: self, Rank: rank, Dead: n != nil && n.Dead != nil && !answers,
-		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID), Witness: view.Definition.IsWitness(name)}
+		Alive: self || n.Alive() || answers, CaughtUp: self || v.caughtUp(s.ID), Witness: view.Definition.IsWitness(name),
+		Site: view.Definition.SiteOf(name)}
 }
 
 // freshness is the maximum age of a server's last answer for it to count as receiving the log.

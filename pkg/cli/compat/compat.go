@@ -28,12 +28,9 @@ func (t *ToolCall) clmgr(ctx context.Context, args ...string) error {
 	return grammar.Run(ctx, &s)
 }
 
-func withoutSites(t *ToolCall) error {
-	switch {
-	case t.has('x'):
-		return exit.Fail(exit.Incorrect, "clRGmove: -x: sites are not supported yet")
-	case t.has('s') && !strings.EqualFold(t.Flags['s'], "false"):
-		return exit.Fail(exit.Incorrect, "clRGmove: -s %s: there are no secondary instances, because sites are not supported yet", t.Flags['s'])
+func withoutSecondary(t *ToolCall) error {
+	if t.has('s') && !strings.EqualFold(t.Flags['s'], "false") {
+		return exit.Fail(exit.Incorrect, "clRGmove: -s %s: a secondary instance cannot be moved, because a standby runs on each other node of its group", t.Flags['s'])
 	}
 	return nil
 }
@@ -59,6 +56,9 @@ func rgmove(ctx context.Context, t *ToolCall) error {
 		return exit.Fail(exit.Incorrect, "clRGmove: -a (all nodes) and -n %s cannot be used together", node)
 	}
 	args := []string{"move", "resource_group", strings.Join(groups, ","), "NODE=" + node}
+	if t.has('x') {
+		args[3] = "SITE=" + node
+	}
 	switch {
 	case t.has('r'):
 		args = []string{"unset", "priority", strings.Join(groups, ",")}

@@ -22,8 +22,8 @@ func nodeTools(help grammar.Argument) map[string]Tool {
 			Options: []grammar.Argument{help, {"n", "node", "the node to ask: " + idle}, {"o", "directory", idle}, {"t", "seconds", idle}}},
 		"clcheck_server": {Usage: "clcheck_server subsystem", In: in, blind: true, Run: checkServer, Options: only,
 			Doc: "exit with 1 while cluster services run on this node, and with 0 if they do not"},
-		"cllssite": {Usage: "cllssite [-c]", In: in, Defined: true, Doc: "nothing, because there are no sites", Options: []grammar.Argument{help, {"c", "", idle}},
-			Run: func(context.Context, *ToolCall) error { return nil }},
+		"cllssite": {Usage: "cllssite [-c]", In: in, Defined: true, Run: listSites, Doc: "the sites with their nodes, without witnesses",
+			Options: []grammar.Argument{help, {"c", "", "for programs: site:nodes:dominance:protection:priority:hmcs"}}},
 	}
 }
 

@@ -19,7 +19,7 @@ func rginfo(_ context.Context, t *ToolCall) error {
 	if err != nil {
 		return err
 	}
-	t.widths = widthsOf(groups)
+	t.widths = widthsOf(&t.st, groups)
 	switch {
 	case t.has('s'), t.has('c'):
 		t.rgColon(groups)
@@ -46,13 +46,13 @@ func rginfo(_ context.Context, t *ToolCall) error {
 // A table's columns have PowerHA's widths, and grow to fit longer values.
 type widths struct{ name, state, node int }
 
-func widthsOf(groups []*api.Group) widths {
+func widthsOf(st *api.Status, groups []*api.Group) widths {
 	w := widths{15, 17, 16}
 	for _, g := range groups {
 		w.name = max(w.name, len(g.Name)+1)
 		for i := range g.Instances {
 			w.state = max(w.state, len(g.Instances[i].Text())+1)
-			w.node = max(w.node, len(g.Instances[i].Node)+1)
+			w.node = max(w.node, len(atSite(st, g.Instances[i].Node))+1)
 		}
 	}
 	return w
@@ -75,7 +75,7 @@ func (t *ToolCall) instances(g *api.Group, last func(node string) string) {
 	name := g.Name
 	for i := range g.Instances {
 		in := &g.Instances[i]
-		t.line("%s%s%s%s", Column(name, t.widths.name), Column(in.Text(), t.widths.state), Column(in.Node, t.widths.node), last(in.Node))
+		t.line("%s%s%s%s", Column(name, t.widths.name), Column(in.Text(), t.widths.state), Column(atSite(&t.st, in.Node), t.widths.node), last(in.Node))
 		name = ""
 	}
 	if len(g.Instances) == 0 {
@@ -95,7 +95,7 @@ func (t *ToolCall) rgNodes(g *api.Group) {
 	t.line("%sGroup State", Column("Node", 29))
 	t.line("%s %s", strings.Repeat("-", 28), strings.Repeat("-", 15))
 	for i := range g.Instances {
-		t.line("%s%s", Column(g.Instances[i].Node, 29), g.Instances[i].Text())
+		t.line("%s%s", Column(atSite(&t.st, g.Instances[i].Node), 29), g.Instances[i].Text())
 	}
 }
 
@@ -105,13 +105,13 @@ func (t *ToolCall) rgVerbose(groups []*api.Group) {
 		t.line("Startup Policy: %s", attribute.PolicyWords(g.Startup))
 		t.line("Fallover Policy: %s", attribute.PolicyWords(g.Fallover))
 		t.line("Fallback Policy: %s", attribute.PolicyWords(g.Fallback))
-		t.line("Site Policy: %s", sitePolicy(g))
+		t.line("Site Policy: %s", attribute.SitePolicyWords(g.SitePolicy))
 		t.rgNodes(g)
 	}
 }
 
 func sitePolicy(g *api.Group) string {
-	return cmp.Or(g.SitePolicy, "ignore")
+	return cmp.Or(map[string]string{"primary": "PPS", "either": "OES", "both": "OBS"}[g.SitePolicy], "ignore")
 }
 
 func (t *ToolCall) rgPriority(groups []*api.Group) {

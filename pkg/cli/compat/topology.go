@@ -52,7 +52,7 @@ func topinfo(ctx context.Context, t *ToolCall) error {
 
 func (t *ToolCall) topCluster(d *cluster.Definition) {
 	t.line("Cluster Name:    %s", d.Name)
-	t.line("Cluster Type:    Standard")
+	t.line("Cluster Type:    %s", map[bool]string{true: "Stretched", false: "Standard"}[len(t.st.Sites) > 0])
 	t.line("Heartbeat Type:  Unicast")
 	disk := "None"
 	for i, r := range d.Repositories {
@@ -325,7 +325,7 @@ func (t *ToolCall) showGroup(d *cluster.Definition, g *cluster.ResourceGroup) {
 	row("Startup Policy", attribute.PolicyWords(string(g.Startup)))
 	row("Fallover Policy", attribute.PolicyWords(string(g.Fallover)))
 	row("Fallback Policy", attribute.PolicyWords(string(g.Fallback)))
-	row("Site Relationship", "ignore")
+	row("Site Relationship", attribute.SitePolicyWords(string(g.SitePolicy)))
 	row("Dynamic Node Priority", g.NodePriorityPolicy)
 	row("Service IP Label", strings.Join(g.ServiceIPs, " "))
 	row("Filesystems", strings.Join(mountPoints(d, g), " "))

@@ -315,7 +315,7 @@ func FirstSettings() (list []grammar.Argument) {
 		"VERIFICATION_HOUR", "HEARTBEAT_FREQUENCY", "DIALECT"} {
 		list = append(list, grammar.Argument{name, "value", "as in modify cluster"})
 	}
-	return append(list, grammar.Argument{"TYPE", "NSC", "PowerHA's word for a cluster without sites. It sets DIALECT=powerha"})
+	return append(list, grammar.Argument{"TYPE", "NSC|SC", "PowerHA's word for a cluster without sites, or for one that will get some. It sets DIALECT=powerha"})
 }
 
 // firstSettings sets the attributes that are left in the command.

@@ -66,7 +66,7 @@ func newOutageClient(d *cluster.Definition, st *api.Status, named []string) (*ou
 		}
 		for _, label := range g.ServiceIPs {
 			ip := d.ServiceIP(label)
-			if ip == nil || hosts[ip.Address] {
+			if ip == nil || hosts[ip.Address] || ip.Site != "" { // an address of one site is silent while the group is in another
 				continue
 			}
 			if _, err := netip.ParseAddr(ip.Address); err == nil {

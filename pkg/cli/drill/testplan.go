@@ -46,7 +46,7 @@ var foreignTests = map[string]string{
 	"FAIL_LABEL": "labels are not failed one by one; NETWORK_DOWN_LOCAL takes a node's network", "JOIN_LABEL": "labels are not failed one by one; NETWORK_UP_LOCAL gives a node's network back",
 	"NETWORK_DOWN_GLOBAL": "a network that is lost on all nodes moves nothing", "NETWORK_UP_GLOBAL": "a network that is lost on all nodes moves nothing",
 	"NETWORK_DOWN_NONIP": "the heartbeat on the repository volume is not taken away by a test", "NETWORK_UP_NONIP": "the heartbeat on the repository volume is not taken away by a test",
-	"RG_MOVE_SITE": "sites are not supported yet", "VG_DOWN": "disks are not taken away by a test",
+	"RG_MOVE_SITE": "use RG_MOVE with a node of that site", "VG_DOWN": "disks are not taken away by a test",
 }
 
 // parsePlan parses a plan and returns all its faults, each with its line.

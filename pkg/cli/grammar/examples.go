@@ -34,6 +34,7 @@ var Examples = []string{
 	"add store nim DIRECTORY=/backup",
 	`add backup conf FILES=/etc,/home AT="0 2 * * *"`,
 	"add repository repo DEVICE=/dev/disk/by-id/wwn-0x5000c500a1b2c3d5",
+	"add site room1 NODES=node1",
 }
 
 // Example returns the example command for a class, or "" if there is none.

@@ -72,8 +72,10 @@ func FileSpelling(s *session.Session, t *Target) {
 		scriptArguments(s, "ASSISTANT", "ASSISTANT_ARGS")
 		scriptArguments(s, "STANDBY_ASSISTANT", "STANDBY_ASSISTANT_ARGS")
 	case "dependency":
-		if groups, ok := s.Take("SAME_NODE"); ok {
-			s.Set = append(s.Set, attribute.Assignment{Attribute: "SAME", Value: "NODE"}, attribute.Assignment{Attribute: "GROUPS", Value: groups})
+		for _, scope := range []string{"NODE", "SITE"} {
+			if groups, ok := s.Take("SAME_" + scope); ok {
+				s.Set = append(s.Set, attribute.Assignment{Attribute: "SAME", Value: scope}, attribute.Assignment{Attribute: "GROUPS", Value: groups})
+			}
 		}
 	}
 }

@@ -31,12 +31,13 @@ type liveAttribute struct {
 // of colon output, so a new live attribute is added to the end of its class's list here. So is a new attribute of the
 // definition, if the class has a list.
 var Appended = map[string][]string{
-	"cluster":        {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES", "DIALECT", "BAD_LINK"},
-	"resource_group": {"COPIES", "EXPORT_FILESYSTEM", "EXPORT_FILESYSTEM_V4", "MOUNT_FILESYSTEM", "NFS_NETWORK"},
-	"service_ip":     {"IPADDR"},
-	"persistent_ip":  {"IPADDR"},
-	"volume_group":   {"RESOURCE_GROUP", "NODES", "PPART_SIZE", "LOGICAL_VOLUMES"},
-	"file_system":    {"RESOURCE_GROUP", "VOLUME_GROUP", "LOGICAL_VOLUME"},
+	"cluster": {"TOLERANCE", "BEARS", "TAKEOVER", "LOST_SERVER", "PORT_PROBES", "DIALECT", "BAD_LINK", "SITE_POLICY_FAILURE_ACTION"},
+	"resource_group": {"COPIES", "EXPORT_FILESYSTEM", "EXPORT_FILESYSTEM_V4", "MOUNT_FILESYSTEM", "NFS_NETWORK", "SITE_POLICY",
+		"SECONDARYNODES", "SITE_POLICY_FAILURE_ACTION", "WRITES_REACH"},
+	"service_ip":    {"IPADDR", "SITE"},
+	"persistent_ip": {"IPADDR"},
+	"volume_group":  {"RESOURCE_GROUP", "NODES", "PPART_SIZE", "LOGICAL_VOLUMES"},
+	"file_system":   {"RESOURCE_GROUP", "VOLUME_GROUP", "LOGICAL_VOLUME"},
 }
 
 // LiveAttributes lists the live attributes by class. They precede the definition's own, because people look for them
@@ -77,6 +78,19 @@ var LiveAttributes = map[string][]liveAttribute{
 			return f.Since.UTC().Format(time.RFC3339)
 		})},
 		{"REASON", "the last answer of the device", ofFence(func(f *api.FenceDevice) string { return f.Sentence })},
+	},
+	"site": {
+		{"STATE", "UP while one of its nodes answers, DOWN when all are dead, or UNKNOWN", ofSite(func(s *api.Site) string { return s.State })},
+		{"IF_LOST", "what its loss would do now", ofSite(func(s *api.Site) string {
+			if s.Loss == nil {
+				return ""
+			}
+			return s.Loss.Sentence()
+		})},
+		{"MAJORITY", "whether a majority of the votes would be left", answerOfSite(api.MajorityLeft)},
+		{"PROOF", "whether the deaths of its nodes would be proven, and how soon", answerOfSite(api.DeathsProven)},
+		{"DATA", "whether a current copy of each group's data would be left", answerOfSite(api.CopyLeft)},
+		{"TAKEOVER", "whether each group would find a node", answerOfSite(api.GroupsRestart)},
 	},
 	"node": {
 		{"STATE", "NORMAL, OFFLINE, UNMANAGED, JOINING, LEAVING, SILENT, ISOLATED, DEAD, QUARANTINED", ofNode(func(n *api.Node) string { return console.OrUnknown(n.State) })},
@@ -164,6 +178,24 @@ func ofNode(f func(*api.Node) string) func(*api.Status, string) string {
 		}
 		return api.Unknown
 	}
+}
+
+func ofSite(f func(*api.Site) string) func(*api.Status, string) string {
+	return func(st *api.Status, name string) string {
+		if s := st.Site(name); s != nil && !st.Cluster.Stale() {
+			return f(s)
+		}
+		return api.Unknown
+	}
+}
+
+func answerOfSite(q api.SiteQuestion) func(*api.Status, string) string {
+	return ofSite(func(s *api.Site) string {
+		if a := s.Loss.Answer(q); a != nil {
+			return a.Line()
+		}
+		return ""
+	})
 }
 
 func ofLease(f func(*api.Lease) string) func(*api.Status, string) string {

@@ -35,7 +35,6 @@ const noMigration = "there is no clmgr lpm; nothing was done. A migration can pa
 
 // ForeignClasses has classes that do not exist here with any action, and, below, those that exist with other actions only.
 var ForeignClasses = []ForeignWord{
-	{"site", []string{"st"}, "sites are not supported yet. Use the attribute SITE of a node to note its place"},
 	{"interface", []string{"in", "if"}, "interfaces can only be added, deleted and queried. Change ADDRESSES or INTERFACES of the node"},
 	{"tape", []string{"tp"}, "tapes are not supported"},
 	{"report", []string{"re"}, "use clmgr view report"},
@@ -68,15 +67,13 @@ var ForeignOperations = []struct{ Action, Class, Why string }{
 	{"modify", "log", "set the directory and level of the logs in node.yaml of each node"},
 	{"modify", "snapshot", "a snapshot cannot be changed. Add a new one, and delete this one"},
 	{"delete", "event", "it is not needed, because the cluster limits its history itself"},
-	{"online", "site", "sites are not supported yet"},
-	{"offline", "site", "sites are not supported yet"},
 	{"query", "log", "use clmgr view log"},
 }
 
 // absentClasses are the ForeignClasses of which PowerHA's clusters usually have no objects either.
-var absentClasses = []string{"site", "tape", "mirror_group", "storage_agent", "storage_system", "hmc", "cod"}
+var absentClasses = []string{"tape", "mirror_group", "storage_agent", "storage_system", "hmc", "cod"}
 
-// queryOfNone returns the query of such a class, or nil. Scripts ask for sites to find out that there are none.
+// queryOfNone returns the query of such a class, or nil. Scripts ask for them to find out that there are none.
 func queryOfNone(a *Action, word string) *Operation {
 	f := findForeign(ForeignClasses, word)
 	if a.Name != "query" || f == nil || !slices.Contains(absentClasses, f.Name) {

@@ -18,7 +18,7 @@ const (
 
 // laterClasses are the classes of the definition that Release1 did not have.
 var laterClasses = map[string]Release{"store": Release2, "backup": Release2, "condition": Release3,
-	"mirrored_disk": Release3}
+	"mirrored_disk": Release3, "site": Release5}
 
 // oldest keeps the candidates of the earliest release among them.
 func oldest[T any](candidates []T, since func(T) Release) []T {

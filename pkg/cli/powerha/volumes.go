@@ -1,6 +1,7 @@
 package powerha
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/cspoc"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
@@ -80,9 +82,21 @@ func askOnTerminal(s *session.Session, consequence, what string) error {
 }
 
 func addPool(ctx context.Context, s *session.Session, t *grammar.Target) error {
+	site, _ := s.Take("SITE")
+	if location, _ := s.Take("STORAGE_LOCATION"); site == "" && !strings.EqualFold(location, "default") {
+		site = location
+	}
+	place := func(d *cluster.Definition) error {
+		return grammar.ClassNamed("site").Modify(d, site, []attribute.Assignment{{Attribute: "MIRROR_POOLS", Value: t.Name(), Op: attribute.OpAdd}})
+	}
 	x, g, disks, err := inVolumeGroup(ctx, s, t)
 	if err != nil {
 		return err
+	}
+	if site != "" { // first, because a name in the definition does no harm if the rest fails
+		if reply, err := s.Edit(ctx, x.what, place); err != nil || reply.Refused != "" {
+			return cmp.Or(err, exit.Fail(exit.Failed, "%s: %s", x.what, reply.Refused))
+		}
 	}
 	return x.do(ctx, g, &lvm.VolumeChange{Op: lvm.AddPool, Name: t.Name(), Disks: disks},
 		fmt.Sprintf("mirror pool %s of volume group %s has %s", t.Name(), g.Name, strings.Join(disks, ", ")))
@@ -168,9 +182,18 @@ func queryVolumes(ctx context.Context, s *session.Session, t *grammar.Target) er
 }
 
 func queryPools(ctx context.Context, s *session.Session, t *grammar.Target) error {
+	d, _, err := s.Definition(ctx)
+	if err != nil {
+		return err
+	}
 	return queryParts(ctx, s, t, func(g *volumeGroup) (list []session.Record) {
 		for _, p := range g.Pools {
-			list = append(list, session.Record{{"NAME", p.Name}, {"VOLUME_GROUP", g.Name}, {"MODE", "sync"}, {"PHYSICAL_VOLUMES", strings.Join(p.Disks, ",")}})
+			site := ""
+			if at := slices.IndexFunc(d.Sites, func(s cluster.Site) bool { return slices.Contains(s.MirrorPools, p.Name) }); at >= 0 {
+				site = d.Sites[at].Name
+			}
+			list = append(list, session.Record{{"NAME", p.Name}, {"VOLUME_GROUP", g.Name}, {"MODE", "sync"}, {"PHYSICAL_VOLUMES", strings.Join(p.Disks, ",")},
+				{"SITE", site}})
 		}
 		return list
 	})

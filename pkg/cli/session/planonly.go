@@ -77,7 +77,7 @@ func planShown(s *Session, what string, err error) error {
 // Preview asks what a request would do.
 func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error) {
 	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage,
-		RestartChildren: r.RestartChildren})
+		RestartChildren: r.RestartChildren, Site: r.Site})
 }
 
 // PrintPreview prints the steps of a preview, and where the groups are afterwards.

@@ -145,6 +145,8 @@ var happeningsOfFormat10 = []Happening{
 var happeningsOfFormat12 = []Happening{
 	{"state_restored", SeverityWarning, "If nobody has restored a snapshot, look at the disks of those members."},
 	{"node_absent", SeverityInfo, ""},
+	{"site_down", SeverityError, "clmgr check says what runs, and what waits for you."},
+	{"site_up", SeverityInfo, ""}, {"site_change", SeverityInfo, ""},
 	{"decisions_lost", SeverityError, "Repeat the decisions that you still want, then run: clmgr clear node NODE"},
 }
 

@@ -20,7 +20,8 @@ type Member struct {
 	// Repository marks the repository voter; there is at most one. It counts as alive if it answers, and as dead if it
 	// has not for a long time. Even then it loses its vote only to a witness.
 	Repository bool
-	Witness    bool // votes, but can neither lead nor hold groups
+	Witness    bool   // votes, but can neither lead nor hold groups
+	Site       string // empty if it is in none
 }
 
 // VoterOp is what is to be done to one member's vote.
@@ -58,10 +59,16 @@ type VoterChange struct {
 // A witness takes the same part where there is no repository, or while that is dead. With four or more nodes, one witness
 // also counts as the last of them. Witnesses and the repository together never have a majority, because neither could lead:
 // so a single node votes alone, and a dead node of a pair keeps its vote.
+//
+// With sites, all this applies only while the votes cannot be spread over them; see spread.
 func PlanVoters(members []Member, nodes int) []VoterChange {
+	members = slices.SortedFunc(slices.Values(members), func(a, b Member) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.ID, b.ID)) })
+	if changes, ok := spread(members); ok {
+		return changes
+	}
 	p := &votePlan{}
 	var repo, witnesses []Member
-	for _, m := range slices.SortedFunc(slices.Values(members), func(a, b Member) int { return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.ID, b.ID)) }) {
+	for _, m := range members {
 		switch {
 		case m.Repository:
 			repo = append(repo, m)

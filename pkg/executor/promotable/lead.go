@@ -1,6 +1,7 @@
 package promotable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -216,6 +217,7 @@ func (l *leader) fitStandbys(ctx context.Context, v replica.View, s postgres.Ser
 		l.watch.with(func(g *ledger) {
 			waits = !g.synchronous || g.seen.Names == postgres.NamesFor(node)
 			why, unreached = g.leaving(v, node), len(g.seen.SendersOf(node)) == 0
+			why = cmp.Or(why, givesWay(v, g, node))
 		})
 		if why == "" || waits && l.isSuccessor(ctx, v, node, unreached) {
 			continue
@@ -248,10 +250,22 @@ func (l *leader) isSuccessor(ctx context.Context, v replica.View, node string, u
 
 // candidate returns a node that the primary can begin to wait for without a long pause, or "".
 func candidate(v replica.View, g *ledger) string {
-	for _, node := range others(v) {
+	for _, node := range slices.Concat(v.Awaited, others(v)) {
 		if runs(v, node) && !v.Copies.IsCurrent(node) && g.unconnected(node) == "" && g.seen.SendersOf(node)[0].Flushed+nearby >= g.seen.Flushed {
 			return node
 		}
+	}
+	return ""
+}
+
+// givesWay says why the primary should stop waiting for a sound standby, or returns "". The standby is left behind like
+// any other, so no write is confirmed that a current copy lacks.
+func givesWay(v replica.View, g *ledger, node string) string {
+	if !g.synchronous || node != g.awaited || !v.Online || slices.Contains(v.Awaited, node) {
+		return ""
+	}
+	if next := candidate(v, g); slices.Contains(v.Awaited, next) {
+		return "the primary waits for " + next + " instead, which is in another site"
 	}
 	return ""
 }

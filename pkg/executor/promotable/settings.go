@@ -14,7 +14,7 @@ import (
 
 // server reads the server's configuration, which a new copy or an administrator may have changed since the last call.
 func (a app) server() postgres.Server {
-	here := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress}
+	here := postgres.Place{Self: a.view().Self, Nodes: a.view().Nodes, Address: a.r.PrimaryAddress, Own: a.r.OwnAddress}
 	l := postgres.FindOr(a.r.App, here, a.lastGood)
 	if l.Unread == nil {
 		good := l.Files

@@ -116,6 +116,8 @@ type View struct {
 	Nodes []string // the group's list
 	// Alive lists those of Nodes that are neither silent nor dead.
 	Alive []string
+	// Awaited lists the nodes of which a primary here should wait for one, whenever one follows. It is nil if any will do.
+	Awaited []string
 	// Holder holds the group under Generation; it is empty if no node does. Online means that its start has completed.
 	Holder     string
 	Generation uint64

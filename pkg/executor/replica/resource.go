@@ -23,17 +23,26 @@ func Of(d *cluster.Definition, group, node string) *executor.Resource {
 	}
 	if r := d.Replicated(g); r != nil {
 		return &executor.Resource{Kind: executor.KindPromotable, Name: r.Name, Group: group, App: d.ApplicationController(r.Name),
-			PrimaryAddress: PrimaryAddress(d, g)}
+			PrimaryAddress: PrimaryAddress(d, g, node)}
 	}
 	return nil
 }
 
-// PrimaryAddress returns the group's first service address, or "".
-func PrimaryAddress(d *cluster.Definition, g *cluster.ResourceGroup) string {
-	if len(g.ServiceIPs) == 0 || d.ServiceIP(g.ServiceIPs[0]) == nil {
+// Following returns the resource of a standby whose primary is on that node. The group may have another address there.
+func Following(d *cluster.Definition, r executor.Resource, primary string) *executor.Resource {
+	if address := PrimaryAddress(d, d.Group(r.Group), primary); r.App != nil && primary != "" && address != r.PrimaryAddress {
+		r.PrimaryAddress, r.OwnAddress = address, r.PrimaryAddress
+	}
+	return &r
+}
+
+// PrimaryAddress returns the group's first service address on the node, or "".
+func PrimaryAddress(d *cluster.Definition, g *cluster.ResourceGroup, node string) string {
+	labels := d.ServiceIPsOn(g, node)
+	if len(labels) == 0 || d.ServiceIP(labels[0]) == nil {
 		return ""
 	}
-	return d.ServiceIP(g.ServiceIPs[0]).Address
+	return d.ServiceIP(labels[0]).Address
 }
 
 // MirrorsOf lists the mirrored disks of a group, resolved for the node.

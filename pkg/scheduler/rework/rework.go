@@ -43,9 +43,9 @@ type Plan struct {
 	Stop, Start []*Part
 }
 
-// Between plans the step from one definition to another. Both have the group.
-func Between(old, d *cluster.Definition, group string) Plan {
-	before, after := partsOf(old, group), partsOf(d, group)
+// Between plans a node's step from one definition to another. Both have the group.
+func Between(old, d *cluster.Definition, group, node string) Plan {
+	before, after := partsOf(old, group, node), partsOf(d, group, node)
 	for _, p := range after {
 		if index(before, p.Key) < 0 {
 			p.Fate = Added
@@ -62,7 +62,7 @@ func Between(old, d *cluster.Definition, group string) Plan {
 // Pending plans the changes to a group that, according to the log, a node has yet to make. It skips a change whose
 // thing is in no known definition.
 func Pending(v *state.State, group, node string) Plan {
-	parts := partsOf(v.Definition, group)
+	parts := partsOf(v.Definition, group, node)
 	formers := map[uint64][]*Part{}
 	for _, c := range v.Instance(group, node).Changes {
 		if !c.Gone {
@@ -72,7 +72,7 @@ func Pending(v *state.State, group, node string) Plan {
 			continue
 		}
 		if formers[c.From] == nil {
-			formers[c.From] = partsOf(v.Formers[c.From], group)
+			formers[c.From] = partsOf(v.Formers[c.From], group, node)
 		}
 		if k := index(formers[c.From], c.Thing); k >= 0 {
 			parts = withGone(parts, formers[c.From], formers[c.From][k])

@@ -76,7 +76,7 @@ func TestUsersOfChangedResourceAreRestarted(t *testing.T) {
 	} {
 		d := shop()
 		c.edit(d)
-		for how, p := range map[string]Plan{"shown": Between(shop(), d, "g"), "done": Pending(logged(t, shop(), d), "g", "n1")} {
+		for how, p := range map[string]Plan{"shown": Between(shop(), d, "g", "n1"), "done": Pending(logged(t, shop(), d), "g", "n1")} {
 			if names(p.Stop) != c.stop || names(p.Start) != c.start || p.Interrupts() != c.interrupts {
 				t.Errorf("%s, as it is %s: stop %q, start %q, interrupts %v", c.what, how, names(p.Stop), names(p.Start), p.Interrupts())
 			}
@@ -88,7 +88,7 @@ func TestPartOnPendingStorageIsNotCheckable(t *testing.T) {
 	d := shop()
 	d.FileSystem("data").Device = "/dev/vg/new"
 	var checkable []*Part
-	for _, p := range Between(shop(), d, "g").Start {
+	for _, p := range Between(shop(), d, "g", "n1").Start {
 		if p.Checkable() {
 			checkable = append(checkable, p)
 		}

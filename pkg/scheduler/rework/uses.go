@@ -17,12 +17,12 @@ const (
 	classVolumeGroup = "volume_group"
 )
 
-// partsOf lists a group's parts in acquisition order. It returns nil if the group is not defined.
-func partsOf(d *cluster.Definition, group string) []*Part {
+// partsOf lists a group's parts on a node in acquisition order. It returns nil if the group is not defined.
+func partsOf(d *cluster.Definition, group, node string) []*Part {
 	if d == nil || d.Group(group) == nil {
 		return nil
 	}
-	g := d.Group(group)
+	g := d.GroupOn(group, node)
 	var out []*Part
 	for _, t := range d.Things(g) {
 		p := &Part{Thing: t, From: d}

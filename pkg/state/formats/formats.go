@@ -16,7 +16,7 @@ func OfDefinition(d *cluster.Definition) int {
 	if slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return slices.ContainsFunc(m.Events, cluster.NeedsFormat12) }) {
 		return 12 // an older daemon would call the definition invalid, and refuse every change
 	}
-	if d.Settings.Dialect+d.Settings.BadLink != "" || slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
+	if d.UsesSites() || d.Settings.Dialect+d.Settings.BadLink != "" || slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
 		return a.Assistant+a.StandbyAssistant != "" || a.MonitorsSuspended
 	}) {
 		return 12 // an older daemon does not know the keys

@@ -30,7 +30,7 @@ func (s Screen) groups(st *api.Status) []verdict.Line {
 		shown[state]++
 		var addresses []string
 		for _, r := range g.Resources {
-			if r.Address != "" {
+			if r.Address != "" && (r.Site == "" || r.Node != "") {
 				addresses = append(addresses, r.Address)
 			}
 		}

@@ -32,7 +32,7 @@ func (s Screen) Lines(st *api.Status, v *verdict.Verdict) []verdict.Line {
 		out = slices.Concat(out, blank, s.groups(st))
 	}
 	if len(st.Nodes) > 0 {
-		out = slices.Concat(out, blank, s.nodes(st), blank, s.labelled("Votes:", votes(st)), s.labelled("Fencing:", fencing(st)))
+		out = slices.Concat(out, blank, s.nodes(st), s.sites(st), blank, s.labelled("Votes:", votes(st)), s.labelled("Fencing:", fencing(st)))
 	}
 	var alarms []verdict.Entry
 	notes := 0
@@ -136,6 +136,30 @@ func (s Screen) nodes(st *api.Status) []verdict.Line {
 		rows = append(rows, []string{n.Name, cmp.Or(n.State, api.Unknown), address, strings.Join(notes, ", ")})
 	}
 	return s.table(rows)
+}
+
+// sites says what the loss of each would do.
+func (s Screen) sites(st *api.Status) []verdict.Line {
+	if len(st.Sites) == 0 {
+		return nil
+	}
+	name, nodes := len("SITE"), len("NODES")
+	members := func(site api.Site) string { return fit(strings.Join(site.Nodes, ", "), 20) }
+	for _, site := range st.Sites {
+		name, nodes = max(name, len(site.Name)), max(nodes, len(members(site)))
+	}
+	start := func(a, b string) string { return fmt.Sprintf("%-*s  %-*s  ", name, a, nodes, b) }
+	out := []verdict.Line{{}, {Text: start("SITE", "NODES") + "IF IT IS LOST"}}
+	for _, site := range st.Sites {
+		text := "not known"
+		if site.State == api.Down {
+			text = "it is DOWN"
+		} else if site.Loss != nil {
+			text = site.Loss.Sentence()
+		}
+		out = append(out, verdict.Fold(text, start(site.Name, members(site)), start("", ""), s.Width, "")...)
+	}
+	return out
 }
 
 func votes(st *api.Status) string {

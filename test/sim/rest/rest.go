@@ -38,7 +38,7 @@ func (c Cluster) Check() (promise, text string) {
 			return Required, fmt.Sprintf("%s runs on %s, where %s fails", g.Name, at, name)
 		}
 		if name := c.failure(g, at, false); name != "" && g.Fallover != cluster.FalloverBringOffline && !c.pinned(g.Name) {
-			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.better(g, n, at) && !c.taken(g, n) }); k >= 0 {
+			if k := slices.IndexFunc(g.Nodes, func(n string) bool { return c.better(g, n, at) && !c.taken(g, n) && !c.keptInSite(g, at, n) }); k >= 0 {
 				return Passing, fmt.Sprintf("%s stays on %s, where %s fails, and %s passes more", g.Name, at, name, g.Nodes[k])
 			}
 		}
@@ -54,7 +54,7 @@ func (c Cluster) Check() (promise, text string) {
 			continue
 		}
 		for _, n := range second.Nodes {
-			if c.open(second, n) && !c.partnerOn(second.Name, n) {
+			if c.open(second, n) && !c.partnerOn(second.Name, n) && !c.keptInSite(second, at, n) {
 				return Apart, fmt.Sprintf("%s runs beside %s on %s, and %s could take it", second.Name, first.Name, at, n)
 			}
 		}
@@ -74,6 +74,11 @@ func (c Cluster) Barred(group string) bool {
 	}
 	barred := slices.DeleteFunc(slices.Clone(g.Nodes), func(n string) bool { return c.failure(g, n, true) == "" })
 	return len(barred) > 0 && !slices.ContainsFunc(g.Nodes, func(n string) bool { return !slices.Contains(barred, n) && !c.taken(g, n) })
+}
+
+// FailsSomewhere reports whether a required condition of the group fails on one of its nodes.
+func (c Cluster) FailsSomewhere(g *cluster.ResourceGroup) bool {
+	return slices.ContainsFunc(g.Nodes, func(n string) bool { return c.failure(g, n, true) != "" })
 }
 
 // where returns the first node that runs the group, or "".
@@ -120,6 +125,12 @@ func (c Cluster) taken(g *cluster.ResourceGroup, node string) bool {
 	return st.Marks[node] != nil || slices.Contains(st.OfflineOn, node) || slices.ContainsFunc(c.State.Definition.Dependencies, func(x cluster.Dependency) bool {
 		return x.DifferentNodes != nil && c.otherOn(x.Groups(), g.Name, node)
 	})
+}
+
+// keptInSite reports whether the way between the nodes changes the site of a group that may not do that alone.
+func (c Cluster) keptInSite(g *cluster.ResourceGroup, from, to string) bool {
+	d := c.State.Definition
+	return d.SiteOf(from) != d.SiteOf(to) && (d.WaitsAtSiteFailure(g.Name) || d.SameSiteSet(g.Name) != nil)
 }
 
 func (c Cluster) partnerOn(group, node string) bool {

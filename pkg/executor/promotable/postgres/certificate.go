@@ -60,7 +60,7 @@ func (l Layout) readCertificate(ctx context.Context, file, keyFile string, nodes
 	if !bytes.Equal(leaf.RawIssuer, leaf.RawSubject) {
 		c.Issuer = cmp.Or(strings.Join(leaf.Issuer.Organization, ", "), chain[len(chain)-1].Issuer.String())
 	}
-	service := connectionValue(l.Primary, "host")
+	service := l.service()
 	for _, name := range c.Names {
 		if strings.HasPrefix(name, "*") || namesNode(name, nodes) {
 			continue

@@ -58,6 +58,7 @@ type Layout struct {
 	Unread     error
 	Incomplete bool
 
+	own      string // see Place.Own
 	database string // of new sessions, if it is not the cluster's usual one
 }
 
@@ -65,13 +66,17 @@ type Layout struct {
 type Place struct {
 	Self    string
 	Nodes   []string
-	Address string // the group's first service address
+	Address string // the group's first service address where the primary is
+	Own     string // that on this node, if it is another
 }
 
 // DataOf returns an application's data directory, without reading a file.
 func DataOf(a *cluster.ApplicationController) string {
 	return filepath.Clean(cmp.Or(a.Params["datadir"], a.Params["pgdata"], agentData))
 }
+
+// service returns the address at which this server would be reached as the primary.
+func (l Layout) service() string { return cmp.Or(l.own, connectionValue(l.Primary, "host")) }
 
 // Work returns the directory beside the data directory in which the state of a copy outlives a crash.
 func (l Layout) Work() string { return l.Data + ".holdfast" }
@@ -83,7 +88,7 @@ func Find(a *cluster.ApplicationController, p Place) Layout {
 
 // FindOr is like Find, but asks for the last good configuration if the files cannot be read. That may be nil.
 func FindOr(a *cluster.ApplicationController, p Place, last func() *Configuration) Layout {
-	l := Layout{Data: DataOf(a), Params: map[string]string{}, Defined: a.Params, Self: p.Self,
+	l := Layout{Data: DataOf(a), Params: map[string]string{}, Defined: a.Params, Self: p.Self, own: p.Own,
 		Pgsql: a.Agent != cluster.AgentPgsqlms, Synchronous: a.RepMode() == "sync"}
 	maps.Copy(l.Params, a.Params)
 	if !l.Pgsql {

@@ -23,7 +23,7 @@ import (
 // because a server skips those of listen_addresses that the machine lacks at its start.
 func (l Layout) DeafAddress() string {
 	sight, _ := l.Dir().Look()
-	address, err1 := netip.ParseAddr(connectionValue(l.Primary, "host"))
+	address, err1 := netip.ParseAddr(l.service())
 	port, err2 := strconv.Atoi(sight.Port)
 	if err1 != nil || err2 != nil || !sight.Ready {
 		return ""
@@ -55,7 +55,7 @@ func (l Layout) DeafAddress() string {
 // there. It returns "" if it would, or if that is not known.
 func (l Layout) WouldMiss(ctx context.Context, listen string) string {
 	const limit = 500 * time.Millisecond
-	address, err := netip.ParseAddr(connectionValue(l.Primary, "host"))
+	address, err := netip.ParseAddr(l.service())
 	if err != nil {
 		return ""
 	}

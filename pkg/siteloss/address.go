@@ -1,0 +1,37 @@
+package siteloss
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
+)
+
+// Reachable says whether clients would reach the group on the node, and if not, why. An address of another node's subnet
+// is uncertain, because a router may carry it there.
+func Reachable(d *cluster.Definition, g *cluster.ResourceGroup, node string) (is api.Certainty, why string) {
+	labels := d.ServiceIPsOn(g, node)
+	if len(labels) == 0 && len(g.ServiceIPs) > 0 {
+		return api.No, "it has no service IP"
+	}
+	holds := func(node string, s *cluster.ServiceIP) (inside, known bool) {
+		a, err := netip.ParseAddr(s.Address)
+		if n := d.Node(node); n != nil && err == nil {
+			subnet, err := netip.ParsePrefix(n.Addresses[s.Network])
+			return subnet.Contains(a), err == nil
+		}
+		return false, false
+	}
+	for _, label := range labels {
+		s := d.ServiceIP(label)
+		if s == nil {
+			continue
+		}
+		elsewhere := slices.ContainsFunc(g.Nodes, func(other string) bool { inside, _ := holds(other, s); return inside })
+		if inside, known := holds(node, s); known && !inside && elsewhere {
+			return api.Uncertain, "its service IP " + label + " is outside the subnet of " + node
+		}
+	}
+	return api.Yes, ""
+}

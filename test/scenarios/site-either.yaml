@@ -1,0 +1,23 @@
+name: a group that runs in either site falls back only inside one
+cluster:
+  name: rooms
+  sites: [{name: a}, {name: b}, {name: c}]
+  nodes: [{name: a1, site: a}, {name: a2, site: a}, {name: b1, site: b}, {name: b2, site: b}, {name: w, site: c, witness: true}]
+  resource_groups:
+    - {name: db, nodes: [a1, a2, b1, b2], fallback: FBHPN, site_policy: either}
+steps:
+  - do: online cluster
+    expect:
+      db: {a1: ONLINE}
+  - do: crash a
+    expect:
+      db: {b1: ONLINE}
+  - do: join a
+    expect:
+      db: {b1: ONLINE}
+  - do: crash b1
+    expect:
+      db: {b2: ONLINE}
+  - do: join b1
+    expect:
+      db: {b1: ONLINE}
