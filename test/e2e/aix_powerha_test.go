@@ -39,7 +39,7 @@ func TestScriptInPowerHAsWords(t *testing.T) {
 	}
 	w.clmgr("node2", "join", "cluster", "TOKEN="+regexp.MustCompile(`holdfast-join-[\w.-]+`).FindString(part("node1", "create")))
 	for _, step := range [][2]string{{"node1", "start"}, {"node1", "storage"}, {"node1", "build"}, {"node1", "move"},
-		{"node2", "change"}, {"node2", "mistakes"}, {"node2", "pause"}, {"node2", "shrink"}, {"node1", "borrow"},
+		{"node2", "change"}, {"node2", "sites"}, {"node2", "mistakes"}, {"node2", "pause"}, {"node2", "shrink"}, {"node1", "borrow"},
 		{"node1", "listed"}, {"node2", "hold"},
 		{"node1", "elsewhere"}, {"node2", "release"}, {"node1", "remove"}, {"node2", "nothing"}, {"node1", "leave"}, {"node2", "leave"}} {
 		t.Log(part(step[0], step[1]))

@@ -26,15 +26,19 @@ func (w *world) definition(image bool) string {
 	s := w.setup
 	var b strings.Builder
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format, args...) }
+	plan := lab.Config{Subnet: "10.77", Sites: w.sites(), SiteSubnets: s.subnets}
 	p("name: e2e\nnodes:\n")
 	for i, n := range w.nodes {
 		var addrs []string
 		for k := 1; k <= s.networks; k++ {
-			addrs = append(addrs, fmt.Sprintf("net%d: 10.77.%d.%d/24", k, k, i+1))
+			addrs = append(addrs, fmt.Sprintf("net%d: %s/24", k, plan.Address(i+1, k)))
 		}
 		keys := w.interfaces()
 		if i == s.nodes {
 			keys = ", witness: true"
+		}
+		if s.rooms {
+			keys += ", site: " + w.siteOf(n)
 		}
 		p("  - {name: %s, addresses: {%s}%s}\n", n, strings.Join(addrs, ", "), keys)
 	}
@@ -47,7 +51,15 @@ func (w *world) definition(image bool) string {
 	} else {
 		p("%s", s.body)
 	}
-	if s.fence {
+	if s.rooms {
+		p("sites: [{name: %s}, {name: %s}, {name: %s}]\n", roomA, roomB, thirdPlace)
+	}
+	if s.fence && s.rooms {
+		p("fence_devices:\n")
+		for _, room := range w.sites()[:2] {
+			p("  - {name: power_%s, site: %[1]s, params: {site: %[1]s}, agent: %s, nodes: %s, timeout: 5s}\n", room.Name, program("fence_cllab"), flow(room.Nodes))
+		}
+	} else if s.fence {
 		p("fence_devices:\n  - {name: power, agent: %s, nodes: %s, timeout: 5s}\n", program("fence_cllab"), flow(w.serving()))
 	}
 	if len(w.nodes) == 2 {

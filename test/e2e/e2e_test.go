@@ -102,6 +102,8 @@ type setup struct {
 	profile string
 	subnet  string // the first two octets; default 10.77
 	fence   bool
+	rooms   bool // two sites and a third for the witness; see world.sites
+	subnets bool // with rooms: each has its own
 	// app, monitor and rg add keys to the application controller, the monitor and the group, settings adds to the
 	// settings, and more to the whole file. They are YAML in flow style ("key: value, key: value"), except for more,
 	// which is an unindented block.
@@ -170,6 +172,12 @@ func begin(t testing.TB, s setup) *world {
 		Nodes: s.nodes, Witness: s.witness, Networks: s.networks, Links: s.links, Profile: s.profile, Subnet: s.subnet,
 		Fence: s.fence, Bare: s.bare, NoDaemons: s.noDaemons, NoAutoBoot: s.noAutoBoot, RebootDelay: 500 * time.Millisecond,
 		FenceDelay: s.fenceDelay, System: s.system, CommandDir: s.commandDir, Share: slices.Clone(s.files)}
+	if s.rooms {
+		if _, err := os.Stat("/dev/net/tun"); err != nil {
+			t.Skip("not installed: the kernel's module tun")
+		}
+		opt.Sites, opt.RoundTrip, opt.SiteSubnets = w.sites(), roundTrip, s.subnets
+	}
 	if !s.bare && !s.noGroup {
 		dir := t.TempDir()
 		opt.ClusterFile = filepath.Join(dir, "cluster.yaml")

@@ -62,14 +62,18 @@ func beginStandbys(t testing.TB, agent string, s setup, params ...string) standb
 	w.must("node1", "runuser", "-u", "postgres", "--", "sh", "-ec", fmt.Sprintf(`cd /
 %[1]s/initdb -D %[2]s -A trust --no-sync --wal-segsize=1 >/dev/null
 echo "$0" >>%[2]s/postgresql.conf
-printf 'host all all samenet trust\nhost replication all samenet trust\n' >>%[2]s/pg_hba.conf`, w.bin, standbyData), standbySettings)
-	w.world.setup.body = fmt.Sprintf(`service_ips:
-  - {name: db_svc, address: %s, network: net1}
+printf 'host all all 10.77.0.0/16 trust\nhost replication all 10.77.0.0/16 trust\n' >>%[2]s/pg_hba.conf`, w.bin, standbyData), standbySettings)
+	addresses, labels := "{name: db_svc, address: "+service+", network: net1}", "db_svc"
+	if s.subnets {
+		addresses = fmt.Sprintf("{name: db_a, address: %s, network: net1, site: a}, {name: db_b, address: %s, network: net1, site: b}", service, serviceB)
+		labels = "db_a, db_b"
+	}
+	w.world.setup.body = fmt.Sprintf(`service_ips: [%s]
 application_controllers:
   - {name: db, agent: "ocf:heartbeat:%s", promotable: true, params: {pgdata: %s}%s}
 resource_groups:
-  - {name: %s, nodes: %s, service_ips: [db_svc], applications: [db]}
-`, service, agent, standbyData+more(strings.Join(params, ", ")), more(s.app), group, flow(w.serving()))
+  - {name: %s, nodes: %s, service_ips: [%s], applications: [db]%s}
+`, addresses, agent, standbyData+more(strings.Join(params, ", ")), more(s.app), group, flow(w.serving()), labels, more(s.rg))
 	w.must("node1", "sh", "-ec", `echo "$0" >/run/holdfast/cluster.yaml`, strings.Replace(w.definition(false), "e2e", w.view().Cluster.Name, 1))
 	w.clmgr("node1", "apply", "-f", "/run/holdfast/cluster.yaml")
 	w.clmgr("node1", "online", "resource_group", group, "NODE=node1")

@@ -125,6 +125,13 @@ func (r *faultRun) suffer(f standbyFault) {
 	r.t.Logf("%s: %s, with the primary on %s", began.Format("15:04:05.000"), f.name, r.primary)
 	f.inflict(r)
 	r.recover()
+	r.judgeRows()
+	r.t.Logf("survived %s in %.0f s; writes paused for %.1f s", f.name, time.Since(began).Seconds(),
+		pgclient.LongestGap(r.record.Confirmed("outside"), began).Seconds())
+}
+
+// judgeRows ends the test if a confirmed row is lost, or if two servers have confirmed rows at once.
+func (r *faultRun) judgeRows() {
 	if lost := r.lostRows(); len(lost) > 0 {
 		r.t.Errorf(marks.Overlap+": %d confirmed rows are lost, the first is %v from %s", len(lost), lost[0], lost[0].At.Format("15:04:05.000"))
 	}
@@ -134,8 +141,6 @@ func (r *faultRun) suffer(f standbyFault) {
 	if r.t.Failed() {
 		r.t.FailNow()
 	}
-	r.t.Logf("survived %s in %.0f s; writes paused for %.1f s", f.name, time.Since(began).Seconds(),
-		pgclient.LongestGap(r.record.Confirmed("outside"), began).Seconds())
 }
 
 func (r *faultRun) mendHardware() {
@@ -183,7 +188,7 @@ func (r *faultRun) startLocalClients() {
 	st, err := r.Status(r.ctx())
 	check(r.t, err)
 	for _, n := range st.Nodes {
-		if n.Name != standbyWitness && n.State == lab.StateUp && r.clientBoots[n.Name] != n.Boots {
+		if slices.Contains(r.serving(), n.Name) && n.State == lab.StateUp && r.clientBoots[n.Name] != n.Boots {
 			r.clientBoots[n.Name] = n.Boots
 			r.startClient(n.Name, "127.0.0.1", fmt.Sprint(n.Name, "-", n.Boots))
 		}

@@ -47,6 +47,7 @@ var needFormat11 = [][]string{
 var needFormat12 = [][]string{
 	{"clmgr", "modify", "cluster", "DIALECT=powerha"},
 	{"clmgr", "modify", "cluster", "BAD_LINK=move"},
+	{"clmgr", "add", "site", "north"},
 	{"clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=true"},
 	{"clmgr", "modify", "application_controller", "demo", "ASSISTANT=/usr/bin/true", "STANDBY_ASSISTANT=/usr/bin/true"},
 }
@@ -92,6 +93,11 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	hasFormat11 := from.Format >= compat.Fourth.Format
 	if hasFormat11 { // the new daemons must read what the released ones have written
 		useFormat11()
+	}
+	if from.Format >= compat.Fourth.Format { // only a note, until a site has that name
+		for node, site := range map[string]string{"node1": "north", "node2": "north", "node3": "south"} {
+			n1.must("clmgr", "modify", "node", node, "SITE="+site)
+		}
 	}
 	definition := n1.must("clmgr", "export")
 

@@ -79,6 +79,18 @@ change() {
     says pool1 clmgr query mirror_pool
 }
 
+# The new pool stands in the south, and has no copy of the volumes that are older.
+sites() {
+    clmgr add site north NODES=node1
+    clmgr add site south NODES=node2 MIRROR_POOLS=pool1
+    says 'TYPE="SC"' clmgr query cluster
+    says 'north:node1' cllssite -c
+    says 'node2@south +ONLINE|ONLINE +node2@south' clRGinfo
+    says 'V1812[^V]*site south has no whole copy of [^V]*oralv' clmgr verify cluster
+    says 'the death of node2|the groups of node2' clmgr query site south
+    clmgr delete site north,south
+}
+
 # Each of these mistakes would cost the application its files, at once or at its next start.
 mistakes() {
     says 'belongs to group rg1' clmgr add resource_group rg2 NODES=node1,node2 FILESYSTEM=/ora
