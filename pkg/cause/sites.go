@@ -24,7 +24,7 @@ var (
 	SiteUnset = declare(Kind{Code: "site_unset", Severity: Warning, Class: "node",
 		Meaning: "The cluster has sites, but a node or the repository volume is in none. What the loss of a site would do is then not known.",
 		What:    "{object} is in no site, so it is not known with which it would be lost",
-		Advice:  "Say where it stands. For a third place, first run clmgr add site NAME", Command: "clmgr modify {class} {object} SITE=NAME"})
+		Advice:  "Say where it stands. For a third place, first run clmgr add site NAME", Command: "clmgr modify node {object} SITE=NAME"})
 
 	SiteHasMajority = declare(Kind{Code: "site_majority", Severity: Warning, Class: "site",
 		Meaning: "One site has most of the votes, for example because the witness stands there. Without it the other site decides nothing, and stops its groups.",

@@ -21,12 +21,12 @@ touch RAN
 state=$(lssrc -ls clstrmgrES | grep state) # !
 lssrc -s sshd
 if lslpp -l cluster.es.server.rte; then :; fi # !
-clmgr add site b # !
+clmgr add tape t1 # !
 clmgr modify resource_group rg1 STARTUP=never # !
 /usr/es/sbin/cluster/utilities/cllsnw # !
 clmgr $action rg1 # ?
 clRGmove -g rg1 -n b -m
-clRGmove -g rg1 -n b -x # !
+clRGmove -g rg1 -n b -s true # !
 clmgr -cSa STATE query resource_group rg1
 clmgr -cSa STATE,COLOUR query resource_group rg1 # !
 chcluster -m +b # !

@@ -39,11 +39,11 @@ func siteUnset(j *judge) {
 	}
 	j.eachNode(func(n *api.Node) {
 		if j.st.SiteOf(n.Name) == "" {
-			j.add(cause.SiteUnset.About(n.Name).With("class", aNode))
+			j.add(cause.SiteUnset.About(n.Name))
 		}
 	})
 	if r := j.st.Cluster.Repository; r != nil && r.Voter && r.Site == "" {
-		j.add(cause.SiteUnset.About(r.Name).OfClass("repository").With("class", "repository"))
+		j.add(cause.SiteUnset.About(r.Name).OfClass("repository")).Command = "clmgr modify repository " + r.Name + " SITE=NAME"
 	}
 }
 

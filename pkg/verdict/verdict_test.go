@@ -228,7 +228,7 @@ func moves(st *api.Status, ago time.Duration) {
 
 func TestScenarios(t *testing.T) {
 	met := map[int]bool{}
-	for _, s := range slices.Concat(scenarios, conditionScenarios, copyScenarios) {
+	for _, s := range slices.Concat(scenarios, conditionScenarios, copyScenarios, siteScenarios) {
 		t.Run(s.name, func(t *testing.T) {
 			st := well()
 			s.happens(st)
