@@ -395,7 +395,7 @@ func allFaults() []fault {
 		{"full queue", 2, func(w *world) bool {
 			return fillQueues(w, draw.Pick(w.fr, w.nodes, []*node{w.holderNode()}), w.fbetween(200*time.Millisecond, 4*time.Second), 2*w.longer())
 		}},
-		{"hang under late grants", 1, hangUnderLateGrants},
+		{"hang under late grants", 4, hangUnderLateGrants},
 		{"late and repeated", 3, func(w *world) bool {
 			w.net.late, w.net.repeat, w.net.lateBy = 0.02, 0.2, w.fbetween(500*time.Millisecond, 20*time.Second)
 			w.after(w.longer(), "in order", func() { w.net.late, w.net.repeat = 0, 0 })
