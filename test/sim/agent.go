@@ -476,11 +476,16 @@ func (a *agent) localView(now lease.Instant) nodeplan.LocalView {
 	return v
 }
 
+// probePause lies between two probes of a group (pkg/agent nodepass.go).
+const probePause = 500 * time.Millisecond
+
 // doLocal carries out one action, outside the loop.
 func (a *agent) doLocal(v *state.State, x nodeplan.LocalAction) {
 	switch x.Kind {
 	case nodeplan.DoProbe:
-		a.beginJob(v, x.Group, 0, nodeplan.Probing)
+		if seen := a.group(x.Group).seenAt; seen == 0 || a.now().Sub(seen) >= probePause {
+			a.beginJob(v, x.Group, 0, nodeplan.Probing)
+		}
 	case nodeplan.DoStart:
 		a.beginJob(v, x.Group, x.Generation, nodeplan.Starting)
 	case nodeplan.DoAdopt:
