@@ -21,6 +21,7 @@ type ownState struct {
 	busy      bool // as Options.Busy was last told
 	renewing  bool // the next life of this boot is being stored
 	started   lease.Instant
+	planner   nodeplan.Planner
 }
 
 // beginNode terminates the actions that an earlier agent left running, before anything is probed or reported (attack
@@ -82,7 +83,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.standbys.Pass(view)
 	}
 	local := m.localView(view, now)
-	actions := nodeplan.Local(view, m.Name(), grant, local)
+	actions := n.planner.Local(view, m.Name(), grant, local)
 	for _, a := range actions {
 		m.doLocal(view, a)
 	}
@@ -94,7 +95,9 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.opt.Busy(busy)
 	}
 	m.account(view, grant, local)
-	m.groups.Changes.Reconcile(view, now)
+	if m.loop.chores.due || m.groups.Changes.Pending() {
+		m.groups.Changes.Reconcile(view, now)
+	}
 	if m.loop.chores.due {
 		m.groups.ReconcileApplications(view)
 	}

@@ -25,8 +25,9 @@ type Tombstones struct {
 	path    string
 	writing sync.Mutex // held during disk writes; readers never take it
 
-	mu   sync.Mutex
-	gens map[string]uint64 // as stored on disk
+	mu       sync.Mutex
+	gens     map[string]uint64 // as stored on disk
+	revision uint64
 }
 
 type tombstoneFile struct {
@@ -88,7 +89,7 @@ func (t *Tombstones) Write(group string, generation uint64) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.gens = next
+	t.gens, t.revision = next, t.revision+1
 	return nil
 }
 
@@ -105,6 +106,13 @@ func (t *Tombstones) Highest() map[string]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.gens)
+}
+
+// Revision returns a number that changes whenever the result of Highest does.
+func (t *Tombstones) Revision() uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.revision
 }
 
 func readFileBounded(path string) ([]byte, error) {

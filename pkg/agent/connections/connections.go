@@ -46,6 +46,8 @@ type Connections struct {
 	opened     uint64 // the system's Opened at the last scan
 	scannedAt  time.Time
 	scannedIPs []netip.Addr // the addresses that scan covered
+	addresses  []address    // those that the log gives to this node
+	listedIn   *state.State // the view that they were taken from
 
 	mu       sync.Mutex // never held during a system query: an acquisition may wait for it
 	open     ledger
@@ -115,18 +117,25 @@ type address struct {
 }
 
 // held lists the addresses whose connections other nodes must know.
-func (c *Connections) held(view *state.State) (out []address) {
+func (c *Connections) held(view *state.State) []address {
+	if view != c.listedIn {
+		c.addresses, c.listedIn = addressesOn(view, c.Name()), view
+	}
+	return slices.DeleteFunc(slices.Clone(c.addresses), func(a address) bool { return c.isLeaving(a.ip) })
+}
+
+func addressesOn(view *state.State, node string) (out []address) {
 	if view.Definition == nil {
 		return nil
 	}
 	for _, name := range view.GroupNames() {
 		g := view.Definition.Group(name)
-		if g == nil || len(g.ServiceIPs) == 0 || !view.Instance(name, c.Name()).Held {
+		if g == nil || len(g.ServiceIPs) == 0 || !view.Instance(name, node).Held {
 			continue
 		}
-		for _, label := range view.Definition.ServiceIPsOn(g, c.Name()) {
-			if ip, ok := addressOf(view, label); ok && !c.isLeaving(ip) {
-				if next := successors(view, g, label, c.Name()); len(next) > 0 {
+		for _, label := range view.Definition.ServiceIPsOn(g, node) {
+			if ip, ok := addressOf(view, label); ok {
+				if next := successors(view, g, label, node); len(next) > 0 {
 					out = append(out, address{ip, next})
 				}
 			}

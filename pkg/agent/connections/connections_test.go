@@ -501,7 +501,7 @@ func TestNextNodesAreNotified(t *testing.T) {
 		s.Nodes["n3"].Lost = &state.Loss{}
 		s.Nodes["n4"].Services = state.ServicesOff
 	})
-	held := w.nodes["n1"].held(w.state)
+	held := addressesOn(w.state, "n1")
 	if len(held) != 2 || fmt.Sprint(held[0].next) != "[n2 n5 n6]" {
 		t.Errorf("%+v", held)
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Groups manages the resource groups on this node. Call its methods only from the loop goroutine, unless they say
@@ -32,6 +31,7 @@ type Groups struct {
 
 	groups     map[string]*Group
 	names      []string // see Names
+	local      localGroups
 	plan       announcePlan
 	forbidding map[string]bool // groups whose tombstone is being written
 	vgConcerns *vgConcerns
@@ -99,26 +99,6 @@ func (gs *Groups) Names() []string {
 		gs.names = slices.Sorted(maps.Keys(gs.groups))
 	}
 	return gs.names
-}
-
-// Local returns the state of the groups here, as input for the node's own rule.
-func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
-	out := make(map[string]nodeplan.LocalGroup, len(gs.groups))
-	for name, generation := range gs.needs.Tombstones.Highest() {
-		out[name] = nodeplan.LocalGroup{Tombstone: generation}
-	}
-	for name, g := range gs.groups {
-		l := g.Known
-		l.Seen, l.Busy, l.Tombstone = g.Seen(), busyOf(g.Job), out[name].Tombstone
-		if d := view.Definition; d != nil && d.Group(name) != nil {
-			l.Empty = d.Group(name).Empty()
-		}
-		if g.Watch != nil && g.Watch.Failed != "" {
-			l.AppFailed, l.AppWhy = g.Watch.Generation, g.Watch.Failed
-		}
-		out[name] = l
-	}
-	return out
 }
 
 // Forbid stores the promise never to start the generation here again.

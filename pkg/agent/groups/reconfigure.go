@@ -33,8 +33,9 @@ const changeRetry = 30 * time.Second
 // Changes brings running groups into line with a new definition. Use it only from the loop goroutine.
 type Changes struct {
 	*member.Member
-	needs  *Needs
-	groups *Groups
+	needs   *Needs
+	groups  *Groups
+	pending bool
 }
 
 // changeState tracks the changes of one group on this node. Its maps use the keys of the group's parts.
@@ -81,14 +82,19 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 	cs.followPersistentIPs(old, fresh)
 }
 
+// Pending reports whether the last Reconcile has found a change. If not, it has no work until there is news.
+func (cs *Changes) Pending() bool { return cs.pending }
+
 // Reconcile applies the additions and removals that the log lists for groups here, and reports the outcome.
 func (cs *Changes) Reconcile(view *state.State, now lease.Instant) {
+	cs.pending = false
 	for _, name := range cs.groups.Names() {
 		g, i := cs.groups.Get(name), view.Instance(name, cs.Name())
 		if len(i.Changes) == 0 {
 			g.change.results = nil
 			continue
 		}
+		cs.pending = true
 		if !i.Held || g.Known.Started == 0 || g.Known.Started != i.Generation {
 			continue
 		}

@@ -30,6 +30,7 @@ type Standbys struct {
 
 	mu     sync.Mutex
 	groups map[string]*group
+	seen   *state.State // whose replicated groups are all in groups
 }
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -118,9 +119,12 @@ func (s *Standbys) Pass(view *state.State) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, g := range view.Groups {
-		if g.Copies != nil {
-			s.group(name)
+	if view != s.seen {
+		s.seen = view
+		for name, g := range view.Groups {
+			if g.Copies != nil {
+				s.group(name)
+			}
 		}
 	}
 	names, self := slices.Sorted(maps.Keys(s.groups)), s.self(view)

@@ -315,7 +315,7 @@ func (x *Addresses) Others(ctx context.Context, r executor.Resource) (string, er
 	if err != nil || w.Addr.Is6() {
 		return "", err
 	}
-	all, err := x.interfacesFor(r.IP)
+	all, err := x.interfacesWithin(time.Second, r.IP) // a scan asks this of one address after the other
 	if err != nil {
 		return "", err
 	}
@@ -596,7 +596,12 @@ func interfacesFor(a *executor.Address) ([]*netInterface, error) {
 
 // interfacesFor is like the function. Addresses that are started or checked side by side share the kernel's answer.
 func (x *Addresses) interfacesFor(a *executor.Address) ([]*netInterface, error) {
-	shared, err := x.listing.Fresh(interfaces)
+	return x.interfacesWithin(0, a)
+}
+
+// interfacesWithin is like interfacesFor, and also takes an answer that is not older than age.
+func (x *Addresses) interfacesWithin(age time.Duration, a *executor.Address) ([]*netInterface, error) {
+	shared, err := x.listing.Within(age, interfaces)
 	all := make([]*netInterface, len(shared))
 	for k, i := range shared {
 		all[k] = new(*i)

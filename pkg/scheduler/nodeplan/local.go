@@ -160,14 +160,18 @@ type LocalAction struct {
 // (attack A1). Nothing starts at a generation with a tombstone (A7). A running group that is not listed is stopped,
 // unless it is unclaimed.
 func Local(v *state.State, node string, grant *lease.Grant, local LocalView) []LocalAction {
-	l := localPlan{v: v, name: node, n: v.Nodes[node], grant: grant, view: local}
+	return planLocal(v, node, grant, local).out
+}
+
+func planLocal(v *state.State, node string, grant *lease.Grant, local LocalView) *localPlan {
+	l := &localPlan{v: v, name: node, n: v.Nodes[node], grant: grant, view: local}
 	if l.n == nil || v.Definition == nil {
-		return nil
+		return l
 	}
 	l.oldBoot = slices.Contains(l.n.OldBoots, local.BootID)
 	l.newBoot = l.n.BootID != local.BootID && !l.oldBoot
 	if l.ends() {
-		return l.out
+		return l
 	}
 	l.current = !l.newBoot && local.Incarnation != 0 && local.Incarnation == l.n.Incarnation && l.n.Dead == nil
 	names := v.GroupNames()
@@ -181,7 +185,7 @@ func Local(v *state.State, node string, grant *lease.Grant, local LocalView) []L
 		l.group(name, local.Groups[name])
 	}
 	l.deadman()
-	return l.out
+	return l
 }
 
 type localPlan struct {
@@ -195,7 +199,14 @@ type localPlan struct {
 	current bool // the log knows this incarnation, and it is alive
 	wantArm bool // something here runs, may run, or is to run
 	ask     bool // a grant is wanted at once
+	timed   bool // the plan depends on the time
 	out     []LocalAction
+}
+
+// before reports whether that moment is still to come. The plan reads the clock nowhere else.
+func (l *localPlan) before(t lease.Instant) bool {
+	l.timed = true
+	return l.view.Now < t
 }
 
 func (l *localPlan) do(a LocalAction) {
@@ -450,7 +461,7 @@ func (l *localPlan) heal(name string, g LocalGroup, inst state.Instance) {
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: inst.Since, Reason: "its release has failed"})
 	case g.Seen == SeenStopped:
 		l.do(LocalAction{Kind: DoTombstone, Group: name, Generation: inst.Generation, Reason: "it is stopped now"})
-	case releasesAgain(l.v, name, g.Releases, &l.view):
+	case l.releasesAgain(name, g.Releases):
 		l.wantArm = true
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: inst.Since, Reason: "its failed release is tried again"})
 	default:
@@ -526,7 +537,7 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 		return
 	}
 	foreign := g.Started == 0 && g.Busy != Starting
-	if foreign && l.view.Now < g.Foreign.Next() {
+	if foreign && l.before(g.Foreign.Next()) {
 		return
 	}
 	reached, _, _ := l.granted(name, 0)

@@ -27,6 +27,7 @@ type localCase struct {
 func TestLocalInEverySituation(t *testing.T) {
 	count := 0
 	logs := map[string]*localWorld{}
+	var planner Planner // it sees one situation after the other, and must not answer from the last
 	each := func(c localCase) {
 		key := fmt.Sprint(c.inst, c.foreign, c.armed, c.suspect, c.restart)
 		if logs[key] == nil {
@@ -39,7 +40,7 @@ func TestLocalInEverySituation(t *testing.T) {
 		if why := unsafe(&c, &w, acts); why != "" {
 			t.Fatalf("%+v\ngrant %+v\ndoes %+v\n%s", c, w.grant, acts, why)
 		}
-		if again := Local(w.s, "n1", w.grant, w.view); fmt.Sprint(again) != fmt.Sprint(acts) {
+		if again := planner.Local(w.s, "n1", w.grant, w.view); fmt.Sprint(again) != fmt.Sprint(acts) {
 			t.Fatalf("%+v: not deterministic", c)
 		}
 	}

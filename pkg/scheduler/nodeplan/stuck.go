@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // The cause of a failed release is often transient, such as a backup that had a file open or a disk that did not
@@ -35,9 +34,9 @@ func (r ReleaseTries) Failed(now lease.Instant) ReleaseTries {
 // releasesAgain reports whether a failed release is retried now. It is not retried on a stale state, in which a healthy
 // group may still be in ERROR, nor while the operator has suspended the group, nor while a group that must stop first
 // is running.
-func releasesAgain(v *state.State, name string, tries ReleaseTries, local *LocalView) bool {
-	if tries.Count == 0 || local.Now < tries.Next || !local.CaughtUp || v.Groups[name].Suspended {
+func (l *localPlan) releasesAgain(name string, tries ReleaseTries) bool {
+	if tries.Count == 0 || l.before(tries.Next) || !l.view.CaughtUp || l.v.Groups[name].Suspended {
 		return false
 	}
-	return !scheduler.StopWaits(v, name)
+	return !scheduler.StopWaits(l.v, name)
 }
