@@ -169,11 +169,11 @@ func (m *model) followPinned(p parts) {
 // placeFree plans a unit that has no held member.
 func (m *model) placeFree(wanted []int) []int {
 	lead := &m.groups[wanted[0]]
-	if wait := m.settling(lead); wait != "" {
+	in := m.purpose(wanted, lead)
+	if wait := m.settling(lead); wait != "" && in.phase != state.PhaseRequest {
 		lead.wait = wait
 		return nil
 	}
-	in := m.purpose(wanted, lead)
 	c := m.choose(wanted, in, -1)
 	if awaitsStandby(m, wanted, in, c) {
 		return nil
