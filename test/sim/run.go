@@ -478,7 +478,8 @@ func (w *world) groupUnsettled(v *state.State, name string, wall time.Time) stri
 	x := scheduler.Admit(v, &state.Command{OnlineGroup: &state.OnlineGroup{Group: name}}, wall)
 	keptInSite := g.Phase == state.PhaseRecover && (v.Definition.WaitsAtSiteFailure(name) || v.Definition.SameSiteSet(name) != nil)
 	broughtOffline := g.Phase == state.PhaseRecover && d.Fallover == cluster.FalloverBringOffline && atRest(w).FailsSomewhere(d)
-	if x.Refused != "" || atRest(w).Barred(name) || keptInSite || broughtOffline {
+	crowdedOut := g.Phase == state.PhaseStart && atRest(w).CrowdedOut(d)
+	if x.Refused != "" || atRest(w).Barred(name) || keptInSite || broughtOffline || crowdedOut {
 		w.stats.Unplaceable++
 		return ""
 	}

@@ -76,6 +76,16 @@ func (c Cluster) Barred(group string) bool {
 	return len(barred) > 0 && !slices.ContainsFunc(g.Nodes, func(n string) bool { return !slices.Contains(barred, n) && !c.taken(g, n) })
 }
 
+// CrowdedOut reports whether the group has the startup policy OUDP, and each of its nodes runs another such group.
+func (c Cluster) CrowdedOut(g *cluster.ResourceGroup) bool {
+	free := func(node string) bool {
+		return !slices.ContainsFunc(c.State.Definition.ResourceGroups, func(o cluster.ResourceGroup) bool {
+			return o.Startup == cluster.OnlineUsingDistribution && c.Runs(o.Name, node)
+		})
+	}
+	return g.Startup == cluster.OnlineUsingDistribution && !slices.ContainsFunc(g.Nodes, free)
+}
+
 // FailsSomewhere reports whether a required condition of the group fails on one of its nodes.
 func (c Cluster) FailsSomewhere(g *cluster.ResourceGroup) bool {
 	return slices.ContainsFunc(g.Nodes, func(n string) bool { return c.failure(g, n, true) != "" })
