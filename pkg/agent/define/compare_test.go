@@ -85,6 +85,38 @@ resource_groups: [`+group+`]
 	}
 }
 
+func TestChangeTellsOfASetThatItSplitsOverSites(t *testing.T) {
+	read := func(siteOfN2, set string) *cluster.Definition {
+		d, err := config.DecodeCluster("test", []byte(`name: c
+sites: [{name: a}, {name: b}]
+nodes: [{name: n1, site: a}, {name: n2, site: `+siteOfN2+`}, {name: n3, site: b}]
+resource_groups: [{name: db, nodes: [n1, n2, n3]}, {name: app, nodes: [n2, n1, n3]}]
+dependencies: [`+set+`]`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	const set = "{same_site: [db, app]}"
+	on := func(node string) *state.Group {
+		return &state.Group{Instances: map[string]*state.Instance{node: {Held: true, State: state.Online}}}
+	}
+	for name, c := range map[string]struct {
+		old, next *cluster.Definition
+		told      bool
+	}{
+		"a new set over two sites": {read("b", ""), read("b", set), true},
+		"a node changes its site":  {read("a", set), read("b", set), true},
+		"a new set in one site":    {read("a", ""), read("a", set), false},
+		"it is split already":      {read("b", set), read("b", set), false},
+	} {
+		effects, _ := effectsOf(&state.State{Definition: c.old, Groups: map[string]*state.Group{"db": on("n1"), "app": on("n2")}}, c.next)
+		if told := strings.Contains(strings.Join(effects, "; "), "db, app then run in different sites"); told != c.told {
+			t.Errorf("%s: %q", name, effects)
+		}
+	}
+}
+
 func TestDiffOfFileWithoutVolumeIDsIsEmpty(t *testing.T) {
 	defs, _ := runningWeb(t)
 	file := defs.View().Definition.Clone()
