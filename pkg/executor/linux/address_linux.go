@@ -450,13 +450,15 @@ func remove(i *netInterface, own ifAddress) error {
 	}
 	var siblings []netip.Prefix
 	for _, o := range i.addresses {
-		if o.secondary && o.prefix != own.prefix && o.prefix.Masked() == own.prefix.Masked() {
+		if !own.secondary && o.secondary && o.prefix.Masked() == own.prefix.Masked() {
 			siblings = append(siblings, o.prefix)
 		}
 	}
-	if !own.secondary && len(siblings) > 0 {
+	if len(siblings) > 0 {
 		path := "/proc/sys/net/ipv4/conf/" + strings.ReplaceAll(i.name, "/", ".") + "/promote_secondaries"
-		_ = os.WriteFile(path, []byte("1"), 0) // if this fails, they are restored below
+		if os.WriteFile(path, []byte("1"), 0) == nil {
+			siblings = nil // the kernel keeps them; otherwise they are restored below
+		}
 	}
 	err = netlink.AddrDel(link, &netlink.Addr{IPNet: ipNet(own.prefix)})
 	if err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) {
