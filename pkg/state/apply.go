@@ -14,23 +14,30 @@ import (
 // guarantees. It panics on a malformed command (none or several of its forms set), because the caller must decode with
 // DecodeCommand.
 func Apply(s *State, e Entry) (*State, Result) {
+	next, res, _ := applyTo(s, e, false)
+	return next, res
+}
+
+// applyTo is Apply. With inPlace it may change the map of the groups of s. wrote reports whether it has written to such a map.
+func applyTo(s *State, e Entry, inPlace bool) (_ *State, _ Result, wrote bool) {
 	if s == nil {
 		s = New()
 	}
 	if e.Index != 0 && e.Index <= s.Index { // a log that is replayed from before the snapshot
-		return s, Result{Index: e.Index, Repeated: true}
+		return s, Result{Index: e.Index, Repeated: true}, false
 	}
 	c := e.Command
 	if c == nil || c.kind() == "" {
 		panic(fmt.Sprintf("state: entry %d holds no command, or several", e.Index))
 	}
 	t := begin(s, e)
+	t.inPlace = inPlace
 	if first, ok := s.appliedBefore(c.ID); ok {
 		t.res = Result{Index: first.Index, Refused: first.Refused, Repeated: true, Incarnation: first.Value, Generation: first.Value}
 		if d := c.SetDefinition; d != nil && first.Refused == "" {
 			t.res.DefinitionVersion = d.Base + 1
 		}
-		return t.s, t.res
+		return t.s, t.res, false
 	}
 	if c.Term != 0 && c.Term != e.Term {
 		t.refuse("it was decided by the leader of term %d, and the log has come to term %d", c.Term, e.Term)
@@ -44,7 +51,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 		t.s.applied = t.s.applied.Push(appliedID{ID: c.ID, Index: e.Index, Refused: t.res.Refused,
 			Value: max(t.res.Incarnation, t.res.Generation)}, maxAppliedIDs)
 	}
-	return t.s, t.res
+	return t.s, t.res, t.ownMaps.groups
 }
 
 // apply dispatches the command.
@@ -206,6 +213,7 @@ type tx struct {
 	ownCerts bool
 	ownCA    bool
 	fences   bool // the fence devices' state has changed
+	inPlace  bool // see Draft
 }
 
 func begin(s *State, e Entry) *tx {
@@ -309,9 +317,10 @@ func (t *tx) ownNodes() {
 }
 
 func (t *tx) ownGroups() {
-	if !t.ownMaps.groups {
-		t.s.Groups, t.ownMaps.groups = copyMap(t.s.Groups), true
+	if !t.ownMaps.groups && !t.inPlace {
+		t.s.Groups = copyMap(t.s.Groups)
 	}
+	t.ownMaps.groups = true
 }
 
 func (t *tx) timers() map[string]*Timer {

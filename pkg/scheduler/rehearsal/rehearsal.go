@@ -15,17 +15,23 @@ import (
 type Run struct {
 	State *state.State
 	Now   time.Time
+
+	draft *state.Draft // during a series of commands whose states nobody keeps
 }
 
 // Apply reports whether the state accepted the command.
 func (r *Run) Apply(c state.Command) bool {
 	c.At = r.Now
-	next, res := state.Apply(r.State, state.Entry{Index: r.State.Index + 1, Term: r.State.Term, Command: &c})
-	if res.Refused != "" {
-		return false
-	}
-	r.State = next
-	return true
+	d := cmp.Or(r.draft, &state.Draft{State: r.State})
+	res := d.Apply(state.Entry{Index: r.State.Index + 1, Term: r.State.Term, Command: &c})
+	r.State = d.State
+	return res.Refused == ""
+}
+
+// series spares the copy of all groups for each command, until the result is called.
+func (r *Run) series() (end func()) {
+	r.draft = &state.Draft{State: r.State}
+	return func() { r.draft = nil }
 }
 
 // Refusal returns why the state would refuse the command, or "" if it would not.
@@ -37,6 +43,7 @@ func Refusal(v *state.State, c state.Command, now time.Time) string {
 
 // Finish completes every start and stop in progress on a responsive node, and the start of each current standby.
 func (r *Run) Finish() {
+	defer r.series()()
 	for _, g := range r.State.Definition.ResourceGroups {
 		for _, node := range g.Nodes {
 			if n := r.State.Node(node); n.Up() && replicas.Of(r.State.Groups[g.Name], node) == replicas.Starting {
@@ -72,12 +79,13 @@ type Start struct {
 func (r *Run) Starts(decisions []decision.Decision, waits map[string]string, plan func(*state.State) []decision.Decision) map[string]Start {
 	out := map[string]Start{}
 	for range r.Rounds() {
-		before := r.State
+		before, end := r.State, r.series()
 		for _, d := range decisions {
 			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == decision.Acquire && !known {
 				out[d.Group] = Start{Node: d.Node, Reason: cmp.Or(waits[d.Group], d.Reason)}
 			}
 		}
+		end()
 		if r.Finish(); r.State == before {
 			break
 		}
