@@ -232,6 +232,7 @@ type Keeper struct {
 
 	index  uint64 // of the state checked last
 	key    string // identifies the file's content
+	stored uint64 // the index that this process has written last
 	saving bool
 	next   lease.Instant
 }
@@ -267,8 +268,9 @@ func (k *Keeper) Pass(view *state.State, now lease.Instant) {
 		return
 	}
 	k.saving = true
+	ownIsOlder := k.stored != 0 && k.stored <= known.Index // which spares reading a large file again
 	k.Go(func(context.Context) {
-		if k.storedIsNewer(known.Index) {
+		if !ownIsOlder && k.storedIsNewer(known.Index) {
 			k.OnLoop(func() { k.saving = false })
 			return
 		}
@@ -277,7 +279,7 @@ func (k *Keeper) Pass(view *state.State, now lease.Instant) {
 		if err == nil {
 			err = durable.Write(lastKnownFile(k.stateDir), b, 0o600)
 		}
-		k.OnLoop(func() { k.kept(key, err) })
+		k.OnLoop(func() { k.kept(key, known.Index, err) })
 	})
 }
 
@@ -294,12 +296,12 @@ func (k *Keeper) storedIsNewer(index uint64) bool {
 	return err != nil || stored.Index <= end
 }
 
-func (k *Keeper) kept(key string, err error) {
+func (k *Keeper) kept(key string, index uint64, err error) {
 	k.saving = false
 	if err != nil {
 		k.index, k.next = 0, k.Now().Add(10*time.Second)
 		k.Log().Warn("cannot store the definition for a break-glass start", "error", err)
 		return
 	}
-	k.key = key
+	k.key, k.stored = key, index
 }
