@@ -113,7 +113,8 @@ func (m *member) runLoop(ctx context.Context) {
 		}
 		m.Concerns.Send(view, now)
 		m.publish(view, now)
-		if took := m.Now().Sub(now); took > slowPass {
+		took := m.Now().Sub(now)
+		if m.loop.node.throttle.passed(now.Add(took), took); took > slowPass {
 			m.Log().Warn("a pass of the loop was slow", "took", took)
 		}
 	}
@@ -141,12 +142,12 @@ func (m *member) nextLook(view *state.State, now lease.Instant) time.Duration {
 	return max(heartbeat.HurryAfter(m.Params())-ago, m.pace()/2)
 }
 
-// urgent reports whether timed work may be due in this pass: the end of a lease, or a proof.
+// urgent reports whether timed work may be due in this pass: the end of a lease, a job that waits, or a proof.
 func (m *member) urgent(view *state.State, now lease.Instant) bool {
 	if m.opt.Node.Witness {
 		return m.Shared.Incarnation == 0
 	}
-	if m.watchdog.LeaseEnds(now, 2*m.pace()) {
+	if m.watchdog.LeaseEnds(now, 2*m.pace()) || m.loop.node.throttle.holdsBack {
 		return true
 	}
 	if m.Shared.Incarnation == 0 || m.watchdog.Deadman() == nil {

@@ -22,6 +22,7 @@ type ownState struct {
 	renewing  bool // the next life of this boot is being stored
 	started   lease.Instant
 	planner   nodeplan.Planner
+	throttle  throttle
 }
 
 // beginNode terminates the actions that an earlier agent left running, before anything is probed or reported (attack
@@ -83,7 +84,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.standbys.Pass(view)
 	}
 	local := m.localView(view, now)
-	actions := n.planner.Local(view, m.Name(), grant, local)
+	actions := n.throttle.throttled(n.planner.Local(view, m.Name(), grant, local), &local, len(m.groups.Working()))
 	for _, a := range actions {
 		m.doLocal(view, a)
 	}

@@ -84,7 +84,7 @@ func BenchmarkGrowth(b *testing.B) {
 			sayLoad()
 			w := begin(b, setup{noWatch: true, body: manyGroups(count), share: map[string]string{"sleeper": sleeperScript}})
 			w.awaitHomes()
-			_ = sleep.For(b.Context(), 15*time.Second) // the first comparison of the standbys is over
+			_ = sleep.For(b.Context(), 90*time.Second) // the first comparisons of the standbys are over
 			percent, memory := w.idleUse(time.Minute)
 			figure("%d groups, an idle node: %.2f %% of a core, %.0f MiB PSS", count, percent, memory)
 			var changes, takeovers []time.Duration
