@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// When the last groups leave a leader whose link loses packets, the repository voter and the lead follow them (package
+// When the last groups leave a leader whose link loses packets, the lead and any repository voter follow them (package
 // loss). A lease that began before that would come across the bad link, and its lapse would reset the clean node. So
 // this leader leaves those starts to the next. This only delays starts, and no start after a failure.
 
@@ -26,7 +26,7 @@ func (ds *Decisions) leaveToSuccessor(led *Lead, view *state.State, list []sched
 		in := view.Groups[d.Group].Intent
 		return in != nil && in.From == ds.Name() && (in.Cause == state.CauseNetwork || in.Cause == state.CauseMove)
 	}
-	if !view.Concerns.BlamesLinkOf(ds.Name()) || !ds.RepositoryVotes() || keepsGroups(view, ds.Name()) {
+	if !view.Concerns.BlamesLinkOf(ds.Name()) || keepsGroups(view, ds.Name()) {
 		ds.waitsSince = 0
 		return list
 	}

@@ -25,7 +25,7 @@ func TestLeaderBehindBadLinkLeavesStartToSuccessor(t *testing.T) {
 		{"a group stays", true, "n1", state.CauseNetwork, state.Online, false},
 		{"the group has failed", true, "n1", state.CauseFailure, state.Releasing, false},
 		{"its link is clean", true, "n2", state.CauseNetwork, state.Releasing, false},
-		{"no repository votes", false, "n1", state.CauseNetwork, state.Releasing, false},
+		{"no repository votes", false, "n1", state.CauseNetwork, state.Releasing, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			members := membertest.New(t, "n1", "n2")

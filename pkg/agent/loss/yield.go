@@ -40,6 +40,7 @@ func (w *Watch) yield() {
 	}
 	if w.Term() != nil && now >= w.handsAt {
 		w.handsAt = now.Add(handAgain)
+		w.standsAt.Store(new(now.Add(holdBackFor - voterWait))) // a deposed leader would stand again at once
 		w.Go(func(context.Context) {
 			if w.needs.Voters.HandOverTo(func(node string) bool { return node == to }) {
 				w.Log().Info("this node's link loses packets; handing over the leadership", "to", to)
@@ -48,7 +49,7 @@ func (w *Watch) yield() {
 	}
 }
 
-// HoldsBack reports whether this node should leave elections to another, to which it is giving the repository voter.
+// HoldsBack reports whether this node should leave elections to another, to which it is giving the lead.
 func (w *Watch) HoldsBack() bool {
 	at := w.standsAt.Load()
 	return at != nil && w.Now() < *at
