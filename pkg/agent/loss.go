@@ -1,8 +1,15 @@
 package agent
 
 import (
+	"github.com/holdfast-ha/holdfast/pkg/agent/heartbeat"
 	"github.com/holdfast-ha/holdfast/pkg/agent/loss"
 )
+
+// datagrams implements peer.Datagrams.
+type datagrams struct {
+	*loss.Watch
+	*heartbeat.Rings
+}
 
 // openLoss wires up package loss.
 func (m *member) openLoss() {

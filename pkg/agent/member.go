@@ -251,7 +251,7 @@ func (m *member) openLinks() error {
 	cfg := peer.Config{Identity: m.id, ListenAddrs: m.addresses.Listen(), Members: m.addresses.Of, Floor: m.keys.CertFloor, Client: m.keys.GoodClient, Logger: m.Log(),
 		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.features.ServeImage,
 		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch, Limits: m.timings.Limits,
-		Source:    m.ownSource,
+		Source: m.ownSource, Datagrams: datagrams{m.loss, m.rings.Rings},
 		MoveAfter: m.Params().Silence / 5} // so that a lost network is not mistaken for a lost node
 	if n := m.opt.Network; n != nil {
 		cfg.Dial, cfg.Listen = n.Dial, n.Listen
@@ -279,6 +279,7 @@ func (m *member) openLog(again bool) error {
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
 		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
+		Lossy:  func(server string) bool { return m.links.Lossy(base.NodeOf(server)) },
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}
 	if m.opt.salvaging != nil {

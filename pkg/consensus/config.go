@@ -57,6 +57,9 @@ type Config struct {
 	// HoldsBack reports whether this server should leave elections to the others for the moment; by default it never
 	// does. It changes no rule of votes, and Hurry ignores it. It must not block.
 	HoldsBack func() bool
+	// Lossy, if set, reports whether the way to a server works, but loses packets. Streams then wait longer. It must
+	// not block.
+	Lossy func(serverID string) bool
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.

@@ -189,3 +189,22 @@ func TestOwnPauseDoesNotBreakStream(t *testing.T) {
 		})
 	}
 }
+
+func TestStreamWaitsForRepetitionsOnlyOnLossyWay(t *testing.T) {
+	for _, c := range []struct {
+		lossy  bool
+		delay  time.Duration
+		breaks bool
+	}{{false, 4 * time.Second, true}, {true, 4 * time.Second, false}, {true, 10 * time.Second, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer time.AfterFunc(c.delay, func() { _, _ = far.Write([]byte{1}) }).Stop()
+			s := &stream{Conn: near, of: &streams{overdue: func(string) bool { return false }, lossy: func(string) bool { return c.lossy },
+				allow: func(limit time.Duration, _ int, _ string) time.Duration { return limit }}}
+			must(t, s.SetReadDeadline(time.Now().Add(transportTimeout)))
+			if _, err := s.Read(make([]byte, 1)); (err != nil) != c.breaks {
+				t.Errorf("%+v: %v", c, err)
+			}
+		})
+	}
+}

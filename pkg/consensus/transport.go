@@ -27,6 +27,7 @@ type streams struct {
 	allow func(limit time.Duration, trips int, serverID string) time.Duration
 	// overdue reports whether the server answers on no connection, but is still expected to.
 	overdue func(serverID string) bool
+	lossy   func(serverID string) bool // may be nil
 
 	mu     sync.Mutex
 	open   map[*stream]struct{}
@@ -98,6 +99,9 @@ type stream struct {
 func (s *stream) later(t time.Time) time.Time {
 	if t.IsZero() {
 		return t
+	}
+	if s.of.lossy != nil && s.of.lossy(s.to) {
+		t = t.Add(lease.LossPatience)
 	}
 	return t.Add(s.of.allow(0, 4, s.to))
 }
@@ -228,7 +232,7 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 	}
 	over := func(l net.Listener) *raft.NetworkTransport {
 		return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  &streams{Listener: l, id: cfg.ID, dial: dial, allow: cfg.allow, overdue: overdue, open: map[*stream]struct{}{}},
+			Stream:  &streams{Listener: l, id: cfg.ID, dial: dial, allow: cfg.allow, overdue: overdue, lossy: cfg.Lossy, open: map[*stream]struct{}{}},
 			MaxPool: transportPool, Timeout: transportTimeout, Logger: newRaftLogger(cfg.Logger),
 		})
 	}

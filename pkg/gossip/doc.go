@@ -3,6 +3,7 @@
 //
 // What it tells is a hint to look, never a verdict: gossip is encrypted with a key that all members share, so it proves that a
 // member spoke, not which one, and old messages can be sent again. It decides nothing and carries no state of the cluster.
+// Whoever uses Send must sign the messages, and detect old ones.
 //
 // The rings are tuned for few nodes and little CPU time. What a ring costs is waking up: a process that wakes for anything at
 // all pays 0.1 to 0.2 ms on a virtual machine that was idle, and memberlist's own work is small beside that. In the default

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -45,6 +47,8 @@ type Config struct {
 	Logger *slog.Logger
 	// OnHeard, if set, is called when a member answers a probe. It must not block.
 	OnHeard func(network, node string)
+	// OnMessage, if set, takes what another member has given to Send. It must neither block nor keep the message.
+	OnMessage func(message []byte)
 	// These three functions, if set, replace the real UDP and TCP.
 	ListenPacket func(address string) (net.PacketConn, error)
 	Listen       func(address string) (net.Listener, error)
@@ -70,6 +74,8 @@ type Gossip struct {
 
 	mu    sync.Mutex
 	rings map[string]*ring
+	// running lists the rings for Send, which must not wait while one of them stops.
+	running atomic.Pointer[[]*ring]
 }
 
 // New starts the rings. It does not wait for the network: if it cannot listen on an address, it retries every second.
@@ -83,6 +89,7 @@ func New(cfg Config) (*Gossip, error) {
 	if g.keys, err = memberlist.NewKeyring(cfg.OtherKeys, cfg.Key); err != nil {
 		return nil, fmt.Errorf("start gossip: %w", err)
 	}
+	g.running.Store(new([]*ring))
 	g.events.init()
 	g.wg.Go(func() { g.events.pump(g.ctx.Done()) })
 	if err := g.SetRings(cfg.Rings); err != nil {
@@ -145,6 +152,7 @@ func (g *Gossip) SetRings(rings []Ring) error {
 		g.rings[n] = r
 		r.start(g.ctx)
 	}
+	g.running.Store(new(slices.Collect(maps.Values(g.rings))))
 	return nil
 }
 

@@ -688,3 +688,19 @@ func TestKeyRotation(t *testing.T) {
 		}
 	})
 }
+
+func TestMessageTakesEachNetwork(t *testing.T) {
+	onLAN(t, "default", []string{"net1", "net2"}, []string{"n1", "n2"}, func(t *testing.T, c *cluster) {
+		got := make(chan string, 8)
+		_ = c.nodes["n2"].Close()
+		c.start("n2", "default", func(cfg *Config) { cfg.OnMessage = func(m []byte) { got <- string(m) } })
+		time.Sleep(time.Second)
+		if !c.nodes["n1"].Send("n2", []byte("hello")) || c.nodes["n1"].Send("stranger", []byte("hello")) {
+			t.Error("only a member has an address")
+		}
+		time.Sleep(time.Second)
+		if copies := len(got); copies != 2 || <-got != "hello" {
+			t.Errorf("%d copies have arrived, or another text", copies)
+		}
+	})
+}

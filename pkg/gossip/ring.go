@@ -147,6 +147,9 @@ func (r *ring) create(ctx context.Context) (*memberlist.Memberlist, error) {
 	c.Name, c.Label, c.Keyring = cfg.Node, cfg.ClusterUUID, r.g.keys
 	c.Transport = tr
 	c.Events, c.Alive, c.Conflict, c.Ping = r, r, r, r
+	if cfg.OnMessage != nil {
+		c.Delegate = receiver(cfg.OnMessage)
+	}
 	c.LogOutput, c.Logger = nil, log.New(&lines{log: r.g.log.With("network", r.network), count: &r.count}, "", 0)
 	list, err := memberlist.Create(c)
 	if err != nil {

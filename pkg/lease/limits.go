@@ -37,6 +37,10 @@ func (p Params) Limits() Limits {
 	return Limits{Answer: answer, RoundTrip: answer / 2, Handshake: max(1500*time.Millisecond, answer/4)}
 }
 
+// LossPatience is how much longer a connection may be silent while the network loses packets. A new one would need a
+// dozen packets to get through, so it is quicker to wait for TCP's repetitions. No lease or proof depends on it.
+const LossPatience = 5 * time.Second
+
 // Allow lengthens a limit that suits a quick network for an exchange of that many round trips. It adds half as much
 // again, because a queue's length varies.
 func Allow(limit time.Duration, trips int, roundTrip time.Duration) time.Duration {

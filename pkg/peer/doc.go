@@ -19,7 +19,8 @@
 //
 // Calls are at most once. ErrUnreachable means that the request never left; every other failure, the context's end included,
 // leaves it unknown whether the other side served it. Nothing is sent twice. There is no flow control beyond fixed bounds, and
-// no order between calls.
+// no order between calls. The one exception: while the network loses packets, quick calls are repeated by
+// datagram (lossy.go).
 //
 // # Noticing a dead path
 //

@@ -57,16 +57,24 @@ func (p *Peer) Call(ctx context.Context, node, method string, body []byte) ([]by
 	if err != nil {
 		return nil, fmt.Errorf("call %s of node %s: %w", method, node, err)
 	}
-	c, err := l.liveConn(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("call %s of node %s: %w", method, node, err)
+	call := (*link).call
+	if l.quick && p.needsDatagrams() {
+		call = (*link).callBothWays
 	}
-	answer, err := c.call(ctx, kindRequest, method, body)
+	answer, err := call(l, ctx, method, body)
 	var remote *RemoteError
 	if err != nil && !errors.As(err, &remote) {
 		err = fmt.Errorf("call %s of node %s: %w", method, node, err)
 	}
 	return answer, err
+}
+
+func (l *link) call(ctx context.Context, method string, body []byte) ([]byte, error) {
+	c, err := l.liveConn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.call(ctx, kindRequest, method, body)
 }
 
 func (p *Peer) callSelf(ctx context.Context, method string, body []byte) ([]byte, error) {
@@ -82,7 +90,7 @@ func (p *Peer) callSelf(ctx context.Context, method string, body []byte) ([]byte
 }
 
 // SetQuick names the methods whose calls use a separate connection. These are small requests with small answers that
-// other work waits for.
+// other work waits for. With Config.Datagrams, such a call may be served more than once, whatever its error says.
 func (p *Peer) SetQuick(methods ...string) {
 	quick := map[string]bool{}
 	for _, m := range methods {
@@ -431,6 +439,9 @@ func (c *clientConn) watch() {
 func (c *clientConn) tick() {
 	p := c.l.p
 	stall := p.allow(p.cfg.StallTimeout, 2, c.l.node)
+	if p.Lossy(c.l.node) {
+		stall += lease.LossPatience
+	}
 	limit := stall
 	if c.l.quick {
 		limit = max(stall, p.cfg.Limits().Answer)
@@ -480,6 +491,9 @@ func (c *clientConn) move() {
 	if addresses, _ := p.cfg.Members(node); len(addresses) < 2 {
 		// A relayed route is longer, and does not help against occasional packet loss.
 		patience = p.allow(max(2*patience, relayAfter), 1, node)
+		if p.Lossy(node) {
+			patience += lease.LossPatience
+		}
 	}
 	if !c.silentFor(patience) {
 		return

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/peer/datagram"
 )
 
 // DefaultPort is used for addresses that give none.
@@ -110,6 +111,8 @@ type Config struct {
 	// choose. It must not return an address that moves, because a connection dies when its local address leaves the
 	// machine.
 	Source func(address string) netip.Addr
+	// Datagrams, if set, also carries the quick calls while the network loses packets.
+	Datagrams Datagrams
 	// Dial and Listen, if set, are used instead of TCP.
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	Listen func(address string) (net.Listener, error)
@@ -137,8 +140,11 @@ type Peer struct {
 	relays     relays
 	lines      lines
 	trips      roundTrips
-	checking   atomic.Bool // CheckCertificates is running
-	otherCA    sync.Once   // logs a node with another CA's certificate once
+	datagrams  *datagram.Calls
+	began      time.Time
+	frameAt    atomic.Int64 // how long after began a connection last brought a frame
+	checking   atomic.Bool  // CheckCertificates is running
+	otherCA    sync.Once    // logs a node with another CA's certificate once
 	handlers   atomic.Pointer[map[string]method]
 	quick      atomic.Pointer[map[string]bool] // methods
 	mu         sync.Mutex                      // guards what follows
@@ -147,7 +153,8 @@ type Peer struct {
 	queues     map[string]*queue
 	links      map[string]*link
 	quickLinks map[string]*link
-	good       map[string]string // node -> address that worked last, or other way
+	good       map[string]string    // node -> address that worked last, or other way
+	datagramAt map[string]time.Time // node -> when it was last heard by datagram
 }
 
 // New listens and starts serving. If the machine does not currently have an address (its interface is down), New
@@ -175,11 +182,16 @@ func New(cfg Config) (*Peer, error) {
 		cfg.Listen = listenTCP
 	}
 	p := &Peer{cfg: cfg, node: cfg.Identity.Node, log: cfg.Logger.With("component", "peer"), conns: connSet{conns: map[*tracked]struct{}{}},
-		queues: map[string]*queue{}, links: map[string]*link{}, quickLinks: map[string]*link{}, good: map[string]string{}}
+		queues: map[string]*queue{}, links: map[string]*link{}, quickLinks: map[string]*link{}, good: map[string]string{},
+		datagramAt: map[string]time.Time{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if p.cfg.Floor == nil {
 		p.cfg.Floor = func(string) uint64 { return 0 }
 	}
+	if p.cfg.OnHeard == nil {
+		p.cfg.OnHeard = func(string) {}
+	}
+	p.began, p.datagrams = time.Now(), datagram.New(p.node, p.epoch(), datagramMember{p})
 	p.workers = workers{jobs: make(chan job), quit: p.ctx.Done()}
 	p.trips = roundTrips{slow: map[string]sample{}, probing: map[string]bool{}}
 	p.calls.New = newCall
@@ -327,9 +339,8 @@ func (p *Peer) member(node string) bool {
 }
 
 func (p *Peer) heard(node string) {
-	if p.cfg.OnHeard != nil {
-		p.cfg.OnHeard(node)
-	}
+	p.frameAt.Store(int64(time.Since(p.began)))
+	p.cfg.OnHeard(node)
 }
 
 // Close closes all links and waits for everything that the Peer has started, including handlers.

@@ -16,6 +16,9 @@ func tune(c net.Conn, timeout time.Duration) {
 	}
 	_ = raw.Control(func(fd uintptr) {
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
+		// While few packets are under way, the first six repetitions come without doubled pauses (tcp-thin in the
+		// kernel's documentation).
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_THIN_LINEAR_TIMEOUTS, 1)
 	})
 }
 

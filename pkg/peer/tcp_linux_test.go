@@ -37,6 +37,7 @@ func TestSocketOptions(t *testing.T) {
 		}{
 			{"TCP_MAXSEG", unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment - 12, 0}, // minus the timestamps in each packet
 			{"TCP_USER_TIMEOUT", unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 30000, 0},
+			{"TCP_THIN_LINEAR_TIMEOUTS", unix.IPPROTO_TCP, unix.TCP_THIN_LINEAR_TIMEOUTS, 1, 0},
 			{"IP_TOS", unix.IPPROTO_IP, unix.IP_TOS, 0xc0, 0},
 			{"SO_PRIORITY", unix.SOL_SOCKET, unix.SO_PRIORITY, 6, 0},
 			{"TCP_NODELAY", unix.IPPROTO_TCP, unix.TCP_NODELAY, 0, 1},

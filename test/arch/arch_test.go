@@ -134,7 +134,8 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/shellscript", "pkg/host"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/loopback", ""},
-	{"pkg/peer", "pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
+	{"pkg/peer/datagram", ""},
+	{"pkg/peer", "pkg/peer/datagram pkg/identity pkg/lease pkg/internal/priority"}, // the TLS listener checks the identities that package identity issues
 
 	{layer, "Daemon: `agent` has the loop and connects the parts below it, which all use `agent/member`"},
 	{"pkg/agent/member", "pkg/scrub pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/consensus pkg/peer pkg/identity"},

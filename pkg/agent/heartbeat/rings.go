@@ -30,7 +30,11 @@ type RingNeeds struct {
 
 	Keys   Keys
 	Groups Groups
+	Links  Links
 }
+
+// Links takes the datagrams of other nodes.
+type Links interface{ ReceiveDatagram(packet []byte) }
 
 // Keys provides the keys for gossip. Its methods are called only from the loop.
 type Keys interface {
@@ -55,6 +59,12 @@ func (r *Rings) SetKeys(keys [][]byte) error {
 		return g.SetKeys(keys)
 	}
 	return nil
+}
+
+// Send sends a datagram to a node, and reports whether gossip knows a way there.
+func (r *Rings) Send(node string, packet []byte) bool {
+	g := r.Gossip()
+	return g != nil && g.Send(node, packet)
 }
 
 // Close stops gossip.
@@ -101,7 +111,7 @@ func (r *Rings) Reconcile(d *cluster.Definition) {
 	}
 	cfg := r.needs.Config
 	cfg.Node, cfg.ClusterUUID, cfg.Rings, cfg.Logger = r.Name(), r.needs.ClusterUUID, rings, r.Log()
-	cfg.Members = r.members
+	cfg.Members, cfg.OnMessage = r.members, r.needs.Links.ReceiveDatagram
 	cfg.OnHeard = func(network, node string) { r.Heard(node, detector.GossipOn(network)) }
 	var g *gossip.Gossip
 	keys, err := r.needs.Keys.GossipKeys()

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// methodProof asks a node to measure a network closely, and for its best tally there. An older daemon does not know
+	// MethodProof asks a node to measure a network closely, and for its best tally there. An older daemon does not know
 	// it, and so is never taken for clean.
-	methodProof = "link-proof"
+	MethodProof = "link-proof"
 	// An answer counts for proofLasts from when it was asked for, because it may be slow to cross the bad link.
 	proofLasts, measureFor = 8 * time.Second, 15 * time.Second
 	// Only a few nodes are asked, because they all probe the same target then.
@@ -63,7 +63,7 @@ func (w *Watch) ask(l *link, nodes []string, rounds int) {
 		w.Go(func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, proofLasts/2)
 			defer cancel()
-			proof, err := member.Ask[tally](ctx, w.Member, name, methodProof, q)
+			proof, err := member.Ask[tally](ctx, w.Member, name, MethodProof, q)
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if o.asking = false; err == nil {

@@ -62,8 +62,9 @@ type Watch struct {
 	mu    sync.Mutex // guards the links, but is not held while probes are under way
 	links map[string]*link
 
-	handsAt  lease.Instant                 // the next try to give the lead away; only Keep uses it
-	standsAt atomic.Pointer[lease.Instant] // see HoldsBack
+	handsAt    lease.Instant                 // the next try to give the lead away; only Keep uses it
+	standsAt   atomic.Pointer[lease.Instant] // see HoldsBack
+	lossyUntil atomic.Int64                  // a lease.Instant; see Lossy
 }
 
 // A link is this node's side of one network.
@@ -85,6 +86,7 @@ type link struct {
 // A nic is one interface of a link.
 type nic struct {
 	history    history
+	recent     history // the last few rounds, also those without an answer
 	gauge      gauge
 	verdict    verdict
 	avoidUntil lease.Instant
@@ -93,7 +95,7 @@ type nic struct {
 // New returns a Watch that answers the other members.
 func New(own *member.Member, needs Needs) *Watch {
 	w := &Watch{Member: own, needs: needs, links: map[string]*link{}}
-	member.Serve(own, methodProof, w.serveProof)
+	member.Serve(own, MethodProof, w.serveProof)
 	return w
 }
 
@@ -146,7 +148,7 @@ func (l *link) nic(name string) *nic {
 
 func (l *link) forget() {
 	for _, n := range l.nics {
-		n.history = nil
+		n.history, n.recent = nil, nil
 	}
 	l.harmless = 0
 }
@@ -185,8 +187,14 @@ func (w *Watch) measure(ctx context.Context, l *link) {
 	if !stalled {
 		l.take(list, connected, closely, w.Now())
 	}
+	if slices.ContainsFunc(l.Interfaces, func(name string) bool { return l.nic(name).recent.bearable() }) {
+		w.lossyUntil.Store(int64(w.Now().Add(2 * longestRound)))
+	}
 	w.judge(l)
 }
+
+// Lossy reports whether packets between this node and others get lost, but few enough to work on.
+func (w *Watch) Lossy() bool { return w.Now() < lease.Instant(w.lossyUntil.Load()) }
 
 func (w *Watch) readGauges(ctx context.Context, l *link) {
 	for _, name := range l.Interfaces {
@@ -210,7 +218,7 @@ func (l *link) take(list []*series, connected tally, closely bool, now lease.Ins
 		n, r := l.nic(name), l.collect(name, list)
 		named = named || n.verdict.named()
 		if r.connects = connected; closely {
-			n.history = n.history.with(r)
+			n.history, n.recent = n.history.with(r), append(n.recent.last(leastRounds), r)
 		}
 		lately := 0
 		for _, earlier := range n.history.last(silentAfter) {

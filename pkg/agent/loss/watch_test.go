@@ -99,6 +99,26 @@ func TestLeadFollowsTheGroupsAwayFromBadLink(t *testing.T) {
 	})
 }
 
+func TestOnlyBearableLossCallsForDatagrams(t *testing.T) {
+	for share, want := range map[float64]bool{0: false, 0.15: true, 0.3: true, 0.6: false, 1: false} {
+		inWorld(t, layout{nodes: two}, 1, func(w *world) {
+			w.lose(share, "n1")
+			w.during(10 * time.Second)
+			for _, watch := range w.watches {
+				seconds := 0
+				for range 300 {
+					if w.during(time.Second); watch.Lossy() {
+						seconds++
+					}
+				}
+				if want && seconds < 270 || !want && seconds > 60 {
+					t.Errorf("with a loss of %v, %s sends datagrams in %d of 300 s", share, watch.Name(), seconds)
+				}
+			}
+		})
+	}
+}
+
 func TestNobodyIsBlamedWithoutProof(t *testing.T) {
 	all := func(share float64) func(*world) { return func(w *world) { w.lose(share, w.names...) } }
 	for name, tc := range map[string]struct {

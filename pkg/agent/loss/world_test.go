@@ -54,6 +54,7 @@ type world struct {
 	members *membertest.Cluster
 	names   []string
 	view    *state.State
+	watches []*Watch
 
 	mu            sync.Mutex
 	random        *rand.Rand
@@ -85,7 +86,9 @@ func inWorld(t *testing.T, l layout, seed uint64, test func(w *world)) {
 		w.members.Show(w.view)
 		for _, name := range w.names {
 			if own, m := w.members.Member(name), (machine{w, name}); name != l.older {
-				own.Go(New(own, Needs{NICs: m, Voters: m, Meter: m, Dial: m.dial, Traffic: m.traffic}).Keep)
+				watch := New(own, Needs{NICs: m, Voters: m, Meter: m, Dial: m.dial, Traffic: m.traffic})
+				w.watches = append(w.watches, watch)
+				own.Go(watch.Keep)
 			}
 			time.Sleep(330 * time.Millisecond)
 		}

@@ -1,0 +1,101 @@
+//go:build linux
+
+package e2e
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+var (
+	lossPercent = flag.Int("loss-percent", 30, "the tests of a bad link: the share of frames that it loses in each direction")
+	lossFor     = flag.Duration("loss", 20*time.Second, "the tests of a bad link: how long the application must live on")
+)
+
+// spoilLink drops frames in both directions at the node's port of the bridge. A filter on the node itself would tell
+// its TCP about each frame that it drops.
+func (w *world) spoilLink(node string, percent int) {
+	w.t.Helper()
+	drop := fmt.Sprintf("p%dn1 numgen random mod 100 < %d drop", slices.Index(w.nodes, node)+1, percent)
+	w.filterAtSwitch("table bridge loss { " +
+		"chain from { type filter hook prerouting priority 0; iifname " + drop + "; }; " +
+		"chain towards { type filter hook postrouting priority 0; oifname " + drop + "; }; }")
+}
+
+func (w *world) filterAtSwitch(command string) {
+	w.t.Helper()
+	st, err := w.Status(w.ctx())
+	check(w.t, err)
+	if out, err := exec.Command("nsenter", "-t", strconv.Itoa(st.PID), "-n", "nft", command).CombinedOutput(); err != nil {
+		w.t.Fatalf("nft %s: %v: %s", command, err, out)
+	}
+}
+
+// behindBadLink runs a test in each kind of cluster in which the holder's leases must cross its own link.
+func behindBadLink(t *testing.T, settings string, test func(w *world, holder string)) {
+	t.Helper()
+	if _, err := exec.LookPath("nft"); err != nil || os.Geteuid() != 0 {
+		t.Skip("needs root and nftables")
+	}
+	follower := func(w *world) string { return w.other(w.leader()) }
+	for _, c := range []struct {
+		name   string
+		setup  setup
+		holder func(w *world) string
+	}{
+		{"disk", setup{nodes: 2}, func(w *world) string { return w.other(w.host()) }},
+		{"witness", setup{nodes: 2, witness: true}, (*world).leader},
+		{"three", setup{}, follower},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			c.setup.profile, c.setup.settings = "default", settings
+			w := begin(t, c.setup)
+			w.whole()
+			holder := c.holder(w)
+			w.place(holder)
+			w.spoilLink(holder, *lossPercent)
+			test(w, holder)
+			for _, n := range w.nodes {
+				if seen := w.lookAt(n); seen.Boots != 1 || seen.PID == 0 {
+					t.Errorf("%s was reset", n)
+				}
+			}
+		})
+	}
+}
+
+// livesOn fails the test unless the application keeps its process on the node for that long.
+func (w *world) livesOn(node string, span time.Duration) {
+	w.t.Helper()
+	pid := w.appPID(node)
+	_ = sleep.For(w.t.Context(), span)
+	if w.appPID(node) != pid || w.run(node, "kill", "-0", pid).Code != 0 {
+		w.t.Errorf("the application on %s was stopped", node)
+	}
+}
+
+// The group leaves, and the bad link does not disturb its new node.
+func TestGroupLeavesBadLink(t *testing.T) {
+	t.Parallel()
+	behindBadLink(t, "", func(w *world, holder string) {
+		began := time.Now()
+		next := w.elsewhere(holder)
+		w.t.Logf("%s: served by another node after %.1f s", w.t.Name(), time.Since(began).Seconds())
+		w.livesOn(next, *lossFor)
+	})
+}
+
+// Where the cluster only advises the move, the application lives on.
+func TestGroupStaysBehindBadLink(t *testing.T) {
+	t.Parallel()
+	behindBadLink(t, "bad_link: advise", func(w *world, holder string) { w.livesOn(holder, *lossFor) })
+}
