@@ -90,6 +90,9 @@ func (o *office) expects(id string) bool {
 		}
 	}
 	streams, all := o.silence(id)
+	if cfg.Lossy != nil && cfg.Lossy(id) {
+		streams -= lease.LossPatience
+	}
 	trips := 1
 	o.mu.Lock()
 	if o.confirmed[id] == 0 { // a term begins with new connections

@@ -46,10 +46,12 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	}
 }
 
-// acrossBadLink reports whether lost packets explain the leader's silence, and no third node can judge it better. An
-// early election would then depose a living leader again and again. Raft's own election does not, because its followers
-// refuse.
+// acrossBadLink reports whether lost packets explain the leader's silence. An early election would then depose a
+// living leader again and again. Raft's own election does not, because its followers refuse.
 func (h *Heartbeats) acrossBadLink(leader string) bool {
+	if h.needs.Links != nil && h.needs.Links.Lossy(leader) {
+		return true
+	}
 	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()
 }
 

@@ -41,8 +41,12 @@ type Heartbeats struct {
 type Needs struct {
 	Metrics *metrics.Metrics
 	Log     Log
+	Links   Ways // may be nil
 	Witness bool // this node is one
 }
+
+// Ways knows whether the way to a node works, but loses packets.
+type Ways interface{ Lossy(node string) bool }
 
 // Log is the replicated log.
 type Log interface {

@@ -72,6 +72,18 @@ func TestNoEarlyElectionAcrossBadLinkBesideRepository(t *testing.T) {
 	}
 }
 
+type lossyWayTo string
+
+func (w lossyWayTo) Lossy(node string) bool { return node == string(w) }
+
+// With loss on all nodes no link is blamed, and both followers can miss a few heartbeats at once.
+func TestNoEarlyElectionAcrossLossyWay(t *testing.T) {
+	h := New(membertest.New(t, "n1", "n2", "n3").Member("n2"), Needs{Links: lossyWayTo("n1")})
+	if !h.acrossBadLink("n1") || h.acrossBadLink("n3") {
+		t.Error("only the silence of n1 is explained")
+	}
+}
+
 // fakeLog counts the elections that are started early.
 type fakeLog struct {
 	voter   bool

@@ -71,7 +71,7 @@ func TestBadStandbyIsOnlyNamed(t *testing.T) {
 
 // A group that had left a bad link was restarted, because its leases still came from behind that link.
 func TestLeadFollowsTheGroupsAwayFromBadLink(t *testing.T) {
-	inWorld(t, layout{nodes: two}, 1, func(w *world) {
+	inWorld(t, layout{nodes: three}, 1, func(w *world) {
 		yields := func(want string) {
 			t.Helper()
 			w.mu.Lock()
@@ -86,6 +86,11 @@ func TestLeadFollowsTheGroupsAwayFromBadLink(t *testing.T) {
 		yields("")
 		moved := *w.view
 		moved.Groups = map[string]*state.Group{"db": {Instances: map[string]*state.Instance{"n2": {Held: true, State: state.Online, Incarnation: 1}}}}
+		needed := moved // without n3, n2 would need n1's vote
+		needed.Nodes = map[string]*state.Node{"n1": moved.Nodes["n1"], "n2": moved.Nodes["n2"], "n3": {Name: "n3"}}
+		w.members.Show(&needed)
+		w.during(3 * time.Second)
+		yields("")
 		w.members.Show(&moved)
 		w.during(3 * time.Second)
 		yields("n2")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -62,11 +63,23 @@ func (w *Watch) yieldsTo(view *state.State) string {
 	defer w.mu.Unlock()
 	for _, network := range slices.Sorted(maps.Keys(w.links)) {
 		v := &w.links[network].verdict
-		if n := view.Node(v.other); v.bad() && n != nil && n.Dead == nil && !holdsMost(view, w.Name()) {
+		if n := view.Node(v.other); v.bad() && n != nil && n.Dead == nil && !holdsMost(view, w.Name()) && w.othersAreMajority(view) {
 			return v.other
 		}
 	}
 	return ""
+}
+
+// othersAreMajority reports whether another leader could do without this node's vote. If not, it would need the bad
+// link too, and its election could outlast the leases.
+func (w *Watch) othersAreMajority(view *state.State) bool {
+	voters, others := member.VotersOf(w.Servers()), 0
+	for _, id := range voters {
+		if node := member.NodeOf(id); member.IsRepository(id) || node != w.Name() && view.Node(node).Alive() {
+			others++
+		}
+	}
+	return 2*others > len(voters)
 }
 
 func holdsMost(view *state.State, own string) bool {
