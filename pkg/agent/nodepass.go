@@ -101,6 +101,7 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	}
 	if m.loop.chores.due {
 		m.groups.ReconcileApplications(view)
+		reportUnreachable(m, view)
 	}
 	m.groups.ReconcileSwaps(view, now)
 	if m.loop.chores.due && m.shown.SeeGroups(m.groups.Standing(view)) {

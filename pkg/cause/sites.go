@@ -21,6 +21,12 @@ var (
 		Why:     "no node of its own site can run it, and its SITE_POLICY_FAILURE_ACTION is notify",
 		Advice:  "Bring its site back, or change the site", Command: "clmgr online resource_group {groups} SITE={site}"})
 
+	SiteWithoutAddress = declare(Kind{Code: "site_address", Severity: Warning, Class: "resource_group",
+		Meaning: "A group runs in a site in which it has none of its service IPs, or one of another site's subnet.",
+		What:    "{object} runs in site {site}, where its clients may not reach it",
+		Advice:  "Move it to another site, or make an address for this one and add that to its SERVICE_LABEL",
+		Command: "clmgr add service_ip NAME ADDRESS=ADDRESS NETWORK=NETWORK SITE={site}"})
+
 	SiteUnset = declare(Kind{Code: "site_unset", Severity: Warning, Class: "node",
 		Meaning: "The cluster has sites, but a node or the repository volume is in none. What the loss of a site would do is then not known.",
 		What:    "{object} is in no site, so it is not known with which it would be lost",

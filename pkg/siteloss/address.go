@@ -3,10 +3,31 @@ package siteloss
 import (
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 )
+
+// UnreachableOn names the groups that are online on the node, although clients may not reach them in its site.
+func UnreachableOn(s *state.State, node string, now time.Time) (found []cause.Cause) {
+	d := s.Definition
+	if d == nil || len(d.Sites) == 0 || d.SiteOf(node) == "" {
+		return nil
+	}
+	for i := range d.ResourceGroups {
+		g := &d.ResourceGroups[i]
+		if s.Instance(g.Name, node).State != state.Online {
+			continue
+		}
+		if is, why := Reachable(d, g, node); is != api.Yes && !waived(d, cause.CheckSiteAddress, "resource_group "+g.Name, now) {
+			found = append(found, cause.SiteWithoutAddress.About(g.Name).With("site", d.SiteOf(node)).Because(why))
+		}
+	}
+	return found
+}
 
 // Reachable says whether clients would reach the group on the node, and if not, why. An address of another node's subnet
 // is uncertain, because a router may carry it there.

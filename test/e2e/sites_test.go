@@ -148,6 +148,22 @@ func TestGroupLeavesItsRoomAtOneCommand(t *testing.T) {
 	w.survivesEachSite()
 }
 
+func TestGroupWithoutAddressInItsRoomIsNamed(t *testing.T) {
+	t.Parallel()
+	w := begin(t, setup{nodes: 2, witness: true, rooms: true})
+	w.place("node2")
+	w.clmgr("node1", "modify", "service_ip", "app_svc", "SITE=a")
+	const warning = group + " runs in site b, where its clients may not reach it"
+	w.checkReports("node1", 1, warning, "it has no service IP")
+	w.place("node1")
+	w.await("the warning ends", func() string {
+		if out := w.run("node1", "clmgr", "check", "-v").Stdout; strings.Contains(out, warning) {
+			return out
+		}
+		return ""
+	})
+}
+
 // Each of the three usual traps is named by check, verify and the simulation while all still runs, and its remedy works.
 func TestTrapsOfTwoRoomsAreNamed(t *testing.T) {
 	t.Parallel()
