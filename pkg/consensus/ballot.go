@@ -101,13 +101,26 @@ func (n *Node) openEra(term uint64) {
 	}
 	next := era.Next(term, rand.Uint64())
 	n.log.Info("the voters that were there before are no majority; standing for election in a new era", "term", next)
-	// Raft has no call that sets its term. It takes that of any candidate, and refuses this one for its empty log.
-	before := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: next - 1, LeadershipTransfer: true}
 	n.spawn(func() {
-		if n.trans.put(raft.RPC{Command: before, RespChan: make(chan raft.RPCResponse, 1)}, nil) {
+		if n.trans.raiseTerm(next - 1) {
 			_ = n.trans.hurry(enqueueTimeout) // otherwise raft's own timer starts the election
 		}
 	})
+}
+
+// raiseTerm makes this server a follower in a later term, without a vote. Raft has no call for that. It takes the term
+// of any candidate, and refuses this one for its empty log.
+func (t *transport) raiseTerm(term uint64) bool {
+	req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term, LeadershipTransfer: true}
+	return t.put(raft.RPC{Command: req, RespChan: make(chan raft.RPCResponse, 1)}, nil)
+}
+
+// followEra takes the term of a follower that has answered from a later era. Raft only steps down for such an answer.
+// With a nearer voter it would then win and lose each of the billions of terms in between.
+func (t *transport) followEra(own, answered uint64) {
+	if t.node != nil && era.Of(answered) > era.Of(own) {
+		go t.raiseTerm(answered) // it ends with the transport
+	}
 }
 
 // standAlone opens an era for a sole voter, which asks nobody for a vote.

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -207,4 +208,26 @@ func TestStreamWaitsForRepetitionsOnlyOnLossyWay(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A member that is cut off may open an era that nobody joins. After its return, the leader won each next term with the
+// nearer voter, and lost it to that member's first answer.
+func TestLeaderFollowsFarMemberIntoItsEra(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		old := c.form("a", "b", "c")
+		c.lan.SetDistance("c", 10*time.Millisecond)
+		time.Sleep(3 * time.Second)
+		later := era.Next(old.Term, 1000)
+		c.server("c").node.trans.raiseTerm(later)
+		c.eventually(5*time.Second, "all follow one leader in a later era", func() bool {
+			leader, term := c.server("a").node.Leader()
+			followed, _ := c.server("c").node.Leader()
+			return leader != "" && leader == followed && term > later
+		})
+		if _, err := old.Confirm(c.timeout(time.Second)); err == nil {
+			t.Error("the old term is still confirmed")
+		}
+	})
 }

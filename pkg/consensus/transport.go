@@ -354,6 +354,7 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.Appe
 	if err := by.AppendEntries(id, to, req, resp); err != nil {
 		return err
 	}
+	t.followEra(req.Term, resp.Term)
 	t.mu.Lock()
 	t.peers[string(id)] = Follower{Contact: t.clock.Now(), LastIndex: resp.LastLog}
 	if back, ok := t.away[string(id)]; ok {
