@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -26,7 +27,7 @@ func (ds *Decisions) leaveToSuccessor(led *Lead, view *state.State, list []sched
 		in := view.Groups[d.Group].Intent
 		return in != nil && in.From == ds.Name() && (in.Cause == state.CauseNetwork || in.Cause == state.CauseMove)
 	}
-	if !view.Concerns.BlamesLinkOf(ds.Name()) || keepsGroups(view, ds.Name()) {
+	if !view.Concerns.BlamesLinkOf(ds.Name()) || !member.OthersAreMajority(ds.Member, view) || keepsGroups(view, ds.Name()) {
 		ds.waitsSince = 0
 		return list
 	}

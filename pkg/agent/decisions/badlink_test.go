@@ -25,13 +25,14 @@ func TestLeaderBehindBadLinkLeavesStartToSuccessor(t *testing.T) {
 		{"a group stays", true, "n1", state.CauseNetwork, state.Online, false},
 		{"the group has failed", true, "n1", state.CauseFailure, state.Releasing, false},
 		{"its link is clean", true, "n2", state.CauseNetwork, state.Releasing, false},
-		{"no repository votes", false, "n1", state.CauseNetwork, state.Releasing, true},
+		{"no successor could do without its vote", false, "n1", state.CauseNetwork, state.Releasing, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			members := membertest.New(t, "n1", "n2")
 			members.Volume = c.volume
 			ds := New(members.Member("n1"), Needs{})
 			view := &state.State{Concerns: concern.Board{{Node: c.blamed, Concern: concern.Of(cause.LinkLossy.About("net1"))}},
+				Nodes: map[string]*state.Node{"n2": {Name: "n2", Incarnation: 1}},
 				Groups: map[string]*state.Group{"db": {Intent: &state.Intent{From: "n1", To: "n2", Cause: c.cause}},
 					"web": {Instances: map[string]*state.Instance{"n1": {Held: true, State: c.other}}}}}
 			start, led := scheduler.Decision{Op: scheduler.OpAcquire, Group: "db", Node: "n2"}, ds.NewLead(ds.Term())

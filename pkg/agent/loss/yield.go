@@ -57,29 +57,17 @@ func (w *Watch) HoldsBack() bool {
 }
 
 // yieldsTo returns a node with a clean link if this node's is bad, or "". A node that holds most of the groups is the
-// better leader for them, whatever its link.
+// better leader for them, whatever its link. So is one whose vote the next leader would need, across the same link.
 func (w *Watch) yieldsTo(view *state.State) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, network := range slices.Sorted(maps.Keys(w.links)) {
 		v := &w.links[network].verdict
-		if n := view.Node(v.other); v.bad() && n != nil && n.Dead == nil && !holdsMost(view, w.Name()) && w.othersAreMajority(view) {
+		if n := view.Node(v.other); v.bad() && n != nil && n.Dead == nil && !holdsMost(view, w.Name()) && member.OthersAreMajority(w.Member, view) {
 			return v.other
 		}
 	}
 	return ""
-}
-
-// othersAreMajority reports whether another leader could do without this node's vote. If not, it would need the bad
-// link too, and its election could outlast the leases.
-func (w *Watch) othersAreMajority(view *state.State) bool {
-	voters, others := member.VotersOf(w.Servers()), 0
-	for _, id := range voters {
-		if node := member.NodeOf(id); member.IsRepository(id) || node != w.Name() && view.Node(node).Alive() {
-			others++
-		}
-	}
-	return 2*others > len(voters)
 }
 
 func holdsMost(view *state.State, own string) bool {

@@ -279,6 +279,17 @@ func VotersOf(servers []consensus.Server) []string {
 	return out
 }
 
+// OthersAreMajority reports whether another leader could do without this node's vote.
+func OthersAreMajority(m *Member, view *state.State) bool {
+	voters, others := VotersOf(m.Servers()), 0
+	for _, id := range voters {
+		if node := NodeOf(id); IsRepository(id) || node != m.Name() && view.Node(node).Alive() {
+			others++
+		}
+	}
+	return 2*others > len(voters)
+}
+
 // RepositoryVotes reports whether a repository voter is among the voters.
 func (m *Member) RepositoryVotes() bool {
 	return slices.ContainsFunc(VotersOf(m.Servers()), IsRepository)
