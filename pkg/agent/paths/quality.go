@@ -26,6 +26,8 @@ const (
 	// Loss is reported if the trials of lossWindow show all of this.
 	lossWindow, lossLasts                = time.Minute, 30 * time.Second
 	lossPercent, lossyTrials, lateTrials = 10, 8, 2
+	// A heavy loss needs fewer trials. It makes each take seconds.
+	heavyPercent, heavyTrials = 50, 4
 	// That many trials in a row show that large packets are lost, that the loss has ended, or that pings are not admitted.
 	enoughTrials = 10
 	// A path that admits no pings is seldom tried, because a firewall may log each.
@@ -64,6 +66,14 @@ type quality struct {
 }
 
 func (q *quality) watched(now time.Time) bool { return q != nil && now.Before(q.closeUntil) }
+
+func (q *quality) lossy() bool { return q != nil && q.percent > 0 }
+
+// losing reports whether the last trials got some answers, but not all.
+func (q *quality) losing() bool {
+	n := len(q.trials)
+	return q.silent < heavyTrials && n > 0 && q.trials[n-1].lost > 0
+}
 
 // ping makes a trial. It may run beside those of other paths.
 func (w *Watch) ping(ctx context.Context, p path, q *quality, began time.Time, wait time.Duration) trial {
@@ -147,10 +157,12 @@ func (q *quality) count(t trial) {
 			late++
 		}
 	}
-	switch percent := 100 * lost / (smallPings * len(q.trials)); {
+	percent := 100 * lost / (smallPings * len(q.trials))
+	often := percent >= lossPercent && len(lossy) >= lossyTrials || percent >= heavyPercent && len(lossy) >= heavyTrials
+	switch {
 	case clean >= enoughTrials:
 		q.percent = 0
-	case q.percent == 0 && percent >= lossPercent && late >= lateTrials && len(lossy) >= lossyTrials && t.lost > 0 && t.at.Sub(lossy[0]) >= lossLasts:
+	case q.percent == 0 && often && late >= lateTrials && t.lost > 0 && t.at.Sub(lossy[0]) >= lossLasts:
 		q.percent = percent
 		q.watch(t.at, lossWindow)
 	}

@@ -104,6 +104,16 @@ func TestLastingLossIsShownUntilItEnds(t *testing.T) {
 	}
 }
 
+// Most connections fail then, as on a path that carries nothing.
+func TestHeavyLossIsShown(t *testing.T) {
+	watching(t, func(c *cable, seen func(time.Duration) string) {
+		c.set(fault{loss: 76, connect: 2 * time.Second})
+		if got := seen(50 * time.Second); !strings.Contains(got, "path_lossy") {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestOrdinaryDaysShowNoLoss(t *testing.T) {
 	for name, f := range map[string]fault{"pings are not admitted": {pingLoss: 100}, "pings are rationed": {pingLoss: 50},
 		"a little loss": {loss: 2}, "connections are slow": {connect: time.Second}} {

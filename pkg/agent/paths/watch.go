@@ -112,7 +112,8 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 			w.quality[p] = &quality{}
 		}
 		// Pings would hold up the next try of a path that carries nothing.
-		if q := w.quality[p]; w.Meter != nil && began.After(q.muteUntil) && (w.failing[p].IsZero() || began.Sub(w.failing[p]) < patience/2) {
+		q := w.quality[p]
+		if w.Meter != nil && began.After(q.muteUntil) && (w.failing[p].IsZero() || began.Sub(w.failing[p]) < patience/2 || q.losing()) {
 			wg.Go(func() { trials[i] = new(w.ping(ctx, p, q, began, limit)) })
 		}
 		wg.Go(func() {
@@ -189,12 +190,13 @@ func (w *Watch) keepSlow(paths []path, took []time.Duration, began time.Time) {
 	w.slow = slow
 }
 
-// slowConcerns returns one concern for each member to which a path has been slow for long enough.
+// slowConcerns returns one concern for each member to which a path has been slow for long enough, unless lost
+// packets explain it.
 func (w *Watch) slowConcerns(all []path) (list []concern.Concern) {
 	for _, node := range w.View().NodeNames() {
 		var ways []string
 		for _, p := range all {
-			if s, ok := w.slow[p]; ok && p.node == node && time.Since(s.since) >= patience {
+			if s, ok := w.slow[p]; ok && p.node == node && time.Since(s.since) >= patience && !w.quality[p].lossy() {
 				ways = append(ways, fmt.Sprintf("about %.1f s to %s (network %s)", s.took.Seconds(), p.address, p.network))
 			}
 		}
