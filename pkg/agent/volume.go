@@ -30,6 +30,8 @@ func (p probes) Reach(cut lease.Instant) map[string]repository.Reach {
 	return out
 }
 
+func (p probes) Faint() []string { return p.m.nics.Faint() }
+
 func (p probes) Plugged() bool {
 	own, _ := p.m.addresses.Of(p.m.Name())
 	return p.m.nics.Plugged(own)

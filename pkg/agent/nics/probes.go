@@ -67,6 +67,19 @@ func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
 	return out
 }
 
+// Faint lists the networks whose targets answer only now and then.
+func (ni *NICs) Faint() (networks []string) {
+	p := &ni.probes
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for name, r := range p.networks {
+		if r.faint() {
+			networks = append(networks, name)
+		}
+	}
+	return networks
+}
+
 // lostBy returns why the probes consider a network lost.
 func (p *probes) lostBy(network string) lack {
 	p.mu.Lock()
@@ -198,7 +211,7 @@ func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *rea
 			return lacksNothing
 		}
 	} else {
-		r.answered, r.misses = 0, 0
+		r.answered, r.misses, r.lapses = 0, 0, 0
 	}
 	// With a single network, no other node could be asked about a silence.
 	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(v, w.Name, ni.Now())) {

@@ -17,6 +17,8 @@ const (
 	// stillReached is how long an answer stays valid once a target has answered after a cut, because a router may
 	// rate-limit its answers.
 	stillReached = 2500 * time.Millisecond
+	// steadyAnswers in a row are unlikely on a link that loses most packets.
+	steadyAnswers = 3
 )
 
 // A Reach is the state of a network's targets since this node lost contact with the other of two nodes.
@@ -44,6 +46,8 @@ type reach struct {
 	// The targets are the probe targets, or else the default gateways.
 	answered lease.Instant // start of the last answered probe; 0 if none
 	misses   int           // consecutive unanswered probes
+	answers  int           // consecutive answered ones
+	lapses   int           // how often they have fallen silent since they last answered steadily
 
 	behind lease.Instant // since when another node has been better off; 0 if none is
 	lost   lack          // why the network counts as lost
@@ -53,11 +57,19 @@ type reach struct {
 // probed records one probe of the targets.
 func (r *reach) probed(began lease.Instant, answered bool) {
 	if answered {
-		r.answered, r.misses = began, 0
+		r.answered, r.misses, r.answers = began, 0, r.answers+1
 	} else {
-		r.misses++
+		r.misses, r.answers = r.misses+1, 0
+	}
+	if r.misses == missLimit && r.answered != 0 {
+		r.lapses++
+	} else if r.answers == steadyAnswers {
+		r.lapses = 0
 	}
 }
+
+// faint reports whether the targets answer only now and then. One lapse is an ordinary outage.
+func (r *reach) faint() bool { return r.lapses > 1 }
 
 // since returns how the targets have responded since the cut.
 func (r *reach) since(cut, now lease.Instant) Reach {

@@ -34,6 +34,19 @@ func TestTargetCountsOnlyIfItAnsweredJustBeforeOutage(t *testing.T) {
 	}
 }
 
+func TestTargetsAreFaintOnlyIfTheyKeepFallingSilent(t *testing.T) {
+	for probes, want := range map[string]bool{"+++-+--+-+": false, "+++---------+": false, "------+---": false,
+		"+++---+++---": false, "+++----+---": true, "+---+---++-+": true, "+---+---+++": false} {
+		var r reach
+		for i, sign := range probes {
+			r.probed(second(float64(i+1)), sign == '+')
+		}
+		if r.faint() != want {
+			t.Errorf("%s: faint is %v", probes, !want)
+		}
+	}
+}
+
 func TestNetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
 	good := finding{}
 	unasked := finding{began: 2, lack: lacksTargets}

@@ -45,6 +45,7 @@ type cut struct {
 	ruled    ruling
 	ruledAt  lease.Instant // when ruled.vote last changed
 	gaveAt   lease.Instant
+	flicker  flicker
 	hurried  bool
 	outvoted bool // see side
 
@@ -128,6 +129,11 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 		}
 	}
 	apart := silent > c.Params().Silence || other != "" && c.starves(now)
+	var faint []string
+	if c.flicker.observe(silent > c.Params().Silence/2, apart, now) && other != "" {
+		faint = c.needs.Probes.Faint()
+	}
+	apart = apart || len(faint) > 0
 	c.apart.Store(apart)
 	switch {
 	case !apart && (!beats || !saysApart):
@@ -142,6 +148,9 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	}
 	if c.since != 0 {
 		c.reach = c.needs.Probes.Reach(c.since)
+		for _, network := range faint {
+			c.reach[network] = repository.Missed
+		}
 	}
 }
 

@@ -517,6 +517,7 @@ func (n benchNode) Own() Own                                      { return n.b.o
 func (n benchNode) MayRun() bool                                  { return n.b.runs }
 func (n benchNode) Reset(string)                                  { n.b.resets++ }
 func (benchNode) Apart(bool)                                      {}
+func (benchNode) Faint() []string                                 { return nil }
 func (benchNode) Reach(lease.Instant) map[string]repository.Reach { return nil }
 
 // The first read has nothing to compare with, so it does not show that a heartbeat has stopped.

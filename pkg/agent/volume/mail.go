@@ -92,10 +92,21 @@ func (vo *Volume) mailLeader() string {
 
 // The cut-off node's side.
 
+// mayLead reports whether this node leads, and the volume shows no later term. A deposed leader can wait long for the
+// networks to tell it, if lost packets have made them look slow.
+func (vo *Volume) mayLead() bool {
+	own := vo.Term()
+	if own == nil {
+		return false
+	}
+	other, seen := vo.disk.beatOf(vo.mailLeader())
+	return !seen || other.beat.Leads <= own.Number
+}
+
 // AskByMail also sends the request by mail if this node is cut off, and reports whether it did. The request continues
 // over the networks, and the first grant counts.
 func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
-	if !vo.cutOff() || vo.Term() != nil {
+	if !vo.cutOff() || vo.mayLead() {
 		return false
 	}
 	to := vo.mailLeader()
@@ -242,11 +253,11 @@ func (vo *Volume) ObeyPoison() {
 // sendsByMail reports whether this node's reports should go by mail, because neither grants nor the leader's log reach
 // it over any network.
 func (vo *Volume) sendsByMail() bool {
-	if !vo.cutOff() || vo.Term() != nil || vo.mailLeader() == "" {
+	if !vo.cutOff() || vo.mayLead() || vo.mailLeader() == "" {
 		return false
 	}
 	ago, ok := vo.LastContact()
-	return !ok || ago > vo.Params().Silence/2
+	return !ok || vo.Term() != nil || ago > vo.Params().Silence/2
 }
 
 // The leader's side.

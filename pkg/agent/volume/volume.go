@@ -96,6 +96,8 @@ type Probes interface {
 	Apart(bool)
 	// Reach tells for each network whether its probe targets have answered since the cut.
 	Reach(cut lease.Instant) map[string]repository.Reach
+	// Faint lists the networks whose targets answer only now and then.
+	Faint() []string
 	// Plugged reports whether an interface with one of this node's addresses has a carrier. It needs no definition.
 	Plugged() bool
 }
