@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/grants"
 	"github.com/holdfast-ha/holdfast/pkg/agent/heartbeat"
 	"github.com/holdfast-ha/holdfast/pkg/agent/loss"
+	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voters"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
@@ -54,7 +55,8 @@ func (m *member) pace() time.Duration {
 func (m *member) runLoop(ctx context.Context) {
 	m.loop.node.started = m.Now()
 	m.progress.passed(m.Now())
-	m.links.SetQuick(append(heartbeat.Calls(), grants.Method, voters.MethodConfirm, loss.MethodProof)...)
+	m.links.SetQuick(append(heartbeat.Calls(), grants.Method, voters.MethodConfirm, loss.MethodProof, methodLog, base.MethodQuickReport)...)
+	m.links.SetInsistent(loss.MethodProof, methodLog, base.MethodQuickReport)
 	m.links.SetRelays(m.addresses.Members())
 	m.serveClients()
 	tick := time.NewTimer(m.pace())

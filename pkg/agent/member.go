@@ -242,6 +242,7 @@ func (m *member) openBase(name string, log *slog.Logger) {
 	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
 		Detector:  func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
 		RoundTrip: func(node string) time.Duration { return m.links.RoundTrip(node) },
+		Lossy:     func(node string) bool { return m.links.Lossy(node) },
 		OnLoop:    m.mail.post, Detour: func(ctx context.Context, c *state.Command) (state.Result, bool, error) {
 			return m.volume.Detour(ctx, c)
 		}})
@@ -266,6 +267,9 @@ func (m *member) openLinks() error {
 	return nil
 }
 
+// methodLog carries a message of the log across a link that loses packets.
+const methodLog = "log-message"
+
 func (m *member) openLog(again bool) error {
 	cfg := consensus.Config{
 		ID: m.id.RaftID, ClusterID: m.id.ClusterUUID, Dir: filepath.Join(m.opt.Node.StateDir, "raft"), MachineID: machineID(), Existing: again,
@@ -275,6 +279,12 @@ func (m *member) openLog(again bool) error {
 				return nil, err
 			}
 			return m.links.Dial(ctx, base.NodeOf(server), peer.ProtoRaft)
+		},
+		Call: func(ctx context.Context, server string, message []byte) ([]byte, error) {
+			if err := m.recovery.MayTalk(base.NodeOf(server)); err != nil {
+				return nil, err
+			}
+			return m.links.Call(ctx, base.NodeOf(server), methodLog, message)
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
@@ -289,8 +299,16 @@ func (m *member) openLog(again bool) error {
 		m.opt.TuneLog(&cfg)
 	}
 	var err error
-	m.raft.Node, err = consensus.Open(cfg)
-	return err
+	if m.raft.Node, err = consensus.Open(cfg); err != nil || m.opt.salvaging != nil {
+		return err
+	}
+	m.Serve(methodLog, false, func(ctx context.Context, from string, message []byte) ([]byte, error) {
+		if err := m.recovery.MayTalk(from); err != nil {
+			return nil, err
+		}
+		return m.raft.Receive(ctx, message)
+	})
+	return nil
 }
 
 func (m *member) start(ctx context.Context) {

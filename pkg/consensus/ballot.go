@@ -82,7 +82,9 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *ra
 		}
 		return nil
 	}
-	err := canvass(t, string(id), resp, func(r *raft.RequestVoteResponse) error { return t.NetworkTransport.RequestVote(id, to, req, r) })
+	err := canvass(t, string(id), resp, func(r *raft.RequestVoteResponse) error {
+		return exchange(t, id, message{Vote: req}, r, func() error { return t.NetworkTransport.RequestVote(id, to, req, r) })
+	})
 	if err == nil && resp.Term > req.Term && era.Opens(resp.Term+1) && n.raft.Load().State() == raft.Candidate {
 		resp.Term = req.Term
 		n.openEra(req.Term)

@@ -57,9 +57,12 @@ type Config struct {
 	// HoldsBack reports whether this server should leave elections to the others for the moment; by default it never
 	// does. It changes no rule of votes, and Hurry ignores it. It must not block.
 	HoldsBack func() bool
-	// Lossy, if set, reports whether the way to a server works, but loses packets. Streams then wait longer. It must
-	// not block.
+	// Lossy, if set, reports whether the way to a server works, but loses packets. It must not block. Large
+	// messages then get more time, and small ones travel by Call.
 	Lossy func(serverID string) bool
+	// Call, if set, passes a message to the server's Receive once or more often, and returns an answer to it. It must
+	// check the server as Dial does, and return when its context is done.
+	Call func(ctx context.Context, serverID string, message []byte) ([]byte, error)
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,6 +54,9 @@ func (s *streams) Accept() (net.Conn, error) {
 func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.allow(timeout, lease.DialTrips, string(address)))
 	defer cancel()
+	if !s.isLossy(string(address)) {
+		go s.cancelOnLoss(ctx, string(address), cancel)
+	}
 	c, err := s.dial(ctx, string(address))
 	if err != nil {
 		return nil, fmt.Errorf("connect to server %s: %w", address, err)
@@ -89,10 +93,11 @@ func (s *streams) Close() error {
 
 type stream struct {
 	net.Conn
-	of     *streams
-	to     string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
-	readBy time.Time // the deadline that raft has set; only the reading goroutine uses it
-	wakeAt time.Time // the deadline of the connection itself; likewise
+	of       *streams
+	to       string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
+	readBy   time.Time // the deadline that raft has set; only the reading goroutine uses it
+	wakeAt   time.Time // the deadline of the connection itself; likewise
+	wasLossy bool      // when raft set it; likewise
 }
 
 // later moves one of raft's deadlines, which all come from one fixed timeout. A large message takes several round trips.
@@ -100,7 +105,7 @@ func (s *stream) later(t time.Time) time.Time {
 	if t.IsZero() {
 		return t
 	}
-	if s.of.lossy != nil && s.of.lossy(s.to) {
+	if s.of.isLossy(s.to) {
 		t = t.Add(lease.LossPatience)
 	}
 	return t.Add(s.of.allow(0, 4, s.to))
@@ -111,7 +116,7 @@ func (s *stream) SetDeadline(t time.Time) error {
 }
 
 func (s *stream) SetReadDeadline(t time.Time) error {
-	s.readBy, s.wakeAt = t, t
+	s.readBy, s.wakeAt, s.wasLossy = t, t, s.of.isLossy(s.to)
 	return s.Conn.SetReadDeadline(t)
 }
 
@@ -127,6 +132,9 @@ func (s *stream) Read(b []byte) (int, error) {
 		n, err := s.Conn.Read(b)
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
+		}
+		if !s.wasLossy && s.of.isLossy(s.to) { // a call is quicker now
+			return 0, err
 		}
 		now := time.Now()
 		paused := now.Sub(s.wakeAt) > transportTimeout/4 && pauses < ownPauses
@@ -178,6 +186,7 @@ type transport struct {
 	*raft.NetworkTransport                        // for small messages
 	large                  *raft.NetworkTransport // for entries and snapshots; it accepts nothing
 	rpcs                   chan raft.RPC
+	calls                  chan raft.RPC // what has come by Config.Call
 	done                   chan struct{}
 	close1                 sync.Once
 	wg                     sync.WaitGroup
@@ -238,7 +247,7 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 	}
 	t = &transport{
 		NetworkTransport: over(cfg.Listener), large: over(&silentListener{closed: make(chan struct{})}),
-		rpcs: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, voter: voter, gate: gate,
+		rpcs: make(chan raft.RPC), calls: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, voter: voter, gate: gate,
 		peers: map[string]Follower{}, away: map[string]chan struct{}{}, pipes: map[*pipeline]struct{}{},
 	}
 	return t
@@ -254,23 +263,25 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
 // check this.
 func (t *transport) forward() {
 	for {
+		var rpc raft.RPC
 		select {
-		case rpc := <-t.NetworkTransport.Consumer():
-			if t.gate != nil {
-				rpc = t.gate.hold(rpc, t.done, &t.wg)
-			}
-			if _, stand := rpc.Command.(*raft.TimeoutNowRequest); stand && !t.voter() {
-				rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("this server does not vote"))
-				continue
-			}
-			if t.asked != nil {
-				t.asked(rpc)
-			}
-			if t.node == nil || !t.node.screen(rpc) {
-				t.offer(rpc)
-			}
+		case rpc = <-t.NetworkTransport.Consumer():
+		case rpc = <-t.calls:
 		case <-t.done:
 			return
+		}
+		if t.gate != nil {
+			rpc = t.gate.hold(rpc, t.done, &t.wg)
+		}
+		if _, stand := rpc.Command.(*raft.TimeoutNowRequest); stand && !t.voter() {
+			rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("this server does not vote"))
+			continue
+		}
+		if t.asked != nil {
+			t.asked(rpc)
+		}
+		if t.node == nil || !t.node.screen(rpc) {
+			t.offer(rpc)
 		}
 	}
 }
@@ -347,11 +358,7 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *
 // send makes a single AppendEntries attempt.
 func (t *transport) send(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
-	by := t.NetworkTransport
-	if len(req.Entries) > 0 {
-		by = t.large
-	}
-	if err := by.AppendEntries(id, to, req, resp); err != nil {
+	if err := t.appendEntries(id, to, req, resp); err != nil {
 		return err
 	}
 	t.followEra(req.Term, resp.Term)
@@ -409,15 +416,19 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 type pipeline struct {
 	raft.AppendPipeline
 	of *transport
+	to raft.ServerID
 }
 
 // AppendEntriesPipeline opens a pipeline to a follower.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
+	if t.byCall(id) {
+		return nil, raft.ErrPipelineReplicationNotSupported
+	}
 	inner, err := t.large.AppendEntriesPipeline(id, to)
 	if err != nil {
 		return nil, err
 	}
-	p := &pipeline{AppendPipeline: inner, of: t}
+	p := &pipeline{AppendPipeline: inner, of: t, to: id}
 	t.mu.Lock()
 	over := t.over
 	t.pipes[p] = struct{}{}
@@ -436,6 +447,16 @@ func (p *pipeline) Close() error {
 		p.of.broken()
 	}
 	return p.AppendPipeline.Close()
+}
+
+// closePipelines makes raft send its entries to the follower one message at a time.
+func (t *transport) closePipelines(to raft.ServerID) {
+	t.mu.Lock()
+	pipes := slices.DeleteFunc(slices.Collect(maps.Keys(t.pipes)), func(p *pipeline) bool { return p.to != to })
+	t.mu.Unlock()
+	for _, p := range pipes {
+		_ = p.Close() // its user will see that it is closed
+	}
 }
 
 // end is like forget, but permanent.

@@ -119,7 +119,9 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req 
 		*resp = raft.RequestPreVoteResponse{Term: req.Term}
 		return nil
 	}
-	err := canvass(t, string(id), resp, func(r *raft.RequestPreVoteResponse) error { return t.NetworkTransport.RequestPreVote(id, to, req, r) })
+	err := canvass(t, string(id), resp, func(r *raft.RequestPreVoteResponse) error {
+		return exchange(t, id, message{PreVote: req}, r, func() error { return t.NetworkTransport.RequestPreVote(id, to, req, r) })
+	})
 	// A server that may not stand asks all the same, because that tells a witness with a longer log to stand.
 	resp.Granted = resp.Granted && !t.node.parted.Load() && !t.node.lags(req.LastLogTerm, req.LastLogIndex)
 	return err

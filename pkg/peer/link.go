@@ -58,7 +58,7 @@ func (p *Peer) Call(ctx context.Context, node, method string, body []byte) ([]by
 		return nil, fmt.Errorf("call %s of node %s: %w", method, node, err)
 	}
 	call := (*link).call
-	if l.quick && p.needsDatagrams() {
+	if l.quick && p.needsDatagrams(node, method) {
 		call = (*link).callBothWays
 	}
 	answer, err := call(l, ctx, method, body)

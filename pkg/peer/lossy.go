@@ -3,9 +3,11 @@ package peer
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/peer/datagram"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -15,9 +17,9 @@ const (
 	overdue = 50 * time.Millisecond
 	// lossyFor spans a few lease requests. For that long, a cut may still be taken for loss.
 	lossyFor = 1500 * time.Millisecond
-	// bridgeFor is how long datagrams stand in when no connection brings anything. Such a node can report no failure,
-	// so it should lose its lease.
-	bridgeFor = 15 * time.Second
+	// bridgeFor is how long datagrams stand in when no connection brings anything. Such a node gets no large entry
+	// of the log, so it should lose its lease.
+	bridgeFor = time.Minute
 )
 
 // Datagrams is a second way to the members. Its methods are called concurrently, and must not block.
@@ -30,9 +32,15 @@ type Datagrams interface {
 
 // ReceiveDatagram takes what another node's Datagrams have sent. It does not block.
 func (p *Peer) ReceiveDatagram(packet []byte) {
+	p.datagramsIn.Add(uint64(len(packet)))
 	if err := p.datagrams.Receive(packet); err != nil {
 		p.log.Debug("a datagram was refused", "error", err)
 	}
+}
+
+// DatagramTraffic returns the bytes of all datagrams so far.
+func (p *Peer) DatagramTraffic() (received, sent uint64) {
+	return p.datagramsIn.Load(), p.datagramsOut.Load()
 }
 
 // Lossy reports whether the way to a node loses packets, but is not cut: a datagram has just been needed, and has
@@ -43,15 +51,29 @@ func (p *Peer) Lossy(node string) bool {
 	return time.Since(p.datagramAt[node]) < lossyFor
 }
 
-func (p *Peer) heardDatagram(node string) {
-	p.mu.Lock()
-	p.datagramAt[node] = time.Now()
-	p.mu.Unlock()
+func (p *Peer) heardDatagram(node, method string) {
+	if !p.insists(method) { // such calls follow Lossy, and would keep it true for ever
+		p.mu.Lock()
+		p.datagramAt[node] = time.Now()
+		p.mu.Unlock()
+	}
 	p.cfg.OnHeard(node)
 }
 
-func (p *Peer) needsDatagrams() bool {
+func (p *Peer) needsDatagrams(node, method string) bool {
+	if p.insists(method) && p.Lossy(node) { // a node that keeps its lease by datagram must get the log too
+		return true
+	}
 	return p.cfg.Datagrams != nil && p.cfg.Datagrams.Lossy() && time.Since(p.began)-time.Duration(p.frameAt.Load()) < bridgeFor
+}
+
+// SetInsistent names the quick methods whose datagrams are repeated for several seconds. The others soon
+// give up, because a newer call takes their place.
+func (p *Peer) SetInsistent(methods ...string) { p.insistent.Store(&methods) }
+
+func (p *Peer) insists(method string) bool {
+	list := p.insistent.Load()
+	return list != nil && slices.Contains(*list, method)
 }
 
 // callBothWays fails as the call on the connection does.
@@ -64,8 +86,12 @@ func (l *link) callBothWays(ctx context.Context, method string, body []byte) ([]
 		if sleep.For(ctx, overdue) != nil {
 			return
 		}
-		if answer, err := l.p.datagrams.Call(ctx, l.node, method, body); err == nil {
-			l.p.heardDatagram(l.node)
+		tries := datagram.FewTries
+		if l.p.insists(method) {
+			tries = datagram.ManyTries
+		}
+		if answer, err := l.p.datagrams.Call(ctx, l.node, method, body, tries); err == nil {
+			l.p.heardDatagram(l.node, method)
 			answers <- answer
 			cancel()
 		}
@@ -99,7 +125,11 @@ func (m datagramMember) Verify(node string, certificate, message, signature []by
 }
 
 func (m datagramMember) Send(node string, packet []byte) bool {
-	return m.cfg.Datagrams != nil && m.cfg.Datagrams.Send(node, packet)
+	if m.cfg.Datagrams == nil || !m.cfg.Datagrams.Send(node, packet) {
+		return false
+	}
+	m.datagramsOut.Add(uint64(len(packet)))
+	return true
 }
 
 func (m datagramMember) Serve(from, method string, body []byte, answer func([]byte)) {
@@ -110,7 +140,7 @@ func (m datagramMember) Serve(from, method string, body []byte, answer func([]by
 		return
 	}
 	m.wg.Go(func() {
-		m.heardDatagram(from)
+		m.heardDatagram(from, method)
 		ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Limits().Answer)
 		defer cancel()
 		if b, err := h.serve(ctx, from, body); err == nil {

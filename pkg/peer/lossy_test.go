@@ -102,6 +102,38 @@ func TestQuickCallsCrossLossyLink(t *testing.T) {
 	})
 }
 
+func TestInsistentCallOutlastsManyLosses(t *testing.T) {
+	withStalledConnections(t, func(t *testing.T, c *carrier) {
+		for _, methods := range [][]string{nil, {"count"}} {
+			c.peers["n1"].SetInsistent(methods...)
+			c.spoilWith(func(string, []byte) []byte { return nil })
+			answered := make(chan bool)
+			go func() {
+				_, err := c.call("n1", "n2", "count", nil, 3*time.Second)
+				answered <- err == nil
+			}()
+			time.Sleep(2 * time.Second)
+			if c.spoilWith(nil); <-answered != (methods != nil) {
+				t.Errorf("the wrong outcome with the insistent methods %v", methods)
+			}
+		}
+	})
+}
+
+func TestInsistentCallsOnlyFollowOtherDatagrams(t *testing.T) {
+	withStalledConnections(t, func(t *testing.T, c *carrier) {
+		c.lossy.Store(false)
+		c.peers["n1"].SetInsistent("count")
+		began := time.Now()
+		for c.count() != "" && time.Since(began) < 10*time.Second {
+			time.Sleep(100 * time.Millisecond)
+		}
+		if took := time.Since(began); took < lossyFor || took > 2*lossyFor {
+			t.Errorf("datagrams went on for %v", took)
+		}
+	})
+}
+
 // The patience with a lossy way must not keep a node from finding a relay around a cut.
 func TestLossyWayThatIsCutIsLeft(t *testing.T) {
 	withStalledConnections(t, func(t *testing.T, c *carrier) {

@@ -127,27 +127,31 @@ type Peer struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	server     *tls.Config
-	conns      connSet
-	workers    workers
-	calls      sync.Pool
-	gate       gate
-	joins      bucket
-	joining    atomic.Int32
-	images     atomic.Int32
-	refused    refusals
-	joinLines  rarely
-	relays     relays
-	lines      lines
-	trips      roundTrips
-	datagrams  *datagram.Calls
-	began      time.Time
-	frameAt    atomic.Int64 // how long after began a connection last brought a frame
-	checking   atomic.Bool  // CheckCertificates is running
-	otherCA    sync.Once    // logs a node with another CA's certificate once
+	server    *tls.Config
+	conns     connSet
+	workers   workers
+	calls     sync.Pool
+	gate      gate
+	joins     bucket
+	joining   atomic.Int32
+	images    atomic.Int32
+	refused   refusals
+	joinLines rarely
+	relays    relays
+	lines     lines
+	trips     roundTrips
+	datagrams *datagram.Calls
+	began     time.Time
+	frameAt   atomic.Int64 // how long after began a connection last brought a frame
+
+	datagramsIn, datagramsOut atomic.Uint64 // bytes
+
+	checking   atomic.Bool // CheckCertificates is running
+	otherCA    sync.Once   // logs a node with another CA's certificate once
 	handlers   atomic.Pointer[map[string]method]
 	quick      atomic.Pointer[map[string]bool] // methods
-	mu         sync.Mutex                      // guards what follows
+	insistent  atomic.Pointer[[]string]
+	mu         sync.Mutex // guards what follows
 	closed     bool
 	listeners  []net.Listener
 	queues     map[string]*queue

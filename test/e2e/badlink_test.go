@@ -94,6 +94,19 @@ func TestGroupLeavesBadLink(t *testing.T) {
 	})
 }
 
+// No node is better off, so the application lives on.
+func TestGroupStaysWhenAllLinksAreBad(t *testing.T) {
+	t.Parallel()
+	behindBadLink(t, "", func(w *world, holder string) {
+		for _, n := range w.nodes {
+			if n != holder {
+				w.spoilLink(n, *lossPercent)
+			}
+		}
+		w.livesOn(holder, 2**lossFor)
+	})
+}
+
 // Where the cluster only advises the move, the application lives on.
 func TestGroupStaysBehindBadLink(t *testing.T) {
 	t.Parallel()

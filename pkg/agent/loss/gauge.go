@@ -28,6 +28,8 @@ type gauge struct {
 type reading struct {
 	at             lease.Instant
 	received, sent uint64
+	// Of those, the cluster's own datagrams. The loss causes them, and not they the loss.
+	ownReceived, ownSent uint64
 }
 
 func (g *gauge) read(r reading) {
@@ -40,7 +42,9 @@ func (g *gauge) read(r reading) {
 	}
 	first := g.readings[0]
 	if g.known = r.at.Sub(first.at) >= rateOver; g.known {
-		g.rate = float64(max(r.received-first.received, r.sent-first.sent)) / r.at.Sub(first.at).Seconds()
+		received := float64(r.received-first.received) - float64(r.ownReceived-first.ownReceived)
+		sent := float64(r.sent-first.sent) - float64(r.ownSent-first.ownSent)
+		g.rate = max(received, sent, 0) / r.at.Sub(first.at).Seconds()
 		g.peak = max(g.peak, g.rate)
 	}
 }

@@ -27,6 +27,9 @@ const (
 
 	mostMembers = 2
 	silentAfter = 3 // rounds without an answer
+	// A party with that many patchy rounds gets longer, because a very bad link often loses a whole round. An outage
+	// has at most two: its first and its last.
+	patchyRounds, patchySilentAfter = 3, 12
 	// A party that ignores pings gets one ever more seldom, because a firewall may log each.
 	longestPause = 5 * time.Minute
 )
@@ -38,12 +41,29 @@ type party struct {
 	pause    time.Duration
 	quickest time.Duration  // of a member's answers
 	silent   map[string]int // interface -> rounds without an answer; absent before the first answer
+	patchy   map[string]int // interface -> rounds with few answers, since the last without a loss
 }
 
 // heard reports whether the party has answered on the interface in the last rounds.
 func (p *party) heard(name string) bool {
 	rounds, ever := p.silent[name]
-	return ever && rounds < silentAfter
+	return ever && rounds < silentAfter || p.faint(name)
+}
+
+// faint reports whether the party has lately answered only now and then.
+func (p *party) faint(name string) bool {
+	return p.patchy[name] >= patchyRounds && p.silent[name] < patchySilentAfter
+}
+
+// answered notes a round with an answer.
+func (p *party) answered(name string, t tally) {
+	switch {
+	case 2*t.Lost > t.Sent, t.Sent == 1 && p.silent[name] > 0:
+		p.patchy[name]++
+	case t.Lost == 0:
+		p.patchy[name] = 0
+	}
+	p.silent[name] = 0
 }
 
 // A series is the probes of one party on one interface in one round.
@@ -130,7 +150,7 @@ func (l *link) plan(now lease.Instant, closely bool) (list []*series, heard []ne
 		if add(a, true); slices.ContainsFunc(l.Interfaces, p.heard) {
 			heard = append(heard, a)
 		}
-		justHeard = justHeard || slices.ContainsFunc(l.Interfaces, func(name string) bool { return p.heard(name) && p.silent[name] == 0 })
+		justHeard = justHeard || slices.ContainsFunc(l.Interfaces, func(name string) bool { return p.heard(name) && p.silent[name] == 0 || p.faint(name) })
 	}
 	if len(l.Targets) > 0 {
 		target := l.Targets[l.target%len(l.Targets)]
@@ -151,7 +171,7 @@ func (l *link) plan(now lease.Instant, closely bool) (list []*series, heard []ne
 
 func (l *link) party(a netip.Addr) *party {
 	if l.parties[a] == nil {
-		l.parties[a] = &party{silent: map[string]int{}}
+		l.parties[a] = &party{silent: map[string]int{}, patchy: map[string]int{}}
 	}
 	return l.parties[a]
 }
@@ -166,7 +186,7 @@ func (l *link) collect(name string, list []*series) round {
 		}
 		p := l.party(s.to)
 		if s.answered() {
-			p.silent[name] = 0
+			p.answered(name, s.tally)
 		}
 		heard := p.heard(name)
 		if !s.answered() {

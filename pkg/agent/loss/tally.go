@@ -11,8 +11,6 @@ import (
 const (
 	// A link is lossy from lossyPercent of the round trips, and clean up to cleanPercent.
 	lossyPercent, cleanPercent = 10, 4
-	// bearablePercent of the round trips are lost if about 40 % of the packets are, in each direction.
-	bearablePercent = 65
 	// sureBy is how many standard errors must lie between a lossy and a clean link. Chance gives two equal links such a
 	// difference in about one comparison of 30,000.
 	sureBy = 4
@@ -122,15 +120,14 @@ func (h history) proof(rounds int) tally {
 // losing reports whether every party has lost a probe in the last rounds.
 func (h history) losing(rounds int) bool { return h.last(rounds).best().Lost > 0 }
 
-// bearable reports whether probes to a party get lost, but few enough for an orderly move. Behind a worse link a lease
-// should run out, because that frees the groups sooner.
-func (h history) bearable() bool {
+// mildestLoss returns the best tally among the parties that answer, but lose probes. It is empty if there is none.
+func (h history) mildestLoss() (best tally) {
 	for _, t := range h.byParty() {
-		if t.Lost > 0 && 100*t.Lost <= bearablePercent*t.Sent {
-			return true
+		if t.Lost > 0 && (best.Sent == 0 || t.share() < best.share()) {
+			best = t
 		}
 	}
-	return false
+	return best
 }
 
 // hurtsConnections reports whether TCP suffers about as the probes do. A firewall may ration pings, or close the port.

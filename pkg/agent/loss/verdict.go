@@ -86,3 +86,24 @@ func (t *trial) update(bad bool, now lease.Instant) bool {
 	}
 	return !bad && now < t.until
 }
+
+const (
+	// That many round trips are lost if about 55 % and 40 % of the packets are, in each direction.
+	unbearablePercent, bearablePercent = 80, 65
+	// Once enoughProbes have shown an unbearable loss, the lower limit holds for unbearableFor.
+	enoughProbes, unbearableFor = 24, 30 * time.Second
+)
+
+// A burden decides whether a loss is small enough for an orderly move. Behind a worse link a lease should run out,
+// because that frees the groups sooner. With a single limit, a link near it would get neither.
+type burden struct{ strictUntil lease.Instant }
+
+func (b *burden) bearable(t tally, now lease.Instant) bool {
+	if 100*t.Lost > unbearablePercent*t.Sent && t.Sent >= enoughProbes {
+		b.strictUntil = now.Add(unbearableFor)
+	}
+	if now < b.strictUntil {
+		return t.Sent >= enoughProbes && 100*t.Lost <= bearablePercent*t.Sent
+	}
+	return t.Lost > 0 && 100*t.Lost <= unbearablePercent*t.Sent
+}

@@ -52,6 +52,8 @@ type Needs struct {
 	Port    int // of the members
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
 	Traffic func(ctx context.Context, name string) (received, sent uint64, err error)
+	// Datagrams counts the bytes with which the cluster makes up for lost packets.
+	Datagrams func() (received, sent uint64)
 }
 
 // A Watch measures this node's links.
@@ -88,6 +90,7 @@ type nic struct {
 	history    history
 	recent     history // the last few rounds, also those without an answer
 	gauge      gauge
+	burden     burden
 	verdict    verdict
 	avoidUntil lease.Instant
 }
@@ -187,8 +190,10 @@ func (w *Watch) measure(ctx context.Context, l *link) {
 	if !stalled {
 		l.take(list, connected, closely, w.Now())
 	}
-	if slices.ContainsFunc(l.Interfaces, func(name string) bool { return l.nic(name).recent.bearable() }) {
-		w.lossyUntil.Store(int64(w.Now().Add(2 * longestRound)))
+	for _, name := range l.Interfaces {
+		if n := l.nic(name); n.burden.bearable(n.recent.mildestLoss(), w.Now()) {
+			w.lossyUntil.Store(int64(w.Now().Add(2 * longestRound)))
+		}
 	}
 	w.judge(l)
 }
@@ -199,9 +204,10 @@ func (w *Watch) Lossy() bool { return w.Now() < lease.Instant(w.lossyUntil.Load(
 func (w *Watch) readGauges(ctx context.Context, l *link) {
 	for _, name := range l.Interfaces {
 		received, sent, err := w.needs.Traffic(ctx, name)
+		ownReceived, ownSent := w.needs.Datagrams()
 		w.mu.Lock()
 		if g := &l.nic(name).gauge; err == nil {
-			g.read(reading{w.Now(), received, sent})
+			g.read(reading{w.Now(), received, sent, ownReceived, ownSent})
 		} else {
 			w.Log().Debug("cannot read the traffic of an interface", "interface", name, "error", err)
 			g.known = false

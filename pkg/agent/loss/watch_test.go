@@ -105,7 +105,7 @@ func TestLeadFollowsTheGroupsAwayFromBadLink(t *testing.T) {
 }
 
 func TestOnlyBearableLossCallsForDatagrams(t *testing.T) {
-	for share, want := range map[float64]bool{0: false, 0.15: true, 0.3: true, 0.6: false, 1: false} {
+	for share, want := range map[float64]bool{0: false, 0.15: true, 0.3: true, 0.6: false, 0.7: false, 0.8: false, 1: false} {
 		inWorld(t, layout{nodes: two}, 1, func(w *world) {
 			w.lose(share, "n1")
 			w.during(10 * time.Second)
@@ -116,12 +116,28 @@ func TestOnlyBearableLossCallsForDatagrams(t *testing.T) {
 						seconds++
 					}
 				}
-				if want && seconds < 270 || !want && seconds > 60 {
+				if want && seconds < 270 || !want && seconds > 45 {
 					t.Errorf("with a loss of %v, %s sends datagrams in %d of 300 s", share, watch.Name(), seconds)
 				}
 			}
 		})
 	}
+}
+
+func TestVeryBadLinkIsNamedToo(t *testing.T) {
+	for seed := range uint64(10) {
+		inWorld(t, layout{nodes: two}, seed, func(w *world) {
+			w.lose(0.6, "n1")
+			w.await("n1:link_lossy", 30*time.Second)
+		})
+	}
+}
+
+func TestOwnDatagramsDoNotFillTheLink(t *testing.T) {
+	inWorld(t, layout{nodes: three}, 1, func(w *world) {
+		w.set("n1", func(p *port) { p.loss, p.rate, p.ours = 0.3, 3*leastFull, true })
+		w.await("n1:link_lossy", 20*time.Second)
+	})
 }
 
 func TestNobodyIsBlamedWithoutProof(t *testing.T) {

@@ -30,6 +30,7 @@ type port struct {
 	pingLoss float64       // of the pings that the machine sends or gets
 	delay    time.Duration // of each round trip
 	rate     float64       // bytes a second
+	ours     bool          // that traffic is the cluster's datagrams
 	gap      time.Duration // the least time between two answers
 
 	bytes             float64
@@ -86,7 +87,7 @@ func inWorld(t *testing.T, l layout, seed uint64, test func(w *world)) {
 		w.members.Show(w.view)
 		for _, name := range w.names {
 			if own, m := w.members.Member(name), (machine{w, name}); name != l.older {
-				watch := New(own, Needs{NICs: m, Voters: m, Meter: m, Dial: m.dial, Traffic: m.traffic})
+				watch := New(own, Needs{NICs: m, Voters: m, Meter: m, Dial: m.dial, Traffic: m.traffic, Datagrams: m.datagrams})
 				w.watches = append(w.watches, watch)
 				own.Go(watch.Keep)
 			}
@@ -256,4 +257,13 @@ func (m machine) traffic(_ context.Context, name string) (received, sent uint64,
 	m.w.mu.Lock()
 	defer m.w.mu.Unlock()
 	return 0, m.port(name).count(), nil
+}
+
+func (m machine) datagrams() (received, sent uint64) {
+	m.w.mu.Lock()
+	defer m.w.mu.Unlock()
+	if p := m.port("eth0"); p.ours {
+		sent = p.count()
+	}
+	return 0, sent
 }

@@ -44,6 +44,8 @@ type Config struct {
 	Params func() lease.Params
 	// RoundTrip, if set, returns the measured round trip to a slow node, and 0 for others.
 	RoundTrip func(node string) time.Duration
+	// Lossy, if set, reports whether the way to a node loses packets, and datagrams cross it.
+	Lossy func(node string) bool
 	// BootKey identifies this node's current boot and life.
 	BootKey func() string
 	// Detector calls a function with the detector locked.
@@ -101,6 +103,7 @@ func New(cfg Config) *Member {
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
 	m.Concerns = &Concerns{m: m, lists: map[source]ownList{}}
 	m.Serve(methodReport, false, m.serveReport)
+	serveQuickReports(m)
 	return m
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -77,11 +78,46 @@ func (m *Member) Report(ctx context.Context, c *state.Command) (state.Result, er
 	if m.repeats(c) {
 		return state.Result{Index: m.View().Index}, nil
 	}
-	if m.cfg.Detour != nil {
-		if r, taken, err := m.cfg.Detour(ctx, c); taken {
-			return r, err
-		}
+	if m.cfg.Detour == nil {
+		return reportDirectly(ctx, m, c)
 	}
+	if r, taken, err := m.cfg.Detour(ctx, c); taken {
+		return r, err
+	}
+	if c.Report != nil {
+		return reportBothWays(ctx, m, c)
+	}
+	return reportDirectly(ctx, m, c)
+}
+
+// detourEvery is how often an unanswered report looks whether it needs the detour by now.
+const detourEvery = time.Second
+
+// reportBothWays does not let a stopped group wait for a network that has failed since its report set out. The log
+// bears a second copy, because such a report is always repeated until it is answered.
+func reportBothWays(ctx context.Context, m *Member, c *state.Command) (state.Result, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	second, results := *c, make(chan state.Result, 1)
+	second.Report = new(*c.Report)
+	go func() {
+		defer close(results)
+		for sleep.For(ctx, detourEvery) == nil {
+			if r, taken, err := m.cfg.Detour(ctx, &second); taken && err == nil {
+				results <- r
+				cancel()
+			}
+		}
+	}()
+	r, err := reportDirectly(ctx, m, c)
+	cancel()
+	if other, ok := <-results; ok && err != nil {
+		return other, nil
+	}
+	return r, err
+}
+
+func reportDirectly(ctx context.Context, m *Member, c *state.Command) (state.Result, error) {
 	node := m.Leader()
 	switch node {
 	case "":
@@ -93,7 +129,7 @@ func (m *Member) Report(ctx context.Context, c *state.Command) (state.Result, er
 	if err != nil {
 		return state.Result{}, err
 	}
-	r, err := Ask[ReportReply](ctx, m, node, methodReport, b)
+	r, err := Ask[ReportReply](ctx, m, node, reportMethod(m, node, b), b)
 	if err != nil {
 		return state.Result{}, err
 	}

@@ -15,8 +15,10 @@ import (
 	"time"
 )
 
-// A request is sent that often. Half of the round trips may be lost, and the call still fails only once in 250.
-const tries, pause = 8, 70 * time.Millisecond
+const pause = 70 * time.Millisecond // between two tries
+
+// FewTries fail only once in 250 if half of the round trips are lost. ManyTries take five seconds.
+const FewTries, ManyTries = 8, 70
 
 // ErrNoAnswer leaves it unknown whether the request was served.
 var ErrNoAnswer = errors.New("no datagram was answered")
@@ -52,8 +54,8 @@ func New(node string, epoch uint64, member Member) *Calls {
 }
 
 // Call returns the node's answer. A failure of its handler looks like silence.
-func (c *Calls) Call(ctx context.Context, node, method string, body []byte) ([]byte, error) {
-	key, replies := call{node, rand.Text()}, make(chan packet, tries)
+func (c *Calls) Call(ctx context.Context, node, method string, body []byte, tries int) ([]byte, error) {
+	key, replies := call{node, rand.Text()}, make(chan packet, FewTries)
 	c.mu.Lock()
 	c.waiting[key] = replies
 	ticket := c.tickets[node]
