@@ -26,7 +26,7 @@ type Timeline struct {
 // A Takeover is the way of a failed node's groups to other nodes.
 type Takeover struct {
 	Node   string    `json:"node"`
-	At     time.Time `json:"at"`     // its last sign of life
+	At     time.Time `json:"at"`     // its last sign of life, or its last lease if that was long before
 	Leader string    `json:"leader"` // whose clock gave the times
 	// Proof is the kind of the proof of death, as in the event node_dead, or released.
 	Proof  string   `json:"proof"`
@@ -36,6 +36,8 @@ type Takeover struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Phases follow each other without a gap. They end with the proof if no group came online.
 	Phases []Phase `json:"phases"`
+	// UnsteadySeconds is how long before At the node began to fall silent on and off. The outage may have begun then.
+	UnsteadySeconds float64 `json:"unsteady_seconds,omitempty"`
 }
 
 // ProofReleased means that a node which was cut off has stopped its groups, and said so through the repository volume.

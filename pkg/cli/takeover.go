@@ -55,7 +55,8 @@ func takeoverRecord(t *api.Takeover, zone *time.Location) session.Record {
 	return session.Record{{"NODE", t.Node}, {"AT", t.At.In(zone).Format(time.DateTime)}, {"GROUPS", strings.Join(t.Groups, ",")},
 		{"LEFT", strings.Join(t.Left, ",")}, {"PROVEN_BY", t.Proof}, {"NOTICING", seconds[api.PhaseNoticing]},
 		{"ELECTION", seconds[api.PhaseElection]}, {"PROOF", seconds[api.PhaseProof]}, {"COMMIT", seconds[api.PhaseCommit]},
-		{"START", seconds[api.PhaseStart]}, {"WAITING", strings.Join(t.Waiting, ",")}}
+		{"START", seconds[api.PhaseStart]}, {"WAITING", strings.Join(t.Waiting, ",")},
+		{"UNSTEADY", strconv.FormatFloat(t.UnsteadySeconds, 'f', 3, 64)}}
 }
 
 func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
@@ -64,6 +65,9 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 		total += p.Seconds
 	}
 	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+t.At.In(zone).Format(time.DateTime)+"."))
+	if t.UnsteadySeconds > 0 {
+		fmt.Fprintf(w, "It had first been missed %.1f s before that, so the outage may have been longer than shown here.\n", t.UnsteadySeconds)
+	}
 	if len(t.Groups) > 0 {
 		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %.2f s: %s", total, someGroups(t.Groups))))
 	}

@@ -21,7 +21,7 @@ func TestQueryTakeoverShowsWhereTheSecondsWent(t *testing.T) {
 	}
 	at := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	early := []api.Phase{{Name: api.PhaseNoticing, Seconds: 0.4}, {Name: api.PhaseElection, Seconds: 0.1}, {Name: api.PhaseProof, Seconds: 7.5}}
-	line.Takeovers = []api.Takeover{{Node: "node2", At: at.Add(-time.Hour), Leader: "node1", Proof: "fenced", Left: []string{"db"}, Phases: early},
+	line.Takeovers = []api.Takeover{{Node: "node2", At: at.Add(-time.Hour), Leader: "node1", Proof: "fenced", Left: []string{"db"}, UnsteadySeconds: 12, Phases: early},
 		{Node: "node1", At: at, Leader: "node2", Proof: "time", Groups: []string{"db", "web"},
 			Phases: append(early, api.Phase{Name: api.PhaseCommit, Seconds: 0.01}, api.Phase{Name: api.PhaseStart, Seconds: 1.25})}}
 	want := `node1 fell silent at 2026-11-22 12:00:00.
@@ -38,6 +38,9 @@ Online again after 9.26 s: db and web
 	}
 	if got := l.run("-v", "query", "takeover"); !strings.Contains(got.out, "Not taken over: db.") || strings.Count(got.out, "Online again") != 1 {
 		t.Errorf("all takeovers: %s", got.out)
+	}
+	if got := l.run("-v", "query", "takeover"); strings.Count(got.out, "first been missed 12.0 s before") != 1 {
+		t.Errorf("a node that came and went: %s", got.out)
 	}
 	if got := l.run("-a", "NODE,START", "query", "takeover"); !strings.Contains(got.out, "NODE=\"node1\"\nSTART=\"1.250\"") {
 		t.Errorf("chosen attributes: %q %q", got.out, got.errors)

@@ -119,3 +119,31 @@ func TestTakeoverFromANodeThatBootsAtOnceIsTimed(t *testing.T) {
 		})
 	}
 }
+
+func TestTakeoverNamesARecentSilenceOfItsNode(t *testing.T) {
+	for _, calm := range []time.Duration{0, time.Minute} {
+		inBubble(t, options{}, func(r *rig) {
+			victim := r.holder("g1")
+			r.machines[victim].standStill(3 * time.Second)
+			r.recover(time.Minute)
+			_ = sleep.For(r.t.Context(), calm)
+			if got, _ := r.timedCrash(victim); (got.UnsteadySeconds > 0) != (calm == 0) {
+				t.Errorf("after a calm of %v: %+v", calm, got)
+			}
+		})
+	}
+}
+
+func TestNewLeaderKnowsWhenANodeWasMissed(t *testing.T) {
+	inBubble(t, options{nodes: 5}, func(r *rig) {
+		leader := r.victim(true)
+		victim := slices.DeleteFunc([]string{r.holder("g3"), r.holder("g2"), r.holder("g1")}, func(n string) bool { return n == leader })[0]
+		r.machines[victim].crash()
+		_ = sleep.For(r.t.Context(), 4*time.Second)
+		r.machines[leader].standStill(2 * time.Second)
+		r.await(time.Minute, "the takeover is recorded", func() bool { return len(r.takeovers(leader)) > 0 })
+		if got := r.takeovers(leader)[0]; got.Leader == leader || got.Phases[0].Seconds > 3 {
+			t.Errorf("%s led at first, and the record is %+v", leader, got)
+		}
+	})
+}

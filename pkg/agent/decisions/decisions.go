@@ -21,7 +21,8 @@ import (
 // Decisions makes the cluster's decisions while this node is the leader.
 type Decisions struct {
 	*member.Member
-	needs Needs
+	needs    Needs
+	silences map[string]*silence // by node; only the loop goroutine uses them
 
 	waitsSince lease.Instant // see leaveToSuccessor; only the loop uses it
 }
@@ -66,7 +67,9 @@ type Lead struct {
 type phaseTime struct{ lost, proven lease.Instant }
 
 // New returns a Decisions. Nothing is decided before the first Pass.
-func New(own *member.Member, needs Needs) *Decisions { return &Decisions{Member: own, needs: needs} }
+func New(own *member.Member, needs Needs) *Decisions {
+	return &Decisions{Member: own, needs: needs, silences: map[string]*silence{}}
+}
 
 // NewLead returns the decision state for a term that starts on this node.
 func (ds *Decisions) NewLead(t *member.Term) *Lead {

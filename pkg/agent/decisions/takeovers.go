@@ -35,7 +35,8 @@ type takeover struct {
 	heard, noticed, elected, proven, committed, started lease.Instant
 	// When the takeover last made progress, when it was last reported, and since when the node is heard again.
 	moved, told, found lease.Instant
-	at                 time.Time // heard, by the wall clock; it identifies the takeover
+	at                 time.Time     // heard, by the wall clock; it identifies the takeover
+	unsteady           time.Duration // how long before that the node was first lost
 }
 
 // beginTakeovers starts timing for each node that has groups, and is lost in the log or in these findings.
@@ -45,18 +46,52 @@ func (ds *Decisions) beginTakeovers(led *Lead, view *state.State, found []leader
 		if t := led.takeovers[name]; t != nil && (t.found == 0 || t.proven != 0) || n.Dead != nil || n.Lost == nil && !slices.ContainsFunc(found, finds) {
 			continue
 		}
-		var silent time.Duration
-		var known bool
-		ds.Detector(func(d *detector.Detector) { silent, known = d.Silent(name, now) })
-		t := &takeover{node: name, incarnation: n.Incarnation, heard: now.Add(-silent), noticed: now, elected: now, at: ds.Wall().Add(-silent)}
-		if t.waiting = t.movable(view); !known || len(t.waiting) == 0 {
-			continue
+		if t := ds.newTakeover(led, view, name, now); t != nil {
+			led.takeovers[name] = t
 		}
-		if led.Began > t.heard { // the cluster has had no leader since
-			t.noticed, t.elected = min(max(ds.needs.Heartbeats.LeaderMissed(), t.heard), led.Began), led.Began
-		}
-		led.takeovers[name] = t
 	}
+}
+
+// newTakeover dates the first phases. It returns nil if the node has no groups, or if nothing shows when it fell silent.
+func (ds *Decisions) newTakeover(led *Lead, view *state.State, name string, now lease.Instant) *takeover {
+	n := view.Node(name)
+	var silent time.Duration
+	var known bool
+	ds.Detector(func(d *detector.Detector) { silent, known = d.Silent(name, now) })
+	s := ds.silences[name]
+	inherited := s != nil && s.lost && s.latest < led.Began // an earlier leader has missed it
+	if inherited {
+		// Followers seldom hear each other, but that leader had waited for about one silence.
+		if most := now.Sub(s.latest) + ds.Params().Silence; !known || silent > most {
+			silent, known = most, true
+		}
+	}
+	silent = max(silent, ds.withoutLease(led, lease.Subject{Node: name, Incarnation: n.Incarnation}, silent, now))
+	t := &takeover{node: name, incarnation: n.Incarnation, heard: now.Add(-silent), noticed: now, elected: now, at: ds.Wall().Add(-silent)}
+	if t.waiting = t.movable(view); !known || len(t.waiting) == 0 {
+		return nil
+	}
+	if led.Began > t.heard { // the cluster has had no leader since
+		t.noticed, t.elected = min(max(ds.needs.Heartbeats.LeaderMissed(), t.heard), led.Began), led.Began
+	}
+	if inherited {
+		t.noticed = max(min(t.noticed, s.latest), t.heard)
+	}
+	if s != nil {
+		t.unsteady = max(t.heard.Sub(s.first), 0)
+	}
+	return t
+}
+
+// withoutLease returns how long a node has had no grant if it was heard long after the last one, and otherwise 0. Single
+// packets may cross a link that is of no use any more.
+func (ds *Decisions) withoutLease(led *Lead, s lease.Subject, silent time.Duration, now lease.Instant) time.Duration {
+	led.Mu.Lock()
+	defer led.Mu.Unlock()
+	if last := led.Grants.LastGrant(s); last != 0 && now.Sub(last) > silent+ds.Params().Renew+ds.Params().Silence {
+		return now.Sub(last)
+	}
+	return 0
 }
 
 // movable lists the node's groups that another node could take over.
@@ -132,7 +167,7 @@ func (t *takeover) report(leader string) api.Takeover {
 		return float64(to.Sub(from).Round(time.Millisecond).Milliseconds()) / 1000
 	}
 	out := api.Takeover{Node: t.node, At: t.at, Leader: leader, Proof: t.proof, Groups: slices.Sorted(slices.Values(t.online)),
-		Left: slices.Clone(t.left), Waiting: slices.Clone(t.waiting),
+		Left: slices.Clone(t.left), Waiting: slices.Clone(t.waiting), UnsteadySeconds: between(t.heard.Add(-t.unsteady), t.heard),
 		Phases: []api.Phase{{Name: api.PhaseNoticing, Seconds: between(t.heard, t.noticed)}, {Name: api.PhaseElection, Seconds: between(t.noticed, t.elected)},
 			{Name: api.PhaseProof, Seconds: between(t.elected, t.proven)}}}
 	if t.started != 0 {
