@@ -37,8 +37,9 @@
     cmd: |
       set -e
       cd /
+      sql=$(cat) # Ansible fails if the script ends before its input is written
       grep -qx manual /etc/postgresql/15/main/start.conf && exit
-      [ ! -d /var/lib/postgresql/15/main ] || { systemctl start postgresql@15-main; runuser -u postgres -- psql -v ON_ERROR_STOP=1; }
+      [ ! -d /var/lib/postgresql/15/main ] || { systemctl start postgresql@15-main; printf '%s\n' "$sql" | runuser -u postgres -- psql -v ON_ERROR_STOP=1; }
       systemctl disable --now postgresql
       systemctl stop postgresql@15-main
       if [ {{ inventory_hostname }} != {{ groups.nodes[0] }} ] && [ -d /var/lib/postgresql/15/main ]; then
