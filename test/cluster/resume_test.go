@@ -144,3 +144,23 @@ func TestGroupOfStoppedNodeWaitsForSilentStandby(t *testing.T) {
 		})
 	}
 }
+
+// The restart opens an era. The node that is cut off gives its account by mail, from a log that still gives it the group.
+func TestGroupThatACutOffNodeHasReleasedStartsInANewEra(t *testing.T) {
+	inBubble(t, options{nodes: 2, groups: []string{"g1 n1 n2"}}, func(r *rig) {
+		if time.Sleep(5 * time.Second); r.host() == "n1" {
+			r.moveVoter()
+		}
+		r.lan.Isolate("n1")
+		runsOn := func(node string) func() bool { return func() bool { return r.holder("g1") == node } }
+		r.await(time.Minute, "n2 takes over", runsOn("n2"))
+		time.Sleep(5 * time.Second)
+		r.restartDaemon("n2")
+		must(t, r.ask("n2", api.Request{Op: api.OpOffline, Groups: []string{"g1"}}))
+		r.await(time.Minute, "g1 stops", runsOn(""))
+		time.Sleep(time.Second)
+		must(t, r.ask("n2", api.Request{Op: api.OpOnline, Groups: []string{"g1"}}))
+		r.await(20*time.Second, "g1 starts again", runsOn("n2"))
+		r.recover(time.Minute)
+	})
+}

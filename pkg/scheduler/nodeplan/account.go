@@ -27,7 +27,9 @@ func Account(v *state.State, node string, grant *lease.Grant, asked uint64, loca
 		mine := inst.Held && inst.Incarnation == local.Incarnation
 		unknown := g.Seen == NotProbed && v.Definition.Group(name).Has(node)
 		busy := g.Started != 0 || g.Busy == Starting || g.Busy == Stopping
-		if mine || busy || local.Armed && (unknown || g.Seen == SeenRunning || g.Seen == SeenPartly) ||
+		// An isolated node's copy of the log never shows its release. The tombstone is what backs that release too.
+		released := c.Isolated && g.Seen == SeenStopped && g.Tombstone >= inst.Generation
+		if mine && !released || busy || local.Armed && (unknown || g.Seen == SeenRunning || g.Seen == SeenPartly) ||
 			grant != nil && slices.ContainsFunc(grant.Hold, func(h lease.Held) bool { return h.Group == name && h.Generation > g.Tombstone }) {
 			c.Runs = append(c.Runs, name)
 		}
