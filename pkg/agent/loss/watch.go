@@ -52,6 +52,8 @@ type Needs struct {
 	Port    int // of the members
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
 	Traffic func(ctx context.Context, name string) (received, sent uint64, err error)
+	// HostsVoter reports whether that repository voter runs on this node.
+	HostsVoter func(server string) bool
 	// Datagrams counts the bytes with which the cluster makes up for lost packets.
 	Datagrams func() (received, sent uint64)
 }

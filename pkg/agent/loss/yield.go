@@ -15,7 +15,7 @@ import (
 
 const (
 	handAgain = 2 * time.Second // the leader takes no changes while it tries
-	// Where a repository votes, the lead follows the voter, which moves through the volume. That gets this long,
+	// On the repository voter's host, the lead follows the voter, which moves through the volume. That gets this long,
 	// because an election across the bad link may fail.
 	voterWait = 5 * time.Second
 	// For that long the node stands for no election, which it would often win, because it has the newest entries.
@@ -36,7 +36,9 @@ func (w *Watch) yield() {
 		return
 	}
 	if w.Shared.YieldsTo.Swap(&to) == nil && w.RepositoryVotes() {
-		w.handsAt = now.Add(voterWait)
+		if w.needs.HostsVoter(member.RepositoryServer(view.Definition)) {
+			w.handsAt = now.Add(voterWait)
+		}
 		w.standsAt.Store(new(now.Add(holdBackFor)))
 	}
 	if w.Term() != nil && now >= w.handsAt {
