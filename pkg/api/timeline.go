@@ -36,7 +36,8 @@ type Takeover struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Phases follow each other without a gap. They end with the proof if no group came online.
 	Phases []Phase `json:"phases"`
-	// UnsteadySeconds is how long before At the node began to fall silent on and off. The outage may have begun then.
+	// UnsteadySeconds is how long before At the node was first missed, or stopped one of the groups. The outage may
+	// have begun then.
 	UnsteadySeconds float64 `json:"unsteady_seconds,omitempty"`
 }
 

@@ -66,7 +66,7 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 	}
 	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+t.At.In(zone).Format(time.DateTime)+"."))
 	if t.UnsteadySeconds > 0 {
-		fmt.Fprintf(w, "It had first been missed %.1f s before that, so the outage may have been longer than shown here.\n", t.UnsteadySeconds)
+		fmt.Fprintf(w, "%.1f s before that it was already missed, or stopped a group, so the outage may have been longer.\n", t.UnsteadySeconds)
 	}
 	if len(t.Groups) > 0 {
 		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %.2f s: %s", total, someGroups(t.Groups))))

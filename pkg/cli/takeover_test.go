@@ -39,7 +39,7 @@ Online again after 9.26 s: db and web
 	if got := l.run("-v", "query", "takeover"); !strings.Contains(got.out, "Not taken over: db.") || strings.Count(got.out, "Online again") != 1 {
 		t.Errorf("all takeovers: %s", got.out)
 	}
-	if got := l.run("-v", "query", "takeover"); strings.Count(got.out, "first been missed 12.0 s before") != 1 {
+	if got := l.run("-v", "query", "takeover"); strings.Count(got.out, "12.0 s before that it was already missed") != 1 {
 		t.Errorf("a node that came and went: %s", got.out)
 	}
 	if got := l.run("-a", "NODE,START", "query", "takeover"); !strings.Contains(got.out, "NODE=\"node1\"\nSTART=\"1.250\"") {

@@ -36,7 +36,7 @@ type takeover struct {
 	// When the takeover last made progress, when it was last reported, and since when the node is heard again.
 	moved, told, found lease.Instant
 	at                 time.Time     // heard, by the wall clock; it identifies the takeover
-	unsteady           time.Duration // how long before that the node was first lost
+	unsteady           time.Duration // how long before that the node was first lost, or stopped a group
 }
 
 // beginTakeovers starts timing for each node that has groups, and is lost in the log or in these findings.
@@ -77,10 +77,21 @@ func (ds *Decisions) newTakeover(led *Lead, view *state.State, name string, now 
 	if inherited {
 		t.noticed = max(min(t.noticed, s.latest), t.heard)
 	}
-	if s != nil {
-		t.unsteady = max(t.heard.Sub(s.first), 0)
+	if t.unsteady = t.stoppedBefore(view); s != nil {
+		t.unsteady = max(t.unsteady, t.heard.Sub(s.first))
 	}
 	return t
+}
+
+// stoppedBefore returns how long before its silence the node stopped one of the groups, if that was lately. It does so
+// when a bad link costs it its lease, and may then be given the group again.
+func (t *takeover) stoppedBefore(view *state.State) (longest time.Duration) {
+	for _, e := range view.Events(0) {
+		if ago := t.at.Sub(e.At); e.Name == state.EventGroupRelease && e.Node == t.node && ago <= givenUp && slices.Contains(t.waiting, e.Group) {
+			longest = max(longest, ago)
+		}
+	}
+	return longest
 }
 
 // withoutLease returns how long a node has had no grant if it was heard long after the last one, and otherwise 0. Single
