@@ -150,7 +150,9 @@ func TestGroupThatACutOffNodeHasReleasedStartsInANewEra(t *testing.T) {
 	inBubble(t, options{nodes: 2, groups: []string{"g1 n1 n2"}}, func(r *rig) {
 		if time.Sleep(5 * time.Second); r.host() == "n1" {
 			r.moveVoter()
+			r.moveAndWait("g1", "n1")
 		}
+		time.Sleep(10 * time.Second)
 		r.lan.Isolate("n1")
 		runsOn := func(node string) func() bool { return func() bool { return r.holder("g1") == node } }
 		r.await(time.Minute, "n2 takes over", runsOn("n2"))
