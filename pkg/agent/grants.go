@@ -18,7 +18,7 @@ type leaseOutcomes struct{ m *member }
 
 func (o leaseOutcomes) Taken(g *lease.Grant, requested, received lease.Instant) {
 	m := o.m
-	m.volume.Granted(g, received)
+	m.volume.Granted(g, requested, received)
 	m.watchdog.TookGrant(requested)
 	m.opt.Metrics.LeaseGranted(received.Sub(requested))
 	m.mail.postRoutine(func() {

@@ -18,7 +18,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if leader != "" && leader != h.Name() {
 		h.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) || h.acrossBadLink(leader) {
+	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) || h.acrossBadLink(leader) || h.acrossSlowLink(leader, ago) {
 		h.suspectLeader, h.hurried, h.leaderGone = 0, false, false
 		return
 	}
@@ -53,6 +53,12 @@ func (h *Heartbeats) acrossBadLink(leader string) bool {
 		return true
 	}
 	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()
+}
+
+// acrossSlowLink reports whether a long round trip explains the leader's silence, where no third node can say so. The
+// leader sends one heartbeat at a time.
+func (h *Heartbeats) acrossSlowLink(leader string, silent time.Duration) bool {
+	return silent < lease.Allow(HurryAfter(h.Params()), 1, h.RoundTrip(leader)) && h.RepositoryVotes()
 }
 
 // noteLeader tracks since when there is no leader that this node hears. A node that wins the election keeps that time.

@@ -72,6 +72,16 @@ func TestNoEarlyElectionAcrossBadLinkBesideRepository(t *testing.T) {
 	}
 }
 
+func TestEarlyElectionBesideRepositoryWaitsForSlowHeartbeats(t *testing.T) {
+	for _, volume := range []bool{false, true} {
+		cluster := membertest.New(t, "n1", "n2")
+		cluster.Volume, cluster.RoundTrip = volume, time.Second
+		if h := New(cluster.Member("n2"), Needs{}); h.acrossSlowLink("n1", time.Second) != volume || h.acrossSlowLink("n1", 3*time.Second) {
+			t.Errorf("a repository votes: %v; the election waits too long or not at all", volume)
+		}
+	}
+}
+
 type lossyWayTo string
 
 func (w lossyWayTo) Lossy(node string) bool { return node == string(w) }

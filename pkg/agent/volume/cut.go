@@ -1,6 +1,7 @@
 package volume
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -26,6 +27,8 @@ const (
 	youngCut   = 4 * time.Second
 	// giveAgain is the pause between two moves of the vote by one node in one cut.
 	giveAgain = 5 * time.Second
+	// renewTime is enough for an election and a grant on the voter's host.
+	renewTime = 2 * time.Second
 )
 
 // A cut is this node's state during a loss of the networks. It belongs to the disk goroutine, except for its atomics.
@@ -45,6 +48,7 @@ type cut struct {
 	ruled    ruling
 	ruledAt  lease.Instant // when ruled.vote last changed
 	gaveAt   lease.Instant
+	keptAt   lease.Instant // see renewsFirst
 	flicker  flicker
 	hurried  bool
 	outvoted bool // see side
@@ -107,11 +111,11 @@ func (c *cut) follow() {
 		c.outvoted = r.vote != here && (c.outvoted || other.spoke && c.hosts(f.other))
 	}
 	if r.vote != c.ruled.vote {
-		c.ruledAt = now
+		c.ruledAt, c.keptAt = now, 0
 	}
 	c.ruled = r
 	c.wins.Store(r.vote == here)
-	if r.vote == there {
+	if r.vote == there && !c.renewsFirst(f, tolerance, now) {
 		c.giveVote(f.other, now)
 	}
 	c.bear(r.keep, tolerance, c.hasRefuge(f), now)
@@ -154,6 +158,13 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	}
 }
 
+// farFromLeader reports whether the way to the leader is cut, bad or slow. If the vote runs here, each lease crosses that
+// way twice. It is safe for concurrent use.
+func (c *cut) farFromLeader() bool {
+	leader := c.Leader()
+	return c.misses.Load() || c.View().Concerns.BlamesLinkOf(leader) || c.RoundTrip(leader) > c.Params().MaxAge
+}
+
 // starves reports whether this node holds groups and gets no grants, which counts as a cut even if the other node is
 // heard: a firewall there may block only the vote. The rest of the tolerance is the time to move the vote here.
 func (c *cut) starves(now lease.Instant) bool {
@@ -174,6 +185,18 @@ func (c *cut) networks(f *diskFacts) []repository.Network {
 		out[i].Targets = c.reach[out[i].Name]
 	}
 	return out
+}
+
+// renewsFirst reports whether this node keeps the vote for a moment, to grant itself a lease. Its groups would not
+// outlast another move of the vote and another election.
+func (c *cut) renewsFirst(f *diskFacts, tolerance time.Duration, now lease.Instant) bool {
+	stale := len(f.held) > 0 && tolerance > 0 && now.Sub(lease.Instant(c.disk.lastAsked.Load())) > c.Params().Soft/3
+	if !stale || !c.hosts(c.Name()) {
+		c.keptAt = 0
+		return false
+	}
+	c.keptAt = cmp.Or(c.keptAt, now)
+	return now.Sub(c.keptAt) < renewTime
 }
 
 // giveVote hands the voter to the other node if it runs here.

@@ -277,9 +277,11 @@ type diskState struct {
 	facts atomic.Pointer[diskFacts] // written by the loop
 	// lastNet is when a grant last came over the networks; an Instant.
 	lastNet atomic.Int64
-	named   atomic.Int64           // what NamedLease returns
-	trouble atomic.Pointer[string] // why the volume is unusable; nil if it is usable or there is none
-	contact contact
+	// lastAsked is when the newest grant was requested, whichever way it came; an Instant.
+	lastAsked atomic.Int64
+	named     atomic.Int64           // what NamedLease returns
+	trouble   atomic.Pointer[string] // why the volume is unusable; nil if it is usable or there is none
+	contact   contact
 
 	mu         sync.Mutex
 	beats      map[string]diskBeat

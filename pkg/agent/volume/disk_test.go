@@ -498,12 +498,12 @@ func TestMailGrantMustMatchRequest(t *testing.T) {
 		}
 	}
 	m := leading(t, state.New())
-	m.Granted(&good, 7)
+	m.Granted(&good, 7, 7)
 	if m.disk.lastNet.Load() == 7 {
 		t.Error("a grant by mail counts as one over the networks")
 	}
 	good.Isolated = false
-	if m.Granted(&good, 7); m.disk.lastNet.Load() != 7 {
+	if m.Granted(&good, 7, 7); m.disk.lastNet.Load() != 7 {
 		t.Error("a grant over the networks does not count")
 	}
 }

@@ -296,7 +296,7 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 			if used := vo.Used(); rep.Older != "" && used != nil && used.UUID == r.UUID {
 				vo.renewal.note(r.UUID, rep.Older)
 			}
-			if rep.State == voter.Running && (vo.cut.misses.Load() || vo.View().Concerns.BlamesLinkOf(vo.Leader())) && vo.Term() == nil {
+			if rep.State == voter.Running && vo.cut.farFromLeader() && vo.Term() == nil {
 				// This node has a majority from now on, and need not wait for the log's next attempt to find it.
 				if err := vo.needs.Log.Hurry(); err != nil {
 					vo.Log().Debug("hurry the election", "error", err)

@@ -194,7 +194,8 @@ func (vo *Volume) NetworksLost(n int) {
 
 // Granted records that this node has accepted a grant. A grant that came over the networks shows that they reach this
 // node.
-func (vo *Volume) Granted(g *lease.Grant, at lease.Instant) {
+func (vo *Volume) Granted(g *lease.Grant, requested, at lease.Instant) {
+	vo.disk.lastAsked.Store(int64(requested))
 	if !g.Isolated {
 		vo.disk.lastNet.Store(int64(at))
 	}

@@ -25,6 +25,9 @@ import (
 
 // A Cluster is a log and its members. The first one leads until Lead is called.
 type Cluster struct {
+	// RoundTrip is what the members measure to each other. It delays no call.
+	RoundTrip time.Duration
+
 	t     testing.TB
 	Clock *Clock
 	// Intercept, if set before the first call, sits between the nodes. It may skip a call or drop its answer.
@@ -71,8 +74,9 @@ func New(t testing.TB, names ...string) *Cluster {
 		n.det.Watch(names, c.Clock.Now())
 		n.machine = member.NewMachine(func() { n.m.Changed() }, func(why string) { t.Errorf("node %s: %s", name, why) })
 		n.m = member.New(member.Config{Name: name, Logger: slog.New(slog.DiscardHandler), Clock: c.Clock, Machine: n.machine,
-			BootKey: func() string { return member.BootKey("boot-"+name, "") },
-			Params:  func() lease.Params { return params }, OnLoop: func(f func()) { n.onLoop <- f },
+			RoundTrip: func(string) time.Duration { return c.RoundTrip },
+			BootKey:   func() string { return member.BootKey("boot-"+name, "") },
+			Params:    func() lease.Params { return params }, OnLoop: func(f func()) { n.onLoop <- f },
 			Detector: func(f func(*detector.Detector)) { n.detMu.Lock(); defer n.detMu.Unlock(); f(n.det) }})
 		n.m.Go(func(ctx context.Context) {
 			for {
