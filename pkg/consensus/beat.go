@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -42,20 +43,38 @@ func (n *Node) setTimeouts(factor time.Duration) {
 	r := n.raft.Load()
 	c := r.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = factor*n.cfg.Params.RaftHeartbeat, factor*n.cfg.Params.RaftElection
+	trip := n.cfg.electionTrip(voters(n.Configuration()), r.State(), time.Duration(n.backoff.trip.Load()))
 	switch _, leader := r.LeaderWithID(); {
 	case r.State() == raft.Leader: // its timeout paces its heartbeats
 	case leader == "": // the first heartbeat comes a round trip after the vote
-		c.HeartbeatTimeout = lease.Allow(c.HeartbeatTimeout, 1, slowestVoter(n))
+		c.HeartbeatTimeout = lease.Allow(c.HeartbeatTimeout, 1, trip)
 	default:
 		c.HeartbeatTimeout = n.cfg.allow(c.HeartbeatTimeout, 1, string(leader))
 	}
-	c.ElectionTimeout = max(c.HeartbeatTimeout, lease.Allow(c.ElectionTimeout, 1, slowestVoter(n)))
+	c.ElectionTimeout = max(c.HeartbeatTimeout, lease.Allow(c.ElectionTimeout, 1, trip))
 	if !worthReloading(r.ReloadableConfig(), c, r.State()) {
 		return
 	}
 	if err := r.ReloadConfig(c); err != nil {
 		n.log.Error("cannot set raft's timeouts", "error", err)
 	}
+}
+
+// electionTrip returns the round trip that an election must allow for. It should be no longer, because after a failed
+// election nobody gets a lease until the next.
+func (c Config) electionTrip(all []string, role raft.RaftState, least time.Duration) time.Duration {
+	here := slices.DeleteFunc(slices.Clone(all), func(id string) bool { return id != c.ID && !c.Hosts(id) })
+	if role == raft.Candidate && len(here) >= majority(all) {
+		all = here
+	}
+	for _, id := range all {
+		trip := c.RoundTrip(id)
+		if c.byCall(id) {
+			trip = min(trip, callTrip)
+		}
+		least = max(least, trip)
+	}
+	return least
 }
 
 // worthReloading reports whether raft should get new timeouts. A candidate starts its timer again for each shorter

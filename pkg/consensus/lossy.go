@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
@@ -23,6 +24,8 @@ const (
 	mostByCall = 8 << 10
 	// Entries of pieceSize bytes fit into two Ethernet frames, with the sender's certificate and signature.
 	pieceSize, entryWrapping = 1800, 80
+	// callTrip is enough for a call with several tries. The measured round trip has TCP's long pauses in it.
+	callTrip = 500 * time.Millisecond
 )
 
 // A message has one of raft's requests.
@@ -55,9 +58,10 @@ func unpack[T any](b []byte) (value T, err error) {
 }
 
 // byCall reports whether small messages to the server should avoid the streams.
+func (c Config) byCall(server string) bool { return c.Call != nil && c.Lossy != nil && c.Lossy(server) }
+
 func (t *transport) byCall(server raft.ServerID) bool {
-	n := t.node
-	return n != nil && n.cfg.Call != nil && n.cfg.Lossy != nil && n.cfg.Lossy(string(server))
+	return t.node != nil && t.node.cfg.byCall(string(server))
 }
 
 func (s *streams) isLossy(server string) bool { return s.lossy != nil && s.lossy(server) }
