@@ -257,6 +257,24 @@ func TestUnknownOutcomeIsReported(t *testing.T) {
 	}
 }
 
+func TestLaterRefusalDoesNotDenyAnUnknownOutcome(t *testing.T) {
+	l := newLab(t)
+	tried := map[string]bool{}
+	l.backend.OnDo = func(_ api.Caller, r api.Request) (api.Reply, error) {
+		if tried[r.ID] {
+			refusal := api.NotNow("no leader answers")
+			refusal.Code = api.CodeRefused // ends the tries at once
+			return api.Reply{}, refusal
+		}
+		tried[r.ID] = true
+		return api.Reply{}, api.Errorf(api.CodeUncertain, "the leader was lost")
+	}
+	got := l.run("move", "rg", "rg1", "NODE=node2")
+	if got.status != exit.Failed || !strings.Contains(got.errors, "no leader answers; clmgr does not know") || strings.Contains(got.errors, "nothing was done") {
+		t.Errorf("status %d, %q", got.status, got.errors)
+	}
+}
+
 func TestNoWaitIsReported(t *testing.T) {
 	l := newLab(t)
 	l.accept(nil)

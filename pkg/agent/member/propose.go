@@ -238,7 +238,7 @@ func APIError(err error) *api.Error {
 	case errors.Is(err, consensus.ErrUnknown):
 		return api.Errorf(api.CodeUncertain, "%v: it may have been done; asking again is safe", err)
 	case errors.Is(err, consensus.ErrNotLeader), errors.Is(err, consensus.ErrBusy):
-		return api.Errorf(api.CodeUnavailable, "%v: nothing was done", err)
+		return api.NotNow(err.Error())
 	}
 	return api.Errorf(api.CodeInternal, "%v", err)
 }

@@ -136,6 +136,9 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 				// be retried.
 				return zero, exit.FailAs(api.CodeUncertain, "%s: %v; clmgr does not know whether this was done, so check before you repeat it", what, err)
 			}
+			if why := obstacleOf(err); uncertain && why != "" { // its "nothing was done" is true only of the last try
+				err = errors.New(why)
+			}
 			if uncertain {
 				return zero, exit.FailAs(api.CodeUncertain, "%s: %w; clmgr does not know whether this was done, so check before you repeat it", what, err)
 			}
@@ -143,16 +146,22 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 		}
 		// It will be retried, so it may still succeed.
 		text := err.Error()
-		if e, ok := errors.AsType[*api.Error](err); ok {
-			if why := cmp.Or(e.Obstacle, cause.ReleasedObstacle(e.Message)); why != "" {
-				text = "waiting, because " + why
-			}
+		if why := obstacleOf(err); why != "" {
+			text = "waiting, because " + why
 		}
 		p.Show(shorten.Middle(what, longestWhat) + ": " + console.FirstLine(text))
 		if err := Pause(ctx, 250*time.Millisecond); err != nil {
 			continue // the next turn ends with the context
 		}
 	}
+}
+
+// obstacleOf returns what keeps the cluster from taking a request for now, or "".
+func obstacleOf(err error) string {
+	if e, ok := errors.AsType[*api.Error](err); ok {
+		return cmp.Or(e.Obstacle, cause.ReleasedObstacle(e.Message))
+	}
+	return ""
 }
 
 // retryable reports whether a write may be retried, and whether it may have been applied already.
