@@ -102,8 +102,8 @@ func (gs *Groups) Announce(view *state.State, now lease.Instant) {
 	gs.plan = announcePlan{due: now.Add(gs.plan.pause), pause: min(2*gs.plan.pause, longest)}
 	for _, name := range view.GroupNames() {
 		g := gs.groups[name]
-		if g == nil || g.Job != "" || g.Known.Leaving || view.Instance(name, gs.Name()).State != state.Online ||
-			routine && suspended(view, name) {
+		if g == nil || g.Job != "" || g.Known.Leaving || g.Known.Started == 0 && g.Status == executor.Stopped ||
+			view.Instance(name, gs.Name()).State != state.Online || routine && suspended(view, name) {
 			continue
 		}
 		if t, err := gs.needs.Worker.Target(view.Definition, name, 0); err == nil {

@@ -181,10 +181,13 @@ func (l *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Ins
 	})
 }
 
-// Found returns the faults that the latest scan found. It is safe for concurrent use.
+// Found returns the faults that the latest scan found, but not in groups that have left since. It is safe for
+// concurrent use.
 func (l *Losses) Found() []Finding {
 	list, _ := l.found.Newest()
-	return list
+	return slices.DeleteFunc(slices.Clone(list), func(f Finding) bool {
+		return f.R.Group != "" && f.Is != isForeign && !l.View().Instance(f.R.Group, l.Name()).Held
+	})
 }
 
 // A resourceWatcher scans this node's resources.

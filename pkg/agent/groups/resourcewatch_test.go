@@ -1,0 +1,26 @@
+package groups
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+)
+
+// A node that is cut off releases a group long before its copy of the log says so, and its scans miss the address.
+func TestResourceOfGroupThatHasLeftIsNotLost(t *testing.T) {
+	for _, c := range []struct {
+		group string
+		is    condition
+		held  bool
+		want  int
+	}{{"rg", IsGone, true, 1}, {"rg", IsGone, false, 0}, {"rg", isForeign, false, 1}, {"", IsGone, false, 1}} {
+		view := oneGroup()
+		view.Groups["rg"].Instances = map[string]*state.Instance{"n1": {Held: c.held}}
+		n := newNode(t, view, &unlicensed{})
+		n.Losses.found.show([]Finding{{R: executor.Resource{Name: "ip", Group: c.group}, Is: c.is}})
+		if got := len(n.Losses.Found()); got != c.want {
+			t.Errorf("%+v: got %d findings", c, got)
+		}
+	}
+}
