@@ -120,7 +120,7 @@ func (m *member) account(view *state.State, grant *lease.Grant, local nodeplan.L
 	case m.recovery.KnowsBetter():
 		m.recovery.Leave(!local.Armed || len(m.groups.Working()) == 0 && !local.Started())
 	default:
-		if c := nodeplan.Account(view, m.Name(), grant, m.loop.node.asked, local); c != nil {
+		if c := m.loop.node.planner.Account(view, m.Name(), grant, m.loop.node.asked, local); c != nil {
 			m.Once("account", &state.Command{Account: c})
 		}
 	}

@@ -38,9 +38,9 @@ type vigils struct {
 
 // watched are the oldest processes of one vigil's programs.
 type watched struct {
-	scope Scope
-	pids  map[string]int // by fingerprint
-	ended chan struct{}  // closed when one has
+	seen  map[string]uint64 // the vigil's
+	pids  map[string]int    // by fingerprint
+	ended chan struct{}     // closed when one has
 }
 
 func (v *vigils) with(s Scope, use func(*vigil)) {
@@ -96,9 +96,9 @@ func (r *Runner) keepVigil(s Scope, programs []string, start int) {
 
 // awaitEnd notes the signs of life of the processes until one gives none.
 func (v *vigils) awaitEnd(s Scope, pids map[string]int) {
-	w := watched{scope: s, pids: pids, ended: make(chan struct{})}
 	v.mu.Lock()
-	if !v.noteSigns(w, Ticks()) {
+	w := watched{seen: v.list[s].seen, pids: pids, ended: make(chan struct{})}
+	if !w.noteSigns(Ticks()) {
 		v.mu.Unlock()
 		return
 	}
@@ -115,7 +115,7 @@ func (v *vigils) askAll() {
 		v.mu.Lock()
 		now := Ticks()
 		v.waiting = slices.DeleteFunc(v.waiting, func(w watched) bool {
-			all := v.noteSigns(w, now)
+			all := w.noteSigns(now)
 			if !all {
 				close(w.ended)
 			}
@@ -127,13 +127,13 @@ func (v *vigils) askAll() {
 }
 
 // noteSigns reports whether all the processes live. The caller holds the lock.
-func (v *vigils) noteSigns(w watched, now uint64) bool {
+func (w watched) noteSigns(now uint64) bool {
 	all := true
 	for program, pid := range w.pids {
 		if syscall.Kill(pid, 0) == syscall.ESRCH {
 			all = false
 		} else {
-			v.list[w.scope].seen[program] = now
+			w.seen[program] = now
 		}
 	}
 	return all

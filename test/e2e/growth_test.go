@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
+)
+
+var (
+	settleFor = flag.Duration("settle", 3*time.Minute, "BenchmarkGrowth: the wait for the first comparisons of the standbys")
+	idleSpan  = flag.Duration("idle-span", 2*time.Minute, "BenchmarkGrowth: how long the idle nodes are measured")
 )
 
 const sleeperScript = `case $1 in
@@ -84,8 +90,8 @@ func BenchmarkGrowth(b *testing.B) {
 			sayLoad()
 			w := begin(b, setup{noWatch: true, body: manyGroups(count), share: map[string]string{"sleeper": sleeperScript}})
 			w.awaitHomes()
-			_ = sleep.For(b.Context(), 90*time.Second) // the first comparisons of the standbys are over
-			percent, memory := w.idleUse(time.Minute)
+			_ = sleep.For(b.Context(), *settleFor)
+			percent, memory := w.idleUse(*idleSpan)
 			figure("%d groups, an idle node: %.2f %% of a core, %.0f MiB PSS", count, percent, memory)
 			var changes, takeovers []time.Duration
 			for b.Loop() {

@@ -45,7 +45,7 @@ func daemonOf(view *state.State, node string) string {
 // tell sends the changes to the nodes that may take the addresses over next. It does not wait. The caller holds the
 // lock.
 func (c *Connections) tell(view *state.State, held []address, news changes) {
-	current := map[streamKey]bool{}
+	current := make(map[streamKey]bool, len(c.streams))
 	for _, a := range held {
 		own := news.of(a.ip)
 		for _, node := range a.next {
@@ -56,7 +56,7 @@ func (c *Connections) tell(view *state.State, held []address, news changes) {
 				s = &stream{}
 				c.streams[key] = s
 			}
-			if daemon := daemonOf(view, node); s.refused == daemon {
+			if s.refused != "" && s.refused == daemonOf(view, node) {
 				continue
 			}
 			s.refused = ""

@@ -38,6 +38,7 @@ type Answer struct {
 type Granter struct {
 	*member.Member
 	needs Needs
+	lists lists
 
 	mu        sync.Mutex
 	term      *member.Term // the term that gathering belongs to
@@ -151,7 +152,7 @@ func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, ma
 	now := gr.Now()
 	g := &lease.Grant{
 		Nonce: req.Nonce, Node: req.Node, Incarnation: s.Incarnation, Leader: gr.Name(), Term: lead.Number, Applied: view.Index,
-		LeaderBoot: gr.needs.BootID, LeaderTime: now, Hold: view.Holds(req.Node, s.Incarnation), Next: nextBeat(gr.Params(), now),
+		LeaderBoot: gr.needs.BootID, LeaderTime: now, Hold: gr.lists.of(view, s), Next: nextBeat(gr.Params(), now),
 	}
 	if mail && !gr.needs.Volume.ForMail(view, g) {
 		return Answer{Wait: "node " + from + " is not known to be isolated"}

@@ -29,8 +29,7 @@ func (gs *Groups) doubts() (list []concern.Concern) {
 
 // remarks lists what is odd about the watched applications.
 func (gs *Groups) remarks() (list []concern.Concern) {
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		if g.Watch == nil {
 			continue
 		}

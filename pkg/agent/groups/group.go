@@ -53,7 +53,7 @@ func (gs *Groups) Get(name string) *Group {
 // Working lists the groups that have a job in progress.
 func (gs *Groups) Working() []string {
 	var out []string
-	for name, g := range gs.groups {
+	for name, g := range gs.all {
 		if g.Job != "" {
 			out = append(out, name)
 		}

@@ -31,6 +31,7 @@ type Groups struct {
 
 	groups     map[string]*Group
 	names      []string // see Names
+	sorted     []*Group // in their order
 	local      localGroups
 	plan       announcePlan
 	forbidding map[string]bool // groups whose tombstone is being written
@@ -96,9 +97,22 @@ func (gs *Groups) Known(name string) *Group { return gs.groups[name] }
 // Names returns the sorted names of the groups that have local state. Do not change the list.
 func (gs *Groups) Names() []string {
 	if len(gs.names) != len(gs.groups) { // no group is ever forgotten
-		gs.names = slices.Sorted(maps.Keys(gs.groups))
+		gs.names, gs.sorted = slices.Sorted(maps.Keys(gs.groups)), nil
+		for _, name := range gs.names {
+			gs.sorted = append(gs.sorted, gs.groups[name])
+		}
 	}
 	return gs.names
+}
+
+// all yields the groups in the order of Names. It avoids the map, because each pass of the loop uses it several times.
+func (gs *Groups) all(yield func(string, *Group) bool) {
+	names := gs.Names()
+	for i, g := range gs.sorted {
+		if !yield(names[i], g) {
+			return
+		}
+	}
 }
 
 // Forbid stores the promise never to start the generation here again.

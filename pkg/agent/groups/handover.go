@@ -21,8 +21,7 @@ func (gs *Groups) startedHere(i state.Instance) bool {
 
 // ReconcileHandovers probes, once, each group that runs here and was resumed since the last pass.
 func (gs *Groups) ReconcileHandovers(view *state.State) {
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		switch now := suspended(view, name); {
 		case now:
 			g.Known.Suspended = true

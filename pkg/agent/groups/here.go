@@ -59,8 +59,7 @@ type Held struct {
 // Held lists the groups that this node may have running.
 func (gs *Groups) Held() []Held {
 	var out []Held
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		seen := g.Seen()
 		switch {
 		case g.Job == resources.JobStart || g.Job == resources.JobStop || g.Known.Started != 0:

@@ -24,8 +24,7 @@ func (g *Group) failedApps() []string {
 
 // outages lists the services that are known not to answer, where the state of their group looks like an ordinary day's.
 func (gs *Groups) outages(view *state.State) (list []concern.Concern) {
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		// The log forgets an application's fault when the release begins. A failover is shown as a recovery.
 		if i := view.Instance(name, gs.Name()); i.State == state.Releasing && i.Cause != state.CauseFailure {
 			for _, app := range g.failedApps() {

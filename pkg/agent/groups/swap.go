@@ -46,8 +46,7 @@ const swapPause = time.Second
 // permission: only addresses that this node holds are moved, under the same lease and generation. A group has one
 // action at a time: a start or stop in progress goes first, and a stop finds the address wherever it is.
 func (gs *Groups) ReconcileSwaps(view *state.State, now lease.Instant) {
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		if g.SwapSince != 0 && g.Extending { // that may take minutes, during which the address is down
 			gs.cancelJob(name)
 		}

@@ -179,8 +179,7 @@ func (gs *Groups) ReconcileWatches(view *state.State) {
 	for source, list := range gs.vgConcerns.lists(view) {
 		gs.Concerns.Raise(source, list)
 	}
-	for _, name := range gs.Names() {
-		g := gs.groups[name]
+	for name, g := range gs.all {
 		if g.Watch == nil || g.Watch.suspended == suspended(view, name) || g.Watch.suspended && (g.Known.Suspended || g.Known.Resumed) {
 			continue
 		}

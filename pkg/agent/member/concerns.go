@@ -102,17 +102,24 @@ func (c *Concerns) Send(view *state.State, now lease.Instant) {
 	}
 }
 
-// wanted returns the concerns that the log should have from each source on this node.
+// wanted returns the concerns that the log should have from each source on this node that has any, here or there.
 func (c *Concerns) wanted(view *state.State, now lease.Instant) map[source][]concern.Concern {
 	out := map[source][]concern.Concern{}
-	for _, r := range view.Concerns {
-		if r.Node == c.m.Name() && now.Sub(c.joined) >= inheritFor || r.Node == "" && now.Sub(c.leads) >= inheritFor {
-			out[source{r.Source, r.Node == ""}] = nil
-		}
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	for _, r := range view.Concerns {
+		s, since := source{r.Source, r.Node == ""}, c.joined
+		if s.cluster {
+			since = c.leads
+		}
+		if _, known := c.lists[s]; r.Node == c.nodeOf(s) && (known || now.Sub(since) >= inheritFor) {
+			out[s] = nil
+		}
+	}
 	for s, l := range c.lists {
+		if len(l.concerns) == 0 {
+			continue
+		}
 		out[s] = l.concerns
 		if slices.ContainsFunc(l.concerns, concern.Concern.Informs) {
 			out[s] = slices.DeleteFunc(slices.Clone(l.concerns), func(x concern.Concern) bool {

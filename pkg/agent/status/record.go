@@ -107,8 +107,8 @@ func (r *record) trim() {
 	for name, list := range r.Groups {
 		for len(list) > most || len(list) > 0 && r.until.Sub(list[0].To) > timelineAge {
 			list = list[1:]
+			r.Groups[name] = list
 		}
-		r.Groups[name] = list
 	}
 }
 

@@ -14,8 +14,7 @@ import (
 // Foreign resources on a node that is not armed do not count. No forgotten lease covers them, and they would not have
 // held up a start on any other day.
 func Account(v *state.State, node string, grant *lease.Grant, asked uint64, local LocalView) *state.Account {
-	n := v.Nodes[node]
-	if n == nil || asked == 0 && n.Unaccounted == nil && !v.AwaitsWord(node) {
+	if v.Nodes[node] == nil || asked == 0 && !awaited(v, node) {
 		return nil
 	}
 	c := &state.Account{Node: node, Era: v.Era, Arming: local.Arming}
@@ -54,4 +53,10 @@ func (v *LocalView) Started() bool {
 		}
 	}
 	return false
+}
+
+// awaited reports whether the log waits for the node's account.
+func awaited(v *state.State, node string) bool {
+	n := v.Nodes[node]
+	return n != nil && (n.Unaccounted != nil || v.AwaitsWord(node))
 }

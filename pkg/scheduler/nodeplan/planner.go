@@ -11,6 +11,8 @@ import (
 // A Planner returns what Local would. It spares the walk through all groups when the last one found nothing to do, and
 // nothing that it read has changed. Nobody may change an argument after the call. The zero value is ready for use.
 type Planner struct {
+	settled *state.State // the last one that waited for no account
+
 	idle *inputs // of the last plan, if that had no action and waited for no time
 	hold []lease.Held
 }
@@ -40,4 +42,13 @@ func (p *Planner) Local(v *state.State, node string, grant *lease.Grant, local L
 		p.idle = in
 	}
 	return l.out
+}
+
+// Account is like the function Account. Give it the same node each time.
+func (p *Planner) Account(v *state.State, node string, grant *lease.Grant, asked uint64, local LocalView) *state.Account {
+	if asked == 0 && (v == p.settled || !awaited(v, node)) {
+		p.settled = v
+		return nil
+	}
+	return Account(v, node, grant, asked, local)
 }
