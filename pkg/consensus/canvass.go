@@ -1,6 +1,9 @@
 package consensus
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // When the repository voter's host dies, the survivor may stand for election a moment before the voter runs on it. Raft
 // asks each voter once, and a candidate ignores Hurry, so a whole election timeout would pass. Therefore the question to
@@ -11,7 +14,7 @@ import "time"
 func canvass[R any](t *transport, server string, resp *R, ask func(*R) error) error {
 	n := t.node
 	if n == nil || !n.cfg.Costly(server) {
-		return ask(resp)
+		return askPastDeadStreams(resp, ask)
 	}
 	type answer struct {
 		resp R
@@ -27,7 +30,7 @@ func canvass[R any](t *transport, server string, resp *R, ask func(*R) error) er
 		hurried, open = t.nextHurry(), open+1
 		go func() { // like raft's own requests, it ends with the transport or with its timeout
 			var a answer
-			a.err = ask(&a.resp)
+			a.err = askPastDeadStreams(&a.resp, ask)
 			select {
 			case answers <- a:
 			case <-done:
@@ -54,6 +57,17 @@ func canvass[R any](t *transport, server string, resp *R, ask func(*R) error) er
 		}
 	}
 	return failed
+}
+
+// askPastDeadStreams repeats a question that fails at once. Raft keeps idle streams, and learns only by using one that
+// its server has moved or restarted. Each would cost a whole election.
+func askPastDeadStreams[R any](resp *R, ask func(*R) error) error {
+	began := time.Now()
+	for kept := transportPool; ; kept-- {
+		if err := ask(resp); err == nil || kept == 0 || errors.Is(err, errDial) || time.Since(began) > transportTimeout/2 {
+			return err
+		}
+	}
 }
 
 // nextHurry returns a channel that the next Hurry closes.

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -228,6 +230,21 @@ func TestLeaderFollowsFarMemberIntoItsEra(t *testing.T) {
 		})
 		if _, err := old.Confirm(c.timeout(time.Second)); err == nil {
 			t.Error("the old term is still confirmed")
+		}
+	})
+}
+
+// The repository voter is a new process after each move, and its new host must win the first election.
+func TestVoteReachesServerThatHasRestarted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		c.form("a", "b", "c")
+		from := c.server("b").node
+		for range 2 { // the first question leaves an idle stream
+			must(t, from.trans.RequestPreVote("c", "c", &raft.RequestPreVoteRequest{RPCHeader: from.header()}, &raft.RequestPreVoteResponse{}))
+			c.stop("c")
+			c.start("c")
 		}
 	})
 }

@@ -51,6 +51,8 @@ func (s *streams) Accept() (net.Conn, error) {
 	return s.track(c, "")
 }
 
+var errDial = errors.New("connect to server")
+
 func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.allow(timeout, lease.DialTrips, string(address)))
 	defer cancel()
@@ -59,7 +61,7 @@ func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.C
 	}
 	c, err := s.dial(ctx, string(address))
 	if err != nil {
-		return nil, fmt.Errorf("connect to server %s: %w", address, err)
+		return nil, fmt.Errorf("%w %s: %w", errDial, address, err)
 	}
 	return s.track(c, string(address))
 }
