@@ -48,6 +48,7 @@ type trial struct {
 	size        int  // of the first ping; 0 if it was small
 	first       bool // it was answered
 	small, lost int  // the pings that followed, in a close trial
+	quick       bool // one of those was answered in a time that is not slow
 	late        bool // the connection
 	stalled     bool // this process, so a late connection says nothing
 	unsent      bool
@@ -92,11 +93,15 @@ func (w *Watch) ping(ctx context.Context, p path, q *quality, began time.Time, w
 	if closely {
 		t.small = smallPings
 	}
-	answered, errs := make([]bool, 1+t.small), make([]error, 1+t.small)
+	answered, quick, errs := make([]bool, 1+t.small), make([]bool, 1+t.small), make([]error, 1+t.small)
 	var pings sync.WaitGroup
 	pings.Go(func() { answered[0], errs[0] = w.Meter.Ping(ctx, target, t.size, wait) })
 	for i := 1; i <= t.small && sleep.For(ctx, pingGap) == nil; i++ {
-		pings.Go(func() { answered[i], errs[i] = w.Meter.Ping(ctx, target, 0, wait) })
+		pings.Go(func() {
+			sent := time.Now()
+			answered[i], errs[i] = w.Meter.Ping(ctx, target, 0, wait)
+			quick[i] = answered[i] && !w.isSlow(time.Since(sent))
+		})
 	}
 	t.stalled = time.Since(began) > lateConnect-pingGap
 	pings.Wait()
@@ -105,7 +110,7 @@ func (w *Watch) ping(ctx context.Context, p path, q *quality, began time.Time, w
 			t.lost++
 		}
 	}
-	t.first, t.unsent = answered[0], errors.Join(errs...) != nil
+	t.first, t.quick, t.unsent = answered[0], slices.Contains(quick, true), errors.Join(errs...) != nil
 	return t
 }
 

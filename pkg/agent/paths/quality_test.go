@@ -61,7 +61,7 @@ func (c *cable) dial(ctx context.Context, _ string) (net.Conn, error) {
 	return near, sleep.For(ctx, took)
 }
 
-// watching runs n1's watch. seen waits, and returns the codes of loss that were shown at any moment.
+// watching runs n1's watch. seen waits, and returns the codes that were shown at any moment.
 func watching(t *testing.T, test func(c *cable, seen func(time.Duration) string)) {
 	synctest.Test(t, func(t *testing.T) {
 		members := membertest.New(t, "n1", "n2")
@@ -74,7 +74,7 @@ func watching(t *testing.T, test func(c *cable, seen func(time.Duration) string)
 			for range d / time.Second {
 				time.Sleep(time.Second)
 				for _, r := range own.Concerns.All(own.View()) {
-					if r.Code != "path_slow" && !strings.Contains(codes, r.Code) {
+					if !strings.Contains(codes, r.Code) {
 						codes += r.Code
 					}
 				}
@@ -114,9 +114,20 @@ func TestHeavyLossIsShown(t *testing.T) {
 	})
 }
 
+func TestLateConnectionsAreSlowOnlyWithoutLoss(t *testing.T) {
+	for code, f := range map[string]fault{"path_slow": {connect: time.Second}, "path_lossy": {connect: time.Second, pingLoss: 60}} {
+		watching(t, func(c *cable, seen func(time.Duration) string) {
+			c.set(f)
+			if got := seen(20 * time.Minute); got != code {
+				t.Errorf("got %q, want %s", got, code)
+			}
+		})
+	}
+}
+
 func TestOrdinaryDaysShowNoLoss(t *testing.T) {
 	for name, f := range map[string]fault{"pings are not admitted": {pingLoss: 100}, "pings are rationed": {pingLoss: 50},
-		"a little loss": {loss: 2}, "connections are slow": {connect: time.Second}} {
+		"a little loss": {loss: 2}} {
 		watching(t, func(c *cable, seen func(time.Duration) string) {
 			if c.set(f); seen(20*time.Minute) != "" {
 				t.Errorf("an alarm when %s", name)

@@ -130,12 +130,14 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 		})
 	}
 	wg.Wait()
-	w.keepSlow(paths, took, began)
 	failing := map[path]time.Time{}
 	for i, p := range paths {
 		if t := trials[i]; t != nil {
 			t.late = late[i]
 			w.quality[p].take(*t)
+			if t.quick && t.lost > 0 { // the connection has waited for a repeated packet
+				took[i] = 0
+			}
 		}
 		if !failed[i] {
 			w.reached[p.node] = true
@@ -146,6 +148,7 @@ func (w *Watch) try(ctx context.Context, paths []path) {
 		}
 	}
 	w.failing = failing
+	w.keepSlow(paths, took, began)
 }
 
 func (w *Watch) patience() time.Duration { return lease.Allow(patience, 2, w.SlowestRoundTrip()) }
@@ -172,10 +175,13 @@ func (w *Watch) measure(node string) {
 	})
 }
 
+// isSlow reports whether a round trip makes grants late. Each takes two.
+func (w *Watch) isSlow(trip time.Duration) bool { return 2*trip >= w.Params().MaxAge }
+
 func (w *Watch) keepSlow(paths []path, took []time.Duration, began time.Time) {
 	slow := map[path]slowness{}
 	for i, p := range paths {
-		if 2*took[i] < w.Params().MaxAge { // a grant takes two round trips
+		if !w.isSlow(took[i]) {
 			continue
 		}
 		s := w.slow[p]
