@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/pkg/era"
 )
 
 // A machine that gets little processor time must still elect a leader before its lease ends. This file changes when
@@ -14,13 +16,18 @@ import (
 // standIfElectable stands for election at once if a majority would vote for this server. Raft asks the same question,
 // but only when its timer is due, and a starved machine may be standing still again by then. A voter that follows
 // another leader says no, so nobody is deposed.
-func (n *Node) standIfElectable() {
-	r := n.raft.Load()
-	term := r.CurrentTerm()
-	if !n.wouldWin(term + 1) {
+func (n *Node) standIfElectable() { standPast(n, 0) }
+
+// standPast is like standIfElectable, and skips the terms up to one in which a voter has voted already.
+func standPast(n *Node, spent uint64) {
+	term := n.raft.Load().CurrentTerm()
+	if era.Of(spent) != era.Of(term) { // ballot.go decides about eras
+		spent = term
+	}
+	if !n.wouldWin(max(term, spent) + 1) {
 		return
 	}
-	if leader, now := n.Leader(); leader != "" || now != term {
+	if leader, now := n.Leader(); leader != "" || now != term || spent > term && !n.trans.raiseTerm(spent) {
 		return
 	}
 	if err := n.Hurry(); err != nil {

@@ -40,6 +40,8 @@ type duo struct {
 	seen   map[string]string // servers that dial another host instead
 	clock  lease.Clock       // the voter's
 	all    []*hosted
+
+	watched bool // a new host has watched the volume; see Config.IsHost
 }
 
 func newDuo(t testing.TB) *duo {
@@ -120,6 +122,9 @@ func (d *duo) run(name string, store *fake.VolumeStore) *hosted {
 			return ConfirmReply{}, errors.New("never")
 		},
 		Exit: func(reason string) { h.exits <- reason },
+	}
+	if d.watched {
+		cfg.IsHost = func(server string) bool { return server == name }
 	}
 	h.voter, err = OpenVoter(cfg, store)
 	must(d.t, err)
@@ -481,6 +486,37 @@ func TestVoterHandsOver(t *testing.T) {
 			t.Errorf("b leads with %d of 40 entries", got)
 		}
 		d.propose(l, "b alone")
+	})
+}
+
+// A leader that is cut off gives the voter away, and needs its next lease from the new host. That node has stood in vain
+// meanwhile, and lacks entries.
+func TestMovedVoterPassesTheLogOnAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDuo(t)
+		defer d.close()
+		tune := d.tune
+		d.tune, d.watched = func(cfg *Config) {
+			tune(cfg)
+			cfg.Costly = func(server string) bool { return server == repo }
+		}, true
+		old, h := d.form2()
+		time.Sleep(2 * time.Second)
+		d.lan.Cut("a", "b")
+		b := d.server("b")
+		must(t, b.node.Hurry())
+		d.propose(old, "b does not have it")
+		time.Sleep(3 * time.Second)
+		d.end(h)
+		d.host("b")
+		must(t, b.node.Hurry())
+		next := d.nextLead("b", d.params.RaftElection/2)
+		if got := b.fsm.list(); len(got) != 1 || next.Term <= old.Term {
+			t.Errorf("b leads in term %d after %d, with %q", next.Term, old.Term, got)
+		}
+		if _, err := old.Confirm(d.timeout(time.Second)); err == nil {
+			t.Error("the old term is still confirmed")
+		}
 	})
 }
 

@@ -63,8 +63,11 @@ func (b *bystander) asked(rpc raft.RPC) {
 	switch q := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
 		n.spawn(func() {
-			// Once its own timeout has passed, the repository voter does not make the node wait for another.
-			if b.lacksEntries(q.LastLogIndex, q.LastLogTerm) && n.gate != nil && n.raft.Load().State() == raft.Candidate {
+			switch {
+			case !b.lacksEntries(q.LastLogIndex, q.LastLogTerm), n.gate == nil:
+			case n.cfg.IsHost(string(q.ID)): // after a move of the voter, all leases wait for this election
+				standPast(n, q.Term-1)
+			case n.raft.Load().State() == raft.Candidate: // its own timeout has passed, so the node need not wait for another
 				n.standIfElectable()
 			}
 		})
