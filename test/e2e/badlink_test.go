@@ -40,7 +40,7 @@ func (w *world) filterAtSwitch(command string) {
 }
 
 // behindBadLink runs a test in each kind of cluster in which the holder's leases must cross its own link.
-func behindBadLink(t *testing.T, settings string, test func(w *world, holder string)) {
+func behindBadLink(t *testing.T, settings string, percent int, test func(w *world, holder string)) {
 	t.Helper()
 	if _, err := exec.LookPath("nft"); err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and nftables")
@@ -62,7 +62,7 @@ func behindBadLink(t *testing.T, settings string, test func(w *world, holder str
 			w.whole()
 			holder := c.holder(w)
 			w.place(holder)
-			w.spoilLink(holder, *lossPercent)
+			w.spoilLink(holder, percent)
 			test(w, holder)
 			for _, n := range w.nodes {
 				if seen := w.lookAt(n); seen.Boots != 1 || seen.PID == 0 {
@@ -86,7 +86,7 @@ func (w *world) livesOn(node string, span time.Duration) {
 // The group leaves, and the bad link does not disturb its new node.
 func TestGroupLeavesBadLink(t *testing.T) {
 	t.Parallel()
-	behindBadLink(t, "", func(w *world, holder string) {
+	behindBadLink(t, "", *lossPercent, func(w *world, holder string) {
 		began := time.Now()
 		next := w.elsewhere(holder)
 		w.t.Logf("%s: served by another node after %.1f s", w.t.Name(), time.Since(began).Seconds())
@@ -97,7 +97,7 @@ func TestGroupLeavesBadLink(t *testing.T) {
 // No node is better off, so the application lives on.
 func TestGroupStaysWhenAllLinksAreBad(t *testing.T) {
 	t.Parallel()
-	behindBadLink(t, "", func(w *world, holder string) {
+	behindBadLink(t, "", *lossPercent, func(w *world, holder string) {
 		for _, n := range w.nodes {
 			if n != holder {
 				w.spoilLink(n, *lossPercent)
@@ -110,5 +110,15 @@ func TestGroupStaysWhenAllLinksAreBad(t *testing.T) {
 // Where the cluster only advises the move, the application lives on.
 func TestGroupStaysBehindBadLink(t *testing.T) {
 	t.Parallel()
-	behindBadLink(t, "bad_link: advise", func(w *world, holder string) { w.livesOn(holder, *lossFor) })
+	behindBadLink(t, "bad_link: advise", *lossPercent, func(w *world, holder string) { w.livesOn(holder, *lossFor) })
+}
+
+// Many networks lose a packet now and then. -loss 1h makes this a measurement.
+func TestGroupStaysBehindSlightLoss(t *testing.T) {
+	t.Parallel()
+	behindBadLink(t, "", 1, func(w *world, holder string) {
+		since := w.lastEvent()
+		w.livesOn(holder, *lossFor)
+		w.timeline(since)
+	})
 }
