@@ -39,6 +39,8 @@ type Takeover struct {
 	// UnsteadySeconds is how long before At the node was first missed, or stopped one of the groups. The outage may
 	// have begun then.
 	UnsteadySeconds float64 `json:"unsteady_seconds,omitempty"`
+	// Unseen means that the leader's daemon did not see the node fall silent, so that may have been before At.
+	Unseen bool `json:"unseen,omitempty"`
 }
 
 // ProofReleased means that a node which was cut off has stopped its groups, and said so through the repository volume.

@@ -56,7 +56,7 @@ func takeoverRecord(t *api.Takeover, zone *time.Location) session.Record {
 		{"LEFT", strings.Join(t.Left, ",")}, {"PROVEN_BY", t.Proof}, {"NOTICING", seconds[api.PhaseNoticing]},
 		{"ELECTION", seconds[api.PhaseElection]}, {"PROOF", seconds[api.PhaseProof]}, {"COMMIT", seconds[api.PhaseCommit]},
 		{"START", seconds[api.PhaseStart]}, {"WAITING", strings.Join(t.Waiting, ",")},
-		{"UNSTEADY", strconv.FormatFloat(t.UnsteadySeconds, 'f', 3, 64)}}
+		{"UNSTEADY", strconv.FormatFloat(t.UnsteadySeconds, 'f', 3, 64)}, {"UNSEEN", strconv.FormatBool(t.Unseen)}}
 }
 
 func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
@@ -64,7 +64,11 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 	for _, p := range t.Phases {
 		total += p.Seconds
 	}
-	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+t.At.In(zone).Format(time.DateTime)+"."))
+	when := t.At.In(zone).Format(time.DateTime)
+	if t.Unseen {
+		when += " or earlier. The leader did not see it happen, so the outage may have been longer"
+	}
+	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+when+"."))
 	if t.UnsteadySeconds > 0 {
 		fmt.Fprintf(w, "%.1f s before that it was already missed, or stopped a group, so the outage may have been longer.\n", t.UnsteadySeconds)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -90,6 +91,22 @@ func (s silentNodes) Why() map[string]string           { return s }
 func (silentNodes) Isolated() map[string]lease.Instant { return nil }
 
 func (silentNodes) LeaderMissed() lease.Instant { return 0 }
+
+func TestTakeoverSaysWhetherTheLeaderSawItBegin(t *testing.T) {
+	c := membertest.New(t, "n1", "n2", "n3")
+	c.Found(membertest.Definition("n1", "n2", "n3"))
+	own := c.Member("n1")
+	m := New(own, Needs{Heartbeats: silentNodes{}})
+	own.Detector(func(d *detector.Detector) { d.Observe("n2", detector.PathLease, own.Now()) })
+	for node, unseen := range map[string]bool{"n1": true, "n2": false, "n3": true} {
+		view := *own.View()
+		view.Definition = &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "db"}}}
+		view.Groups = map[string]*state.Group{"db": {Instances: map[string]*state.Instance{node: {Held: true, Incarnation: 1}}}}
+		if x := m.newTakeover(m.NewLead(own.Term()), &view, node, own.Now()); x == nil || x.report("n1").Unseen != unseen {
+			t.Errorf("%s: %+v", node, x)
+		}
+	}
+}
 
 func TestGroupThatNoNodeCanStartEndsItsTakeover(t *testing.T) {
 	online := map[string]*state.Instance{"n2": {Held: true, State: state.Online}}

@@ -37,6 +37,7 @@ type takeover struct {
 	moved, told, found lease.Instant
 	at                 time.Time     // heard, by the wall clock; it identifies the takeover
 	unsteady           time.Duration // how long before that the node was first lost, or stopped a group
+	unseen             bool          // this daemon was not there when the node fell silent
 }
 
 // beginTakeovers starts timing for each node that has groups, and is lost in the log or in these findings.
@@ -52,23 +53,26 @@ func (ds *Decisions) beginTakeovers(led *Lead, view *state.State, found []leader
 	}
 }
 
-// newTakeover dates the first phases. It returns nil if the node has no groups, or if nothing shows when it fell silent.
+// newTakeover dates the first phases. It returns nil if the node has no groups.
 func (ds *Decisions) newTakeover(led *Lead, view *state.State, name string, now lease.Instant) *takeover {
 	n := view.Node(name)
 	var silent time.Duration
 	var known bool
 	ds.Detector(func(d *detector.Detector) { silent, known = d.Silent(name, now) })
+	unseen := !known || name == ds.Name()
 	s := ds.silences[name]
 	inherited := s != nil && s.lost && s.latest < led.Began // an earlier leader has missed it
 	if inherited {
 		// Followers seldom hear each other, but that leader had waited for about one silence.
 		if most := now.Sub(s.latest) + ds.Params().Silence; !known || silent > most {
-			silent, known = most, true
+			silent = most
 		}
+	} else if !known {
+		silent = now.Sub(led.Began)
 	}
 	silent = max(silent, ds.withoutLease(led, lease.Subject{Node: name, Incarnation: n.Incarnation}, silent, now))
 	t := &takeover{node: name, incarnation: n.Incarnation, heard: now.Add(-silent), noticed: now, elected: now, at: ds.Wall().Add(-silent)}
-	if t.waiting = t.movable(view); !known || len(t.waiting) == 0 {
+	if t.waiting, t.unseen = t.movable(view), unseen; len(t.waiting) == 0 {
 		return nil
 	}
 	if led.Began > t.heard { // the cluster has had no leader since
@@ -177,7 +181,7 @@ func (t *takeover) report(leader string) api.Takeover {
 	between := func(from, to lease.Instant) float64 {
 		return float64(to.Sub(from).Round(time.Millisecond).Milliseconds()) / 1000
 	}
-	out := api.Takeover{Node: t.node, At: t.at, Leader: leader, Proof: t.proof, Groups: slices.Sorted(slices.Values(t.online)),
+	out := api.Takeover{Node: t.node, At: t.at, Unseen: t.unseen, Leader: leader, Proof: t.proof, Groups: slices.Sorted(slices.Values(t.online)),
 		Left: slices.Clone(t.left), Waiting: slices.Clone(t.waiting), UnsteadySeconds: between(t.heard.Add(-t.unsteady), t.heard),
 		Phases: []api.Phase{{Name: api.PhaseNoticing, Seconds: between(t.heard, t.noticed)}, {Name: api.PhaseElection, Seconds: between(t.noticed, t.elected)},
 			{Name: api.PhaseProof, Seconds: between(t.elected, t.proven)}}}
