@@ -16,7 +16,7 @@ import (
 // openEvidence wires up package evidence. again says that the node was a member before this daemon started.
 func (m *member) openEvidence(again bool) {
 	needs := evidence.Needs{Executors: m.opt.Executors, Runner: m.opt.Runner, Looker: m.opt.Looker, CheckScript: executor.CheckScript,
-		Ports:  m.opt.Connections,
+		Ports: m.opt.Connections, Released: m.tombstones.Has,
 		Volume: &m.volume, Holders: m.groups.Groups, Key: m.id.ClusterUUID, StateDir: m.opt.Node.StateDir, Member: again, Proofs: m.worker.Proofs}
 	if census, ok := m.opt.Processes.(evidence.Census); ok && !m.opt.Node.OnAIX() {
 		needs.Processes, needs.Census, needs.Firewall = processStates{}, census, true

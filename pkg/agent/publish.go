@@ -86,8 +86,11 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 		loc.Warnings = append(loc.Warnings,
 			"no network reaches this node. It renews its lease through the repository volume, and hands over its groups")
 	} else if m.volume.Bears() {
-		loc.Warnings = append(loc.Warnings,
-			"this node hears no other node. It renews its lease through the repository volume, and keeps its groups for now")
+		text := "this node hears no other node. It renews its lease through the repository volume"
+		if len(m.groups.Held()) > 0 {
+			text += ", and keeps its groups for now"
+		}
+		loc.Warnings = append(loc.Warnings, text)
 	}
 	loc.Warnings = append(loc.Warnings, m.space.Warnings(m.View())...)
 	if why := m.fencing.Trouble(); why != "" {

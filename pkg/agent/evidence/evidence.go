@@ -48,6 +48,8 @@ type Needs struct {
 	// Looker is nil if this node is to look at nothing but the votes. Trouble says why it has lately failed, and may be nil.
 	Looker  look.Looker
 	Trouble func() error
+	// Released reports whether this node has given a run up, which its log may not show yet. It may be nil.
+	Released func(group string, generation uint64) bool
 	// CheckScript says whether an assistant is safe to run.
 	CheckScript func(path string) error
 	// Processes is nil, and Ports has no listeners, on a system that does not show them.

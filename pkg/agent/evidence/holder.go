@@ -149,6 +149,9 @@ func (e *Evidence) holdings(view *state.State) map[string]*holding {
 			continue
 		}
 		generation := view.Instance(name, e.Name()).Generation
+		if e.needs.Released != nil && e.needs.Released(name, generation) {
+			continue
+		}
 		if held[name] = e.holder.groups[name]; held[name] == nil || held[name].generation != generation {
 			held[name] = &holding{group: name, generation: generation, since: time.Now(), consulted: map[string]*consulted{}}
 		}

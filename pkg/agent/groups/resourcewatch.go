@@ -186,7 +186,9 @@ func (l *Losses) FoundRunning(r executor.Resource, detail string, seen lease.Ins
 func (l *Losses) Found() []Finding {
 	list, _ := l.found.Newest()
 	return slices.DeleteFunc(slices.Clone(list), func(f Finding) bool {
-		return f.R.Group != "" && f.Is != isForeign && !l.View().Instance(f.R.Group, l.Name()).Held
+		i := l.View().Instance(f.R.Group, l.Name())
+		left := !i.Held || i.State == state.Online && l.needs.Tombstones.Has(f.R.Group, i.Generation) // a cut-off node's log is old
+		return f.R.Group != "" && f.Is != isForeign && left
 	})
 }
 

@@ -16,11 +16,14 @@ func TestResourceOfGroupThatHasLeftIsNotLost(t *testing.T) {
 		want  int
 	}{{"rg", IsGone, true, 1}, {"rg", IsGone, false, 0}, {"rg", isForeign, false, 1}, {"", IsGone, false, 1}} {
 		view := oneGroup()
-		view.Groups["rg"].Instances = map[string]*state.Instance{"n1": {Held: c.held}}
+		view.Groups["rg"].Instances = map[string]*state.Instance{"n1": {Held: c.held, State: state.Online, Generation: 3}}
 		n := newNode(t, view, &unlicensed{})
 		n.Losses.found.show([]Finding{{R: executor.Resource{Name: "ip", Group: c.group}, Is: c.is}})
 		if got := len(n.Losses.Found()); got != c.want {
 			t.Errorf("%+v: got %d findings", c, got)
+		}
+		if err := n.tombstones.Write("rg", 3); err != nil || c.held && len(n.Losses.Found()) > 0 {
+			t.Errorf("%+v: after the node's own release: %v, %v", c, n.Losses.Found(), err)
 		}
 	}
 }
