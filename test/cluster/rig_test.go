@@ -360,7 +360,8 @@ func (r *rig) fatal(format string, args ...any) {
 			r.t.Logf("%s sees: %s", n, summary(&s))
 		}
 	}
-	if h, err := r.anyAgent().Events(0, 80); err == nil {
+	if a := r.anyAgent(); a != nil {
+		h, _ := a.Events(0, 80) // empty after an error
 		for _, e := range h.Events {
 			r.t.Logf("event %s %s %s %s: %s", e.Time.Format("15:04:05.000"), e.Kind, e.Node, e.Group, e.Sentence)
 		}
