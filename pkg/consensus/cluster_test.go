@@ -526,6 +526,19 @@ func TestRestartAtSnapshotBoundaries(t *testing.T) {
 	})
 }
 
+func TestTwoSnapshotsOfOneIndexInOneMillisecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		defer c.close()
+		lead := c.form("a")
+		c.propose(lead, "before")
+		for range 3 {
+			must(t, c.server("a").node.TakeSnapshot(c.timeout(time.Second)))
+		}
+		c.propose(lead, "after")
+	})
+}
+
 func TestSecondBootstrapIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

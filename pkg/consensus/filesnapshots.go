@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -16,7 +17,8 @@ import (
 // itself; see durable.SyncDir.
 type fileSnapshots struct {
 	*raft.FileSnapshotStore
-	dir string
+	dir     string
+	created time.Time // of the newest snapshot; snapshotStore lets one Create run at a time
 }
 
 func openFileSnapshots(cfg Config) (*fileSnapshots, error) {
@@ -24,12 +26,15 @@ func openFileSnapshots(cfg Config) (*fileSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &fileSnapshots{files, filepath.Join(cfg.Dir, snapshotsDir)}, nil
+	return &fileSnapshots{FileSnapshotStore: files, dir: filepath.Join(cfg.Dir, snapshotsDir)}, nil
 }
 
 func (s *fileSnapshots) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, cIndex uint64,
 	trans raft.Transport) (raft.SnapshotSink, error) {
+	// Raft names a snapshot by term, index and millisecond. A second one of that name fails like a broken disk.
+	time.Sleep(time.Until(s.created.Add(time.Millisecond)))
 	sink, err := s.FileSnapshotStore.Create(version, index, term, c, cIndex, trans)
+	s.created = time.Now()
 	if err != nil {
 		return nil, err
 	}

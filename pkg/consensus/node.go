@@ -298,6 +298,12 @@ func (n *Node) Followers() map[string]Follower {
 	return n.trans.followers()
 }
 
+// TakeSnapshot stores the applied state, so that this server has it after a boot even without a leader.
+func (n *Node) TakeSnapshot(ctx context.Context) error {
+	_, err := n.await(ctx, func() raft.Future { return n.raft.Load().Snapshot() })
+	return err
+}
+
 // Hurry makes this voter start an election immediately, without waiting for the leader to time out and without a
 // pre-vote. It is for callers with other evidence that the leader is gone (attack C5). It is safe at any time, but it
 // deposes a live leader.
