@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/notify"
+	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
@@ -38,6 +39,7 @@ import (
 const (
 	// inspectLimit is the timeout for a node's inspection, excluding methods and fence devices.
 	inspectLimit = 8 * time.Second
+	inspectTries = 3
 	reachLimit   = 1500 * time.Millisecond
 	maxOutput    = 4 << 10 // bytes of a method's output that are shown
 )
@@ -162,23 +164,35 @@ func (ins *Inspection) inspectAll(ctx context.Context, ask inspectRequest, in *v
 	var wg sync.WaitGroup
 	for _, node := range nodes {
 		wg.Go(func() {
-			sent := time.Now()
-			f, err := member.Ask[verify.Facts](ctx, ins.Member, node, rpcInspect, ask)
-			back := time.Now()
+			f, err := ins.inspectNode(ctx, node, ask)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				in.Silent[node] = member.PlainCause(err)
 				return
 			}
-			f.Skew, f.Uncertain = skewOf(sent, back, &f)
-			in.Nodes[node] = &f
+			in.Nodes[node] = f
 		})
 	}
 	wg.Wait()
 	for i := range in.Definition.Nodes {
 		if n := in.Definition.Nodes[i].Name; !slices.Contains(nodes, n) {
 			in.Silent[n] = "it is not a member yet"
+		}
+	}
+}
+
+// inspectNode asks again if the connection breaks, which a few lost packets can cause. An inspection changes nothing.
+func (ins *Inspection) inspectNode(ctx context.Context, node string, ask inspectRequest) (*verify.Facts, error) {
+	for try := 1; ; try++ {
+		sent := time.Now()
+		f, err := member.Ask[verify.Facts](ctx, ins.Member, node, rpcInspect, ask)
+		if err == nil {
+			f.Skew, f.Uncertain = skewOf(sent, time.Now(), &f)
+			return &f, nil
+		}
+		if try == inspectTries || !errors.Is(err, peer.ErrLost) {
+			return nil, err
 		}
 	}
 }

@@ -2,8 +2,11 @@ package inspect
 
 import (
 	"testing"
+	"testing/synctest"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
 // An operator's verification runs no program that is only staged, or that is named in a definition supplied by the
@@ -26,5 +29,31 @@ func TestOperatorVerificationRunsNoStagedPrograms(t *testing.T) {
 		if got := mayTryStaged(c.who, c.r, c.staged); got != c.want {
 			t.Errorf("%s, %+v, staged %v: %v", c.who.Role, c.r, c.staged, got)
 		}
+	}
+}
+
+func TestInspectionIsRepeatedAfterBrokenConnection(t *testing.T) {
+	for name, want := range map[string]struct {
+		failure         error
+		failures, calls int
+		silent          bool
+	}{
+		"broken once":   {peer.ErrLost, 1, 2, false},
+		"always broken": {peer.ErrLost, 100, inspectTries, true},
+		"unreachable":   {peer.ErrUnreachable, 1, 1, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, calls := membertest.New(t, "n1", "n2"), 0
+			c.Intercept = func(_, _, _ string, _ []byte, _ func() ([]byte, error)) ([]byte, error) {
+				if calls++; calls <= want.failures {
+					return nil, want.failure
+				}
+				return []byte("{}"), nil
+			}
+			_, err := New(c.Member("n1"), Needs{}).inspectNode(t.Context(), "n2", inspectRequest{})
+			if (err != nil) != want.silent || calls != want.calls {
+				t.Errorf("%s: %v after %d calls", name, err, calls)
+			}
+		})
 	}
 }
