@@ -66,14 +66,14 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 	}
 	when := t.At.In(zone).Format(time.DateTime)
 	if t.Unseen {
-		when += " or earlier. The leader did not see it happen, so the outage may have been longer"
+		when += " or earlier. The leader did not see it happen"
 	}
 	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+when+"."))
 	if t.UnsteadySeconds > 0 {
 		fmt.Fprintf(w, "%.1f s before that it was already missed, or stopped a group, so the outage may have been longer.\n", t.UnsteadySeconds)
 	}
 	if len(t.Groups) > 0 {
-		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %.2f s: %s", total, someGroups(t.Groups))))
+		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %s%.2f s: %s", phrase.If(t.Unseen, "at least "), total, someGroups(t.Groups))))
 	}
 	if len(t.Waiting) > 0 {
 		fmt.Fprintln(w, console.Printable("Not online yet at the last report: "+someGroups(t.Waiting)+". To see the present: clmgr status"))
@@ -101,6 +101,9 @@ func phaseEnd(t *api.Takeover, p api.Phase) string {
 	case api.PhaseNoticing:
 		return "until " + t.Leader + " missed it"
 	case api.PhaseElection:
+		if p.Seconds == 0 && t.Unseen {
+			return "none was seen"
+		}
 		if p.Seconds == 0 {
 			return "none was needed"
 		}

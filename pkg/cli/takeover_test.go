@@ -45,4 +45,11 @@ Online again after 9.26 s: db and web
 	if got := l.run("-a", "NODE,START", "query", "takeover"); !strings.Contains(got.out, "NODE=\"node1\"\nSTART=\"1.250\"") {
 		t.Errorf("chosen attributes: %q %q", got.out, got.errors)
 	}
+	line.Takeovers[1].Unseen, line.Takeovers[1].Phases[1].Seconds = true, 0
+	got := l.run("query", "takeover")
+	for _, words := range []string{"12:00:00 or earlier", "after at least 9.16 s", "none was seen"} {
+		if !strings.Contains(got.out, words) {
+			t.Errorf("a failure that the leader did not see lacks %q: %s", words, got.out)
+		}
+	}
 }
