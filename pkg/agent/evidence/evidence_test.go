@@ -128,6 +128,18 @@ func TestClosedPorts(t *testing.T) {
 	})
 }
 
+func TestPortsOfReleasedGroupAreNotMissed(t *testing.T) {
+	inRig(t, nil, func(r *rig, n1, _ *machine) {
+		r.quietFor(3 * time.Minute)
+		r.change(func() { n1.ports, n1.released = nil, true })
+		r.quietFor(within)
+		r.change(func() { n1.ports, n1.released = []uint16{80}, false })
+		r.quietFor(3 * time.Minute)
+		r.change(func() { n1.ports = nil })
+		r.after(within, "n1 port_closed critical")
+	})
+}
+
 func TestApplicationWithoutMonitorDies(t *testing.T) {
 	inRig(t, func(r *rig) { r.nodes["n1"].ports = []uint16{80, 443} }, func(r *rig, n1, _ *machine) {
 		r.change(func() { n1.ports, n1.dead = nil, true })

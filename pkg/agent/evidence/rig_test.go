@@ -57,6 +57,7 @@ type machine struct {
 	ports             []uint16 // of the application, while the node is the holder
 	foreign           []uint16 // of another program
 	stopped, dead     bool
+	released          bool // it has given the group up, and its log does not show that
 	hidden, datagrams bool // it listens on localhost; it also has a UDP port
 	waiting           []tcpconn.Conn
 	firewall          map[uint16]tcpconn.Answer
@@ -110,7 +111,8 @@ func (m *machine) start() {
 			Firewall: func(context.Context) (footprint.Rules, error) { return standInRules{m}, nil },
 			Origins:  func(context.Context, []string) (map[string]installed.Origin, error) { return nil, nil },
 			Measure:  func(string) (footprint.Disk, string, bool) { return footprint.Disk{}, "", false }}},
-		Proofs: monitor.NewProofs(m.dir + "/monitors"),
+		Released: func(string, uint64) (yes bool) { m.change(func() { yes = m.released }); return yes },
+		Proofs:   monitor.NewProofs(m.dir + "/monitors"),
 		Ports: tcpconn.System{Listeners: m.listening, Knock: m.knock,
 			Ephemeral:  func() (uint16, uint16, error) { return 32768, 60999, nil },
 			Unaccepted: func(uint16) (c []tcpconn.Conn, _ error) { m.change(func() { c = m.waiting }); return c, nil },
