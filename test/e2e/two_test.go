@@ -274,6 +274,27 @@ func TestTwoNodesBootWhileVoterHostIsUnplugged(t *testing.T) {
 	w.timeline(since)
 }
 
+// The same with a silent port, in a cluster that is too young for the log's own snapshots. Only the gateway shows which
+// node is cut off, and the booting one needs the definition to ask it.
+func TestTwoNodesBootWhileVoterHostIsCutOff(t *testing.T) {
+	long(t)
+	t.Parallel()
+	w := begin(t, setup{profile: "default", nodes: 2})
+	w.whole()
+	w.moveHost("node1")
+	w.place("node1")
+	w.await("node2 has a snapshot", func() string {
+		return w.run("node2", "sh", "-c", "find /var/lib/holdfast -name meta.json | grep -qv '[.]tmp/' || echo none").Stdout
+	})
+	check(t, w.Crash(w.ctx(), "node2"))
+	w.nodesAre(api.NodeDead, "node2")
+	check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
+	check(t, w.Boot(w.ctx(), "node2"))
+	w.onlineOn(group, "node2")
+	check(t, w.Heal(w.ctx(), "node1"))
+	w.whole()
+}
+
 // linger makes each stop of the application take the given number of seconds, using gentleStop.
 func (w *world) linger(seconds int) {
 	w.t.Helper()
