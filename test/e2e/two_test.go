@@ -153,11 +153,13 @@ func TestTwoNodesCutApart(t *testing.T) {
 			{"the host serves", "host", "", "other", lab.Both, 0},
 			{"the loser serves, leads and hosts", "host", "host", "host", lab.Both, 0},
 			{"the loser serves, the host leads", "other", "host", "other", lab.Both, 5},
-			{"nothing reaches the loser", "other", "", "other", lab.In, 0},
+			// A deaf leader is still heard after the election, for longer than this profile's lease allows.
+			{"nothing reaches the loser", "other", "host", "other", lab.In, 0},
 			{"nothing leaves the loser", "other", "", "other", lab.Out, 0},
 		}},
 		{"default", true, []split{
 			{"the loser serves and leads", "other", "other", "other", lab.Both, 0},
+			{"nothing reaches the loser, which leads", "other", "other", "other", lab.In, 3},
 			{"the loser serves and hosts", "host", "other", "host", lab.Both, 9},
 		}},
 	} {
