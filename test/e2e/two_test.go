@@ -134,8 +134,7 @@ exec /holdfast/bin/cllab app stop --data /app/data --listen ` + target + `
 // hosts the voter. The cut-off node hands over cleanly through the volume's mailbox, whether or not it led and however
 // long its stop takes. It is not reset, fenced or declared dead.
 func TestTwoNodesCutApart(t *testing.T) {
-	long(t)
-	t.Parallel()
+	long(t) // not beside other labs: the voter must move and a leader be elected within the fast profile's lease
 	type split struct {
 		name      string
 		serves    string // "host" for the voter's host, or "other"
