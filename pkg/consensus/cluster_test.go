@@ -532,6 +532,7 @@ func TestTwoSnapshotsOfOneIndexInOneMillisecond(t *testing.T) {
 		defer c.close()
 		lead := c.form("a")
 		c.propose(lead, "before")
+		time.Sleep(3 * time.Second) // an idle log ends with a barrier
 		for range 3 {
 			must(t, c.server("a").node.TakeSnapshot(c.timeout(time.Second)))
 		}

@@ -300,6 +300,11 @@ func (n *Node) Followers() map[string]Follower {
 
 // TakeSnapshot stores the applied state, so that this server has it after a boot even without a leader.
 func (n *Node) TakeSnapshot(ctx context.Context) error {
+	// Raft refuses until another entry follows a change of the voters, and would log that as an error.
+	var last raft.Log
+	if n.disk.logs.GetLog(n.raft.Load().AppliedIndex(), &last) == nil && last.Type == raft.LogConfiguration {
+		return errors.New("take a snapshot: the voters have just changed")
+	}
 	_, err := n.await(ctx, func() raft.Future { return n.raft.Load().Snapshot() })
 	return err
 }
