@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 	"github.com/holdfast-ha/holdfast/pkg/notify"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
@@ -41,6 +42,7 @@ const (
 	inspectLimit = 8 * time.Second
 	inspectTries = 3
 	reachLimit   = 1500 * time.Millisecond
+	reachTries   = 6
 	maxOutput    = 4 << 10 // bytes of a method's output that are shown
 )
 
@@ -450,15 +452,24 @@ func (ins *Inspection) reach(ctx context.Context, node, network, address string)
 	r := verify.Reach{Node: node, Network: network, Address: address, Via: collect.Gateway(address)}
 	ctx, cancel := context.WithTimeout(ctx, reachLimit)
 	defer cancel()
-	began := time.Now()
-	c, err := ins.needs.Dial(ctx, net.JoinHostPort(address, strconv.Itoa(ins.host.Node.Port)))
-	r.Took = time.Since(began)
-	if err != nil {
-		r.Error = member.PlainCause(err)
-		return r
+	// TCP repeats a lost packet only once within the limit, so further attempts begin until one has a result.
+	results := make(chan verify.Reach, reachTries)
+	for try := range time.Duration(reachTries) {
+		go func() {
+			if try > 0 && sleep.For(ctx, try*reachLimit/reachTries) != nil {
+				return
+			}
+			result, began := r, time.Now()
+			c, err := ins.needs.Dial(ctx, net.JoinHostPort(address, strconv.Itoa(ins.host.Node.Port)))
+			if result.Took = time.Since(began); err != nil {
+				result.Error = member.PlainCause(err)
+			} else {
+				_ = c.Close()
+			}
+			results <- result
+		}()
 	}
-	_ = c.Close()
-	return r
+	return <-results
 }
 
 // silentOnRings lists the nodes that the rings have not heard from, as network/node.

@@ -1,11 +1,15 @@
 package inspect
 
 import (
+	"context"
+	"net"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
@@ -53,6 +57,27 @@ func TestInspectionIsRepeatedAfterBrokenConnection(t *testing.T) {
 			_, err := New(c.Member("n1"), Needs{}).inspectNode(t.Context(), "n2", inspectRequest{})
 			if (err != nil) != want.silent || calls != want.calls {
 				t.Errorf("%s: %v after %d calls", name, err, calls)
+			}
+		})
+	}
+}
+
+func TestAddressIsReachedDespiteLostPackets(t *testing.T) {
+	for lost := range int32(reachTries + 1) {
+		synctest.Test(t, func(t *testing.T) {
+			var dials atomic.Int32
+			dial := func(ctx context.Context, _ string) (net.Conn, error) {
+				if dials.Add(1) <= lost {
+					<-ctx.Done()
+					return nil, ctx.Err()
+				}
+				c, _ := net.Pipe()
+				return c, nil
+			}
+			ins := New(membertest.New(t, "n1").Member("n1"), Needs{Host: &Host{Node: &config.Node{}}, Dial: dial})
+			r := ins.reach(t.Context(), "n2", "lan", "192.0.2.2")
+			if (r.Error != "") != (lost == reachTries) || dials.Load() != min(lost+1, reachTries) {
+				t.Errorf("%d attempts are lost: %+v after %d", lost, r, dials.Load())
 			}
 		})
 	}
