@@ -282,15 +282,15 @@ func TestTwoNodesReplacedVolumeHasNoVote(t *testing.T) {
 			}
 		}
 		r.lost.Delete(spareDevice)
-		var text api.Definition
-		r.await(time.Minute, "n1 leads and has its log", func() bool {
-			var err error
-			text, err = ask(context.Background(), r.machines["n1"].agent(), api.CallDefinition, operator, api.DefinitionQuery{})
-			return err == nil && r.leader() == "n1"
+		r.await(time.Minute, "n1 leads and has its log", func() bool { // until then it shows its snapshot's definition
+			acts := r.holder("g1") != "" || r.holder("g2") != ""
+			text, err := ask(context.Background(), r.machines["n1"].agent(), api.CallDefinition, operator, api.DefinitionQuery{})
+			current := err == nil && strings.Contains(text.YAML, "1h17m")
+			if acts && !current {
+				r.fatal("n1 acts on an old definition: %v\n%s", err, text.YAML)
+			}
+			return current && r.leader() == "n1"
 		})
-		if !strings.Contains(text.YAML, "1h17m") {
-			t.Errorf("n1 acts on an old definition:\n%s", text.YAML)
-		}
 		r.machines["n2"].boot()
 		r.recover(time.Minute)
 		r.await(time.Minute, "all vote", r.uses("repo2"))
