@@ -32,6 +32,8 @@ func (p probes) Reach(cut lease.Instant) map[string]repository.Reach {
 
 func (p probes) Faint() []string { return p.m.nics.Faint() }
 
+func (p probes) Unanswered() []string { return p.m.nics.Unanswered() }
+
 func (p probes) Plugged() bool {
 	own, _ := p.m.addresses.Of(p.m.Name())
 	return p.m.nics.Plugged(own)

@@ -60,7 +60,7 @@ const (
 	NoTargets Reach = ""        // there are no targets, they did not answer before the cut either, or the daemon is too old
 	Asking    Reach = "asking"  // they answered before the cut, and the result is not in yet
 	Reached   Reach = "reached" // they answer
-	Missed    Reach = "missed"  // they answered before the cut, and do not now
+	Missed    Reach = "missed"  // they do not answer, but did before the cut, or answer the other node
 )
 
 // A Seen is what a read showed of a member's heartbeat.

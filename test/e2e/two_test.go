@@ -280,20 +280,32 @@ func TestTwoNodesBootWhileVoterHostIsUnplugged(t *testing.T) {
 func TestTwoNodesBootWhileVoterHostIsCutOff(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{profile: "default", nodes: 2})
-	w.whole()
-	w.moveHost("node1")
-	w.place("node1")
-	w.await("node2 has a snapshot", func() string {
-		return w.run("node2", "sh", "-c", "find /var/lib/holdfast -name meta.json | grep -qv '[.]tmp/' || echo none").Stdout
-	})
-	check(t, w.Crash(w.ctx(), "node2"))
-	w.nodesAre(api.NodeDead, "node2")
-	check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
-	check(t, w.Boot(w.ctx(), "node2"))
-	w.onlineOn(group, "node2")
-	check(t, w.Heal(w.ctx(), "node1"))
-	w.whole()
+	for name, hostBoots := range map[string]bool{"the host runs on": false, "the host boots too": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := begin(t, setup{profile: "default", nodes: 2})
+			w.whole()
+			w.moveHost("node1")
+			w.place("node1")
+			for _, n := range w.nodes {
+				w.await(n+" has a snapshot", func() string {
+					return w.run(n, "sh", "-c", "find /var/lib/holdfast -name meta.json | grep -qv '[.]tmp/' || echo none").Stdout
+				})
+			}
+			check(t, w.Crash(w.ctx(), "node2"))
+			w.nodesAre(api.NodeDead, "node2")
+			check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
+			if hostBoots {
+				check(t, w.Crash(w.ctx(), "node1"))
+				check(t, w.Boot(w.ctx(), "node1"))
+				w.onlineOn(group, "node1")
+			}
+			check(t, w.Boot(w.ctx(), "node2"))
+			w.onlineOn(group, "node2")
+			check(t, w.Heal(w.ctx(), "node1"))
+			w.whole()
+		})
+	}
 }
 
 // linger makes each stop of the application take the given number of seconds, using gentleStop.

@@ -68,12 +68,16 @@ func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
 }
 
 // Faint lists the networks whose targets answer only now and then.
-func (ni *NICs) Faint() (networks []string) {
-	p := &ni.probes
+func (ni *NICs) Faint() []string { return ni.probes.where((*reach).faint) }
+
+// Unanswered lists the networks whose targets have never answered this daemon.
+func (ni *NICs) Unanswered() []string { return ni.probes.where((*reach).unanswered) }
+
+func (p *probes) where(is func(*reach) bool) (networks []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for name, r := range p.networks {
-		if r.faint() {
+		if is(&r) {
 			networks = append(networks, name)
 		}
 	}

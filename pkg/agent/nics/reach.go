@@ -71,6 +71,9 @@ func (r *reach) probed(began lease.Instant, answered bool) {
 // faint reports whether the targets answer only now and then. One lapse is an ordinary outage.
 func (r *reach) faint() bool { return r.lapses > 1 }
 
+// unanswered reports whether the targets were asked, and have never answered this daemon.
+func (r *reach) unanswered() bool { return r.answered == 0 && r.misses >= missLimit }
+
 // since returns how the targets have responded since the cut.
 func (r *reach) since(cut, now lease.Instant) Reach {
 	switch {

@@ -85,7 +85,7 @@ func (c *cut) follow() {
 	}
 	beat, seen := c.disk.beatOf(f.other)
 	age := now.Sub(beat.at)
-	c.notice(f.other, seen && age < 3*Rest, beat.beat.Apart, now)
+	c.notice(f.other, seen && age < 3*Rest, &beat.beat, now)
 	if !c.misses.Load() {
 		c.hurried = false
 	} else if !c.hurried && (!seen || age > c.Params().Silence/2) && state.Tolerance(c.View(), c.Name()) > 0 {
@@ -123,10 +123,10 @@ func (c *cut) follow() {
 
 // notice detects whether the two nodes have lost each other. It is enough that one says so, because a cut may be
 // one-way.
-func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
+func (c *cut) notice(other string, beats bool, says *repository.Beat, now lease.Instant) {
 	var silent time.Duration
+	heard := false
 	if other != "" {
-		heard := false
 		c.Detector(func(d *detector.Detector) { silent, heard = d.Silent(other, now) })
 		if !heard {
 			silent = now.Sub(c.disk.began) - askAfter
@@ -140,7 +140,7 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	apart = apart || len(faint) > 0
 	c.apart.Store(apart)
 	switch {
-	case !apart && (!beats || !saysApart):
+	case !apart && (!beats || !says.Apart):
 		c.since, c.reach, c.gaveAt, c.outvoted = 0, nil, 0, false
 	case c.since == 0:
 		c.since = now.Add(-max(silent, c.Params().Silence))
@@ -152,7 +152,12 @@ func (c *cut) notice(other string, beats, saysApart bool, now lease.Instant) {
 	}
 	if c.since != 0 {
 		c.reach = c.needs.Probes.Reach(c.since)
-		for _, network := range faint {
+		missed := faint
+		if !heard && beats {
+			// A daemon that started in the cut knows nothing of the time before. The other node shows that targets answer.
+			missed = append(missed, sideOf(*says).reachedOf(c.needs.Probes.Unanswered())...)
+		}
+		for _, network := range missed {
 			c.reach[network] = repository.Missed
 		}
 	}

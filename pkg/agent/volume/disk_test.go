@@ -511,13 +511,15 @@ func TestMailGrantMustMatchRequest(t *testing.T) {
 // benchNode is the rest of the daemon, as a bench describes it.
 type benchNode struct{ b *bench }
 
-func (n benchNode) Alive() bool                                   { return !n.b.stands }
-func (n benchNode) Plugged() bool                                 { return !n.b.unplugged }
-func (n benchNode) Own() Own                                      { return n.b.own }
-func (n benchNode) MayRun() bool                                  { return n.b.runs }
-func (n benchNode) Reset(string)                                  { n.b.resets++ }
-func (benchNode) Apart(bool)                                      {}
-func (benchNode) Faint() []string                                 { return nil }
+func (n benchNode) Alive() bool        { return !n.b.stands }
+func (n benchNode) Plugged() bool      { return !n.b.unplugged }
+func (n benchNode) Own() Own           { return n.b.own }
+func (n benchNode) MayRun() bool       { return n.b.runs }
+func (n benchNode) Reset(string)       { n.b.resets++ }
+func (benchNode) Apart(bool)           {}
+func (benchNode) Faint() []string      { return nil }
+func (benchNode) Unanswered() []string { return nil }
+
 func (benchNode) Reach(lease.Instant) map[string]repository.Reach { return nil }
 
 // The first read has nothing to compare with, so it does not show that a heartbeat has stopped.

@@ -41,6 +41,16 @@ func (s side) hasTargets() bool {
 	return slices.ContainsFunc(s.networks, func(w repository.Network) bool { return w.Targets != repository.NoTargets })
 }
 
+// reachedOf returns those of the networks on which the node reaches the targets.
+func (s side) reachedOf(networks []string) (reached []string) {
+	for _, w := range s.networks {
+		if w.Targets == repository.Reached && slices.Contains(networks, w.Name) {
+			reached = append(reached, w.Name)
+		}
+	}
+	return reached
+}
+
 // unplugged reports whether the node knows that it has lost all its networks.
 func (s side) unplugged() bool {
 	return len(s.networks) > 0 && !slices.ContainsFunc(s.networks, func(w repository.Network) bool { return w.Up })

@@ -64,6 +64,14 @@ func TestVoteHostAndHandoverTiming(t *testing.T) {
 	}
 }
 
+// A gateway that answers neither node must not look like a general outage.
+func TestUnansweredTargetsCountOnlyWhereTheOtherNodeReachesThem(t *testing.T) {
+	got := node(standby, none, asking, missed, reached, reached).reachedOf([]string{"a", "b", "c", "d"})
+	if len(got) != 1 || got[0] != "d" {
+		t.Errorf("got %v, want only d", got)
+	}
+}
+
 func TestZeroToleranceWaitsOnlyForProbes(t *testing.T) {
 	for _, c := range []struct {
 		own, other side

@@ -99,6 +99,8 @@ type Probes interface {
 	Reach(cut lease.Instant) map[string]repository.Reach
 	// Faint lists the networks whose targets answer only now and then.
 	Faint() []string
+	// Unanswered lists the networks whose targets have never answered this daemon.
+	Unanswered() []string
 	// Plugged reports whether an interface with one of this node's addresses has a carrier. It needs no definition.
 	Plugged() bool
 }
