@@ -176,67 +176,79 @@ func (p *Peer) reach(ctx context.Context, node, proto string, addresses []string
 	}
 	headStart := p.allow(connectTimeout, lease.DialTrips, node) + time.Duration(len(addresses)-1)*stagger // a lost packet is not a partition
 	known = known && good != not
-	if known || len(addresses) == 0 {
-		headStart = 0
-	}
 	if known { // the last good way goes first
+		headStart = 0
 		through = append([]string{relay}, slices.DeleteFunc(through, func(n string) bool { return n == relay })...)
 	}
+	relayed := func(ctx context.Context) (net.Conn, string, error) {
+		return p.reachThrough(ctx, through, node, proto, known)
+	}
+	if len(addresses) == 0 {
+		return relayed(ctx)
+	}
+	return raceWays(ctx, direct, relayed, headStart, func() { lookForRelay(p, node, through) })
+}
+
+// A dialer returns a connection, and the way that it takes.
+type dialer func(context.Context) (net.Conn, string, error)
+
+// raceWays returns the first connection, or an error once both ways have failed. A silent direct way is tried again while
+// the relay works, because that may have died. A rejection within the head start ends the race, and calls onRejected.
+func raceWays(ctx context.Context, direct, relayed dialer, headStart time.Duration, onRejected func()) (net.Conn, string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {
-		conn net.Conn
-		way  string
-		err  error
+		conn   net.Conn
+		way    string
+		err    error
+		direct bool
 	}
-	results := make(chan result, 2)
-	running := 0
-	begin := func(dial func(context.Context) (net.Conn, string, error)) {
-		running++
-		go func() {
-			c, way, err := dial(ctx)
-			results <- result{c, way, err}
-		}()
-	}
-	if len(addresses) > 0 {
-		begin(direct)
-	}
-	around := time.NewTimer(headStart)
-	defer around.Stop()
-	var errs []error
-	for begun := false; ; {
+	results, done := make(chan result), make(chan struct{})
+	defer close(done)
+	try := func(dial dialer, direct bool) {
+		c, way, err := dial(ctx)
 		select {
-		case <-around.C:
-			begun = true
-			begin(func(ctx context.Context) (net.Conn, string, error) {
-				return p.reachThrough(ctx, through, node, proto, known)
-			})
-		case r := <-results:
-			running--
-			if r.err == nil {
-				go func(left int) { // the loser
-					for range left {
-						if r := <-results; r.conn != nil {
-							closeNow(r.conn)
-						}
-					}
-				}(running)
-				return r.conn, r.way, nil
-			}
-			errs = append(errs, r.err)
-			switch {
-			case begun && running == 0:
-				return nil, "", errors.Join(errs...)
-			case !begun && !silence(r.err): // the caller must not wait to learn that a daemon is dead
-				if rejected(r.err) {
-					lookForRelay(p, node, through)
-				}
-				return nil, "", errors.Join(errs...)
-			case !begun:
-				around.Reset(0)
+		case results <- result{c, way, err, direct}:
+		case <-done:
+			if c != nil {
+				closeNow(c)
 			}
 		}
 	}
+	go try(direct, true)
+	around := time.After(headStart) // nil once the relay is asked
+	var again <-chan time.Time
+	var directErr, relayErr error
+	for directErr == nil || relayErr == nil {
+		select {
+		case <-around:
+			around = nil
+			go try(relayed, false)
+		case <-again:
+			go try(direct, true)
+		case r := <-results:
+			switch {
+			case r.err == nil:
+				return r.conn, r.way, nil
+			case !r.direct:
+				relayErr = r.err
+				continue
+			case silence(r.err):
+				if again = time.After(stagger); around != nil {
+					around = time.After(0)
+				}
+			case around != nil: // the caller must not wait to learn that a daemon is dead
+				if rejected(r.err) {
+					onRejected()
+				}
+				return nil, "", r.err
+			}
+			if directErr == nil {
+				directErr = r.err
+			}
+		}
+	}
+	return nil, "", errors.Join(directErr, relayErr)
 }
 
 // silence reports whether an attempt failed because there was no response.

@@ -99,6 +99,23 @@ func TestRelay(t *testing.T) {
 	})
 }
 
+// A relay that hangs or dies in its handshake must not keep a caller from a node that has come back.
+func TestSilentRelayDoesNotDelayDirectWay(t *testing.T) {
+	withRelays(t, func(t *testing.T, c *cluster) {
+		over := make(chan struct{})
+		defer close(over)
+		c.peers["n3"].server.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			<-over
+			return nil, io.EOF
+		}
+		c.lan.Cut("n1", "n2")
+		time.AfterFunc(2*connectTimeout, func() { c.lan.Heal() })
+		if _, err := c.call("n1", "n2", "echo", nil, 4*connectTimeout); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // A member that is too old to relay is skipped, and so is one that cannot reach the node either. The node then counts
 // as unreachable.
 func TestNoRelay(t *testing.T) {
