@@ -296,8 +296,15 @@ func TestTwoNodesBootWhileVoterHostIsCutOff(t *testing.T) {
 			w.nodesAre(api.NodeDead, "node2")
 			check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
 			if hostBoots {
+				before := w.incarnation("node1")
 				check(t, w.Crash(w.ctx(), "node1"))
 				check(t, w.Boot(w.ctx(), "node1"))
+				w.await("the log knows of the boot", func() string {
+					if w.incarnation("node1") == before {
+						return "it still shows the group's earlier run"
+					}
+					return ""
+				})
 				w.onlineOn(group, "node1")
 			}
 			check(t, w.Boot(w.ctx(), "node2"))
