@@ -100,7 +100,7 @@ func TestAIXFirstDay(t *testing.T) {
 	s.startByHand("node1", "does not run on this node")
 	s.typed("node1", "startsrc -s hfdeadman && startsrc -s clstrmgrES")
 	s.answers("node1")
-	s.startByHand("node1", "has not heard from the cluster's leader")
+	s.startByHand("node1", "has not heard a leader since its daemon started")
 	s.judgeStorage()
 }
 
