@@ -219,16 +219,15 @@ func (m *member) putIntoEffect(view *state.State) {
 	if view.Definition == nil {
 		return
 	}
+	old, oldVersion := m.loop.definition, m.Shared.Defined // a node that catches up skips versions
 	m.Shared.Defined = view.DefinitionVersion
 	m.Detector(func(d *detector.Detector) { d.Watch(view.NodeNames(), m.Now()) })
 	m.rings.Reconcile(view.Definition)
 	m.links.CheckMembers()
 	m.addresses.Follow(view.Definition)
 	m.links.SetRelays(m.addresses.Members())
-	old := m.loop.definition
 	if old != nil {
-		version := view.DefinitionVersion - 1
-		m.Go(func(context.Context) { m.definitions.KeepOld(old, version) })
+		m.Go(func(context.Context) { m.definitions.KeepOld(old, oldVersion) })
 	}
 	m.loop.definition = view.Definition
 	if m.opt.Node.Witness {
