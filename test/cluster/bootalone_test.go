@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 )
 
-// changeSettling makes a new version of the definition that causes no snapshot of the log.
+// changeSettling makes a new version of the definition, and returns it.
 func (r *rig) changeSettling() api.Definition {
 	r.t.Helper()
 	_, err := r.edit(func(d *cluster.Definition) { d.Settings.SettlingTime += time.Second })
@@ -24,40 +25,36 @@ func (r *rig) changeSettling() api.Definition {
 
 // Without a leader, a booted node gets no further in its log than the last snapshot.
 func TestBootAloneShowsNewestDefinition(t *testing.T) {
-	inBubble(t, options{nodes: 2}, func(r *rig) {
-		time.Sleep(30 * time.Second) // for the snapshot after the founding
-		want, m := r.changeSettling(), r.machines["n1"]
-		r.machines["n2"].crash()
-		m.crash()
-		repair := m.disturb(&diskTrouble{what: "missing", err: syscall.EIO})
-		m.boot()
-		time.Sleep(10 * time.Second)
-		ctx, a := r.t.Context(), m.agent()
-		if have := a.Status().Cluster.DefinitionVersion; have == 0 || have >= want.Version {
-			r.fatal("the test needs a snapshot before version %d, but the node has version %d", want.Version, have)
-		}
-		for _, q := range []api.DefinitionQuery{{}, {Staged: "yes"}} {
-			if got, err := ask(ctx, a, api.CallDefinition, operator, q); err != nil || got.Version != want.Version || got.YAML != want.YAML {
-				r.fatal("%+v: %+v, %v; want %+v", q, got, err, want)
-			}
-		}
-		_, err := ask(ctx, a, api.CallAddSnapshot, operator, api.NewSnapshot{Name: "alone"})
-		must(r.t, err)
-		if kept := r.keptOn("n1", "alone"); kept.Version != want.Version {
-			r.fatal("the snapshot has version %d, want %d", kept.Version, want.Version)
-		}
-		same := api.DefinitionText{YAML: want.YAML}
-		if diff, err := ask(ctx, a, api.CallDiff, operator, same); api.CodeOf(err) != api.CodeUnavailable {
-			r.fatal("a plan from an old state: %+v, %v", diff, err)
-		}
-
-		repair()
-		r.machines["n2"].boot()
-		r.recover(2 * time.Minute)
-		if diff, err := ask(ctx, m.agent(), api.CallDiff, operator, same); err != nil || !diff.Same {
-			r.fatal("after catching up: %+v, %v", diff, err)
-		}
-	})
+	for _, nodes := range []int{2, 3} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			inBubble(t, options{nodes: nodes}, func(r *rig) {
+				time.Sleep(30 * time.Second) // for the snapshot after the founding
+				old, active := r.changeSettling(), r.changeSettling()
+				ctx, m := r.t.Context(), r.machines["n1"]
+				_, err := ask(ctx, m.agent(), api.CallSetDefinition, operator, api.DefinitionChange{ID: client.NewID(), YAML: old.YAML,
+					BaseVersion: active.Version, StagedVersion: active.StagedVersion, Stage: true})
+				must(r.t, err)
+				time.Sleep(3 * time.Second)
+				for _, name := range r.names {
+					r.machines[name].crash()
+				}
+				repair := m.disturb(&diskTrouble{what: "missing", err: syscall.EIO})
+				m.boot()
+				time.Sleep(10 * time.Second)
+				for staged, want := range map[string]string{"": active.YAML, "yes": old.YAML} {
+					got, err := ask(ctx, m.agent(), api.CallDefinition, operator, api.DefinitionQuery{Staged: staged})
+					if err != nil || got.Version != active.Version || got.YAML != want {
+						r.fatal("staged %q: %+v, %v; want version %d:\n%s", staged, got, err, active.Version, want)
+					}
+				}
+				repair()
+				for _, name := range r.others("n1") {
+					r.machines[name].boot()
+				}
+				r.recover(2 * time.Minute)
+			})
+		})
+	}
 }
 
 // A node that returns skips the versions that it has missed. It must not keep an older definition under their names.

@@ -100,7 +100,11 @@ func TestAIXFirstDay(t *testing.T) {
 	s.startByHand("node1", "does not run on this node")
 	s.typed("node1", "startsrc -s hfdeadman && startsrc -s clstrmgrES")
 	s.answers("node1")
-	s.startByHand("node1", "has not heard a leader since its daemon started")
+	// This only reads, because a daemon may stop what runs without a lease.
+	tools := "cd $HOLDFAST_ROOT/usr/es/sbin/cluster/utilities && ./cltopinfo | grep " + service + " && ./clshowres | grep " + aixVG
+	if out := s.typed("node1", tools); !strings.Contains(out, "has not heard a leader") {
+		t.Errorf("the tools do not say that their data is old: %s", out)
+	}
 	s.judgeStorage()
 }
 

@@ -17,26 +17,15 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 	if view.Definition == nil {
 		return api.Definition{}, api.Errorf(api.CodeUnavailable, "this node has not received the definition yet")
 	}
-	d, version := defs.newest(view)
-	out := api.Definition{Version: version, StagedVersion: view.StagedVersion}
-	if s := view.Staged; s != nil && q.Staged == "yes" && version == view.DefinitionVersion {
+	out := api.Definition{Version: view.DefinitionVersion, StagedVersion: view.StagedVersion}
+	d := view.Definition
+	if s := view.Staged; s != nil && q.Staged == "yes" {
 		d = s.Definition
 		out.Staged, out.StagedBy, out.StagedSince = true, s.By, &s.Since
 	}
 	b, err := config.EncodeCluster(d)
 	out.YAML = string(b)
 	return out, err
-}
-
-// newest returns the newest active definition that this node knows. After a boot without a leader, the view has only
-// the one in the log's last snapshot, which would mislead whoever must start a service by hand.
-func (defs *Definitions) newest(view *state.State) (d *cluster.Definition, version uint64) {
-	if defs.needs.Newer != nil {
-		if d, version = defs.needs.Newer(view); d != nil {
-			return d, version
-		}
-	}
-	return view.Definition, view.DefinitionVersion
 }
 
 // Diff reports what a text would change. Only an administrator learns whether its secrets match those in use, because
@@ -80,10 +69,6 @@ func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialR
 // proposed returns the definition that a text stands for. It is nil if the text means the staged one, and nothing is
 // staged.
 func (defs *Definitions) proposed(who api.Caller, view *state.State, text api.DefinitionText) (*cluster.Definition, error) {
-	if _, version := defs.newest(view); version != view.DefinitionVersion {
-		return nil, api.Errorf(api.CodeUnavailable, "this node cannot tell what would change, because it has not caught up with a "+
-			"leader since its boot. To see why, run: clmgr check")
-	}
 	if text.Staged {
 		if view.Staged == nil {
 			return nil, nil

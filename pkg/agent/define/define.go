@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/preflight"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Calls between nodes.
@@ -38,8 +37,6 @@ type Needs struct {
 	// refuses any other.
 	KeepVolumeIDs func(old, d *cluster.Definition) error
 	Look          consent.Look // may be nil
-	// Newer returns the definition that this node knew before its boot, while the view has an older one. It may be nil.
-	Newer func(view *state.State) (d *cluster.Definition, version uint64)
 }
 
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.

@@ -283,8 +283,9 @@ func (defs *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.
 	if len(list.Snapshots) >= maxNamed {
 		return api.SnapshotReply{}, api.Errorf(api.CodeTooLarge, "there are %d snapshots already: delete some", len(list.Snapshots))
 	}
-	keep := &config.Snapshot{Name: s.Name, Description: s.Description, Cluster: defs.needs.ClusterName, Taken: defs.Wall(), By: who.String()}
-	keep.Definition, keep.Version = defs.newest(defs.View())
+	view := defs.View()
+	keep := &config.Snapshot{Name: s.Name, Description: s.Description, Cluster: defs.needs.ClusterName, Version: view.DefinitionVersion, Taken: defs.Wall(), By: who.String(),
+		Definition: view.Definition}
 	if s.YAML != "" {
 		if keep.Definition, err = Decode(s.Name, s.YAML); err != nil {
 			return api.SnapshotReply{}, err

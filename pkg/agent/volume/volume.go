@@ -80,7 +80,6 @@ type Log interface {
 	Followers() map[string]consensus.Follower
 	// Hurry makes this node stand for election now.
 	Hurry() error
-	TakeSnapshot(context.Context) error
 }
 
 // Links closes the connections to a server.
@@ -161,8 +160,6 @@ func (vo *Volume) Start(ctx context.Context) {
 	vo.Go(func(context.Context) { vo.keepDisk(ctx) })
 	vo.Go(func(context.Context) { vo.watchReach(ctx) })
 	vo.Go(func(context.Context) { vo.watchOlder(ctx) })
-	kept := vo.View().Definition
-	vo.Go(func(context.Context) { keepSnapshot(ctx, vo, kept) })
 }
 
 // Close gives the voter to another node. No heartbeat is written after it.

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"golang.org/x/term"
 
@@ -20,13 +19,6 @@ import (
 // so the nodes are also asked for their objections.
 func (s *Session) Plan(ctx context.Context, text api.DefinitionText) (api.Diff, error) {
 	plan, err := s.Client.Diff(ctx, text)
-	// A node that has just booted makes no plan until it has caught up.
-	for began := time.Now(); api.CodeOf(err) == api.CodeUnavailable && time.Since(began) < leaderPatience; {
-		if Pause(ctx, 250*time.Millisecond) != nil {
-			break
-		}
-		plan, err = s.Client.Diff(ctx, text)
-	}
 	if err != nil || plan.Same || len(plan.Untried) == 0 && !s.PlanOnly || s.Staged {
 		return plan, err
 	}
@@ -44,9 +36,6 @@ func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, 
 		return "", nil // nothing stops before the sync
 	}
 	plan, err := s.Plan(ctx, api.DefinitionText{YAML: yaml})
-	if api.CodeOf(err) == api.CodeUnavailable { // the change would wait for a leader, and then pass unannounced
-		return "", err
-	}
 	if err != nil {
 		return "", nil // the change itself will hit the same error and report it
 	}
