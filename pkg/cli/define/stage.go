@@ -56,7 +56,7 @@ func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) 
 	}
 	short, cancel := s.Limited(ctx)
 	defer cancel()
-	now, err := s.Client.Staged(short)
+	now, err := s.NewestStaged(short, t.What())
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func verifyBefore(ctx context.Context, s *session.Session, ask api.VerifyRequest
 func Undo(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	short, cancel := s.Limited(ctx)
 	defer cancel()
-	now, err := s.Client.Staged(short)
+	now, err := s.NewestStaged(short, t.What())
 	if err != nil {
 		return err
 	}

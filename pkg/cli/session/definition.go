@@ -93,7 +93,8 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 		return api.Reply{}, nil, err
 	}
 	if d.Equal(before) && !s.PlanOnly {
-		return api.Reply{Already: true, DefinitionVersion: now.Version}, nil, nil
+		reply, err := s.nothingToDo(ctx, what, now)
+		return reply, nil, err
 	}
 	if err := s.checkConcurrentChange(what, last, before); err != nil {
 		return api.Reply{}, nil, err
