@@ -47,6 +47,9 @@ func TestBootAloneShowsNewestDefinition(t *testing.T) {
 						r.fatal("staged %q: %+v, %v; want version %d:\n%s", staged, got, err, active.Version, want)
 					}
 				}
+				if q := m.agent().Status().Cluster.Quorum; q.Alive != 1 {
+					r.fatal("a node that is alone counts %d voters as alive", q.Alive)
+				}
 				repair()
 				for _, name := range r.others("n1") {
 					r.machines[name].boot()

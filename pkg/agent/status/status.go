@@ -136,12 +136,15 @@ func addWarning(c *api.Cluster, text string) {
 }
 
 func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
-	q := api.Quorum{Have: c.Leader != "" && !c.Stale()}
+	q := api.Quorum{Have: c.Leader != "" && !c.Stale(), Unheard: bd.unheard()}
 	for _, s := range bd.Servers() {
 		if !s.Voter {
 			continue
 		}
 		q.Voters++
+		if c.Stale() && slices.Contains(q.Unheard, member.NodeOf(s.ID)) { // no leader has told the view of its loss
+			continue
+		}
 		if member.IsRepository(s.ID) {
 			if bd.needs.Volume.Alive(s.ID) {
 				q.Alive++
@@ -150,7 +153,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 			q.Alive++
 		}
 	}
-	q.Needed, q.Unheard, q.RefusedBy = q.Voters/2+1, bd.unheard(), bd.needs.Links.RefusedBy()
+	q.Needed, q.RefusedBy = q.Voters/2+1, bd.needs.Links.RefusedBy()
 	q.Bridge = bd.bridge(view, &q)
 	switch spare := q.Spare(); {
 	case !q.Have:
