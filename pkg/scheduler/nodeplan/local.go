@@ -529,7 +529,9 @@ func (l *localPlan) underLease() bool {
 // notOurs stops a group that runs here although the log does not assign it to this incarnation.
 func (l *localPlan) notOurs(name string, g LocalGroup) {
 	if g.Busy == Idle && g.Seen == NotProbed {
-		l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to know what runs here"})
+		if l.v.Groups[name] != nil { // of a deleted group only the tombstone is left
+			l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "to know what runs here"})
+		}
 		return
 	}
 	if g.Busy == Idle && g.Seen == SeenStopped && g.Started == 0 {

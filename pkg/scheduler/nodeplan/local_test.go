@@ -568,3 +568,10 @@ func TestFailedReleaseIsReportedOnceAndRetriedOnClear(t *testing.T) {
 	w.set(LocalGroup{Seen: SeenStopped})
 	w.want("tombstone a")
 }
+
+// Its tombstone outlives a group, but there is nothing left to probe.
+func TestDeletedGroupIsNotProbed(t *testing.T) {
+	w := newLocalWorld(t)
+	w.view.Groups["deleted"] = LocalGroup{Tombstone: 3}
+	w.want()
+}
