@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Until it finds a leader, a node that boots knows only the log's last snapshot. It takes its persistent addresses and
@@ -13,14 +13,14 @@ import (
 // only about twice an hour. An earlier one changes no decision, because it has only committed entries.
 
 // The first pause lets a series of changes share a snapshot. It doubles after a failure, as while the voters change.
-const firstSnapshotPause, longestSnapshotPause = time.Second, 5 * time.Minute
+const firstSnapshotPause, longestSnapshotPause = time.Second, time.Minute
 
-// snapshotChanges takes a snapshot after each change of the active or the staged definition. kept is the state at the
-// daemon's start.
-func snapshotChanges(ctx context.Context, m *member, kept *state.State) {
+// snapshotChanges takes a snapshot after each change of the active or the staged definition. That includes the changes
+// for which an earlier daemon took none.
+func snapshotChanges(ctx context.Context, m *member) {
+	kept := m.fsm.RestoredRevision()
 	for pause := firstSnapshotPause; ctx.Err() == nil; {
-		news, view := m.News(), m.View()
-		if view.DefinitionVersion == kept.DefinitionVersion && view.StagedVersion == kept.StagedVersion {
+		if news := m.News(); base.Revision(m.View()) == kept {
 			select {
 			case <-news:
 			case <-ctx.Done():
@@ -30,10 +30,10 @@ func snapshotChanges(ctx context.Context, m *member, kept *state.State) {
 		if sleep.For(ctx, pause) != nil {
 			return
 		}
-		view = m.View()
+		revision := base.Revision(m.View())
 		// There is no timeout, because further requests would only queue behind a stalled disk.
 		if err := m.raft.TakeSnapshot(ctx); err == nil {
-			kept, pause = view, firstSnapshotPause
+			kept, pause = revision, firstSnapshotPause
 		} else {
 			m.Log().Debug("a snapshot after a change", "error", err)
 			pause = min(2*pause, longestSnapshotPause)

@@ -340,8 +340,7 @@ func (m *member) startServing(ctx context.Context) {
 	if m.opt.salvaging == nil {
 		m.watchdog.Start()
 		m.volume.Start(ctx)
-		kept := m.View()
-		m.Go(func(context.Context) { snapshotChanges(ctx, m, kept) })
+		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
 		m.Go(m.space.Keep)
 	} else {
 		m.startSalvage()

@@ -34,6 +34,11 @@ func TestBootAloneShowsNewestDefinition(t *testing.T) {
 				_, err := ask(ctx, m.agent(), api.CallSetDefinition, operator, api.DefinitionChange{ID: client.NewID(), YAML: old.YAML,
 					BaseVersion: active.Version, StagedVersion: active.StagedVersion, Stage: true})
 				must(r.t, err)
+				if nodes == 3 { // the next daemon must make up for the snapshot
+					time.Sleep(500 * time.Millisecond)
+					m.kill9()
+					time.Sleep(20 * time.Second)
+				}
 				time.Sleep(3 * time.Second)
 				for _, name := range r.names {
 					r.machines[name].crash()

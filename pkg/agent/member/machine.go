@@ -10,9 +10,10 @@ import (
 // A Machine connects the replicated log to package state: it only decodes, applies and publishes. The log makes one
 // call at a time; readers get the newest state through a pointer.
 type Machine struct {
-	newest  atomic.Pointer[state.State]
-	changed func()           // called after each entry that may matter; must not block
-	broken  func(why string) // called when an entry cannot be understood: the daemon must stop, never guess
+	newest   atomic.Pointer[state.State]
+	restored atomic.Uint64    // the Revision of the snapshot that was read last
+	changed  func()           // called after each entry that may matter; must not block
+	broken   func(why string) // called when an entry cannot be understood: the daemon must stop, never guess
 }
 
 // NewMachine returns a Machine with an empty state.
@@ -49,12 +50,19 @@ func (f *Machine) Apply(index, term uint64, data []byte) any {
 // Snapshot encodes the newest state.
 func (f *Machine) Snapshot() ([]byte, error) { return f.newest.Load().Encode() }
 
+// Revision grows with each change of the active or the staged definition.
+func Revision(s *state.State) uint64 { return s.DefinitionVersion + s.StagedVersion }
+
+// RestoredRevision returns the Revision of the snapshot that was read last, or 0.
+func (f *Machine) RestoredRevision() uint64 { return f.restored.Load() }
+
 // Restore replaces the state with a snapshot.
 func (f *Machine) Restore(b []byte) error {
 	s, err := state.Decode(b)
 	if err != nil {
 		return fmt.Errorf("decode the state's snapshot: %w", err)
 	}
+	f.restored.Store(Revision(s))
 	f.newest.Store(s)
 	f.changed()
 	return nil
