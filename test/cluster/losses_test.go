@@ -266,3 +266,14 @@ func TestApplicationIsNotRestartedWithoutItsFileSystem(t *testing.T) {
 		})
 	}
 }
+
+// Both nodes get the change at once, so the address may still answer when the new one tries it.
+func TestMovedPersistentAddressIsTriedAgain(t *testing.T) {
+	o := options{seed: 61, more: "persistent_ips:\n  - {name: adm, address: 10.1.0.201, node: n1, network: net1}\n"}
+	inBubble(t, o, func(r *rig) {
+		r.snag(&snag{node: "n2", op: "start", resource: "adm", err: errors.New("it is in use on the network")}, 2)
+		_, err := r.edit(func(d *cluster.Definition) { d.PersistentIPs[0].Node = "n2" })
+		must(t, err)
+		r.await(time.Second, "n2 has the address", r.has("n2", executor.KindPersistentIP, "adm"))
+	})
+}

@@ -330,24 +330,3 @@ func (cs *Changes) awaited(view *state.State, group string, r executor.Resource)
 		return !c.Gone && c.Thing == key && (!ok || x.why != "" && !s.started[key])
 	})
 }
-
-// followPersistentIPs configures the persistent addresses that were added for this node, and drops those that were
-// removed.
-func (cs *Changes) followPersistentIPs(old, fresh *cluster.Definition) {
-	after, err := resources.PersistentIPsOf(fresh, cs.Name())
-	if err != nil {
-		cs.Log().Error("persistent addresses", "error", err)
-		return
-	}
-	var before []executor.Resource
-	if old != nil {
-		before, _ = resources.PersistentIPsOf(old, cs.Name())
-	}
-	for _, r := range resources.Differ(before, after) {
-		cs.Go(func(context.Context) { cs.needs.Worker.Step(cs.Context(), r, resources.JobStop) })
-	}
-	for _, r := range after {
-		r = cs.needs.Worker.WithFailed(r)
-		cs.Go(func(context.Context) { cs.needs.Worker.Step(cs.Context(), r, resources.JobStart) })
-	}
-}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -396,7 +395,7 @@ func (l *Losses) putPersistentBack(f Finding, tell bool) error {
 		return nil
 	}
 	res := l.needs.Worker.Step(ctx, l.needs.Worker.WithFailed(f.R), resources.JobStart)
-	if !l.persistentStill(f.R) { // the definition has changed meanwhile
+	if !hasPersistent(l.View().Definition, l.Name(), f.R) { // the definition has changed meanwhile
 		l.needs.Worker.Step(ctx, f.R, resources.JobStop)
 		return nil
 	}
@@ -409,13 +408,6 @@ func (l *Losses) putPersistentBack(f Finding, tell bool) error {
 		l.Log().Warn("this node has lost a persistent address and cannot put it back yet", "address", f.R.IP.Address, "error", res.Err)
 	}
 	return res.Err
-}
-
-func (l *Losses) persistentStill(r executor.Resource) bool {
-	d := l.View().Definition
-	return d != nil && slices.ContainsFunc(d.PersistentIPs, func(p cluster.PersistentIP) bool {
-		return p.Node == l.Name() && p.Name == r.Name && p.Address == r.IP.Address
-	})
 }
 
 // seeForeign makes the node's own rule examine a group that another node holds, but that has resources here.
