@@ -286,7 +286,8 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 					out += "; still to be done, when the node can be reached or manages the group again: " + strings.Join(later, "; ")
 				}
 			}
-			if failures := append(goal.NewFailures(s.Before, st), goal.NewLacks(s.Before, st)...); len(failures) > 0 && !reply.Already {
+			failures := slices.Concat(goal.NewFailures(s.Before, st), goal.NewLacks(s.Before, st), goal.KeptAddresses(s.Before, st))
+			if len(failures) > 0 && !reply.Already {
 				out += "\nBut " + strings.Join(failures, "; ")
 			}
 			return out
