@@ -37,6 +37,7 @@ func TestBootAloneShowsNewestDefinition(t *testing.T) {
 				if nodes == 3 { // the next daemon must make up for the snapshot
 					time.Sleep(500 * time.Millisecond)
 					m.kill9()
+					m.startAgent()
 					time.Sleep(20 * time.Second)
 				}
 				time.Sleep(3 * time.Second)
