@@ -167,11 +167,9 @@ func TestPossiblyRunningGroupKeepsDeadmanArmed(t *testing.T) {
 	w.want("probe a") // an unprobed group is probed first
 }
 
-// A group that is no longer defined is probed and stopped.
-func TestUndefinedGroupIsProbedAndStopped(t *testing.T) {
+// A group that is no longer defined is stopped if it was seen running.
+func TestUndefinedGroupIsStopped(t *testing.T) {
 	w := newLocalWorld(t)
-	w.view.Groups["zz"], w.view.Groups["gone"] = LocalGroup{}, LocalGroup{}
-	w.want("probe gone", "probe zz")
 	w.view.Groups["zz"], w.view.Groups["gone"] = LocalGroup{Seen: SeenStopped}, LocalGroup{Seen: SeenRunning}
 	w.want("arm")
 	w.armed()
