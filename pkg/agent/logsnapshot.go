@@ -15,12 +15,12 @@ import (
 // The first pause lets a series of changes share a snapshot. It doubles after a failure, as while the voters change.
 const firstSnapshotPause, longestSnapshotPause = time.Second, time.Minute
 
-// snapshotChanges takes a snapshot after each change of the active or the staged definition. That includes the changes
-// for which an earlier daemon took none.
+// snapshotChanges takes a snapshot after each change of the active or the staged definition, and after each start or
+// stop of cluster services. That includes the changes for which an earlier daemon took none.
 func snapshotChanges(ctx context.Context, m *member) {
 	kept := m.fsm.RestoredRevision()
 	for pause := firstSnapshotPause; ctx.Err() == nil; {
-		if news := m.News(); base.Revision(m.View()) == kept {
+		if news := m.News(); base.RevisionOf(m.View()) == kept {
 			select {
 			case <-news:
 			case <-ctx.Done():
@@ -30,7 +30,7 @@ func snapshotChanges(ctx context.Context, m *member) {
 		if sleep.For(ctx, pause) != nil {
 			return
 		}
-		revision := base.Revision(m.View())
+		revision := base.RevisionOf(m.View())
 		// There is no timeout, because further requests would only queue behind a stalled disk.
 		if err := m.raft.TakeSnapshot(ctx); err == nil {
 			kept, pause = revision, firstSnapshotPause

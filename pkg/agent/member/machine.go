@@ -2,6 +2,7 @@ package member
 
 import (
 	"fmt"
+	"strings"
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -11,15 +12,16 @@ import (
 // call at a time; readers get the newest state through a pointer.
 type Machine struct {
 	newest   atomic.Pointer[state.State]
-	restored atomic.Uint64    // the Revision of the snapshot that was read last
-	changed  func()           // called after each entry that may matter; must not block
-	broken   func(why string) // called when an entry cannot be understood: the daemon must stop, never guess
+	restored atomic.Pointer[Revision] // the Revision of the snapshot that was read last
+	changed  func()                   // called after each entry that may matter; must not block
+	broken   func(why string)         // called when an entry cannot be understood: the daemon must stop, never guess
 }
 
 // NewMachine returns a Machine with an empty state.
 func NewMachine(changed func(), broken func(string)) *Machine {
 	f := &Machine{changed: changed, broken: broken}
 	f.newest.Store(state.New())
+	f.restored.Store(&Revision{})
 	return f
 }
 
@@ -50,11 +52,25 @@ func (f *Machine) Apply(index, term uint64, data []byte) any {
 // Snapshot encodes the newest state.
 func (f *Machine) Snapshot() ([]byte, error) { return f.newest.Load().Encode() }
 
-// Revision grows with each change of the active or the staged definition.
-func Revision(s *state.State) uint64 { return s.DefinitionVersion + s.StagedVersion }
+// A Revision sums up what operators have set, and a node must know without a leader.
+type Revision struct {
+	active, staged uint64 // versions of the definition
+	services       string // the cluster services of all nodes
+}
 
-// RestoredRevision returns the Revision of the snapshot that was read last, or 0.
-func (f *Machine) RestoredRevision() uint64 { return f.restored.Load() }
+// RevisionOf returns the revision of a state.
+func RevisionOf(s *state.State) Revision {
+	var services []string
+	for _, name := range s.NodeNames() {
+		if n := s.Node(name); n != nil {
+			services = append(services, string(n.Services))
+		}
+	}
+	return Revision{active: s.DefinitionVersion, staged: s.StagedVersion, services: strings.Join(services, ",")}
+}
+
+// RestoredRevision returns the revision of the snapshot that was read last, or that of the empty state.
+func (f *Machine) RestoredRevision() Revision { return *f.restored.Load() }
 
 // Restore replaces the state with a snapshot.
 func (f *Machine) Restore(b []byte) error {
@@ -62,7 +78,7 @@ func (f *Machine) Restore(b []byte) error {
 	if err != nil {
 		return fmt.Errorf("decode the state's snapshot: %w", err)
 	}
-	f.restored.Store(Revision(s))
+	f.restored.Store(new(RevisionOf(s)))
 	f.newest.Store(s)
 	f.changed()
 	return nil
