@@ -331,7 +331,7 @@ offline() {
                 node=$("$clmgr" -c -S -a LOCAL_NODE query cluster 2>/dev/null) || status=$?
                 [ $status != 5 ] || break # the node belongs to no cluster
                 [ -z "$node" ] || state=$("$clmgr" -c -S -a STATE query node "$node" 2>/dev/null) || state=
-                [ -z "$state" ] || break
+                [ "${state:-UNKNOWN}" = UNKNOWN ] || break
                 tries=$((tries + 1)) status=0
                 [ $tries -lt 10 ] || die "the daemon does not answer whether cluster services run on this node, so nothing was removed. Look at: clmgr query cluster"
                 sleep 1

@@ -56,6 +56,9 @@ func TestBootAloneShowsNewestDefinition(t *testing.T) {
 				if q := m.agent().Status().Cluster.Quorum; q.Alive != 1 {
 					r.fatal("a node that is alone counts %d voters as alive", q.Alive)
 				}
+				if st := m.agent().Status(); st.Node("n1").State != api.Unknown {
+					r.fatal("a node that has not joined calls itself %s", st.Node("n1").State)
+				}
 				repair()
 				for _, name := range r.others("n1") {
 					r.machines[name].boot()
@@ -95,4 +98,27 @@ func (r *rig) keptOn(node, name string) *config.Snapshot {
 	kept, err := config.DecodeSnapshot(name, []byte(answer.(api.SnapshotText).YAML))
 	must(r.t, err)
 	return kept
+}
+
+// The packages' scripts ask the node whether its cluster services are stopped.
+func TestBootAloneRemembersStop(t *testing.T) {
+	inBubble(t, options{nodes: 3}, func(r *rig) {
+		time.Sleep(30 * time.Second) // for the snapshot after the founding
+		r.do(api.Request{Op: api.OpStop})
+		time.Sleep(30 * time.Second)
+		for _, name := range r.names {
+			r.machines[name].crash()
+		}
+		r.machines["n1"].boot()
+		time.Sleep(10 * time.Second)
+		if st := r.machines["n1"].agent().Status(); st.Node("n1").State != api.NodeOffline {
+			r.fatal("a stopped node calls itself %s", st.Node("n1").State)
+		}
+		for _, name := range r.others("n1") {
+			r.machines[name].boot()
+		}
+		time.Sleep(30 * time.Second)
+		r.do(api.Request{Op: api.OpStart})
+		r.recover(2 * time.Minute)
+	})
 }

@@ -51,8 +51,7 @@ run "$BIN/cllab" exec node2 -- clRGinfo
 
 say "node1 comes back; the group stays where it is (NFB), until the operator moves it."
 run "$BIN/cllab" power on node1
-# Another node is asked, because node1 shows what it knew before the crash until it has caught up.
-for _ in $(seq 100); do "$BIN/cllab" exec node3 -- clmgr -a STATE query node node1 2>/dev/null | grep -q NORMAL && break; sleep 0.1; done
+for _ in $(seq 100); do "$BIN/cllab" exec node1 -- clmgr -a STATE query node node1 2>/dev/null | grep -q NORMAL && break; sleep 0.1; done
 run "$BIN/cllab" exec node3 -- clmgr move resource_group app_rg NODE=node1
 sleep 0.5
 

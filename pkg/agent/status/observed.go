@@ -32,6 +32,22 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 	if s.Cluster.Stale() {
 		bd.forget(s)
 	}
+	if n := s.Node(bd.Name()); n != nil && !n.Witness {
+		doubtServices(n, s.Cluster.AgeSeconds != nil && bd.Incarnation(view) != 0)
+	}
+}
+
+// doubtServices corrects this node's own state while the view may date from an earlier boot or daemon. The deadman is
+// then the only evidence, because it is armed only while cluster services manage a group. A stop is believed unless the
+// deadman contradicts it, so that the last node of a cluster can be uninstalled.
+func doubtServices(n *api.Node, caughtUp bool) {
+	armed := n.Lease != nil && n.Lease.Armed
+	running := n.State == api.NodeNormal || n.State == api.NodeLeaving
+	stopped := n.State == api.NodeOffline || n.State == api.NodeUnmanaged
+	if !caughtUp && (running && !armed || stopped && armed) {
+		n.Reason, n.Was = "it was "+n.State+" before its daemon started, and has not caught up with the cluster yet", n.State
+		n.State, n.RawState = api.Unknown, api.Unknown
+	}
 }
 
 // sayApplication shows an application as its node has reported it.

@@ -11,7 +11,7 @@ import (
 
 func statusOf(age float64) api.Status {
 	return api.Status{Time: time.Date(2026, 1, 5, 17, 43, 20, 0, time.UTC), Cluster: api.Cluster{State: api.ClusterStable, AgeSeconds: &age, StaleSeconds: 4},
-		Nodes: []api.Node{{Name: "node1", State: api.NodeNormal, Leader: true}, {Name: "node2", State: api.NodeNormal,
+		Nodes: []api.Node{{Name: "node1", State: api.NodeNormal, Leader: true}, {Name: "node2", State: api.NodeNormal, Lease: &api.Lease{Armed: true},
 			Addresses: []api.Address{{Label: "svc2", Kind: api.AddressService, State: api.Up}}}},
 		Groups: []api.Group{
 			{Name: "rg1", Nodes: []string{"node1", "node2"}, Instances: []api.Instance{{Node: "node1", State: api.GroupOnline}, {Node: "node2", State: api.GroupOffline}},
@@ -66,5 +66,27 @@ func TestFailedApplicationIsShownOnAllNodes(t *testing.T) {
 	}
 	if len(s.Pending) != 1 || s.Pending[0].Op != "restart" {
 		t.Errorf("%+v", s.Pending)
+	}
+}
+
+func TestOwnStateBeforeCatchingUp(t *testing.T) {
+	for _, c := range []struct {
+		logged          string
+		armed, caughtUp bool
+		want            string
+	}{
+		{logged: api.NodeNormal, want: api.Unknown},
+		{logged: api.NodeLeaving, want: api.Unknown},
+		{logged: api.NodeNormal, armed: true, want: api.NodeNormal},
+		{logged: api.NodeNormal, caughtUp: true, want: api.NodeNormal},
+		{logged: api.NodeOffline, want: api.NodeOffline},
+		{logged: api.NodeOffline, armed: true, want: api.Unknown},
+		{logged: api.NodeUnmanaged, armed: true, want: api.Unknown},
+		{logged: api.NodeOffline, armed: true, caughtUp: true, want: api.NodeOffline},
+	} {
+		n := api.Node{State: c.logged, Lease: &api.Lease{Armed: c.armed}}
+		if doubtServices(&n, c.caughtUp); n.State != c.want {
+			t.Errorf("%+v: it is %s", c, n.State)
+		}
 	}
 }

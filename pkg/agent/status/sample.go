@@ -43,7 +43,9 @@ func (bd *Board) Sample(waiting []metrics.Waiting, facts []metrics.Fact) metrics
 	isWitness := func(name string) bool { return view.Definition != nil && view.Definition.IsWitness(name) }
 	for _, name := range view.NodeNames() {
 		n, witness := view.Node(name), isWitness(name)
-		node := metrics.Node{Name: name, Up: (n.Up() || witness && n.Alive()) && (!cl.Stale() || name == bd.Name()), Silence: -1, Witness: witness}
+		seen := shown.Node(name)
+		known := seen != nil && seen.State != api.Unknown
+		node := metrics.Node{Name: name, Up: known && (n.Up() || witness && n.Alive()), Silence: -1, Witness: witness}
 		if silent, ok := bd.silence(name, now); ok && name != bd.Name() {
 			node.Silence = silent
 		}

@@ -500,6 +500,9 @@ func clusterState(s *api.Status) string {
 	}
 	up, silent := false, false
 	for _, n := range s.ServingNodes() {
+		if n.Was != "" { // it leads, but the log does not know its boot yet
+			return api.ClusterUnstable
+		}
 		up = up || n.State == api.NodeNormal || n.State == api.NodeUnmanaged || n.State == api.NodeLeaving
 		silent = silent || n.State == api.NodeSilent || n.State == api.NodeIsolated
 	}
