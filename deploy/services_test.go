@@ -8,14 +8,17 @@ import (
 	"testing"
 )
 
-// pretendClmgr is a fake clmgr whose answers are set by environment variables.
+// pretendClmgr is a fake clmgr whose answers are set by environment variables. ALONE is the number of times that it
+// has no leader, and answers from its SNAPSHOT.
 const pretendClmgr = `
 [ "$1" = offline ] && [ "$QUORUM" = no ] && while :; do sleep 1; done # as clmgr waits then
+[ "$1" = online ] && [ "$ALONE" ] && [ ! -e caught-up ] && exit 1
 for a; do [ "$a" = -a ] && { shift; break; }; shift; done
 case "$1" in
 LOCAL_NODE) [ -z "$LATE" ] || [ -e "$LATE" ] || { : >"$LATE"; exit 1; }; [ "$NODE" ] || exit 5; echo "$NODE" ;;
+AGE) if [ "$(grep -c ' AGE ' calls)" -le "${ALONE:-0}" ]; then echo UNKNOWN; else : >caught-up; echo 0.1; fi ;;
 START_ON_BOOT) echo "$ONBOOT" ;;
-STATE) echo "$STATE" ;;
+STATE) if [ "$ALONE" ] && [ ! -e caught-up ]; then echo "${SNAPSHOT:-OFFLINE}"; else echo "$STATE"; fi ;;
 QUORUM) echo "$QUORUM: 1 of 3 voters alive" ;;
 ARMED) # not before the stop in the background has been noted, because the script then kills it
     if [ "$STATE" != NORMAL ] || grep -q '^clmgr offline' calls; then echo false; else echo true; fi ;;
@@ -33,6 +36,10 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 	}{
 		{name: "start", action: "start", want: online},
 		{name: "the daemon does not know the cluster yet", action: "start", env: "LATE=late", want: online},
+		{name: "the other nodes boot later", action: "start", env: "ALONE=1", want: online},
+		{name: "they boot much later", action: "start", env: "ALONE=2 HOLDFAST_PATIENCE=0", want: online},
+		{name: "shutdown while the daemon shows an old stop", action: "shutdown", env: "ALONE=1", want: offline + " TIMEOUT=0", marked: true},
+		{name: "shutdown of a node that finds no leader", action: "shutdown", env: "ALONE=99 SNAPSHOT=NORMAL QUORUM=no", want: offline + " TIMEOUT=0", marked: true},
 		{name: "not at boot", action: "start", env: "ONBOOT=false"},
 		{name: "no cluster", action: "start", env: "NODE="},
 		{name: "stop", action: "stop", mark: true, want: offline},
@@ -71,7 +78,8 @@ is-active) echo "$UNIT" ;; esac`})
 			c.Dir = dir
 			c.Env = append(os.Environ(), "CLMGR="+filepath.Join(dir, "clmgr"), "SYSTEMCTL="+filepath.Join(dir, "systemctl"),
 				"HOLDFAST_WITH_DAEMON="+filepath.Join(dir, "with-daemon"), "HOLDFAST_MARK="+mark, "HOLDFAST_STARTING="+filepath.Join(dir, "starting"),
-				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", "JOB=stop", w.env)
+				"NODE=node1", "ONBOOT=true", "STATE=NORMAL", "QUORUM=yes", "LATE=", "JOB=stop")
+			c.Env = append(c.Env, strings.Fields(w.env)...)
 			if out, err := c.CombinedOutput(); err != nil { // background processes inherit the pipe, so this waits for them too
 				t.Fatalf("%v\n%s", err, out)
 			}

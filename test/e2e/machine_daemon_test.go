@@ -63,3 +63,29 @@ func TestNeitherBadNodeFileNorStopOfDaemonResetsNode(t *testing.T) {
 	says("NORMAL", "clmgr -a STATE query node "+m.name)
 	m.must("test", "-e", "/run/same-boot")
 }
+
+// After a power failure, one machine may boot long before the others.
+func TestServicesStartOnMachineThatBootsFirst(t *testing.T) {
+	long(t)
+	all := founded(t, 3, "")
+	first := all[0]
+	first.write("/etc/systemd/system/holdfast-services.service.d/lab.conf", "[Service]\nEnvironment=HOLDFAST_PATIENCE=3\n")
+	first.await("the log has a snapshot", func() string {
+		if out := first.must("find", "/var/lib/holdfast", "-name", "state.bin"); out == "" {
+			return "it has none"
+		}
+		return ""
+	})
+	first.must("clmgr", "offline", "cluster")
+	together(all, func(m *machine) {
+		if err := m.down("poweroff"); err != nil {
+			t.Error(err)
+		}
+	})
+	first.boot()
+	first.must("systemctl", "start", "holdfast-services") // this waits for the boot's start
+	together(all[1:], (*machine).boot)
+	for _, m := range all {
+		m.await("the machine is a node again", m.takesPart)
+	}
+}
