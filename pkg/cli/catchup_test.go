@@ -39,3 +39,15 @@ func TestChangeIsMadeAfterCatchingUp(t *testing.T) {
 		t.Errorf("%+v\n%s", got, text)
 	}
 }
+
+func TestOldDefinitionIsShownWithWarning(t *testing.T) {
+	for _, line := range []string{"export", "diff", "--plan modify service_ip svc1 ADDRESS=10.1.1.50"} {
+		l := newLab(t)
+		fresh := l.call(t.Context(), session.Env{Name: "clmgr"}, strings.Fields(line)...)
+		l.backend.Change(func(st *api.Status) { st.Cluster.AgeSeconds = nil })
+		old := l.call(t.Context(), session.Env{Name: "clmgr"}, strings.Fields(line)...)
+		if fresh.errors != "" || old.status != 0 || strings.Count(old.errors, "may be old") != 1 {
+			t.Errorf("%s with a leader: %+v\nwithout: %+v", line, fresh, old)
+		}
+	}
+}

@@ -228,6 +228,7 @@ func Export(ctx context.Context, s *session.Session, _ *grammar.Target) error {
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, d)
 	}
+	s.WarnIfOld(ctx)
 	_, err = io.WriteString(s.Out, d.YAML)
 	return err
 }
@@ -259,6 +260,7 @@ func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, d)
 	}
+	s.WarnIfOld(ctx)
 	if text.Staged && d.Same {
 		fmt.Fprintln(s.Out, "no difference: nothing is staged")
 		return nil

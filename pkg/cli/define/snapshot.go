@@ -159,6 +159,7 @@ func CompareSnapshots(ctx context.Context, s *session.Session, t *grammar.Target
 		return err
 	}
 	if len(t.Names) == 1 {
+		s.WarnIfOld(ctx)
 		d, err := s.Client.Diff(ctx, api.DefinitionText{YAML: first.YAML, File: first.Name})
 		if err != nil {
 			return err

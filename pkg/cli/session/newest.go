@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
 )
 
 // A command that finds nothing to do sends nothing, so no leader would notice that it has read an old definition.
@@ -30,4 +31,14 @@ func (s *Session) nothingToDo(ctx context.Context, what string, read api.Definit
 		return api.Reply{}, api.Errorf(api.CodeConflict, "%s: nothing was changed, because someone else is changing the definition right now. Try again", what)
 	}
 	return api.Reply{Already: true, DefinitionVersion: now.Version}, nil
+}
+
+// WarnIfOld is for commands that only read the definition, and so work without a leader.
+func (s *Session) WarnIfOld(ctx context.Context) {
+	if s.Form == FormJSON {
+		return
+	}
+	if st, err := s.Client.Status(ctx); err == nil && st.Cluster.Stale() && len(st.Nodes) > 0 {
+		s.Warn("%s, so its definition may be old", goal.Staleness(&st.Cluster))
+	}
 }

@@ -18,6 +18,9 @@ import (
 // is not merely staged; otherwise the plan names them as untried. With --plan no change follows that could be refused,
 // so the nodes are also asked for their objections.
 func (s *Session) Plan(ctx context.Context, text api.DefinitionText) (api.Diff, error) {
+	if s.PlanOnly {
+		s.WarnIfOld(ctx)
+	}
 	plan, err := s.Client.Diff(ctx, text)
 	if err != nil || plan.Same || len(plan.Untried) == 0 && !s.PlanOnly || s.Staged {
 		return plan, err
