@@ -27,6 +27,7 @@ esac
 
 func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 	const online, offline = "clmgr online node node1 WHEN=now MANAGE=auto TIMEOUT=240", "clmgr offline node node1 WHEN=now MANAGE=move -f"
+	const inBackground = "clmgr online node node1 WHEN=now MANAGE=auto --no-wait"
 	for _, w := range []struct {
 		name, action string
 		env          string // added to the environment of an active node
@@ -37,7 +38,7 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 		{name: "start", action: "start", want: online},
 		{name: "the daemon does not know the cluster yet", action: "start", env: "LATE=late", want: online},
 		{name: "the other nodes boot later", action: "start", env: "ALONE=1", want: online},
-		{name: "they boot much later", action: "start", env: "ALONE=2 HOLDFAST_PATIENCE=0", want: online},
+		{name: "they boot much later", action: "start", env: "ALONE=2 HOLDFAST_PATIENCE=0", want: inBackground},
 		{name: "shutdown while the daemon shows an old stop", action: "shutdown", env: "ALONE=1", want: offline + " TIMEOUT=0", marked: true},
 		{name: "shutdown of a node that finds no leader", action: "shutdown", env: "ALONE=99 SNAPSHOT=NORMAL QUORUM=no", want: offline + " TIMEOUT=0", marked: true},
 		{name: "not at boot", action: "start", env: "ONBOOT=false"},
@@ -46,7 +47,7 @@ func TestClusterServicesFollowShutdownAndBoot(t *testing.T) {
 		{name: "stop with the machine, which holdfast-shutdown does", action: "stop", env: "SYSTEM=stopping"},
 		{name: "stop without a cluster", action: "stop", env: "NODE="},
 		{name: "a boot after a crash or an operator's stop", action: "resume"},
-		{name: "a boot after a shutdown", action: "resume", mark: true, want: online},
+		{name: "a boot after a shutdown", action: "resume", mark: true, want: inBackground},
 		{name: "a boot after a shutdown, not at boot", action: "resume", mark: true, env: "ONBOOT=false"},
 		{name: "shutdown", action: "shutdown", want: offline + " TIMEOUT=0", marked: true},
 		{name: "shutdown right after a restart of the daemon", action: "shutdown", env: "LATE=late", want: offline + " TIMEOUT=0", marked: true},
