@@ -102,23 +102,27 @@ func (r *rig) keptOn(node, name string) *config.Snapshot {
 
 // The packages' scripts ask the node whether its cluster services are stopped.
 func TestBootAloneRemembersStop(t *testing.T) {
-	inBubble(t, options{nodes: 3}, func(r *rig) {
-		time.Sleep(30 * time.Second) // for the snapshot after the founding
-		r.do(api.Request{Op: api.OpStop})
-		time.Sleep(30 * time.Second)
-		for _, name := range r.names {
-			r.machines[name].crash()
-		}
-		r.machines["n1"].boot()
-		time.Sleep(10 * time.Second)
-		if st := r.machines["n1"].agent().Status(); st.Node("n1").State != api.NodeOffline {
-			r.fatal("a stopped node calls itself %s", st.Node("n1").State)
-		}
-		for _, name := range r.others("n1") {
-			r.machines[name].boot()
-		}
-		time.Sleep(30 * time.Second)
-		r.do(api.Request{Op: api.OpStart})
-		r.recover(2 * time.Minute)
-	})
+	for _, manage := range []string{api.ManageOffline, api.ManageUnmanage} {
+		t.Run(manage, func(t *testing.T) {
+			inBubble(t, options{nodes: 3}, func(r *rig) {
+				time.Sleep(30 * time.Second) // for the snapshot after the founding
+				r.do(api.Request{Op: api.OpStop, Manage: manage})
+				time.Sleep(30 * time.Second)
+				for _, name := range r.names {
+					r.machines[name].crash()
+				}
+				r.machines["n1"].boot()
+				time.Sleep(10 * time.Second)
+				if st := r.machines["n1"].agent().Status(); st.Node("n1").State != api.NodeOffline {
+					r.fatal("a stopped node calls itself %s", st.Node("n1").State)
+				}
+				for _, name := range r.others("n1") {
+					r.machines[name].boot()
+				}
+				time.Sleep(30 * time.Second)
+				r.do(api.Request{Op: api.OpStart})
+				r.recover(2 * time.Minute)
+			})
+		})
+	}
 }

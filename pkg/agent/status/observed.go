@@ -33,7 +33,11 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 		bd.forget(s)
 	}
 	if n := s.Node(bd.Name()); n != nil && !n.Witness {
-		doubtServices(n, s.Cluster.AgeSeconds != nil && bd.Incarnation(view) != 0)
+		joined := bd.Incarnation(view) != 0
+		doubtServices(n, joined && s.Cluster.AgeSeconds != nil)
+		if !joined && n.State == api.NodeUnmanaged { // the groups that were left running have ended with that boot
+			n.State, n.RawState, n.Reason = api.NodeOffline, api.RawInit, "cluster services are stopped"
+		}
 	}
 }
 
