@@ -51,3 +51,12 @@ func TestOldDefinitionIsShownWithWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingObjectInOldDefinitionHasWarning(t *testing.T) {
+	l := newLab(t)
+	l.backend.Change(func(st *api.Status) { st.Cluster.AgeSeconds = nil })
+	got := l.call(t.Context(), session.Env{Name: "clmgr"}, "modify", "service_ip", "svc9", "ADDRESS=10.1.1.50")
+	if got.status == 0 || !strings.Contains(got.errors, "may be old") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -90,6 +90,7 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	s.Staged = !s.Live && (now.Staged || s.Stage || d.Settings.Staged())
 	before := d.Clone()
 	if err := change(d); err != nil {
+		s.WarnIfOld(ctx) // an object may be missing, or exist, only in an old definition
 		return api.Reply{}, nil, err
 	}
 	if d.Equal(before) && !s.PlanOnly {
