@@ -268,7 +268,7 @@ func (m *Machine) Run(ctx context.Context, args ...string) (string, error) {
 		"/bin/sh", "-c", `echo $$ >/sys/fs/cgroup/cgroup.procs; exec "$@"`, "sh"}, args...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // nsenter and the command
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = 15 * time.Second                                                     // a busy host may need seconds to read the last output
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
