@@ -426,7 +426,7 @@ func (w *world) starts(prefix string) []string {
 func TestA9LateFence(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{fence: true, fenceDelay: 2 * time.Second})
+	w := begin(t, setup{fence: true, fenceDelay: 6 * time.Second}) // even a busy host must boot the node in this time
 	w.ask()
 	since := w.lastEvent()
 	for range 2 {
@@ -436,7 +436,7 @@ func TestA9LateFence(t *testing.T) {
 		before := w.lastEvent()
 		check(t, w.Crash(w.ctx(), victim))
 		w.happened(before, "node_fence", victim) // the order has been sent, and the switch is slow
-		check(t, w.Boot(w.ctx(), victim))        // this fails if the switch has acted already
+		check(t, w.Boot(w.ctx(), victim))
 		boots := w.boots(victim)
 		w.await("the order hits the new boot", func() string {
 			if n := w.lookAt(victim); n.State != lab.StateOff || n.Boots != boots {
