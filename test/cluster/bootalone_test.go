@@ -126,3 +126,28 @@ func TestBootAloneRemembersStop(t *testing.T) {
 		})
 	}
 }
+
+func TestBootedWitnessIsUnknownUntilItJoins(t *testing.T) {
+	o := witnessed
+	o.snapshots = true // without a snapshot it lists no node at all
+	inBubble(t, o, func(r *rig) {
+		time.Sleep(30 * time.Second)
+		witness := r.machines["n3"]
+		ownState := func() string {
+			st := witness.agent().Status()
+			return st.Node("n3").State
+		}
+		witness.crash()
+		r.lan.Isolate("n3")
+		witness.boot()
+		time.Sleep(10 * time.Second)
+		if got := ownState(); got != api.Unknown {
+			r.fatal("a witness that has not joined calls itself %s", got)
+		}
+		r.recover(time.Minute)
+		r.awaitAllWell()
+		if got := ownState(); got != api.NodeNormal {
+			r.fatal("a witness that has joined calls itself %s", got)
+		}
+	})
+}

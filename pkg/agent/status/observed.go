@@ -32,7 +32,7 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 	if s.Cluster.Stale() {
 		bd.forget(s)
 	}
-	if n := s.Node(bd.Name()); n != nil && !n.Witness {
+	if n := s.Node(bd.Name()); n != nil {
 		joined := bd.Incarnation(view) != 0
 		doubtServices(n, joined && s.Cluster.AgeSeconds != nil)
 		if !joined && n.State == api.NodeUnmanaged { // the groups that were left running have ended with that boot
