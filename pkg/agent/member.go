@@ -324,6 +324,9 @@ func (m *member) start(ctx context.Context) {
 	} else {
 		m.startServing(ctx)
 	}
+	if m.opt.salvaging == nil {
+		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
+	}
 	m.Go(m.inspection.KeepVerifying)
 	m.Go((&paths.Watch{Member: m.Member, Port: m.opt.Node.Port, Dial: m.dialTCP, Meter: m.meter()}).Keep)
 	m.features.Start(m.links.Peer)
@@ -340,7 +343,6 @@ func (m *member) startServing(ctx context.Context) {
 	if m.opt.salvaging == nil {
 		m.watchdog.Start()
 		m.volume.Start(ctx)
-		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
 		m.Go(m.space.Keep)
 	} else {
 		m.startSalvage()

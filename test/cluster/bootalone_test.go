@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -128,10 +129,8 @@ func TestBootAloneRemembersStop(t *testing.T) {
 }
 
 func TestBootedWitnessIsUnknownUntilItJoins(t *testing.T) {
-	o := witnessed
-	o.snapshots = true // without a snapshot it lists no node at all
-	inBubble(t, o, func(r *rig) {
-		time.Sleep(30 * time.Second)
+	inBubble(t, witnessed, func(r *rig) {
+		time.Sleep(30 * time.Second) // for the snapshot after the founding
 		witness := r.machines["n3"]
 		ownState := func() string {
 			st := witness.agent().Status()
@@ -141,6 +140,9 @@ func TestBootedWitnessIsUnknownUntilItJoins(t *testing.T) {
 		r.lan.Isolate("n3")
 		witness.boot()
 		time.Sleep(10 * time.Second)
+		if advice := fmt.Sprint(witness.agent().Status().Problems); strings.Contains(advice, "confirm quorum_lost") {
+			r.fatal("a witness advises a command that it refuses: %s", advice)
+		}
 		if got := ownState(); got != api.Unknown {
 			r.fatal("a witness that has not joined calls itself %s", got)
 		}
