@@ -35,7 +35,8 @@ func TestTwoSitesGuide(t *testing.T) {
 	all[0].shell(r.seed)
 	s.typeSection("Prepare both nodes")
 
-	page := readGuide(t, "docs/guides/two-sites.md")
+	// Either node of the south may be the first to catch up.
+	page := readGuide(t, "docs/guides/two-sites.md", "db starts on node4", "db starts on node3")
 	var tokens []string
 	for _, p := range page.prompts() {
 		m, command, answer := all[p[0][len("node")]-'1'], p[1], ""
