@@ -43,6 +43,7 @@ stores: [{name: store, directory: /backup}]
 backups: [{name: nightly, store: store, files: [/etc]}]
 conditions: [{name: proxy, processes: [haproxy]}]
 mirrored_disks: [{name: md1, disk: /dev/vg0/md1}]
+sites: [{name: north}]
 `
 
 // fixedAnswer answers a call with the same value each time.

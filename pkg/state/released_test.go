@@ -18,7 +18,8 @@ import (
 )
 
 // Every later version must read the data stored by released versions without loss. testdata/released was written by the
-// first release in the formats up to 8, and by the fourth in format 11. Lines are only ever added.
+// first release in the formats up to 8, by the fourth in format 11, and by the fifth in format 12. Lines are only ever
+// added.
 
 // lines gives the stored values of one file.
 func lines(t *testing.T, name string) []string {
@@ -142,15 +143,20 @@ func TestReleasedStatesAreRead(t *testing.T) {
 }
 
 // Some keys of format 11 need AIX or a faulty fence device, so the upgrade in the lab cannot write them.
-func TestReleasedSamplesHaveAllKeysOfFormat11(t *testing.T) {
+func TestReleasedSamplesHaveAllKeysOfFormat11(t *testing.T) { samplesHaveAllKeys(t, 11) }
+
+// Some keys of format 12 need a restored snapshot or a fenced node, which the upgrade in the lab does not have.
+func TestReleasedSamplesHaveAllKeysOfFormat12(t *testing.T) { samplesHaveAllKeys(t, 12) }
+
+func samplesHaveAllKeys(t *testing.T, format int) {
 	text, err := os.ReadFile(filepath.Join("downgrade", "keys.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	samples := slices.DeleteFunc(slices.Concat(lines(t, "commands.jsonl"), lines(t, "states.jsonl")),
-		func(line string) bool { return !strings.HasPrefix(line, `{"format":11,`) })
+		func(line string) bool { return !strings.HasPrefix(line, fmt.Sprintf(`{"format":%d,`, format)) })
 	for line := range strings.Lines(string(text)) {
-		if key, ok := strings.CutPrefix(strings.TrimSpace(line), "11 "); ok {
+		if key, ok := strings.CutPrefix(strings.TrimSpace(line), fmt.Sprintf("%d ", format)); ok {
 			names := strings.Split(key, ".")
 			if !slices.ContainsFunc(samples, regexp.MustCompile(`"`+strings.Join(names, `":.*"`)+`":`).MatchString) {
 				t.Errorf("no sample has the key %s", key)

@@ -18,6 +18,8 @@ const sampleServer = "/usr/lib/postgresql/15/bin"
 
 func TestReleasedReplicatedGroupOpens(t *testing.T) { openStandbySample(t, compat.Newest()) }
 
+func TestReplicatedGroupOfFourthReleaseOpens(t *testing.T) { openStandbySample(t, compat.Fourth) }
+
 func TestReplicatedGroupOfThirdReleaseOpens(t *testing.T) { openStandbySample(t, compat.Third) }
 
 // The sample has the state directories and both copies of a database after all nodes lost power. The group prefers

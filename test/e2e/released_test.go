@@ -46,9 +46,15 @@ func TestDataFromThirdReleaseOpens(t *testing.T) { openSamplesWithBackups(t, com
 
 func TestDataFromFourthReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Fourth) }
 
-// These samples also have a witness, a tolerance, conditions of all kinds, and an encrypted image.
+// This release has no sample of three nodes.
+func TestDataFromFifthReleaseOpens(t *testing.T) {
+	openSampleWithBackups(t, compat.Fifth, storedCluster{"two", 2})
+}
+
+// These samples also have a witness, a tolerance, conditions of all kinds, and an encrypted image. That of the fifth
+// release has sites and an assistant too.
 func TestDataWithWitnessOpens(t *testing.T) {
-	for _, r := range []compat.Release{compat.Third, compat.Fourth} {
+	for _, r := range []compat.Release{compat.Third, compat.Fourth, compat.Fifth} {
 		t.Run(r.String(), func(t *testing.T) { openSampleWithWitness(t, r) })
 	}
 }
@@ -72,13 +78,15 @@ var backupSampleLab = setup{profile: "default", subnet: "10.65", notExclusive: "
 
 func openSamplesWithBackups(t *testing.T, r compat.Release) {
 	for _, s := range storedClusters {
-		t.Run(s.name, func(t *testing.T) {
-			w, dir := bootSample(t, r, s, backupSampleLab)
-			w.backupsAreThere(dir)
-			w.stillSays(dir, "update.json", "update", "node")
-			w.definitionIsThere(dir)
-		})
+		t.Run(s.name, func(t *testing.T) { openSampleWithBackups(t, r, s) })
 	}
+}
+
+func openSampleWithBackups(t *testing.T, r compat.Release, s storedCluster) {
+	w, dir := bootSample(t, r, s, backupSampleLab)
+	w.backupsAreThere(dir)
+	w.stillSays(dir, "update.json", "update", "node")
+	w.definitionIsThere(dir)
 }
 
 // bootSample boots the current programs on a sample, and waits until the service is back without an operator. It also

@@ -59,11 +59,13 @@ type revertRun struct {
 	follows   map[change]change // the change before each change
 	knows     map[string]change // by member; the repository disk counts as one
 	snapshots map[string]machineSnapshot
-	released  string    // the member that runs the daemon of the newest release, if any
+	released  string    // the member that runs the daemon of a release, if any
 	reverted  time.Time // when members were last reverted
 
 	volumeWentBack bool // with them
 	volumeReverts  int
+
+	lacksFormat12 bool // the released daemon keeps lost decisions out of the log
 }
 
 // repositoryDisk is the name of the third member of two nodes.
@@ -124,17 +126,21 @@ func TestReverts(t *testing.T) {
 	})
 }
 
-// One member still runs the newest release, so starts wait for nobody. But upgraded members that were reverted follow
-// any member that knows more and answers.
-func TestRevertsDuringUpgrade(t *testing.T) {
+func TestRevertsDuringUpgrade(t *testing.T) { revertDuringUpgrade(t, compat.Newest()) }
+
+// Beside a daemon of this release, starts wait for nobody.
+func TestRevertsBesideFourthRelease(t *testing.T) { revertDuringUpgrade(t, compat.Fourth) }
+
+// One member still runs the release. Upgraded members that were reverted follow any member that knows more and answers.
+func revertDuringUpgrade(t *testing.T, from compat.Release) {
 	t.Parallel()
 	long(t)
 	eachRevertLab(t, func(t *testing.T, seed uint64, s setup) {
-		r := beginMixed(t, seed, s, "")
+		r := beginMixed(t, from, seed, s, "")
 		for range (*revertCount + 1) / 2 {
 			r.revertAtRandom(r.upgraded(), []fate{staysUp})
 		}
-		r.storesOnly(compat.Newest().Format)
+		r.storesOnly(from.Format)
 	})
 }
 
@@ -409,18 +415,18 @@ func (r *revertRun) includes(newest, other change) bool {
 	return newest == other
 }
 
-// namesLoss waits for the warning. While a daemon of the release is there, only the history can tell.
+// namesLoss waits for the warning. While a daemon lacks format 12, only the history can tell.
 func (r *revertRun) namesLoss() {
 	r.await("the cluster names the lost decisions", func() string {
 		for _, n := range r.upgraded() {
-			if r.released != "" && r.historyNamesLoss(n) {
+			if r.lacksFormat12 && r.historyNamesLoss(n) {
 				return ""
 			}
 		}
 		st := r.seen()
 		return lacks(len(r.knewBetter(st)) > 0, fmt.Sprintf("its problems are %+v", st.Problems))
 	})
-	if r.released == "" {
+	if !r.lacksFormat12 {
 		r.await("clmgr check names them", func() string {
 			result := r.run("node1", "clmgr", "check", "-v")
 			return lacks(result.Code != 0 && strings.Contains(result.Stdout, "clmgr clear node"), result.Stdout+result.Stderr)

@@ -17,24 +17,24 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// While one member runs the newest release, an upgraded node whose decisions were forgotten still drops its history and
+// While one member runs the fourth release, an upgraded node whose decisions were forgotten still drops its history and
 // says so. The log gets nothing that the release cannot read. After the last upgrade a cold start waits for an absent
 // node, and says for which.
 func TestColdStartsWaitAfterLastUpgrade(t *testing.T) {
 	t.Parallel()
 	long(t)
-	r := beginMixed(t, 1, revertLabs["three"], "node1")
+	r := beginMixed(t, compat.Fourth, 1, revertLabs["three"], "node1")
 	r.forgetTakeover(isOff) // if it were only cut off, the group could run twice
 	if !r.comesBack() {
 		t.Error("the reverted members have not gone on without node2")
 	}
-	r.storesOnly(compat.Newest().Format)
+	r.storesOnly(compat.Fourth.Format)
 
 	holder := r.online(group)
 	pid := r.appPID(holder)
 	r.upgrade("node1")
 	r.await("the log uses the new format", func() string {
-		return lacks(r.newestFormatOf("node1") > compat.Newest().Format, "it does not")
+		return lacks(r.newestFormatOf("node1") > compat.Fourth.Format, "it does not")
 	})
 	if r.online(group) != holder || r.appPID(holder) != pid {
 		t.Error("the last upgrade has restarted the group")
@@ -49,15 +49,15 @@ func TestColdStartsWaitAfterLastUpgrade(t *testing.T) {
 	r.happened(0, state.EventNodeAbsent, "node2")
 }
 
-// beginMixed starts a cluster with the newest release, and upgrades all members but one. If none is named, the dice
-// choose it.
-func beginMixed(t *testing.T, seed uint64, s setup, released string) *revertRun {
-	s.programs = upgradablePrograms(t, compat.Newest())
+// beginMixed starts a cluster with a release, and upgrades all members but one. If none is named, the dice choose it.
+func beginMixed(t *testing.T, from compat.Release, seed uint64, s setup, released string) *revertRun {
+	s.programs = upgradablePrograms(t, from)
 	r := beginReverts(t, seed, s)
+	r.lacksFormat12 = from.Format < compat.Fifth.Format
 	if r.released = released; released == "" {
 		r.released = r.shuffled(r.nodes...)[0]
 	}
-	t.Logf("%s runs release %s", r.released, compat.Newest())
+	t.Logf("%s runs release %s", r.released, from)
 	for _, n := range r.upgraded() {
 		r.upgrade(n)
 	}
@@ -70,11 +70,18 @@ func (r *revertRun) upgraded() []string {
 
 // upgrade replaces a member's daemon. Its deadman is replaced at the next boot.
 func (r *revertRun) upgrade(node string) {
+	var old string // the format alone does not tell the daemons apart if the release has the current one
+	r.await("the log knows the released daemon of "+node, func() string {
+		if s := r.stateOf(node); s != nil {
+			old = s.Node(node).Version
+		}
+		return lacks(old != "", "it does not")
+	})
 	check(r.t, os.WriteFile(filepath.Join(r.setup.programs, "upgraded-"+node), nil, 0o644))
 	r.killDaemons(node)
 	r.await("the log knows the new daemon of "+node, func() string {
 		s := r.stateOf(node)
-		return lacks(s != nil && s.Node(node).Format == state.Format, "it does not")
+		return lacks(s != nil && s.Node(node).Format == state.Format && s.Node(node).Version != old, "it does not")
 	})
 	r.whole()
 }

@@ -10,13 +10,18 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// The newest release runs the recipe for PostgreSQL on two nodes with a repository disk. Both are upgraded as
+func TestUpgradeUnderWritingClient(t *testing.T) { upgradeUnderWritingClient(t, compat.Newest()) }
+
+func TestUpgradeFromFourthReleaseUnderWritingClient(t *testing.T) {
+	upgradeUnderWritingClient(t, compat.Fourth)
+}
+
+// The release runs the recipe for PostgreSQL on two nodes with a repository disk. Both are upgraded as
 // docs/tasks/upgrade.md says, while a client writes. The node that serves goes first, so that the cluster is mixed while
 // a new daemon holds what an old one has started.
-func TestUpgradeUnderWritingClient(t *testing.T) {
+func upgradeUnderWritingClient(t *testing.T, from compat.Release) {
 	long(t)
 	t.Parallel()
-	from := compat.Newest()
 	if why := from.Missing(t); why != "" {
 		t.Skip(why)
 	}

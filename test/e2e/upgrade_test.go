@@ -43,7 +43,7 @@ var needFormat11 = [][]string{
 	{"clmgr", "add", "application_controller", "told", "STARTSCRIPT=/usr/bin/true", "STOPSCRIPT=/usr/bin/true", "DETACHED=true", "SEQUENCE=vrrp"},
 }
 
-// needFormat12 are changes that no release knows.
+// needFormat12 are changes that need the fifth release.
 var needFormat12 = [][]string{
 	{"clmgr", "modify", "cluster", "DIALECT=powerha"},
 	{"clmgr", "modify", "cluster", "BAD_LINK=move"},
@@ -56,6 +56,8 @@ var needFormat12 = [][]string{
 const oldClmgr = "/root/old/clmgr"
 
 func TestUpgradeFromNewestRelease(t *testing.T) { upgradeFrom(t, compat.Newest()) }
+
+func TestUpgradeFromFourthRelease(t *testing.T) { upgradeFrom(t, compat.Fourth) }
 
 func TestUpgradeFromThirdRelease(t *testing.T) { upgradeFrom(t, compat.Third) }
 
@@ -99,6 +101,16 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 			n1.must("clmgr", "modify", "node", node, "SITE="+site)
 		}
 	}
+	useFormat12 := func() {
+		for _, change := range needFormat12 {
+			n1.must(change...)
+		}
+		n1.mustHaveFormat(compat.Fifth.Format)
+	}
+	hasFormat12 := from.Format >= compat.Fifth.Format
+	if hasFormat12 {
+		useFormat12()
+	}
 	definition := n1.must("clmgr", "export")
 
 	u := beginUpgrade(t, all, from, true)
@@ -115,7 +127,10 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	refused := slices.Clone(needFormat12)
+	var refused [][]string
+	if !hasFormat12 {
+		refused = slices.Clone(needFormat12)
+	}
 	if !hasFormat11 {
 		refused = append(refused, needFormat11...)
 	}
@@ -147,6 +162,9 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	if !hasFormat11 {
 		useFormat11()
 	}
+	if hasFormat12 {
+		n1.must("clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=false")
+	}
 	n2.await("the monitor asks the unit that runs since the upgrade", func() string {
 		if out := n2.must("cat", "/run/demo.log"); !strings.Contains(out, `"holdfast"`) {
 			return "its log is: " + out
@@ -163,10 +181,9 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	if got := n2.must("cat", "/run/shop-node"); strings.TrimSpace(got) != "node2 node2" { // its node file has no name
 		t.Errorf("the start script's HOLDFAST_NODE and LOCALNODENAME are %q", got)
 	}
-	for _, change := range needFormat12 {
-		n1.must(change...)
+	if !hasFormat12 {
+		useFormat12()
 	}
-	n1.mustHaveFormat(12)
 	if twice := n1.twice(); twice != "" {
 		t.Errorf("the application ran twice: %s", twice)
 	}

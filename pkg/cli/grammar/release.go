@@ -11,9 +11,10 @@ const (
 	Release2
 	Release3
 	Release4
-	Release5 // not released yet, so new words belong here
+	Release5
+	Release6 // not released yet, so new words belong here
 
-	NewestRelease = Release5
+	NewestRelease = Release6
 )
 
 // laterClasses are the classes of the definition that Release1 did not have.
