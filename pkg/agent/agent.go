@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/conditions"
 	"github.com/holdfast-ha/holdfast/pkg/agent/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
+	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
@@ -74,6 +75,7 @@ type Options struct {
 	FindWorker func() (string, error)
 
 	Clock          lease.Clock
+	Wall           func() time.Time
 	BootID         string // defaults to machine.ReadBootID
 	ConnectDeadman func(ctx context.Context, s deadman.Settings) (Deadman, error)
 	Executors      executor.Registry
@@ -134,6 +136,8 @@ type Options struct {
 	// TuneLog adjusts the log's configuration before it is opened; nil keeps the defaults of package consensus. Tests
 	// use it to take frequent snapshots.
 	TuneLog func(*consensus.Config)
+	// DiskFull lets tests fill the disk with the state directory. It may be nil.
+	DiskFull func() bool
 
 	instance  string
 	salvaging *salvaging // nil unless the state directory is damaged
@@ -142,6 +146,7 @@ type Options struct {
 // An Agent is one daemon. Until it belongs to a cluster, it serves only its local API.
 type Agent struct {
 	accounts            *accounts.Watch
+	starts              *groups.Starts
 	*joining.Membership // founds, joins and leaves a cluster
 
 	opt Options
@@ -277,6 +282,7 @@ func New(opt Options) (*Agent, error) {
 		opt.Inspect = collect.Look
 	}
 	a.opt, a.accounts = opt, accounts.New(opt.Node)
+	a.starts = groups.OpenStarts(filepath.Join(opt.Node.RunDir, "started.json"), opt.BootID, a.log)
 	a.rememberAccounts()
 	a.openMembership()
 	a.openHost()

@@ -8,5 +8,5 @@ import (
 // openSpace wires up package diskspace.
 func (m *member) openSpace() {
 	m.space = diskspace.New(m.Member, diskspace.Needs{Dir: m.opt.Node.StateDir, Reserve: m.a.reserve, Metrics: m.opt.Metrics,
-		Witness: m.opt.Node.Witness, Voters: m.voters, Operator: operate.Unattended{Operations: m.operations}})
+		Full: m.opt.DiskFull, Witness: m.opt.Node.Witness, Voters: m.voters, Operator: operate.Unattended{Operations: m.operations}})
 }

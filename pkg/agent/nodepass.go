@@ -83,6 +83,9 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 	if !m.recovery.KnowsBetter() { // the log must first learn what this node knows of the copies
 		m.standbys.Pass(view)
 	}
+	if m.watchdog.Deadman() != nil {
+		m.groups.InheritStarts(view, m.watchdog.Armed(), m.recovery.HasParted())
+	}
 	local := m.localView(view, now)
 	actions := n.throttle.throttled(n.planner.Local(view, m.Name(), grant, local), &local, len(m.groups.Working()))
 	for _, a := range actions {

@@ -464,12 +464,16 @@ func (a *agent) localView(now lease.Instant) nodeplan.LocalView {
 	for name, gen := range a.n.disk.tombstones {
 		v.Groups[name] = nodeplan.LocalGroup{Tombstone: gen}
 	}
+	for name := range a.m.unstopped {
+		a.group(name)
+	}
 	for name, g := range a.groups {
 		l := g.known
 		l.Seen, l.Busy, l.Tombstone = g.seen, g.job, v.Groups[name].Tombstone
 		if g.seenAt == 0 || g.job != "" {
 			l.Seen = nodeplan.NotProbed
 		}
+		l.Unstopped = a.m.unstopped[name]
 		l.AppFailed, l.AppWhy = g.appFailed, "the application died"
 		v.Groups[name] = l
 	}

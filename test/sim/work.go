@@ -154,6 +154,7 @@ func (a *agent) beginJob(v *state.State, group string, gen uint64, j nodeplan.Bu
 
 // startHeld tells the deadman that this node holds something before the first step of a start.
 func (a *agent) startHeld(group string, gen uint64, done func(workDone)) {
+	a.m.unstopped[group] = true
 	failed := func(err string) {
 		a.stopGroup(group, gen, func(d workDone) {
 			d.start = true
@@ -303,6 +304,9 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 	j := g.job
 	g.job, g.cancel = "", nil
 	g.seen, g.seenAt = d.seen, a.now()
+	if d.seen == nodeplan.SeenStopped && (g.known.Started == 0 || j == nodeplan.Stopping) {
+		delete(a.m.unstopped, group)
+	}
 	a.wake()
 	switch {
 	case j == nodeplan.Probing:
@@ -351,7 +355,7 @@ func (a *agent) adopt(group string, gen uint64) {
 	if g.job != "" {
 		return
 	}
-	g.known.Started = gen
+	g.known.Started, a.m.unstopped[group] = gen, true
 	g.appFailed = 0
 	a.m.unit(group).gen = gen
 	a.w.truth.begin(a.m, group, gen, "adoption")

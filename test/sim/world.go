@@ -242,27 +242,29 @@ func (w *world) wall(n *node) time.Time { return w.wall0.Add(w.now).Add(n.wallOf
 
 // A machine is one boot of a node: a kernel, its clock, its processes, its watchdog, and what runs there.
 type machine struct {
-	w       *world
-	n       *node
-	bootID  string
-	number  int // of the boot
-	up      bool
-	cutOff  bool // the platform has started a second copy; this one keeps writing but reaches no node
-	booted  time.Duration
-	origin  lease.Instant
-	rate    float64
-	kernel  *proc // executors' children and kernel timers
-	agentP  *proc
-	agent   *agent
-	dead    *deadmanProcess
-	voter   *voterProcess
-	dog     watchdog
-	units   map[string]*unit
-	why     string // how it ended
-	residue time.Duration
-	quiet   time.Duration // world time of its last side effect after it ended; no machine boots earlier
-	granted map[hold]bool // the holds listed in the grants that this machine's deadman has accepted
-	lastReq lease.Instant // t_req of the newest of them
+	w      *world
+	n      *node
+	bootID string
+	number int // of the boot
+	up     bool
+	cutOff bool // the platform has started a second copy; this one keeps writing but reaches no node
+	booted time.Duration
+	origin lease.Instant
+	rate   float64
+	kernel *proc // executors' children and kernel timers
+	agentP *proc
+	agent  *agent
+	dead   *deadmanProcess
+	voter  *voterProcess
+	dog    watchdog
+	units  map[string]*unit
+	// unstopped is the agents' record of this boot's starts (groups.Starts).
+	unstopped map[string]bool
+	why       string // how it ended
+	residue   time.Duration
+	quiet     time.Duration // world time of its last side effect after it ended; no machine boots earlier
+	granted   map[hold]bool // the holds listed in the grants that this machine's deadman has accepted
+	lastReq   lease.Instant // t_req of the newest of them
 }
 
 // A node is a cluster member. Its disk outlives its boots.
@@ -346,7 +348,7 @@ func (w *world) boot(n *node) {
 	rates := []float64{1 - lease.Rho, 1 + lease.Rho, 1 + lease.Rho*(2*w.r.Float64()-1)}
 	m := &machine{w: w, n: n, bootID: fmt.Sprintf("%s-boot%d", n.name, n.boots), number: n.boots, up: true, booted: w.now,
 		origin: lease.Instant(w.between(time.Second, 100*time.Hour)), rate: rates[w.r.IntN(3)],
-		units: map[string]*unit{}, granted: map[hold]bool{}, residue: lateResidue}
+		units: map[string]*unit{}, unstopped: map[string]bool{}, granted: map[hold]bool{}, residue: lateResidue}
 	m.kernel = &proc{name: n.name + " kernel"}
 	m.agentP = &proc{name: n.name + " agent"} // none yet
 	m.kernel.start()

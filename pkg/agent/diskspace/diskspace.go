@@ -118,6 +118,8 @@ type Needs struct {
 	Reserve int64  // bytes to set aside in it
 	Witness bool   // this member holds no groups, and never leads
 	Metrics *metrics.Metrics
+	// Full, if set, makes the disk count as full whatever its file system says. It is for tests.
+	Full func() bool
 
 	Voters   Voters
 	Operator Operator
@@ -188,6 +190,9 @@ func (k *Keeper) Keep(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		r, err := kept.measureRoom(dir)
+		if k.needs.Full != nil && k.needs.Full() {
+			r.Free = 0
+		}
 		if err == nil {
 			now := k.Now()
 			if r.reserved < k.needs.Reserve && r.Free-(k.needs.Reserve-r.reserved) > min(2*lowLimit, r.size/3) {

@@ -64,6 +64,9 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 		g.Generation = generation
 		gs.Log().Info("work begins", "job", j, "group", group, "generation", generation)
 	}
+	if j == resources.JobStart {
+		gs.noteStarted(group, true)
+	}
 	var watchers []watcher
 	if j == resources.JobStop {
 		watchers = g.takeWatchers()
@@ -85,6 +88,7 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 		var d resources.Done
 		switch j {
 		case resources.JobStart:
+			gs.needs.Starts.store() // before the first step, in case this daemon is killed
 			if ranBefore {
 				gs.noteMissing(ctx, t)
 			}
@@ -167,6 +171,10 @@ func (gs *Groups) finishWork(d Finished) {
 	}
 	if d.Sentence != "" {
 		g.sentence = d.Sentence
+	}
+	// While the group counts as started, its monitors may start it again.
+	if g.Seen() == nodeplan.SeenStopped && (g.Known.Started == 0 || d.Job == resources.JobStop) {
+		gs.noteStarted(d.Group, false)
 	}
 	switch d.Job {
 	case resources.JobProbe:

@@ -38,6 +38,7 @@ type Group struct {
 	SwapSince, swapAt lease.Instant
 	announcing        *announcing // of its addresses; nil if none
 	stopsForeign      bool        // the stop in progress removes what belongs to another node
+	unstopped         bool        // it is in Needs.Starts
 }
 
 // Get returns the local state of a group.
@@ -125,6 +126,7 @@ func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	}
 	gs.Log().Info("adopted", "group", group, "generation", generation)
 	g.Known.Started = generation
+	gs.noteStarted(group, true)
 	i := view.Instance(group, gs.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}

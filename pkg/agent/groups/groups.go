@@ -46,6 +46,8 @@ type Needs struct {
 	Metrics   *metrics.Metrics
 	// Tombstones has the generations that must never start here again.
 	Tombstones *executor.Tombstones
+	// Starts has the groups that this boot has started and not stopped.
+	Starts *Starts
 	// TellSystem writes a line into the system's own error log.
 	TellSystem func(text string)
 	// CostlyAnnouncements says that an announcement runs commands and configures the address again, as on AIX.
@@ -87,6 +89,9 @@ func New(own *member.Member, needs Needs) *Groups {
 	m.vgConcerns = newVGConcerns(own.Name())
 	m.Losses = &Losses{Member: own, needs: &m.needs, groups: m}
 	m.Changes = &Changes{Member: own, needs: &m.needs, groups: m}
+	for _, name := range needs.Starts.names() {
+		m.Get(name).unstopped = true
+	}
 	member.Serve(own, rpcDoubt, m.serveDoubt)
 	return m
 }

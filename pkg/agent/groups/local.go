@@ -51,7 +51,7 @@ func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
 // local returns what the group's own state contributes to Groups.Local.
 func (g *Group) local() nodeplan.LocalGroup {
 	l := g.Known
-	l.Seen, l.Busy = g.Seen(), busyOf(g.Job)
+	l.Seen, l.Busy, l.Unstopped = g.Seen(), busyOf(g.Job), g.unstopped
 	if g.Watch != nil && g.Watch.Failed != "" {
 		l.AppFailed, l.AppWhy = g.Watch.Generation, g.Watch.Failed
 	}

@@ -76,6 +76,7 @@ func newNode(t *testing.T, view *state.State, app executor.Executor) *node {
 	worker := resources.New(own, resources.Needs{Executors: registry, Runner: runner, Tombstones: n.tombstones,
 		Metrics: met, Scripts: events})
 	n.Groups = New(own, Needs{Worker: worker, Scripts: events, Executors: registry, Metrics: met,
+		Starts:     OpenStarts(filepath.Join(t.TempDir(), "started.json"), "b1", own.Log()),
 		Tombstones: n.tombstones, TellSystem: func(string) {}, Watchdog: fakeWatchdog{&n.leaseOver}})
 	return n
 }

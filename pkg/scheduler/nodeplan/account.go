@@ -11,8 +11,8 @@ import (
 // Grant.Account of the last grant by mail, or 0; an isolated node has no other way to learn of its mark. Call it only
 // while the deadman's state is known.
 //
-// Foreign resources on a node that is not armed do not count. No forgotten lease covers them, and they would not have
-// held up a start on any other day.
+// It rests on what the node has started and not stopped, or is entitled to start. What a probe finds adds no group: no
+// forgotten lease covers foreign resources, and they would not have held up a start on any other day.
 func Account(v *state.State, node string, grant *lease.Grant, asked uint64, local LocalView) *state.Account {
 	if v.Nodes[node] == nil || asked == 0 && !awaited(v, node) {
 		return nil
@@ -24,11 +24,9 @@ func Account(v *state.State, node string, grant *lease.Grant, asked uint64, loca
 	for _, name := range v.GroupNames() {
 		g, inst := local.Groups[name], v.Instance(name, node)
 		mine := inst.Held && inst.Incarnation == local.Incarnation
-		unknown := g.Seen == NotProbed && v.Definition.Group(name).Has(node)
-		busy := g.Started != 0 || g.Busy == Starting || g.Busy == Stopping
 		// An isolated node's copy of the log never shows its release. The tombstone is what backs that release too.
 		released := c.Isolated && g.Seen == SeenStopped && g.Tombstone >= inst.Generation
-		if mine && !released || busy || local.Armed && (unknown || g.Seen == SeenRunning || g.Seen == SeenPartly) ||
+		if mine && !released || g.Unstopped || g.Started != 0 ||
 			grant != nil && slices.ContainsFunc(grant.Hold, func(h lease.Held) bool { return h.Group == name && h.Generation > g.Tombstone }) {
 			c.Runs = append(c.Runs, name)
 		}

@@ -33,3 +33,21 @@ func TestIsolatedNodeNamesAGroupUntilItHasReleasedIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAccountNamesWhatWasStartedAndNotWhatIsSeen(t *testing.T) {
+	v := &state.State{
+		Definition: &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}}}},
+		Nodes:      map[string]*state.Node{"n1": {Incarnation: 1, Unaccounted: &state.Unaccounted{}}},
+		Groups:     map[string]*state.Group{"db": {}},
+	}
+	for _, seen := range []Seen{NotProbed, SeenRunning, SeenPartly, SeenUnclear} {
+		for _, busy := range []Busy{Idle, Probing, Stopping} {
+			for _, started := range []bool{false, true} {
+				groups := map[string]LocalGroup{"db": {Seen: seen, Busy: busy, Unstopped: started}}
+				if got := Account(v, "n1", nil, 0, LocalView{Incarnation: 1, Armed: true, Groups: groups}); (len(got.Runs) > 0) != started {
+					t.Errorf("%+v: it names %v", groups["db"], got.Runs)
+				}
+			}
+		}
+	}
+}

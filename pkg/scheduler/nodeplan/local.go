@@ -81,6 +81,9 @@ type LocalGroup struct {
 	// Started is the generation that this process has successfully started or adopted. It is 0 if there is none, or
 	// once a stop has begun.
 	Started uint64
+	// Unstopped means that this boot has begun to start the group, or has adopted it, and has not seen it stopped since.
+	// Unlike Started, it outlasts a failed stop, the process, and the renewal of its log.
+	Unstopped bool
 	// StartFailed is the generation whose start has failed in this process, with a sentence.
 	StartFailed uint64
 	StartWhy    string

@@ -1,0 +1,46 @@
+package groups
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+func TestStartsOutlastTheDaemonButNotTheBoot(t *testing.T) {
+	path, log := filepath.Join(t.TempDir(), "started.json"), slog.New(slog.DiscardHandler)
+	first := OpenStarts(path, "boot 1", log)
+	first.isPartial(false)
+	first.set("db", true)
+	first.set("web", true)
+	first.set("web", false)
+	first.store()
+
+	next := OpenStarts(path, "boot 1", log)
+	if partial, _ := next.isPartial(true); partial || !slices.Equal(next.names(), []string{"db"}) {
+		t.Errorf("the next daemon finds %v, partial: %v", next.names(), partial)
+	}
+	if names := OpenStarts(path, "boot 2", log).names(); len(names) > 0 {
+		t.Errorf("the next boot finds %v", names)
+	}
+}
+
+// An old record would make the next daemon deny what its predecessor has started since.
+func TestStartsThatCannotBeStoredLeaveNoRecord(t *testing.T) {
+	path, log := filepath.Join(t.TempDir(), "started.json"), slog.New(slog.DiscardHandler)
+	first := OpenStarts(path, "boot", log)
+	first.isPartial(false)
+	first.store()
+	if err := os.Mkdir(path+".new", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	first.set("db", true)
+	first.store()
+	if !slices.Equal(first.names(), []string{"db"}) {
+		t.Errorf("this daemon knows %v", first.names())
+	}
+	if partial, _ := OpenStarts(path, "boot", log).isPartial(true); !partial {
+		t.Error("the next daemon relies on the record")
+	}
+}
