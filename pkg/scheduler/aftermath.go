@@ -37,6 +37,7 @@ func afterDeaths(v *state.State, now time.Time, nodes []*state.Node, prepare fun
 			prepare(a.last)
 		}
 		a.last.decide()
+		a.dropAwaited()
 		a.remember()
 		if a.isFinal() {
 			break
@@ -62,6 +63,15 @@ func (a *aftermath) remember() {
 		}
 		if g.leave.cause == state.CauseDisplaced {
 			a.displaced[g.def.Name] = g.leave.why
+		}
+	}
+}
+
+// dropAwaited takes the node away from a group that another node says it may still run. No time ends that wait.
+func (a *aftermath) dropAwaited() {
+	for i := range a.last.groups {
+		if g := &a.last.groups[i]; g.status == free && g.target >= 0 && stillRunsOn(a.last.v, g.def) != "" {
+			g.target, g.blocked, g.wait = -1, true, Awaited(a.last.v, g.def.Name)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -16,16 +17,25 @@ func Awaited(v *state.State, group string) string {
 	if len(nodes) == 0 || v.Definition.Group(group).Concurrent() {
 		return ""
 	}
-	first := nodes[0]
-	if len(v.Nodes[first].Unaccounted.Groups) > 0 {
-		return first + " may still run " + group + " by a decision that the cluster has lost, and must stop it first"
+	if node := stillRunsOn(v, v.Definition.Group(group)); node != "" {
+		return node + " may still run " + group + " by a decision that the cluster has lost, and must stop it first"
 	}
-	has := " has"
+	first, has := nodes[0], " has"
 	if len(nodes) > 1 {
 		has = " have"
 	}
 	return fmt.Sprintf("%s%s not answered since the cluster's start, and may still run %s. Without an answer that wait ends after %.0f s",
 		strings.Join(nodes, " and "), has, group, lease.WholeSeconds(v.Nodes[first].Unaccounted.Lease).Seconds())
+}
+
+// stillRunsOn returns a node that has named an exclusive group in its account, or "".
+func stillRunsOn(v *state.State, g *cluster.ResourceGroup) string {
+	for _, node := range v.Awaited(g.Name) {
+		if !g.Concurrent() && len(v.Nodes[node].Unaccounted.Groups) > 0 {
+			return node
+		}
+	}
+	return ""
 }
 
 // heldUp reports whether a group that is stopped now would have to wait for a node. A node that is alive gives its first

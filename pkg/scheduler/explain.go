@@ -164,6 +164,8 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 	}
 	v.Can = true
 	switch {
+	case stillRunsOn(m.v, g.def) != "":
+		v.Reason = "only once " + stillRunsOn(m.v, g.def) + " has stopped it, or is off"
 	case slices.Contains(m.v.Awaited(""), n.name):
 		v.Reason = "only once it answers, which it has not done since the cluster's start"
 	case g.status == online && m.votes.Without(m.nodes[g.holder].name) != "":
