@@ -239,7 +239,7 @@ func (m *member) openBase(name string, log *slog.Logger) {
 	m.opt.Runner.SetNode(name)
 	var mu sync.Mutex
 	det := detector.New(detector.ParamsFor(m.timings.Params()), m.opt.Clock.Now())
-	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
+	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Wall: m.opt.Wall, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
 		Detector:  func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
 		RoundTrip: func(node string) time.Duration { return m.links.RoundTrip(node) },
 		Lossy:     func(node string) bool { return m.links.Lossy(node) },
@@ -288,7 +288,8 @@ func (m *member) openLog(again bool) error {
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
-		Exit: m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
+		EraClock: func() time.Time { return base.EraClock(m.View(), m.Wall()) },
+		Exit:     m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
 		Lossy:  func(server string) bool { return m.links.Lossy(base.NodeOf(server)) },
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}

@@ -101,7 +101,7 @@ func (n *Node) openEra(term uint64) {
 	if _, leader := r.LeaderWithID(); leader != "" && string(leader) != n.cfg.ID {
 		return
 	}
-	next := era.Next(term, rand.Uint64())
+	next := era.NextAt(term, n.cfg.EraClock(), rand.Uint64())
 	n.log.Info("the voters that were there before are no majority; standing for election in a new era", "term", next)
 	n.spawn(func() {
 		if n.trans.raiseTerm(next - 1) {
@@ -120,8 +120,23 @@ func (t *transport) raiseTerm(term uint64) bool {
 // followEra takes the term of a follower that has answered from a later era. Raft only steps down for such an answer.
 // With a nearer voter it would then win and lose each of the billions of terms in between.
 func (t *transport) followEra(own, answered uint64) {
-	if t.node != nil && era.Of(answered) > era.Of(own) {
+	if t.node != nil && !t.node.cfg.followsNoEra && era.Of(answered) > era.Of(own) {
 		go t.raiseTerm(answered) // it ends with the transport
+	}
+}
+
+// leadIntoEra does for a leader of an older release what followEra does for ours. That one takes a term only from a
+// candidate, so this server stands once it has heard leaders of two terms from an era before its own.
+func (n *Node) leadIntoEra(heard uint64) {
+	if era.Of(heard) >= era.Of(n.terms.highest()) {
+		return
+	}
+	if before := n.heardBehind.Swap(heard); before != heard && before != 0 && era.Of(before) == era.Of(heard) {
+		n.spawn(func() {
+			if err := n.Hurry(); err != nil {
+				n.log.Debug("hurry the election", "error", err)
+			}
+		})
 	}
 }
 

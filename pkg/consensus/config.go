@@ -77,6 +77,8 @@ type Config struct {
 	// and by default they know of nothing.
 	Ahead    func() era.Position
 	Restored func() bool
+	// EraClock returns the time for era.NextAt; by default the wall clock's. It must not block.
+	EraClock func() time.Time
 	// Continues reports whether a leader's snapshot of the FSM follows from the committed commands; by default it does.
 	// OnParted is called once if the leader's log does not (see parted.go).
 	Continues func(snapshot []byte) bool
@@ -116,7 +118,8 @@ type Config struct {
 	// SnapshotInterval is how often the threshold is checked; default 60 s.
 	SnapshotInterval time.Duration
 
-	logs func(raft.LogStore) raft.LogStore // tests: a faulty store below the guard
+	logs         func(raft.LogStore) raft.LogStore // tests: a faulty store below the guard
+	followsNoEra bool                              // tests: a leader of an older release
 }
 
 // ExitStatus is the exit status used by the default Exit.
@@ -196,6 +199,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Restored == nil {
 		c.Restored = func() bool { return false }
+	}
+	if c.EraClock == nil {
+		c.EraClock = time.Now
 	}
 	if c.Continues == nil {
 		c.Continues = func([]byte) bool { return true }

@@ -40,6 +40,7 @@ type Node struct {
 	agreed      atomic.Uint64 // a term whose leader has everything that is committed here
 	parted      atomic.Bool   // see parted.go
 	leftTerm    atomic.Uint64 // one more than the last term that this server has left for a new era
+	heardBehind atomic.Uint64 // the term of the last leader that was heard from an earlier era
 
 	ctx     context.Context
 	cancel  context.CancelCauseFunc

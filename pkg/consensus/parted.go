@@ -78,7 +78,7 @@ func (n *Node) screen(rpc raft.RPC) bool {
 	case *raft.RequestVoteRequest:
 		return n.screenVote(rpc, req)
 	case *raft.AppendEntriesRequest:
-		if heartbeat(req) {
+		if n.leadIntoEra(req.Term); heartbeat(req) {
 			return false
 		}
 		term = req.Term

@@ -1,6 +1,9 @@
 package era
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestNextOpensALaterEra(t *testing.T) {
 	for _, term := range []uint64{0, 1, length - 1, length, 77*length + 5} {
@@ -10,6 +13,34 @@ func TestNextOpensALaterEra(t *testing.T) {
 				t.Errorf("Next(%d, %d) = %d", term, random, next)
 			}
 		}
+	}
+}
+
+// One history goes through cold starts, and the other is restored from before them.
+func TestEraThatOpensLaterIsHigher(t *testing.T) {
+	now, abandoned := time.Date(2027, 1, 3, 9, 0, 0, 0, time.UTC), uint64(200*choices*length)
+	restored := abandoned
+	for range 50 {
+		abandoned = NextAt(abandoned, now, nearChoices-1)
+		now = now.Add(3 * time.Second)
+	}
+	if restored = NextAt(restored, now, 0); restored <= abandoned {
+		t.Errorf("the restored history opens term %d, and the abandoned one is in %d", restored, abandoned)
+	}
+}
+
+func TestNextAtOpensALaterEraByAnyClock(t *testing.T) {
+	right := time.Date(2027, 1, 3, 9, 0, 0, 0, time.UTC)
+	for _, term := range []uint64{0, 77*length + 5, NextAt(0, right, 0)} {
+		for _, wall := range []time.Time{{}, time.Unix(0, 0), right.Add(-48 * time.Hour), right.Add(-time.Minute), right, right.AddDate(52, 0, 0), right.AddDate(900, 0, 0)} {
+			first, second := NextAt(term, wall, 0), NextAt(term, wall, 1<<64-1)
+			if first == second || !Opens(first) || !Opens(second) || Of(first-1) <= Of(term) || second >= 1<<53 {
+				t.Errorf("after term %d, at %v: %d or %d", term, wall, first, second)
+			}
+		}
+	}
+	if term := NextAt(5, time.Time{}, choices-1); term >= 1<<40 {
+		t.Errorf("without a clock, term %d is too large for an older daemon's volume", term)
 	}
 }
 

@@ -53,7 +53,7 @@ func (s *server) nextEra(term uint64) uint64 {
 	if s.w.bug.is(BugFixedEra) {
 		return era.Next(term, 0)
 	}
-	return era.Next(term, s.w.r.Uint64())
+	return era.NextAt(term, s.w.wall(s.a.n), s.w.r.Uint64())
 }
 
 // openEra stands for election in a new era, if this server is still in the term and follows nobody.

@@ -39,6 +39,7 @@ type Config struct {
 	Name    string
 	Logger  *slog.Logger
 	Clock   lease.Clock
+	Wall    func() time.Time // if set, it replaces the wall clock
 	Machine *Machine
 	// Params returns the timings in effect.
 	Params func() lease.Params
@@ -139,7 +140,12 @@ func (m *Member) View() *state.State { return m.cfg.Machine.View() }
 func (m *Member) Now() lease.Instant { return m.cfg.Clock.Now() }
 
 // Wall returns the wall-clock time, for the history and for timers of the definition. Never use it for safety.
-func (m *Member) Wall() time.Time { return time.Now().UTC() }
+func (m *Member) Wall() time.Time {
+	if m.cfg.Wall != nil {
+		return m.cfg.Wall().UTC()
+	}
+	return time.Now().UTC()
+}
 
 // Params returns the timings in effect.
 func (m *Member) Params() lease.Params { return m.cfg.Params() }
@@ -319,6 +325,15 @@ func RepositoryServer(d *cluster.Definition) string {
 		return ""
 	}
 	return RepositoryPrefix + d.Repository().UUID
+}
+
+// EraClock returns the time by which a new era is numbered: now, or zero while a daemon from before the eras shares a
+// repository volume. That one packs the term into 40 bits of the volume's header, and the clock's terms are larger.
+func EraClock(view *state.State, now time.Time) time.Time {
+	if RepositoryServer(view.Definition) != "" && len(view.BehindFormat((&state.Command{Cold: &state.Cold{}}).Needs())) > 0 {
+		return time.Time{}
+	}
+	return now
 }
 
 // IsRepository reports whether a server id, or a connection's authenticated name, belongs to a repository voter.
