@@ -10,7 +10,7 @@ import (
 
 // In a new era no group starts until every node is accounted for (state.Cold). A node that is there says what it runs.
 // For the others the leader finds that nothing can run there, without relying on what the log says of them. It switches
-// no node off for that, because after most cold starts nothing was forgotten.
+// no node off before the longest lease that it knows has passed, because after most cold starts nothing was forgotten.
 
 // absences proposes the end of each mark whose node can run nothing any more, and asks the switches of the others.
 func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
@@ -28,6 +28,7 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 			f.since = l.Now
 		}
 		switch t0 := d.grantor.T0OfNode(name); {
+		case d.fencesFirst(l, n): // the proof of that ends the mark
 		case t0 != 0 && l.Now.Sub(t0) >= longest:
 			absent(fmt.Sprintf("it has had no lease for %.1f s, so whatever ran there has stopped", longest.Seconds()))
 		case f.saidOff > 0:
@@ -40,4 +41,20 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 		}
 	}
 	return out, shots
+}
+
+// fencesFirst reports whether a marked node is switched off now that its wait is over, because the log may have
+// forgotten a longer lease too. That needs a switch which has just said "on". One round of failures, or a second lease,
+// ends the attempt, so a broken switch holds up no recovery.
+//
+// A node that the log knows to be down, or to run UNMANAGED groups, is in an administrator's hands, and is left alone.
+func (d *Duties) fencesFirst(l Look, n *state.Node) bool {
+	s := lease.Subject{Node: n.Name, Incarnation: n.Incarnation}
+	asked, t0 := d.absent[lease.Subject{Node: n.Name}], d.grantor.T0OfNode(n.Name)
+	if n.Unaccounted == nil || n.Lost == nil || n.Dead != nil || t0 == 0 || asked == nil || !asked.saysOn() {
+		return false
+	}
+	waited, longest := l.Now.Sub(t0), n.Unaccounted.Lease
+	return waited >= longest && waited < 2*longest && d.attempts.at(s).rounds == 0 && !d.HandsOver(l, s) &&
+		!state.Migrating(l.View, n.Name) && len(l.View.RunsOutside(n.Name, n.Incarnation)) == 0
 }

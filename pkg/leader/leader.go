@@ -146,7 +146,9 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 		f := d.attempts.at(s)
 		f.begin(n.Lost.Index, l.Now)
 		borne := d.bears(l, s, n) || d.mayHandOver(l, s)
-		if p, ok := d.withoutFencing(s, n, l.Now); ok && !l.contradictsWaiver(name, n) {
+		if d.fencesFirst(l, n) {
+			borne = false
+		} else if p, ok := d.withoutFencing(s, n, l.Now); ok && !l.contradictsWaiver(name, n) {
 			if p.Kind == state.ProofNeverArmed && borne {
 				continue // if declared dead, it would have to rejoin, and ACTION_PLAN may keep it out
 			}

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -21,6 +22,12 @@ const askPause = 250 * time.Millisecond
 type question struct {
 	running bool
 	again   lease.Instant // not before this
+	on      bool          // the last answer
+}
+
+// saysOn reports whether the last answer of some level was "on".
+func (f *fencing) saysOn() bool {
+	return slices.ContainsFunc(f.asked, func(q question) bool { return q.on })
 }
 
 // bears reports whether a node's silence is still tolerated.
@@ -113,7 +120,12 @@ type Question struct {
 }
 
 // Told records the answer to a status query. off means that all its devices reported the node off.
-func (d *Duties) Told(shot Shot, off bool, now lease.Instant) {
+func (d *Duties) Told(shot Shot, off bool, now lease.Instant) { d.told(shot, off, false, now) }
+
+// ToldOn is Told for a query that a device has answered with "on".
+func (d *Duties) ToldOn(shot Shot, now lease.Instant) { d.told(shot, false, true, now) }
+
+func (d *Duties) told(shot Shot, off, on bool, now lease.Instant) {
 	f := d.attempts[shot.Subject]
 	if shot.Ask.absence {
 		f = d.absent[shot.Subject]
@@ -122,7 +134,7 @@ func (d *Duties) Told(shot Shot, off bool, now lease.Instant) {
 		return // the node was heard meanwhile
 	}
 	// Query less often as the silence grows.
-	f.asked[shot.Ask.level] = question{again: now.Add(max(askPause, now.Sub(f.since)/10))}
+	f.asked[shot.Ask.level] = question{again: now.Add(max(askPause, now.Sub(f.since)/10)), on: on}
 	if off && !f.running {
 		f.saidOff = shot.Ask.level + 1
 	}

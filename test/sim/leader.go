@@ -488,7 +488,11 @@ func (a *agent) askSwitch(l *leadership, aim leader.Shot) {
 	if target.fence.slow {
 		took += a.w.between(0, 6*time.Second)
 	}
-	a.w.post(a.p, took, "fence asked", func() { a.mail(func() { l.duties.Told(aim, off, a.now()) }) })
+	told := func() { l.duties.Told(aim, off, a.now()) }
+	if !off && !target.fence.fails {
+		told = func() { l.duties.ToldOn(aim, a.now()) }
+	}
+	a.w.post(a.p, took, "fence asked", func() { a.mail(told) })
 }
 
 func (a *agent) shoot(l *leadership, device string, s lease.Subject, done func(proof, err string)) {

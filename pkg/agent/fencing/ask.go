@@ -22,7 +22,11 @@ func (fe *Fencing) askSwitches(led *Lead, aim leader.Shot) {
 		fe.OnLoop(func() {
 			led.Mu.Lock()
 			defer led.Mu.Unlock()
-			led.duties.Told(aim, off, fe.Now())
+			if power == fence.On {
+				led.duties.ToldOn(aim, fe.Now())
+			} else {
+				led.duties.Told(aim, off, fe.Now())
+			}
 		})
 	})
 }
