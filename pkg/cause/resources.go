@@ -118,6 +118,8 @@ var (
 		Advice:  "Repair this on {node}, then check the cluster", Command: "clmgr verify cluster"})
 	StandbyNotReady = NotReady.variant(Kind{
 		What: "{group} would not start on {node}"})
+	StandbyUnclear = NotReady.variant(Kind{
+		What: "the monitor of application {object} fails on the standby {node}, so {group} could get stuck there"})
 
 	OtherDisk = declare(Kind{Code: "other_disk", Severity: Warning,
 		Meaning: "A device name leads to another disk on a standby than on the node that has it mounted.",

@@ -130,6 +130,23 @@ func unreadyFor(m *model, members []int, k int) string {
 	return ""
 }
 
+// unreadyLast puts the nodes that have reported a fault behind the others, also behind those of another site. A start
+// that fails there may not be undone, and then blocks the group. It leaves none out.
+func unreadyLast(m *model, members, candidates []int) []int {
+	if len(m.v.Concerns) == 0 {
+		return candidates
+	}
+	var first, last []int
+	for _, k := range candidates {
+		if unreadyFor(m, members, k) == "" {
+			first = append(first, k)
+		} else {
+			last = append(last, k)
+		}
+	}
+	return append(first, last...)
+}
+
 // SuspendedStops returns the suspended groups whose turn has come in a forced stop of the node's services. The log takes
 // no decision about a suspended group, so the node releases them by itself, as it would at the end of its lease.
 func SuspendedStops(v *state.State, node string, now time.Time) []string {

@@ -496,6 +496,9 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	if candidates = inOrder; !s.startup && !s.request && !in.retry { // a warning is no reason to change the site
 		candidates = badLinksLast(m, members, m.sites.order(members, in.lead, advisedLast(m, members, candidates), false))
 	}
+	if !s.request && !in.retry {
+		candidates = unreadyLast(m, members, candidates)
+	}
 	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
 	if at := slices.Index(candidates, last); preferred && at > 0 && !in.retry {
 		candidates = slices.Concat([]int{last}, candidates[:at], candidates[at+1:])

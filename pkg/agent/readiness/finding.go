@@ -43,6 +43,8 @@ type Finding struct {
 	Missing string
 	// Down says that the application counts as running although its service is known not to run.
 	Down bool
+	// Unclear says that the application's agent finds it neither stopped nor running on a standby.
+	Unclear bool
 }
 
 // Check returns the number of the verification check that reports the finding.
@@ -98,6 +100,8 @@ func (f Finding) concern(node string, held bool) (c concern.Concern, shown bool)
 		return c, false
 	case f.Kind == NotReady && held:
 		kind = cause.NotReady
+	case f.Unclear:
+		kind = cause.StandbyUnclear
 	case f.Kind == LacksDisks && f.Resource.VolumeGroup.Forced:
 		kind = cause.StandbyLacksMirror
 	case f.Kind == NotMonitored && f.Down:

@@ -174,6 +174,22 @@ func TestStandbyFaultIsShownUntilRepaired(t *testing.T) {
 	}
 }
 
+func TestStandbyWhoseMonitorKeepsFailingIsNotReady(t *testing.T) {
+	for _, status := range []executor.Status{executor.Degraded, executor.Unknown} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, viewOf(shop(), "n1"), func(x *machine) { x.reports["agent"] = executor.Report{Status: status} })
+			s.after(time.Second) // one probe is not enough
+			s.after(10*time.Second, "not_ready agent blocks")
+			offline := viewOf(shop(), "n1")
+			offline.Groups["shop"].Instances = nil
+			s.cluster.Show(offline) // as during a takeover
+			s.after(time.Minute, "not_ready agent blocks")
+			s.set("agent", executor.Stopped)
+			s.after(30 * time.Second)
+		})
+	}
+}
+
 func TestAgentsAreRevalidated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStandby(t, viewOf(shop(), "n1"), nil)
@@ -277,7 +293,7 @@ func TestNonStrayApplicationsAreLeftAlone(t *testing.T) {
 		"offline":    {change: func(v *state.State) { v.Groups["shop"].Instances = nil }},
 		"concurrent": {change: func(v *state.State) { v.Definition.Group("shop").Startup = "OAAN" }},
 		"an agent that only fails": {change: func(*state.State) {},
-			reports: map[string]executor.Report{"agent": {Status: executor.Degraded}}},
+			reports: map[string]executor.Report{"agent": {Status: executor.Degraded}}, want: "not_ready agent blocks"},
 		"the unit of another group": {change: func(v *state.State) { alsoHere(v, twin) },
 			reports: map[string]executor.Report{"unit": running}},
 		"an alias of it": {change: func(v *state.State) { alsoHere(v, second) },

@@ -43,6 +43,32 @@ type slowResult struct {
 	findings          []Finding
 	inputs            string
 	validated, probed lease.Instant
+	// unclear counts the probes in a row that found the application neither stopped nor running, and why is the first's
+	// answer.
+	unclear int
+	why     string
+}
+
+// unclearProbes in a row make a finding, because one may meet an action that is just ending.
+const unclearProbes = 2
+
+// all returns the findings, with that of the probes unless a validation has found the cause.
+//
+// A node whose agent cannot say "stopped" is unfit even if a start would work, because it could never release the group.
+// After a failed start there, no other node could have it either.
+func (r slowResult) all(it item) []Finding {
+	if r.unclear < unclearProbes || slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Kind == NotReady }) {
+		return r.findings
+	}
+	return append(slices.Clip(r.findings), Finding{Kind: NotReady, Resource: it.Resource, Why: r.why, Unclear: true})
+}
+
+func (r *slowResult) noteProbe(res executor.Result) {
+	if res.Status == executor.Stopped || res.Status == executor.Running {
+		r.unclear = 0
+	} else if r.unclear++; r.unclear == 1 {
+		r.why = logTime.ReplaceAllString(resources.SentenceOf(res), "")
+	}
 }
 
 func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) []Finding {
@@ -55,7 +81,7 @@ func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) [
 	for _, it := range items {
 		k := keyOf(it.Resource)
 		known[k] = s.check(ctx, c, it, s.known[k], stretch)
-		found = append(found, known[k].findings...)
+		found = append(found, known[k].all(it)...)
 	}
 	s.known = known
 	return found
@@ -68,7 +94,8 @@ func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowRe
 	ctx, cancel := m.untilHeld(ctx, it.Group)
 	defer cancel()
 
-	if it.App != nil && m.standsBy(m.View(), it.Group) && (due(last.probed, probeEvery) || m.seenRunning(it.Resource)) {
+	soon := m.seenRunning(it.Resource) || last.unclear > 0 && last.unclear < unclearProbes
+	if it.App != nil && (m.standsBy(m.View(), it.Group) || last.unclear > 0) && (soon || due(last.probed, probeEvery)) {
 		view, began := m.View(), m.Now()
 		res, stuck := bounded(ctx, m, name, slowLimit, func(ctx context.Context) executor.Result {
 			if x := c.executors[it.Kind]; x != nil {
@@ -78,6 +105,9 @@ func (s *slowChecks) check(ctx context.Context, c *Checker, it item, last slowRe
 		})
 		if last.probed = began; stuck == nil {
 			m.saw(view, it.Resource, executor.Report{Status: res.Status, Detail: res.Detail}, began)
+		}
+		if stuck == nil && ctx.Err() == nil && c.executors[it.Kind] != nil {
+			last.noteProbe(res)
 		}
 	}
 

@@ -31,7 +31,7 @@ type Effect int
 const (
 	None    Effect = iota
 	Ranks          // other nodes are tried first
-	Spares         // a group that still runs does not stop for that node. One that is down tries it all the same
+	Spares         // a group that still runs does not stop for that node. One that is down tries it last
 	Waits          // the step is not planned
 	Tells          // the operator is told, and decides
 	Refuses        // the operator needs force
