@@ -26,6 +26,8 @@ type database struct {
 	confirmed []int // ascending
 	linkDown  bool  // the replication link, which the daemons do not use
 	lagging   bool  // copies that are behind stay connected, but do not catch up
+	// onLoss, if set, is told of a new primary that lacks a confirmed write, and judges that instead of the ledger.
+	onLoss func(primary string, row int)
 }
 
 // A dbServer is the database on one machine. Only rows survives a boot.
@@ -83,6 +85,12 @@ func (db *database) on(node string) (s dbServer) {
 	return s
 }
 
+// confirms reports whether the node is a primary whose writes return.
+func (db *database) confirms(node string) (does bool) {
+	db.do(func() { does = db.servers[node].primary && len(db.missing(node)) == 0 })
+	return does
+}
+
 func (db *database) confirmations() (n int) {
 	db.do(func() { n = len(db.confirmed) })
 	return n
@@ -138,10 +146,13 @@ func (db *database) promote(node string) {
 	s := db.servers[node]
 	for other, o := range db.servers {
 		if o.primary && other != node {
-			db.r.ledger.broke("%s becomes a primary beside %s", node, other)
+			db.r.ledger.twoHolders("%s becomes a primary beside %s", node, other)
 		}
 	}
-	if k := slices.IndexFunc(db.confirmed, func(row int) bool { _, has := slices.BinarySearch(s.rows, row); return !has }); k >= 0 {
+	if k := slices.IndexFunc(db.confirmed, func(row int) bool { return !s.has(row) }); k >= 0 && db.onLoss != nil {
+		db.onLoss(node, db.confirmed[k])
+		db.forgetLacking(s)
+	} else if k >= 0 {
 		db.r.ledger.broke("%s becomes the primary, and lacks the confirmed write %d", node, db.confirmed[k])
 	}
 	s.primary, s.promotesAt = true, time.Time{}
@@ -149,9 +160,16 @@ func (db *database) promote(node string) {
 
 // giveUp forgets the confirmed writes that the node lacks, as an operator who accepts their loss does.
 func (db *database) giveUp(node string) {
-	db.do(func() {
-		db.confirmed = slices.DeleteFunc(db.confirmed, func(row int) bool { return !slices.Contains(db.servers[node].rows, row) })
-	})
+	db.do(func() { db.forgetLacking(db.servers[node]) })
+}
+
+func (db *database) forgetLacking(s *dbServer) {
+	db.confirmed = slices.DeleteFunc(db.confirmed, func(row int) bool { return !s.has(row) })
+}
+
+func (s *dbServer) has(row int) bool {
+	_, found := slices.BinarySearch(s.rows, row)
+	return found
 }
 
 func (l *ledger) broke(format string, args ...any) {
@@ -194,7 +212,7 @@ func (x *replicator) Announce(context.Context, executor.Resource) error { return
 
 func (x *replicator) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if err := x.pass(ctx, "probe", r); err != nil {
-		return executor.Result{Status: executor.Unknown, Err: err}
+		return failedProbe(err)
 	}
 	if x.db.on(x.node).primary {
 		return executor.Result{Status: executor.Running}

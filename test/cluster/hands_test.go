@@ -26,7 +26,11 @@ func (p *process) hands() executor.Registry {
 	simulated := p.m.r.world.Registry(p.m.name)
 	simulated[executor.KindOCF] = p.m.r.world.Executor(executor.KindOCF, p.m.name)
 	for _, e := range simulated {
-		all = append(all, &hand{inner: e, p: p})
+		if h := (&hand{inner: e, p: p}); p.m.r.options.agents && e.Kind() == executor.KindOCF {
+			all = append(all, &ocfAgent{h})
+		} else {
+			all = append(all, h)
+		}
 	}
 	if p.m.r.db != nil {
 		all = append(all, p.replicator(executor.KindPromotable), p.replicator(executor.KindMirroredDisk))
@@ -51,7 +55,7 @@ func (h *hand) Fit(_ context.Context, r executor.Resource) error {
 func (h *hand) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	h.p.m.r.probes.Add(1)
 	if err := h.pass(ctx, "probe", r); err != nil {
-		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
+		return failedProbe(err)
 	}
 	if r.Name == "g1_ip" && h.p.stray.Load() {
 		return executor.Result{Status: executor.Running}

@@ -24,6 +24,7 @@ type ledger struct {
 	gen      map[string]uint64          // machine/resource -> generation under which it was acquired
 	edited   bool                       // running groups lose and gain resources, so a generation ends only when all are released
 	broken   []string
+	twice    []string // those of broken that are about two holders
 	journal  []string // newest last, bounded, for failure messages
 	started  map[string]int
 	takings  int
@@ -67,6 +68,17 @@ func (l *ledger) breach(format string, args ...any) {
 	l.broken = append(l.broken, text)
 }
 
+func (l *ledger) breachTwice(format string, args ...any) {
+	l.breach(format, args...)
+	l.twice = append(l.twice, l.broken[len(l.broken)-1])
+}
+
+func (l *ledger) twoHolders(format string, args ...any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.breachTwice(format, args...)
+}
+
 // take is called when the machine has acquired the resource, under a generation.
 func (l *ledger) take(machine string, r executor.Resource, generation uint64) {
 	l.mu.Lock()
@@ -79,7 +91,7 @@ func (l *ledger) take(machine string, r executor.Resource, generation uint64) {
 	l.held[r.Name][machine] = true
 	l.group[r.Name] = r.Group
 	if n := len(l.held[r.Name]); n > 1 {
-		l.breach("P1: %s is held by %d nodes at once: %v", r.Name, n, l.holders(r.Name))
+		l.breachTwice("P1: %s is held by %d nodes at once: %v", r.Name, n, l.holders(r.Name))
 	}
 	if generation < l.newest[r.Group] {
 		l.breach("P8: %s starts %s at generation %d, and %d has begun already", machine, r.Name, generation, l.newest[r.Group])
@@ -106,7 +118,7 @@ func (l *ledger) found(machine string, r executor.Resource) {
 	l.note("the boot of %s activates %s", machine, r.Name)
 	l.held[r.Name][machine] = true
 	if n := len(l.held[r.Name]); n > 1 {
-		l.breach("P1: %s is held by %d nodes at once: %v", r.Name, n, l.holders(r.Name))
+		l.breachTwice("P1: %s is held by %d nodes at once: %v", r.Name, n, l.holders(r.Name))
 	}
 }
 
@@ -130,6 +142,14 @@ func (l *ledger) give(machine string, r executor.Resource) {
 		}
 	}
 	delete(l.held[r.Name], machine)
+}
+
+// vanished records that a resource has ended by itself, which ends no generation.
+func (l *ledger) vanished(machine, resource string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.note("%s has vanished on %s", resource, machine)
+	delete(l.held[resource], machine)
 }
 
 // unpromised is called when a daemon starts on a machine, with the tombstones on its disk. If the previous daemon was
@@ -204,4 +224,13 @@ func (l *ledger) verdict() (broken, journal []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.broken), slices.Clone(l.journal)
+}
+
+// news returns the breaches since its last call, and apart from them those about two holders.
+func (l *ledger) news() (broken, twice []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	broken, twice = slices.DeleteFunc(l.broken, func(b string) bool { return slices.Contains(l.twice, b) }), l.twice
+	l.broken, l.twice = nil, nil
+	return broken, twice
 }

@@ -98,6 +98,8 @@ type machine struct {
 	blind            atomic.Bool                   // its agent cannot reach the repository volume
 	agentIO, voterIO ioCount                       // on the repository volume
 	mute             atomic.Bool                   // its agent reaches the volume, but not the mailboxes
+	full             atomic.Bool                   // the disk with its state directory has only the reserve left
+	skew             atomic.Int64                  // how far its wall clock is ahead
 	automount        string                        // a file system that the next boot mounts automatically
 }
 
@@ -203,6 +205,8 @@ func (p *process) options() agent.Options {
 		Replicas: &p.door, Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
 		Fencer:     &fencer{p: p},
+		Wall:       func() time.Time { return time.Now().Add(time.Duration(m.skew.Load())) },
+		DiskFull:   m.full.Load,
 		Metrics:    p.metrics,
 		Root:       fstest.MapFS{},
 		Features:   m.r.features(m.name),

@@ -104,6 +104,10 @@ type options struct {
 	forgetful bool // a restarted daemon finds no bookmark, and so does begin with that old state
 	metrics   bool // the daemons keep metrics
 	database  bool // the machines can run the replicated group db
+	agents    bool // applications answer as resource agents do; see agents_test.go
+	// definition, if set, replaces the cluster file that the other options describe.
+	definition string
+	unwatched  bool // no client records the outages
 
 	features func(node string) []feature.Feature // nil for the real ones
 }
@@ -179,7 +183,9 @@ func newRig(t testing.TB, o options) *rig {
 		r.db, r.groups["db"] = newDatabase(ctx, r), []string{"db_ip", "db_data"}
 	}
 	r.watch = newWatch(r)
-	go r.watch.run(ctx)
+	if !o.unwatched {
+		go r.watch.run(ctx)
+	}
 	return r
 }
 
@@ -214,6 +220,9 @@ func (r *rig) random(n int) int {
 
 // definition returns the cluster file.
 func (r *rig) definition() string {
+	if r.options.definition != "" {
+		return r.options.definition
+	}
 	var b strings.Builder
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	p("name: test\nnodes:")

@@ -17,10 +17,11 @@ import (
 
 // The LAN's streams use the timings of a kernel that is configured as package peer configures it.
 const (
-	userTimeout   = 30 * time.Second // TCP_USER_TIMEOUT: an end is dead once sent bytes stay unacknowledged this long
-	keepAliveTime = 4 * time.Second  // an end notices its peer's silent death within this time
-	streamWindow  = 4 << 20          // bytes that may wait to be read before a writer blocks
-	packetQueue   = 1024             // packets that may wait to be read before more are dropped
+	userTimeout   = 30 * time.Second       // TCP_USER_TIMEOUT: an end is dead once sent bytes stay unacknowledged this long
+	keepAliveTime = 4 * time.Second        // an end notices its peer's silent death within this time
+	leastRTO      = 200 * time.Millisecond // Linux's first wait before it sends a segment again
+	streamWindow  = 4 << 20                // bytes that may wait to be read before a writer blocks
+	packetQueue   = 1024                   // packets that may wait to be read before more are dropped
 	listenBacklog = 128
 )
 
@@ -37,6 +38,7 @@ type LAN struct {
 	holes    map[string]int // host -> the largest message that still passes to and from it
 	streams  map[*half]struct{}
 	loss     float64
+	lossy    map[string]float64 // host -> the share of its packets and segments that are lost, in each direction
 	delay    time.Duration
 	far      map[string]time.Duration // host -> what the way to and from it adds to delay
 	rng      *rand.Rand
@@ -105,6 +107,9 @@ func (h *Host) Addresses(port int) []string {
 func (l *LAN) Cut(a, b string, networks ...string) {
 	l.set(true, networks, path{from: a, to: b}, path{from: b, to: a})
 }
+
+// Join ends a cut between two hosts.
+func (l *LAN) Join(a, b string) { l.set(false, nil, path{from: a, to: b}, path{from: b, to: a}) }
 
 // Reject is like Cut, but new connections are refused, as by a firewall that answers with ICMP "port unreachable".
 func (l *LAN) Reject(a, b string) {
@@ -277,6 +282,31 @@ func (l *LAN) SetLoss(rate float64, seed uint64) {
 	l.loss, l.rng = rate, rand.New(rand.NewPCG(seed, seed))
 }
 
+// SetLinkLoss makes one host's link lose that share of everything, in both directions. Packets are dropped. A stream's
+// data comes as late as TCP's retransmissions would bring it, and a lost SYN is repeated like any unanswered one.
+func (l *LAN) SetLinkLoss(name string, rate float64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lossy == nil {
+		l.lossy = map[string]float64{}
+	}
+	l.lossy[name] = rate
+}
+
+// dropped draws whether a lossy link loses one packet. The lock must be held.
+func (l *LAN) dropped(p path) bool {
+	passes := (1 - l.lossy[p.from]) * (1 - l.lossy[p.to])
+	return passes < 1 && p.from != p.to && l.rng.Float64() >= passes
+}
+
+// retransmissions draws how much later than usual one segment arrives. The lock must be held.
+func (l *LAN) retransmissions(p path) (late time.Duration) {
+	for timeout := leastRTO; late < userTimeout && l.dropped(p); timeout *= 2 {
+		late += timeout
+	}
+	return late
+}
+
 // SetDelay sets the latency from sending to receiving. The default is none.
 func (l *LAN) SetDelay(d time.Duration) {
 	l.mu.Lock()
@@ -415,7 +445,8 @@ func (h *Host) dialOnce(address string) (net.Conn, error) {
 		return nil, err
 	}
 	rejected := l.rejects[path{h.name, to.name, network}] && !h.off && !to.off
-	if to != h && !rejected && (!l.open(path{h.name, to.name, network}) || !l.open(path{to.name, h.name, network})) {
+	if to != h && !rejected && (!l.open(path{h.name, to.name, network}) || !l.open(path{to.name, h.name, network}) ||
+		l.dropped(path{h.name, to.name, network}) || l.dropped(path{to.name, h.name, network})) {
 		l.mu.Unlock()
 		return nil, nil
 	}
@@ -505,7 +536,8 @@ func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	if q == nil {
 		q = dest.packets[":"+port]
 	}
-	if q == nil || dest != p.host && (!l.open(path{p.host.name, dest.name, network}) || !l.fits(path{p.host.name, dest.name, network}, len(b)) || l.rng.Float64() < l.loss) {
+	if q == nil || dest != p.host && (!l.open(path{p.host.name, dest.name, network}) || !l.fits(path{p.host.name, dest.name, network}, len(b)) ||
+		l.rng.Float64() < l.loss || l.dropped(path{p.host.name, dest.name, network})) {
 		l.lost++
 		return len(b), nil
 	}

@@ -101,7 +101,7 @@ func (h *half) passes() (there, back bool, delay time.Duration) {
 	if h.path.from == h.path.to {
 		return true, true, 0
 	}
-	return h.lan.open(h.path), h.lan.open(h.back.path), h.lan.delayOn(h.path)
+	return h.lan.open(h.path), h.lan.open(h.back.path), h.lan.delayOn(h.path) + h.lan.retransmissions(h.path)
 }
 
 // fits reports whether the message passes the hosts' ports.

@@ -1,0 +1,48 @@
+package cluster
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// An exception is a true limit of the product. It excuses a finding only by what the storm has done and the ledger has
+// seen, and the manual must state it.
+type exception struct {
+	key            string
+	questions      []question
+	page, sentence string
+	applies        func(*storm, finding) bool
+}
+
+var exceptions = []exception{
+	{key: "cannot-stop", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "It is in ERROR, and does not start elsewhere.",
+		applies: func(s *storm, _ finding) bool {
+			return slices.ContainsFunc(s.names, func(n string) bool {
+				return s.suspects[n] && s.facts.has(n, opStop, opMonitor) && len(s.ledger.holding(n)) > 0
+			})
+		}},
+	{key: "cannot-tell", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "a node cannot tell whether a group is stopped there.** That group waits as UNKNOWN",
+		applies: func(s *storm, _ finding) bool {
+			return slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, opMonitor) && s.machines[n].isOn() })
+		}},
+	{key: "untried-start", questions: []question{falseForecast},
+		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
+		applies: func(s *storm, _ finding) bool {
+			return slices.ContainsFunc(s.others(s.foretold.lost...), func(n string) bool { return s.facts.has(n, opStart) })
+		}},
+}
+
+func TestStormExceptionsStandInTheManual(t *testing.T) {
+	for _, e := range exceptions {
+		page, err := os.ReadFile(filepath.Join("../../docs", e.page))
+		must(t, err)
+		if !strings.Contains(strings.Join(strings.Fields(string(page)), " "), e.sentence) {
+			t.Errorf("%s: docs/%s does not say %q", e.key, e.page, e.sentence)
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// This file has what the storm's troubles do to machines, disks and networks.
+
+func (s *storm) crashApplication() func() {
+	node, app := s.holder(), executor.Resource{Kind: executor.KindOCF, Name: s.setup.application(), Group: s.setup.groups()[0]}
+	if s.db != nil {
+		s.db.do(s.db.servers[node].stop)
+	} else {
+		s.world.Executor(app.Kind, node).Stop(s.t.Context(), app)
+	}
+	s.ledger.vanished(node, app.Name)
+	s.crashed = time.Now()
+	return nil
+}
+
+func (s *storm) fillDisk(node string) (repair func()) {
+	return s.lasting(fullDisk, func(holds bool) { s.machines[node].full.Store(holds) }, node)
+}
+
+// lasting holds a fault of a node until its last repair, and tells set whenever that changes.
+func (s *storm) lasting(f defect, set func(holds bool), node string) (repair func()) {
+	if !s.facts.has(node, f) {
+		set(true)
+	}
+	release := s.facts.hold(f, node)
+	return func() {
+		if release(); !s.facts.has(node, f) {
+			set(false)
+		}
+	}
+}
+
+// switched turns a fault that returns its repair into one for lasting.
+func (s *storm) switched(f defect, node string, begin func() (end func())) (repair func()) {
+	return s.lasting(f, func(holds bool) {
+		if holds {
+			s.ends[fact{f, node}] = begin()
+		} else {
+			s.ends[fact{f, node}]()
+		}
+	}, node)
+}
+
+func (s *storm) hangStateDisk(node string) (repair func()) {
+	return s.switched(hungDisk, node, s.machines[node].stallStore)
+}
+
+func (s *storm) silenceRepository(nodes ...string) (repair func()) {
+	var repairs []func()
+	for _, n := range nodes {
+		repairs = append(repairs, s.switched(noRepository, n, func() func() {
+			return s.machines[n].disturb(&diskTrouble{what: "silent", hang: make(chan struct{})})
+		}))
+	}
+	return all(repairs...)
+}
+
+func (s *storm) takeFenceAway() (repair func()) { return s.lasting(noFence, s.fenceBroken.Store, "") }
+
+func (s *storm) losePackets(node string, rate float64) (repair func()) {
+	return s.switched(lossy, node, func() func() {
+		s.lan.SetLinkLoss(node, rate)
+		return func() { s.lan.SetLinkLoss(node, 0) }
+	})
+}
+
+func (s *storm) setClock(node string, ahead time.Duration) (repair func()) {
+	s.facts.note(clockWasWrong, "")
+	return s.switched(wrongClock, node, func() func() {
+		s.machines[node].skew.Store(int64(ahead))
+		return func() { s.machines[node].skew.Store(0) }
+	})
+}
+
+func (s *storm) cutOff(node string) (repair func()) {
+	defer s.rewire()
+	return all(s.facts.hold(cutOff, node), s.rewire)
+}
+
+func (s *storm) cutLink() (repair func()) {
+	here, there := []string{s.holder()}, []string{s.standby()}
+	if rooms := s.setup.rooms; rooms != nil {
+		here, there = rooms[0], rooms[1]
+	}
+	var repairs []func()
+	for _, a := range here {
+		for _, b := range there {
+			repairs = append(repairs, s.facts.hold(cutLink, a+" "+b))
+		}
+	}
+	s.rewire()
+	return all(append(repairs, s.rewire)...)
+}
+
+// rewire makes the LAN and the router follow the facts.
+func (s *storm) rewire() {
+	for i, a := range s.names {
+		for _, b := range s.names[:i] {
+			if s.facts.reaches(a, b) {
+				s.lan.Join(a, b)
+			} else {
+				s.lan.Cut(a, b)
+			}
+		}
+	}
+	if s.router != nil {
+		s.router.ignore(slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return !s.facts.has(n, cutOff) })...)
+	}
+}
+
+func (s *storm) keepOff(nodes ...string) (repair func()) {
+	var repairs []func()
+	for _, n := range nodes {
+		s.machines[n].crash()
+		repairs = append(repairs, s.facts.hold(staysOff, n))
+	}
+	return all(repairs...)
+}
+
+// A machineImage is a snapshot of a whole machine.
+type machineImage struct {
+	image
+	rows   []int
+	holder string // of the first group, at that time
+}
+
+func (s *storm) backUp() {
+	for _, n := range s.names {
+		b := machineImage{image: s.image(n), holder: s.holder()}
+		if s.db != nil {
+			b.rows = slices.Clone(s.db.on(n).rows)
+		}
+		s.backups[n] = b
+	}
+}
+
+// revert puts machines back to their snapshots. The repository disk is not part of those.
+func (s *storm) revert(nodes ...string) {
+	s.beforeRestore(nodes)
+	s.lastRestore = time.Now()
+	if s.db != nil {
+		s.db.do(func() { s.rowsAtRestore = s.db.written })
+	}
+	for _, n := range nodes {
+		s.backups[n].revert()
+		if s.db != nil {
+			s.db.do(func() { s.db.servers[n].rows = slices.Clone(s.backups[n].rows) })
+		}
+		s.facts.note(wasReverted, n)
+		s.suspects[s.backups[n].holder] = true
+	}
+}
+
+// tend boots the machines that were reset, and starts the daemons that have ended. Neither works on a disk that hangs.
+func (s *storm) tend() {
+	for _, n := range s.names {
+		m := s.machines[n]
+		m.mu.Lock()
+		on, gone, proc := m.on, time.Since(m.died), m.proc
+		m.mu.Unlock()
+		switch {
+		case s.facts.has(n, staysOff, hungDisk):
+		case !on && gone > bootTime:
+			m.boot()
+			s.sickSince[n] = time.Now()
+		case on && proc == nil:
+			m.startAgent()
+			s.sickSince[n] = time.Now()
+		}
+	}
+}

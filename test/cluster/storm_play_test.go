@@ -1,0 +1,278 @@
+package cluster
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A storm plays one story on a rig. Only the story's own goroutine uses it.
+type storm struct {
+	*rig
+	setup *setup
+	facts facts
+
+	repairs      map[int]func() // of the steps that last, by their place in the story
+	afterRepairs []func()       // what the operator can finish only when the cluster is back
+	ends         map[fact]func()
+	costly       []*trouble
+	backups      map[string]machineImage
+	lastHolder   string
+	suspects     map[string]bool      // the nodes that the cluster has not seen to be rid of the first group
+	sickSince    map[string]time.Time // when a node's monitor began to fail, or its daemon started since
+	crashed      time.Time            // when the application last did
+	lastRestore  time.Time
+	addresses    int
+
+	changes       int
+	promises      []*promise
+	rowLosses     chan rowLoss
+	rowsGone      []int
+	rowsAtRestore int // the last row that was written before the last restore
+	rowsReported  bool
+	outages       map[string]*downtime
+	foretold      forecast
+
+	result
+}
+
+// A result is what came of a story.
+type result struct {
+	found    *finding // the first, or nil
+	evidence []string
+	excused  map[string]bool
+	lasted   time.Duration
+}
+
+// stormBegins is a day on which eras follow the clock. Fake time begins in 2000.
+var stormBegins = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
+
+// play never fails the test, so that a story can be played again while it is shrunk.
+func play(t *testing.T, st story) (res result) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(stormBegins))
+		quiet := &quietTest{TB: t}
+		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
+			suspects: map[string]bool{}, sickSince: map[string]time.Time{},
+			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{}, result: result{excused: map[string]bool{}}}
+		done := make(chan struct{})
+		go func() { // a fatal error ends only this goroutine
+			defer close(done)
+			s.tell(st)
+		}()
+		<-done
+		s.lasted = time.Since(s.ledger.began)
+		if problems := quiet.problems(); len(problems) > 0 && s.found == nil {
+			s.found, s.evidence = &finding{text: problems[0]}, s.screens()
+		}
+		if s.found != nil {
+			_, journal := s.ledger.verdict()
+			s.evidence = append(tail(journal, 100), s.evidence...)
+		}
+		s.unblock()
+		s.close()
+		res = s.result
+	})
+	return res
+}
+
+// tell lets the story happen, and then repairs everything.
+func (s *storm) tell(st story) {
+	s.prepare()
+	for i, step := range st.steps {
+		s.happen(i, step)
+		if step.next > 0 {
+			s.pass(step.next)
+			continue
+		}
+		s.settleDown(step)
+		s.makePromise()
+	}
+	if repair := s.askForecast(); repair != nil {
+		s.repairs[len(st.steps)] = repair
+	}
+	s.ledger.say("STORY: everything is repaired")
+	for i := range len(st.steps) + 1 {
+		s.repair(len(st.steps) - i)
+	}
+	s.finish()
+	s.askPromises()
+}
+
+// prepare leaves a cluster that has moved its first group, and has been changed, since the snapshots.
+func (s *storm) prepare() {
+	s.setup.form(s.rig)
+	if s.db != nil {
+		s.db.do(func() { s.db.onLoss = func(primary string, row int) { s.rowLosses <- rowLoss{primary, row} } })
+	}
+	for _, g := range s.setup.groups() {
+		s.outages[g] = &downtime{down: time.Now(), needless: time.Now()}
+	}
+	s.pass(2 * time.Second)
+	s.backUp()
+	to := s.standby()
+	troubleByKey("move").begin(s)
+	if !s.passUntil(time.Minute, func() bool { return s.holder() == to && s.allServed() && (s.db == nil || len(s.current()) == 2) }) {
+		s.t.Fatalf("the first move to %s has not ended", to)
+	}
+	s.makePromise()
+}
+
+func (s *storm) happen(place int, st step) {
+	s.ledger.say("STORY: %s (the holder is %s, the standby %s)", st.words(), s.holder(), s.standby())
+	s.happened()
+	if st.trouble == nil {
+		for i := range place {
+			if s.repair(i) {
+				break
+			}
+		}
+		s.pass(leeway)
+		s.resume()
+	} else {
+		if st.trouble.costs > 0 && !slices.Contains(s.costly, st.trouble) {
+			s.costly = append(s.costly, st.trouble)
+		}
+		if repair := st.trouble.begin(s); repair != nil {
+			s.repairs[place] = repair
+		}
+	}
+	s.happened()
+}
+
+// happened gives the cluster its published time anew.
+func (s *storm) happened() {
+	for _, o := range s.outages {
+		o.needless, o.down, o.excused = time.Now(), time.Now(), false
+	}
+}
+
+func (s *storm) repair(place int) bool {
+	repair := s.repairs[place]
+	if delete(s.repairs, place); repair != nil {
+		repair()
+	}
+	return repair != nil
+}
+
+// settleDown waits until the step's consequences are over.
+func (s *storm) settleDown(st step) {
+	wait := shortLease + leeway
+	if st.trouble != nil {
+		wait = max(wait, st.trouble.unfolds)
+	}
+	s.pass(wait)
+	s.passUntil(s.limit()+time.Second, s.allServed)
+}
+
+func (s *storm) allServed() bool {
+	return !slices.ContainsFunc(s.setup.groups(), func(g string) bool { return s.server(g) == "" })
+}
+
+// finish gives the members time to meet again, and the operator the last word. Everything must run then.
+func (s *storm) finish() {
+	s.patient(func() {
+		s.pass(shortLease + leeway)
+		s.passUntil(s.limit(), s.allAgree)
+		s.resume()
+		for _, f := range s.afterRepairs {
+			f()
+		}
+	})
+	s.passUntil(2*s.limit(), func() bool { return s.allServed() && s.allAgree() })
+	s.pass(shortLease) // for the report of a member that has just returned
+	s.passUntil(s.limit()+time.Second, s.allServed)
+}
+
+// patient runs f without a limit for outages.
+func (s *storm) patient(f func()) {
+	defer s.happened()
+	defer s.facts.hold(unmanaged, "")()
+	f()
+}
+
+// allAgree reports whether all members follow one leader, and have the same definition.
+func (s *storm) allAgree() bool {
+	seen := map[string]bool{}
+	for _, n := range s.names {
+		a := s.machines[n].agent()
+		if a == nil {
+			return false
+		}
+		c := a.Status().Cluster
+		if seen[fmt.Sprint(c.Leader, c.Term, c.DefinitionVersion)] = true; !c.Quorum.Have && !s.facts.has(n, empty) {
+			return false
+		}
+	}
+	return len(seen) == 1 || s.facts.anywhere(empty)
+}
+
+// stormStep is the time between two looks at the world.
+const stormStep = 250 * time.Millisecond
+
+func (s *storm) pass(d time.Duration) { s.passUntil(d, func() bool { return false }) }
+
+// passUntil lets time pass, and asks the questions that always apply. A finding ends the story.
+func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
+	for end := time.Now().Add(limit); !done(); {
+		if !time.Now().Before(end) {
+			return false
+		}
+		time.Sleep(min(stormStep, time.Until(end)))
+		s.tend()
+		s.follow()
+		s.askHolders()
+		s.askRows()
+		s.askServices()
+		if s.found != nil {
+			runtime.Goexit()
+		}
+	}
+	return true
+}
+
+// unblock ends the faults in which a goroutine would wait beyond the end of the story.
+func (s *storm) unblock() {
+	for f, end := range s.ends {
+		if s.facts[f] > 0 {
+			end()
+		}
+	}
+}
+
+// A quietTest collects what the rig would fail the test for.
+type quietTest struct {
+	testing.TB
+	mu    sync.Mutex
+	lines []string
+}
+
+func (q *quietTest) Errorf(format string, args ...any) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.lines = append(q.lines, fmt.Sprintf(format, args...))
+}
+
+func (q *quietTest) Error(args ...any) { q.Errorf("%s", fmt.Sprint(args...)) }
+func (q *quietTest) Fatal(args ...any) { q.Fatalf("%s", fmt.Sprint(args...)) }
+
+func (q *quietTest) Fatalf(format string, args ...any) {
+	q.Errorf(format, args...)
+	runtime.Goexit()
+}
+
+func (q *quietTest) Logf(format string, args ...any) {
+	if *verbose {
+		q.TB.Logf(format, args...)
+	}
+}
+
+func (q *quietTest) problems() []string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return slices.Clone(q.lines)
+}

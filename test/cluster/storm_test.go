@@ -1,0 +1,86 @@
+package cluster
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The storm lets troubles happen that last, and only then looks at the cluster. docs/development/storm.md describes it.
+
+var (
+	stormPairs   = flag.Bool("storm.pairs", false, "play all ordered pairs of troubles")
+	stormStories = flag.Int("storm.stories", 0, "play this many longer stories")
+	stormStory   = flag.String("storm.story", "", "play these stories, in the form that a failure prints, with spaces between them")
+	stormSeed    = flag.Uint64("storm.seed", 1, "the seed of the first story")
+	stormPiece   = flag.String("storm.piece", "1/1", "play only this share of the stories")
+	stormOnly    = flag.String("storm.only", "", "play only the stories whose short form matches this expression")
+	stormShrink  = flag.Bool("storm.shrink", true, "shrink a story that fails")
+)
+
+// lessons are stories that have failed once. They are played when no flag asks for others.
+var lessons = []string{
+	"database:1:holder-hangs,others-reverted-cut",
+	"fence:1:standby-monitor-fails,daemons-restart,holder-off",
+	"database:1:daemons-restart,daemons-restart,others-reverted-off",
+	"fence:1:raise-tolerance,holder-cut+10ms,others-reverted",
+}
+
+func TestStorm(t *testing.T) {
+	excused, played, lasted := map[string]int{}, 0, time.Duration(0)
+	for _, st := range chosenStories(t) {
+		t.Run(st.String(), func(t *testing.T) {
+			res := play(t, st)
+			played, lasted = played+1, lasted+res.lasted
+			for key := range res.excused {
+				excused[key]++
+			}
+			if res.found == nil {
+				return
+			}
+			if *stormShrink {
+				st, res = shrink(t, st, res)
+			}
+			t.Errorf("%s\n%s: %s\nTo repeat it: make storm STORY=%s\n%s", st.words(), res.found.question, res.found.text, st, strings.Join(res.evidence, "\n"))
+		})
+	}
+	t.Logf("%d stories in %v of fake time", played, lasted.Round(time.Minute))
+	for _, key := range slices.Sorted(maps.Keys(excused)) {
+		t.Logf("the exception %s has applied in %d", key, excused[key])
+	}
+}
+
+func chosenStories(t *testing.T) (chosen []story) {
+	var list []story
+	if *stormPairs {
+		list = allPairs(*stormSeed)
+	}
+	for i := range *stormStories {
+		list = append(list, drawStory(*stormSeed+uint64(i)))
+	}
+	named := strings.Fields(*stormStory)
+	if len(list)+len(named) == 0 {
+		named = lessons
+	}
+	for _, text := range named {
+		st, err := parseStory(text)
+		must(t, err)
+		list = append(list, st)
+	}
+	var piece, pieces int
+	if _, err := fmt.Sscanf(*stormPiece, "%d/%d", &piece, &pieces); err != nil || piece < 1 || piece > pieces {
+		t.Fatalf("-storm.piece=%s is not like 2/8", *stormPiece)
+	}
+	only, err := regexp.Compile(*stormOnly)
+	must(t, err)
+	list = slices.DeleteFunc(list, func(st story) bool { return !only.MatchString(st.String()) })
+	for i := piece - 1; i < len(list); i += pieces {
+		chosen = append(chosen, list[i])
+	}
+	return chosen
+}

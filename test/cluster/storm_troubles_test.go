@@ -1,0 +1,178 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+)
+
+// A trouble is something that happens to a cluster, or that its operator does. "The holder" is the node that has the
+// first group at that moment, or had it last. "The standby" is the next node that is on, and "the third" the last other
+// member.
+type trouble struct {
+	key, words string
+	in         func(*setup) bool // nil for all
+	// costs is what the manual adds to a takeover while the trouble lasts.
+	costs time.Duration
+	// unfolds is how long its consequences may take to begin, if that is longer than a takeover.
+	unfolds time.Duration
+	// begin causes it, and returns its repair, or nil if it does not last.
+	begin func(*storm) (repair func())
+}
+
+const (
+	// An agent's monitor runs every 10 s, and its application is restarted three times before the group moves.
+	monitorInterval = 10 * time.Second
+	hungActions     = 2*actionTimeout + 4*monitorTimeout // a start or stop that times out, and the clean-up after it
+	hungDiskEnds    = 65 * time.Second
+	raisedTolerance = 60 * time.Second
+)
+
+func withDisk(c *setup) bool  { return c.hasDisk() }
+func withThird(c *setup) bool { return !c.hasDisk() }
+func withFence(c *setup) bool { return c.fence }
+func withRooms(c *setup) bool { return c.rooms != nil }
+
+var troubles = []*trouble{
+	{key: "standby-start-fails", words: "every start fails on the standby",
+		begin: func(s *storm) func() { return s.fails(s.standby(), opStart) }},
+	{key: "standby-start-hangs", words: "every start hangs on the standby", costs: hungActions,
+		begin: func(s *storm) func() { return s.hangs(s.standby(), opStart) }},
+	{key: "standby-stop-fails", words: "every stop fails on the standby",
+		begin: func(s *storm) func() { return s.fails(s.standby(), opStop) }},
+	{key: "standby-monitor-fails", words: "the standby's monitor fails", unfolds: standbyFaultShows,
+		begin: func(s *storm) func() { return s.fails(s.standby(), opMonitor) }},
+	{key: "standby-monitor-hangs", words: "the standby's monitor hangs", costs: hungActions, unfolds: standbyFaultShows,
+		begin: func(s *storm) func() { return s.hangs(s.standby(), opMonitor) }},
+	{key: "holder-start-fails", words: "every start fails on the holder",
+		begin: func(s *storm) func() { return s.fails(s.holder(), opStart) }},
+	{key: "holder-stop-fails", words: "every stop fails on the holder",
+		begin: func(s *storm) func() { return s.fails(s.holder(), opStop) }},
+	{key: "holder-monitor-fails", words: "the holder's monitor fails", unfolds: 2 * monitorInterval,
+		begin: func(s *storm) func() { return s.fails(s.holder(), opMonitor) }},
+	{key: "holder-hangs", words: "the holder's stop and monitor hang", costs: hungActions, unfolds: 2 * monitorInterval,
+		begin: func(s *storm) func() { return s.hangs(s.holder(), opStop, opMonitor) }},
+	{key: "application-crashes", words: "the application crashes", begin: (*storm).crashApplication},
+
+	{key: "holder-disk-full", words: "the holder's state disk is full",
+		begin: func(s *storm) func() { return s.fillDisk(s.holder()) }},
+	{key: "holder-disk-hangs", words: "the holder's state disk hangs", costs: hungDiskEnds, unfolds: hungDiskEnds + 10*time.Second,
+		begin: func(s *storm) func() { return s.hangStateDisk(s.holder()) }},
+	{key: "standby-disk-hangs", words: "the standby's state disk hangs", costs: hungDiskEnds,
+		begin: func(s *storm) func() { return s.hangStateDisk(s.standby()) }},
+	{key: "repository-silent", words: "the repository disk is silent", in: withDisk,
+		begin: func(s *storm) func() { return s.silenceRepository(s.names...) }},
+	{key: "holder-without-repository", words: "the holder loses its path to the repository disk", in: withDisk,
+		begin: func(s *storm) func() { return s.silenceRepository(s.holder()) }},
+	{key: "fence-away", words: "the fence device is away", in: withFence, costs: longLease - shortLease, begin: (*storm).takeFenceAway},
+
+	{key: "holder-cut", words: "the holder is cut off",
+		begin: func(s *storm) func() { return s.cutOff(s.holder()) }},
+	{key: "link-cut", words: "the link between the holder and the standby, or between the rooms, is cut", begin: (*storm).cutLink},
+	{key: "holder-lossy", words: "the holder's link loses a fifth of its packets", costs: shortLease,
+		begin: func(s *storm) func() { return s.losePackets(s.holder(), 0.2) }},
+
+	{key: "holder-off", words: "the holder stays off",
+		begin: func(s *storm) func() { return s.keepOff(s.holder()) }},
+	{key: "standby-off", words: "the standby stays off",
+		begin: func(s *storm) func() { return s.keepOff(s.standby()) }},
+	{key: "third-off", words: "the third member stays off", in: withThird,
+		begin: func(s *storm) func() { return s.keepOff(s.third()) }},
+	{key: "room-off", words: "the holder's room stays off", in: withRooms,
+		begin: func(s *storm) func() { return s.keepOff(s.setup.roomOf(s.holder())...) }},
+	{key: "daemons-restart", words: "all daemons restart", begin: onEach((*machine).kill9)},
+	{key: "power-cut", words: "all lose power", begin: onEach((*machine).crash)},
+
+	{key: "holder-reverted", words: "the holder is reverted", begin: func(s *storm) func() {
+		s.revert(s.holder())
+		return nil
+	}},
+	{key: "others-reverted", words: "the others are reverted", begin: func(s *storm) func() {
+		s.revert(s.others(s.holder())...)
+		return nil
+	}},
+	{key: "others-reverted-cut", words: "the others are reverted during a short cut", begin: func(s *storm) func() {
+		holder := s.holder()
+		heal := s.cutOff(holder)
+		s.revert(s.others(holder)...)
+		s.pass(bootTime + 3*time.Second) // they elect a leader meanwhile
+		heal()
+		return nil
+	}},
+	{key: "others-reverted-off", words: "the others are reverted while the holder stays off", begin: func(s *storm) func() {
+		holder := s.holder()
+		defer s.revert(s.others(holder)...)
+		return s.keepOff(holder)
+	}},
+	{key: "clock-wrong", words: "the holder's clock is two hours ahead",
+		begin: func(s *storm) func() { return s.setClock(s.holder(), 2*time.Hour) }},
+
+	{key: "move", words: "the operator moves the group to the standby", begin: func(s *storm) func() {
+		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: s.standby(), RestartChildren: true})
+		return nil
+	}},
+	{key: "unmanage", words: "the operator stops the holder's services, and leaves its groups unmanaged",
+		begin: func(s *storm) func() { return s.stopServices(s.holder(), api.ManageUnmanage) }},
+	{key: "stop-node", words: "the operator stops the holder's services, and moves its groups",
+		begin: func(s *storm) func() { return s.stopServices(s.holder(), api.ManageMove) }},
+	{key: "add-address", words: "the operator gives the group another address", begin: (*storm).addAddress},
+	{key: "raise-tolerance", words: "the operator raises the tolerance to a minute", costs: raisedTolerance, begin: (*storm).raiseTolerance},
+	{key: "replace-standby", words: "the operator replaces the standby by an empty machine",
+		begin: func(s *storm) func() { return s.replace(s.standby()) }},
+}
+
+func troublesOf(c *setup) []*trouble {
+	return slices.DeleteFunc(slices.Clone(troubles), func(t *trouble) bool { return t.in != nil && !t.in(c) })
+}
+
+// The operations of an application, as snags name them.
+const (
+	opStart   = "start"
+	opStop    = "stop"
+	opMonitor = "probe"
+)
+
+func (s *storm) fails(node string, ops ...string) (repair func()) {
+	return s.spoil(node, ops, func(string) *snag { return &snag{err: errExit1} })
+}
+
+func (s *storm) hangs(node string, ops ...string) (repair func()) {
+	return s.spoil(node, ops, func(op string) *snag {
+		if op == opMonitor {
+			return &snag{delay: monitorTimeout, err: executor.ErrTimeout}
+		}
+		return &snag{delay: actionTimeout, err: executor.ErrTimeout}
+	})
+}
+
+func (s *storm) spoil(node string, ops []string, how func(op string) *snag) (repair func()) {
+	var repairs []func()
+	for _, op := range ops {
+		if op == opMonitor && !s.facts.has(node, opMonitor) {
+			s.sickSince[node] = time.Now()
+		}
+		n := how(op)
+		n.node, n.op, n.resource = node, op, s.setup.application()
+		repairs = append(repairs, s.snag(n, 0), s.facts.hold(defect(op), node))
+	}
+	return all(repairs...)
+}
+
+func all(funcs ...func()) func() {
+	return func() {
+		for _, f := range funcs {
+			f()
+		}
+	}
+}
+
+func onEach(do func(*machine)) func(*storm) func() {
+	return func(s *storm) func() {
+		for _, n := range s.names {
+			do(s.machines[n])
+		}
+		return nil
+	}
+}
