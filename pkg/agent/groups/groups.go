@@ -36,6 +36,7 @@ type Groups struct {
 	plan       announcePlan
 	forbidding map[string]bool // groups whose tombstone is being written
 	vgConcerns *vgConcerns
+	inherited  []string // from Needs.Starts, until there is a definition
 }
 
 // Needs lists this package's dependencies on the rest of the daemon. The functions are called from the loop goroutine.
@@ -89,9 +90,7 @@ func New(own *member.Member, needs Needs) *Groups {
 	m.vgConcerns = newVGConcerns(own.Name())
 	m.Losses = &Losses{Member: own, needs: &m.needs, groups: m}
 	m.Changes = &Changes{Member: own, needs: &m.needs, groups: m}
-	for _, name := range needs.Starts.names() {
-		m.Get(name).unstopped = true
-	}
+	m.inherited = needs.Starts.names()
 	member.Serve(own, rpcDoubt, m.serveDoubt)
 	return m
 }
