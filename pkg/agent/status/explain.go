@@ -49,9 +49,9 @@ func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 		c.AgeSeconds = new(bd.Wall().Sub(at).Seconds())
 	}
 	q := bd.quorum(view, &c)
-	v := &scheduler.Votes{Have: q.Have, Total: q.Voters, Alive: q.Alive}
+	v := &scheduler.Votes{Have: q.Have, Total: q.Voters, Alive: q.Alive, Bridge: q.Bridge}
 	for _, s := range bd.Servers() {
-		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() {
+		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() && !bd.lacksLog(view, node) {
 			v.Nodes = append(v.Nodes, node)
 		}
 	}

@@ -16,6 +16,7 @@ type Count struct {
 	Total  int      // servers that vote
 	Alive  int      // voters that answer
 	Nodes  []string // the nodes among those; the rest are repository volumes
+	Bridge string   // the node without which the other votes are of no use to each other, if there is one
 	Remedy string   // what is missing and how to fix it; empty if nothing is known
 	// Stalled says why a responding majority still cannot decide. It is empty if the majority can.
 	Stalled string
@@ -34,6 +35,9 @@ func (v *Count) Without(nodes ...string) string {
 		if slices.Contains(v.Nodes, n) && !slices.Contains(nodes[:i], n) {
 			left--
 		}
+	}
+	if left >= v.Needed() && v.Bridge != "" && slices.Contains(nodes, v.Bridge) {
+		return "the other votes count together only through " + v.Bridge
 	}
 	if left >= v.Needed() {
 		return ""
