@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -20,6 +22,29 @@ func (bd *Board) stalls() consensus.Stalls {
 		return consensus.Stalls{}
 	}
 	return bd.needs.Log.Stalls()
+}
+
+// lastingStall is how long a node's disk must have stalled before the log hears of it.
+const lastingStall = 3 * time.Second
+
+// ReportStalls tells the log of the nodes whose disks stall while the others go on. Such a node learns of no decision, so
+// the planner must not choose it, and it cannot vote. Call it only from the leader's loop goroutine.
+func (bd *Board) ReportStalls() {
+	var list []concern.Concern
+	stalls := bd.stalls()
+	for _, s := range stalls.Stores {
+		if stalls.Uncommitted == 0 && s.For >= lastingStall && !member.IsRepository(s.Server) {
+			list = append(list, concern.Of(stalledDisk(s)))
+		}
+	}
+	bd.Concerns.RaiseForCluster("stalls", concern.Tidy(list))
+}
+
+// withStalls puts this node's own knowledge of stalls before the other problems, and in place of the leader's reports.
+func withStalls(stalls, problems []api.Problem) []api.Problem {
+	return append(stalls, slices.DeleteFunc(problems, func(p api.Problem) bool {
+		return slices.ContainsFunc(stalls, func(s api.Problem) bool { return s.Code == p.Code && s.Object == p.Object })
+	})...)
 }
 
 // stallKey returns a value that changes when a stall starts or ends.

@@ -62,7 +62,7 @@ func (bd *Board) Status() api.Status {
 	} else {
 		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
 	}
-	s.Concerns = append(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns...)
+	s.Concerns = withStalls(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns)
 	s.Cluster.State = clusterState(&s)
 	awaited := awaitReports(&s)
 	awaited = awaitStandbys(&s) || awaited
@@ -170,9 +170,11 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	return q
 }
 
-// lacksLog reports whether a node runs without its log, and so cannot vote.
+// lacksLog reports whether a node runs without its log, or cannot write it, and so cannot vote.
 func (bd *Board) lacksLog(view *state.State, node string) bool {
-	return slices.ContainsFunc(bd.Concerns.All(view), func(r concern.Raised) bool { return r.Code == cause.StateDamaged.Code && r.Node == node })
+	return slices.ContainsFunc(bd.Concerns.All(view), func(r concern.Raised) bool {
+		return r.Code == cause.StateDamaged.Code && r.Node == node || r.Code == cause.DiskStalled.Code && r.Object == node
+	})
 }
 
 func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {

@@ -72,8 +72,8 @@ func (b Board) Unready() func(group, node string) string {
 	type place struct{ group, node string }
 	why := map[place]string{}
 	for _, r := range slices.Backward(b) { // the worst comes first, and wins
-		if r.Sort() == objection.Fact {
-			why[place{r.Group, r.Node}] = r.Node + " is not ready: " + r.Sentence()
+		if node := cmp.Or(r.Node, r.Object); r.Sort() == objection.Fact { // the leader reports for a node that cannot
+			why[place{r.Group, node}] = node + " is not ready: " + r.Sentence()
 		}
 	}
 	return func(group, node string) string { return cmp.Or(why[place{"", node}], why[place{group, node}]) }
