@@ -92,6 +92,9 @@ func (c *setup) define(r *rig) {
 		d.ApplicationControllers[i] = cluster.ApplicationController{Name: name, Agent: "ocf:heartbeat:Dummy", Params: map[string]string{"state": "/run/" + name},
 			StartTimeout: actionTimeout, StopTimeout: actionTimeout, MonitorTimeout: monitorTimeout}
 	}
+	if c.rooms != nil { // the status makes no forecast for a room while a group has a shared disk
+		d.FileSystems, d.ResourceGroups[0].FileSystems, r.groups["g1"] = nil, nil, []string{"g1_ip", "g1_app"}
+	}
 	if c.child {
 		d.Dependencies = []cluster.Dependency{{Parent: "g1", Child: "g2"}}
 	}

@@ -30,6 +30,16 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool {
 			return slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, opMonitor) && s.machines[n].isOn() })
 		}},
+	{key: "one-side-goes-on", questions: []question{notServed},
+		page: "guides/two-nodes.md", sentence: "Otherwise the node without the vote hands its groups over",
+		applies: func(s *storm, _ finding) bool { // to a node that nobody knew to be unfit
+			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && s.facts.anywhere(opStart)
+		}},
+	{key: "copy-may-be-newer", questions: []question{notServed},
+		page: "tasks/recovery.md", sentence: "waits for the absent node if the cluster has noticed the restore",
+		applies: func(s *storm, _ finding) bool {
+			return s.db != nil && s.facts.anywhere(wasReverted) && slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool { return !s.decides(n) })
+		}},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

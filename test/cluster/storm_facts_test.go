@@ -80,8 +80,9 @@ func (s *storm) limit() time.Duration {
 	for _, t := range s.costly {
 		limit += t.costs
 	}
-	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk) {
-		limit = max(limit, longLease+leeway) // a new era waits for a node that is on and does not answer
+	// A node that is on keeps its long lease if its daemon has ended, or if a new era has not heard from it.
+	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk) && !s.facts.has("", noFence) {
+		limit += longLease - shortLease
 	}
 	if time.Since(s.crashed) < 2*limit+monitorInterval {
 		limit += monitorInterval

@@ -157,6 +157,7 @@ func (s *storm) replace(node string) (repair func()) {
 	m.crash()
 	s.beforeRestore([]string{node})
 	must(s.t, os.RemoveAll(filepath.Join(m.dir, "state")))
+	must(s.t, os.Mkdir(filepath.Join(m.dir, "state"), 0o700))
 	if s.db != nil {
 		s.db.do(func() { s.db.servers[node].rows = nil })
 	}

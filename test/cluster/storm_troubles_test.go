@@ -60,7 +60,7 @@ var troubles = []*trouble{
 		begin: func(s *storm) func() { return s.fillDisk(s.holder()) }},
 	{key: "holder-disk-hangs", words: "the holder's state disk hangs", costs: hungDiskEnds, unfolds: hungDiskEnds + 10*time.Second,
 		begin: func(s *storm) func() { return s.hangStateDisk(s.holder()) }},
-	{key: "standby-disk-hangs", words: "the standby's state disk hangs", costs: hungDiskEnds,
+	{key: "standby-disk-hangs", words: "the standby's state disk hangs",
 		begin: func(s *storm) func() { return s.hangStateDisk(s.standby()) }},
 	{key: "repository-silent", words: "the repository disk is silent", in: withDisk,
 		begin: func(s *storm) func() { return s.silenceRepository(s.names...) }},
