@@ -139,7 +139,7 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 	case api.SeverityUnknown:
 		return NotKnown, first + more
 	case api.SeverityWarning:
-		if serving(st) && !slices.ContainsFunc(alarms, func(p api.Problem) bool { return isOutage(st, p) }) {
+		if serving(st) && !slices.ContainsFunc(alarms, func(p api.Problem) bool { return isOutage(st, p) || hidesNews(st, p) }) {
 			return ServingWithWarning, first + more
 		}
 		return Warning, first + more
@@ -237,6 +237,11 @@ func isOutage(st *api.Status, p api.Problem) bool {
 		on := g.On(p.Node)
 		return (g.Name == p.Group || g.Name == p.Object) && on != nil && on.State == api.GroupOnline
 	})
+}
+
+// hidesNews reports whether a problem keeps the answering node from learning that a service has stopped.
+func hidesNews(st *api.Status, p api.Problem) bool {
+	return p.Code == cause.DiskStalled.Code && p.Object == st.Cluster.LocalNode
 }
 
 func serving(st *api.Status) bool {

@@ -40,6 +40,16 @@ func (bd *Board) ReportStalls() {
 	bd.Concerns.RaiseForCluster("stalls", concern.Tidy(list))
 }
 
+// withOwnStall adds a lasting stall of this node's disk to the concerns, because the leader's report cannot arrive here.
+func (bd *Board) withOwnStall(concerns []concern.Raised) []concern.Raised {
+	for _, s := range bd.stalls().Stores {
+		if !member.IsRepository(s.Server) && member.NodeOf(s.Server) == bd.Name() && s.For >= lastingStall {
+			return append(slices.Clip(concerns), concern.Raised{Node: bd.Name(), Concern: concern.Of(stalledDisk(s))})
+		}
+	}
+	return concerns
+}
+
 // withStalls puts this node's own knowledge of stalls before the other problems, and in place of the leader's reports.
 func withStalls(stalls, problems []api.Problem) []api.Problem {
 	return append(stalls, slices.DeleteFunc(problems, func(p api.Problem) bool {

@@ -58,7 +58,7 @@ func (bd *Board) Status() api.Status {
 		s.Concerns = problems(slices.Concat(lostDecisions(view), broken.Merged(), concerns), bd.Name())
 		unwatched(&s)
 		handedOver(&s, view)
-		bd.takeovers(&s, view, concerns)
+		bd.takeovers(&s, view, bd.withOwnStall(concerns))
 	} else {
 		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
 	}
@@ -172,7 +172,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 
 // lacksLog reports whether a node runs without its log, or cannot write it, and so cannot vote.
 func (bd *Board) lacksLog(view *state.State, node string) bool {
-	return slices.ContainsFunc(bd.Concerns.All(view), func(r concern.Raised) bool {
+	return slices.ContainsFunc(bd.withOwnStall(bd.Concerns.All(view)), func(r concern.Raised) bool {
 		return r.Code == cause.StateDamaged.Code && r.Node == node || r.Code == cause.DiskStalled.Code && r.Object == node
 	})
 }
