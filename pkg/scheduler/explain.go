@@ -212,6 +212,14 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 	var out []string
 	end := afterDeath(m.v, m.now, m.nodes[g.holder].st, nil)
 	to, why := end.place(g.def.Name)
+	if to != "" && unfit.doomed(g, to) == "" && len(g.parents)+len(g.targets) > 0 { // it needs starts that may fail
+		end = afterDeath(m.v, m.now, m.nodes[g.holder].st, func(after *model) {
+			for i := range after.groups {
+				(&gapFinder{unfit: unfit}).excludeUnfit(after, &after.groups[i])
+			}
+		})
+		to, why = end.place(g.def.Name)
+	}
 	if lack := m.votes.Without(here); lack != "" {
 		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+record.Then(m.votes.Remedy))
 	} else if lack := missingFirst(m, g); lack != "" && to == "" {
