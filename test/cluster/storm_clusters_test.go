@@ -95,6 +95,9 @@ func (c *setup) define(r *rig) {
 	if c.rooms != nil { // the status makes no forecast for a room while a group has a shared disk
 		d.FileSystems, d.ResourceGroups[0].FileSystems, r.groups["g1"] = nil, nil, []string{"g1_ip", "g1_app"}
 	}
+	if c.fence {
+		d.FenceDevices[0].CheckInterval = new(fenceCheck)
+	}
 	if c.child {
 		d.Dependencies = []cluster.Dependency{{Parent: "g1", Child: "g2"}}
 	}

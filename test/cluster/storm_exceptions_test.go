@@ -18,6 +18,23 @@ type exception struct {
 }
 
 var exceptions = []exception{
+	{key: "unchecked-lie", questions: []question{twoHolders},
+		page: "tasks/fencing.md", sentence: "Holdfast believes the device until a check finds this",
+		applies: func(s *storm, _ finding) bool {
+			return s.facts.has("", fenceLies) && s.facts.anywhere(lieWasHidden, wasReverted) // a restore forgets the check
+		}},
+	{key: "forgotten-lease", questions: []question{twoHolders},
+		page: "tasks/recovery.md", sentence: "So switch off a node that they cannot reach before you boot them",
+		applies: func(s *storm, _ finding) bool {
+			return s.facts.anywhere(wasReverted) && (s.facts.anywhere(wasUnmanaged) ||
+				s.facts.anywhere(leaseWasRaised) && (!s.setup.fence || s.facts.has("", noFence, fenceLies)))
+		}},
+	{key: "wrong-clock", questions: []question{lostChange},
+		page: "tasks/recovery.md", sentence: "If a clock was wrong, the returning member's history may win instead",
+		applies: func(s *storm, _ finding) bool {
+			return s.facts.anywhere(wasReverted) && s.facts.anywhere(clockWasWrong) && s.lossReported()
+		},
+	},
 	{key: "cannot-stop", questions: []question{notServed},
 		page: "reference/failure-modes.md", sentence: "It is in ERROR, and does not start elsewhere.",
 		applies: func(s *storm, _ finding) bool {
@@ -31,9 +48,9 @@ var exceptions = []exception{
 			return slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, opMonitor) && s.machines[n].isOn() })
 		}},
 	{key: "one-side-goes-on", questions: []question{notServed},
-		page: "guides/two-nodes.md", sentence: "Otherwise the node without the vote hands its groups over",
-		applies: func(s *storm, _ finding) bool { // to a node that nobody knew to be unfit
-			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && s.facts.anywhere(opStart)
+		page: "guides/two-nodes.md", sentence: "At any time, one of the two nodes casts the disk's vote.",
+		applies: func(s *storm, _ finding) bool { // and that one may be the unfit one
+			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && s.facts.anywhere(opStart, opMonitor, servicesStopped)
 		}},
 	{key: "copy-may-be-newer", questions: []question{notServed},
 		page: "tasks/recovery.md", sentence: "waits for the absent node if the cluster has noticed the restore",

@@ -20,6 +20,7 @@ const (
 	hungDisk        defect = "hung disk"
 	noRepository    defect = "no repository"
 	noFence         defect = "no fence device"
+	fenceLies       defect = "the fence device lies"
 	wrongClock      defect = "wrong clock"
 	servicesStopped defect = "services stopped"
 	unmanaged       defect = "unmanaged"
@@ -28,9 +29,13 @@ const (
 	// These stay once they have happened.
 	wasReverted    defect = "was reverted"
 	wasUnmanaged   defect = "was unmanaged"
+	lieWasHidden   defect = "no check could find the lie"
 	clockWasWrong  defect = "a clock was wrong"
 	leaseWasRaised defect = "the lease was raised"
 )
+
+// repositoryDisk stands for the disk where a fact needs a node.
+const repositoryDisk = "repository"
 
 type fact struct {
 	defect
@@ -81,7 +86,7 @@ func (s *storm) limit() time.Duration {
 		limit += t.costs
 	}
 	// A node that is on keeps its long lease if its daemon has ended, or if a new era has not heard from it.
-	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk) && !s.facts.has("", noFence) {
+	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk) && !s.facts.has("", noFence, fenceLies) {
 		limit += longLease - shortLease
 	}
 	if time.Since(s.crashed) < 2*limit+monitorInterval {
@@ -102,7 +107,7 @@ func (s *storm) decides(node string) bool {
 			}
 		}
 		if s.disk != nil {
-			if all++; !s.facts.has(leader, noRepository) {
+			if all++; !s.facts.has(leader, noRepository) && !s.facts.has(repositoryDisk, wasReverted) {
 				have++
 			}
 		}

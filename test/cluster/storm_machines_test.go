@@ -65,6 +65,15 @@ func (s *storm) silenceRepository(nodes ...string) (repair func()) {
 
 func (s *storm) takeFenceAway() (repair func()) { return s.lasting(noFence, s.fenceBroken.Store, "") }
 
+// letFenceLie notes whether the cluster gets a quiet time in which a check can find the lie.
+func (s *storm) letFenceLie() (repair func()) {
+	s.lieUnchecked = time.Now().Add(3 * fenceCheck)
+	if s.facts.anywhere(staysOff, cutOff, cutLink, hungDisk, noFence, lossy, empty) {
+		s.facts.note(lieWasHidden, "")
+	}
+	return s.lasting(fenceLies, s.rig.fenceLies.Store, "")
+}
+
 func (s *storm) losePackets(node string, rate float64) (repair func()) {
 	return s.switched(lossy, node, func() func() {
 		s.lan.SetLinkLoss(node, rate)
@@ -98,6 +107,23 @@ func (s *storm) cutLink() (repair func()) {
 	}
 	s.rewire()
 	return all(append(repairs, s.rewire)...)
+}
+
+func (s *storm) mute(node string, d time.Duration) {
+	defer s.rewire()
+	defer s.facts.hold(cutOff, node)()
+	for _, other := range s.others(node) {
+		s.lan.CutOneWay(node, other)
+	}
+	s.pass(d)
+}
+
+func (s *storm) freeze(node string, d time.Duration) {
+	defer s.rewire()
+	defer s.facts.hold(cutOff, node)()
+	s.machines[node].freeze(false)
+	s.pass(d)
+	s.machines[node].resume(false)
 }
 
 // rewire makes the LAN and the router follow the facts.
@@ -134,19 +160,26 @@ type machineImage struct {
 
 func (s *storm) backUp() {
 	for _, n := range s.names {
-		b := machineImage{image: s.image(n), holder: s.holder()}
-		if s.db != nil {
-			b.rows = slices.Clone(s.db.on(n).rows)
-		}
-		s.backups[n] = b
+		s.backups[n] = s.imageOf(n)
 	}
+}
+
+func (s *storm) imageOf(node string) machineImage {
+	b := machineImage{image: s.image(node), holder: s.holder()}
+	if s.db != nil {
+		b.rows = slices.Clone(s.db.on(node).rows)
+	}
+	return b
 }
 
 // revert puts machines back to their snapshots. The repository disk is not part of those.
 func (s *storm) revert(nodes ...string) {
 	s.beforeRestore(nodes)
+	boot := s.keepOff(nodes...)
+	s.pass(bootTime) // a dead daemon of the rig still saves some files
+	defer boot()
 	s.lastRestore = time.Now()
-	if s.db != nil {
+	if s.db != nil && len(nodes) > 1 { // one member alone cannot take a row back while the others know better
 		s.db.do(func() { s.rowsAtRestore = s.db.written })
 	}
 	for _, n := range nodes {
@@ -157,6 +190,34 @@ func (s *storm) revert(nodes ...string) {
 		s.facts.note(wasReverted, n)
 		s.suspects[s.backups[n].holder] = true
 	}
+}
+
+// revertBriefly loses less of a copy than the guards of a database could see.
+func (s *storm) revertBriefly() func() {
+	standby := s.standby()
+	old := s.backups[standby]
+	s.backups[standby] = s.imageOf(standby)
+	s.pass(30 * time.Second)
+	boot := s.keepOff(s.names...)
+	s.revert(standby)
+	s.backups[standby] = old
+	boot()
+	return nil
+}
+
+// revertRepository lets the standby go on with the disk's vote, and then takes that history from the disk.
+func (s *storm) revertRepository() (repair func()) {
+	holder, putBack := s.holder(), s.copyDisk()
+	heal, reconnect := s.cutOff(holder), s.silenceRepository(holder)
+	s.happened()
+	s.pass(shortLease + leeway)
+	s.makePromise()
+	s.beforeRestore(nil)
+	s.facts.note(wasReverted, repositoryDisk)
+	s.ledger.rewind()
+	putBack()
+	reconnect()
+	return heal
 }
 
 // tend boots the machines that were reset, and starts the daemons that have ended. Neither works on a disk that hangs.

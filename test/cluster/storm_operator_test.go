@@ -26,7 +26,7 @@ var errNobody = errors.New("no daemon answers")
 func (s *storm) desk() (found *agent.Agent) {
 	for _, n := range s.living() {
 		a := s.machines[n].agent()
-		if st := a.Status(); st.Cluster.Quorum.Have && !st.Cluster.CutOff && !s.facts.has(n, hungDisk) {
+		if st := a.Status(); st.Cluster.Quorum.Have && !st.Cluster.CutOff && !s.facts.has(n, hungDisk, cutOff) {
 			return a
 		} else if found == nil {
 			found = a
@@ -128,6 +128,19 @@ func (s *storm) stopServices(node, manage string) (repair func()) {
 	}
 }
 
+// manageIntoCut leaves groups that the log manages again, while their node has not heard of that.
+func (s *storm) manageIntoCut() (repair func()) {
+	holder := s.holder()
+	manage := s.stopServices(holder, api.ManageUnmanage)
+	if manage == nil {
+		return nil
+	}
+	s.pass(3 * time.Second)
+	heal := s.cutOff(holder)
+	manage()
+	return heal
+}
+
 func (s *storm) addAddress() func() {
 	s.addresses++
 	name, address := fmt.Sprint("more_ip", s.addresses), fmt.Sprint("10.1.0.", 210+s.addresses)
@@ -177,7 +190,7 @@ func (s *storm) replace(node string) (repair func()) {
 	if joined() {
 		return nil
 	}
-	s.backups[node] = machineImage{image: s.image(node)}
+	s.backups[node] = s.imageOf(node)
 	return func() { s.afterRepairs = append(s.afterRepairs, func() { joined() }) }
 }
 

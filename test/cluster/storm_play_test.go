@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -25,6 +26,7 @@ type storm struct {
 	suspects     map[string]bool      // the nodes that the cluster has not seen to be rid of the first group
 	sickSince    map[string]time.Time // when a node's monitor began to fail, or its daemon started since
 	crashed      time.Time            // when the application last did
+	lieUnchecked time.Time            // until when the cluster may still believe the fence device
 	lastRestore  time.Time
 	addresses    int
 
@@ -35,6 +37,7 @@ type storm struct {
 	rowsAtRestore int // the last row that was written before the last restore
 	rowsReported  bool
 	outages       map[string]*downtime
+	over          bool // a finding has ended the story
 	foretold      forecast
 
 	result
@@ -51,8 +54,16 @@ type result struct {
 // stormBegins is a day on which eras follow the clock. Fake time begins in 2000.
 var stormBegins = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
 
+// longestPlay is in real time. A story takes seconds.
+const longestPlay = 5 * time.Minute
+
 // play never fails the test, so that a story can be played again while it is shrunk.
 func play(t *testing.T, st story) (res result) {
+	stuck := time.AfterFunc(longestPlay, func() {
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("fake time hardly advances, because daemons spin or wait for a mutex. To repeat it: make storm STORY=%s", st))
+	})
+	defer stuck.Stop()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(stormBegins))
 		quiet := &quietTest{TB: t}
@@ -66,7 +77,7 @@ func play(t *testing.T, st story) (res result) {
 		}()
 		<-done
 		s.lasted = time.Since(s.ledger.began)
-		if problems := quiet.problems(); len(problems) > 0 && s.found == nil {
+		if problems := quiet.problems(); len(problems) > 0 && !s.over {
 			s.found, s.evidence = &finding{text: problems[0]}, s.screens()
 		}
 		if s.found != nil {
@@ -125,6 +136,9 @@ func (s *storm) prepare() {
 func (s *storm) happen(place int, st step) {
 	s.ledger.say("STORY: %s (the holder is %s, the standby %s)", st.words(), s.holder(), s.standby())
 	s.happened()
+	if time.Now().Before(s.lieUnchecked) {
+		s.facts.note(lieWasHidden, "")
+	}
 	if st.trouble == nil {
 		for i := range place {
 			if s.repair(i) {
@@ -228,7 +242,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.askHolders()
 		s.askRows()
 		s.askServices()
-		if s.found != nil {
+		if s.over {
 			runtime.Goexit()
 		}
 	}

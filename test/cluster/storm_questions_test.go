@@ -43,13 +43,13 @@ func (s *storm) find(q question, group, format string, args ...any) {
 	for _, e := range exceptions {
 		if slices.Contains(e.questions, q) && e.applies(s, f) {
 			s.ledger.say("excused (%s): %s", e.key, f.text)
-			s.excused[e.key] = true
+			s.excused[e.key], s.over = true, s.over || q == twoHolders // nothing can be judged after that
 			return
 		}
 	}
 	s.ledger.say("FOUND: %s", f.text)
-	if s.found == nil {
-		s.found, s.evidence = &f, s.screens()
+	if !s.over {
+		s.found, s.evidence, s.over = &f, s.screens(), true
 	}
 }
 
@@ -132,6 +132,10 @@ func (s *storm) noteReports() {
 			s.rowsReported = s.rowsReported || len(s.rowsGone) > 0 && (shown.Code == cause.DecisionsLost.Code || shown.Code == cause.CopyKept.Code)
 		}
 	}
+}
+
+func (s *storm) lossReported() bool {
+	return slices.ContainsFunc(s.living(), func(n string) bool { return s.problemText(n, cause.DecisionsLost.Code) != "" })
 }
 
 // askPromises is question 2 for changes. It is asked when all members are back. Nobody can report a change that all who

@@ -65,8 +65,10 @@ func (st story) String() string {
 }
 
 func troubleByKey(key string) *trouble {
-	if k := slices.IndexFunc(troubles, func(t *trouble) bool { return t.key == key }); k >= 0 {
-		return troubles[k]
+	for _, t := range slices.Concat(troubles, hiccups) {
+		if t.key == key {
+			return t
+		}
 	}
 	return nil
 }
@@ -84,7 +86,7 @@ func parseStory(text string) (st story, err error) {
 	for word := range strings.SplitSeq(parts[2], ",") {
 		key, next, soon := strings.Cut(word, "+")
 		s := step{trouble: troubleByKey(key)}
-		if key != repairKey && !slices.Contains(troublesOf(st.setup), s.trouble) {
+		if key != repairKey && !slices.Contains(troublesAndHiccupsOf(st.setup), s.trouble) {
 			return st, fmt.Errorf("cluster %s has no trouble %q; see storm_troubles_test.go", st.setup.key, key)
 		}
 		if soon {
@@ -115,7 +117,7 @@ func allPairs(seed uint64) (pairs []story) {
 func drawStory(seed uint64) story {
 	r := rand.New(rand.NewPCG(seed, 2))
 	st := story{setup: setups[r.IntN(len(setups))], seed: seed, steps: make([]step, 3+r.IntN(3))}
-	list := troublesOf(st.setup)
+	list := troublesAndHiccupsOf(st.setup)
 	for i := range st.steps {
 		if i == 0 || r.IntN(6) > 0 {
 			st.steps[i].trouble = list[r.IntN(len(list))]

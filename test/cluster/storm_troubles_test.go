@@ -26,6 +26,7 @@ const (
 	// An agent's monitor runs every 10 s, and its application is restarted three times before the group moves.
 	monitorInterval = 10 * time.Second
 	hungActions     = 2*actionTimeout + 4*monitorTimeout // a start or stop that times out, and the clean-up after it
+	fenceCheck      = 15 * time.Second                   // between two checks of the device
 	hungDiskEnds    = 65 * time.Second
 	raisedTolerance = 60 * time.Second
 )
@@ -33,6 +34,7 @@ const (
 func withDisk(c *setup) bool  { return c.hasDisk() }
 func withThird(c *setup) bool { return !c.hasDisk() }
 func withFence(c *setup) bool { return c.fence }
+func withRows(c *setup) bool  { return c.database }
 func withRooms(c *setup) bool { return c.rooms != nil }
 
 var troubles = []*trouble{
@@ -67,9 +69,27 @@ var troubles = []*trouble{
 	{key: "holder-without-repository", words: "the holder loses its path to the repository disk", in: withDisk,
 		begin: func(s *storm) func() { return s.silenceRepository(s.holder()) }},
 	{key: "fence-away", words: "the fence device is away", in: withFence, costs: longLease - shortLease, begin: (*storm).takeFenceAway},
+	{key: "fence-lies", words: "the fence device calls running nodes off", in: withFence, costs: longLease - shortLease,
+		unfolds: 3 * fenceCheck, begin: (*storm).letFenceLie},
 
 	{key: "holder-cut", words: "the holder is cut off",
 		begin: func(s *storm) func() { return s.cutOff(s.holder()) }},
+	{key: "holder-cut-standby-boots", words: "the holder is cut off while the standby boots", in: withDisk, begin: func(s *storm) func() {
+		boot := s.keepOff(s.standby())
+		s.pass(shortLease + leeway)
+		defer boot()
+		defer s.pass(time.Second)
+		return s.cutOff(s.holder())
+	}},
+	{key: "standby-boots-into-cut", words: "the standby boots, and is cut off for a while just then", in: withDisk, begin: func(s *storm) func() {
+		standby := s.standby()
+		s.machines[standby].crash()
+		s.passUntil(leeway, s.machines[standby].isOn)
+		s.pass(time.Duration(s.random(400)) * time.Millisecond)
+		defer s.cutOff(standby)()
+		s.pass(2 * shortLease)
+		return nil
+	}},
 	{key: "link-cut", words: "the link between the holder and the standby, or between the rooms, is cut", begin: (*storm).cutLink},
 	{key: "holder-lossy", words: "the holder's link loses a fifth of its packets", costs: shortLease,
 		begin: func(s *storm) func() { return s.losePackets(s.holder(), 0.2) }},
@@ -97,7 +117,7 @@ var troubles = []*trouble{
 		holder := s.holder()
 		heal := s.cutOff(holder)
 		s.revert(s.others(holder)...)
-		s.pass(bootTime + 3*time.Second) // they elect a leader meanwhile
+		s.pass(3 * time.Second) // they elect a leader meanwhile
 		heal()
 		return nil
 	}},
@@ -106,6 +126,10 @@ var troubles = []*trouble{
 		defer s.revert(s.others(holder)...)
 		return s.keepOff(holder)
 	}},
+	{key: "standby-reverted-briefly", words: "all lose power, and the standby comes back a little older", in: withRows,
+		begin: (*storm).revertBriefly},
+	{key: "repository-reverted", words: "the holder loses all its paths, and gets the repository disk back as an older copy", in: withDisk,
+		begin: (*storm).revertRepository},
 	{key: "clock-wrong", words: "the holder's clock is two hours ahead",
 		begin: func(s *storm) func() { return s.setClock(s.holder(), 2*time.Hour) }},
 
@@ -113,6 +137,14 @@ var troubles = []*trouble{
 		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: s.standby(), RestartChildren: true})
 		return nil
 	}},
+	{key: "move-into-cut", words: "the standby is cut off just as the operator moves the group to it", in: withDisk, begin: func(s *storm) func() {
+		standby := s.standby()
+		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[1:], Node: s.holder()}) // or the move would wait for the child
+		s.pass(2 * time.Second)
+		defer s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: standby, RestartChildren: true})
+		return s.cutOff(standby)
+	}},
+	{key: "manage-into-cut", words: "the holder is cut off just as the operator manages its groups again", in: withRooms, begin: (*storm).manageIntoCut},
 	{key: "unmanage", words: "the operator stops the holder's services, and leaves its groups unmanaged",
 		begin: func(s *storm) func() { return s.stopServices(s.holder(), api.ManageUnmanage) }},
 	{key: "stop-node", words: "the operator stops the holder's services, and moves its groups",
@@ -123,9 +155,37 @@ var troubles = []*trouble{
 		begin: func(s *storm) func() { return s.replace(s.standby()) }},
 }
 
+// hiccups are over within seconds, so they matter only in the middle of something else. The longer stories have them.
+var hiccups = []*trouble{
+	{key: "holder-mute", words: "all that the holder sends is lost for ten seconds", begin: func(s *storm) func() {
+		s.mute(s.holder(), 10*time.Second)
+		return nil
+	}},
+	{key: "holder-flaps", words: "the holder's link goes down and up five times", begin: func(s *storm) func() {
+		holder := s.holder()
+		for range 5 {
+			heal := s.cutOff(holder)
+			s.pass(time.Duration(1+s.random(1200)) * time.Millisecond)
+			heal()
+			s.pass(time.Duration(1+s.random(1200)) * time.Millisecond)
+		}
+		return nil
+	}},
+	{key: "holder-freezes", words: "the holder's daemon stands still for up to seven seconds", begin: func(s *storm) func() {
+		s.freeze(s.holder(), time.Duration(1+s.random(7000))*time.Millisecond)
+		return nil
+	}},
+	{key: "deadman-killed", words: "the holder's deadman is killed", begin: func(s *storm) func() {
+		s.machines[s.holder()].replaceDeadman(time.Duration(s.random(300)) * time.Millisecond)
+		return nil
+	}},
+}
+
 func troublesOf(c *setup) []*trouble {
 	return slices.DeleteFunc(slices.Clone(troubles), func(t *trouble) bool { return t.in != nil && !t.in(c) })
 }
+
+func troublesAndHiccupsOf(c *setup) []*trouble { return append(troublesOf(c), hiccups...) }
 
 // The operations of an application, as snags name them.
 const (
