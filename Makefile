@@ -137,6 +137,9 @@ lint: $(GOLANGCI) ## gofmt and the linters, which include all of vet
 sim: ## the seeded simulation: prints seeds and steps; STEPS=n, SEED=n
 	$(GO) test ./test/sim -run '^TestSim$$' -count=1 -v -timeout 40m -sim.steps=$(or $(STEPS),300000) $(if $(SEED),-sim.seed=$(SEED))
 
+storm: ## real daemons in fake time under troubles that last: all pairs, in over an hour; STORIES=n longer ones instead, STORY=one that was printed, SEED=n, ONLY=expression, PIECES="1 2" of 40
+	@STORY='$(STORY)' STORIES='$(STORIES)' SEED='$(SEED)' ONLY='$(ONLY)' PIECES='$(PIECES)' ./test/storm.sh
+
 locks: ## competing clients of locks under faults, in fake time: 200 histories judged by porcupine; N=n, SEED=n
 	$(GO) test ./test/cluster -run TestLockHistories -count=1 -v -timeout 40m -cluster.histories=$(or $(N),200) $(if $(SEED),-cluster.seed=$(SEED))
 
@@ -208,4 +211,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: lint-packages aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
+.PHONY: lint-packages aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim storm locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean

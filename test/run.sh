@@ -176,7 +176,7 @@ all) # It is long, so it goes on after a failure.
   missing_releases
   failed=
   # The lab is first: it depends most on real time and on this machine, so its failures should be known early.
-  for part in all-lab all-packages all-cross all-bigendian all-firmware all-simulation all-race; do
+  for part in all-lab all-packages all-cross all-bigendian all-firmware all-simulation all-storm all-race; do
     test/run.sh $part || failed="$failed $part"
     echo "=== $part has ended, $SECONDS s after the start"
   done
@@ -195,6 +195,7 @@ all-firmware)
   fi
   ;;
 all-simulation) make -s sim STEPS=3000000 ;;
+all-storm) make -s storm; make -s storm STORIES=1000 ;;
 all-lab) lab all-lab ;;
 all-race) if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi ;;
 race) race "${2:-}" ;;
