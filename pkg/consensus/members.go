@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 )
@@ -73,11 +74,18 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	if s, ok := n.member(to); to != "" && (!ok || !s.Voter) {
 		return fmt.Errorf("hand the leadership over: server %s does not vote", to)
 	}
-	_, err := n.await(ctx, func() raft.Future {
-		if to == "" {
-			return r.LeadershipTransfer()
-		}
-		return r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(to))
+	followers := []string{to}
+	if to == "" {
+		followers = slices.DeleteFunc(voters(n.Configuration()), func(id string) bool { return id == n.cfg.ID })
+	}
+	err := n.transfer(followers, func() error {
+		_, err := n.await(ctx, func() raft.Future {
+			if to == "" {
+				return r.LeadershipTransfer()
+			}
+			return r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(to))
+		})
+		return err
 	})
 	if err != nil {
 		return fmt.Errorf("hand the leadership over: %w", err)

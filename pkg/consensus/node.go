@@ -39,6 +39,7 @@ type Node struct {
 	stampAtOpen uint64        // how far the log was known to be committed
 	agreed      atomic.Uint64 // a term whose leader has everything that is committed here
 	parted      atomic.Bool   // see parted.go
+	transfers   failedTransfers
 	leftTerm    atomic.Uint64 // one more than the last term that this server has left for a new era
 	heardBehind atomic.Uint64 // the term of the last leader that was heard from an earlier era
 
