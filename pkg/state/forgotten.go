@@ -55,14 +55,31 @@ func Forgot(node string, lost, kept *State) *Forgotten {
 	events := slices.DeleteFunc(Parted(lost, kept), func(e Event) bool { return !slices.Contains(decisive, e.Name) })
 	more := max(0, len(events)-maxLost)
 	f := &Forgotten{Node: node, Lost: LostDecisions{Newest: events[more:], More: more}, Generation: lost.Generation}
-	for _, e := range events {
-		// While no copy was left behind, each that the log calls current has had all writes.
-		if g := lost.Groups[e.Group]; g != nil && g.Copies != nil && (e.Name == copies.EventStale || e.Name == copies.EventSource) {
+	for name, g := range lost.Groups {
+		if g.Copies == nil {
+			continue
+		}
+		// While no copy was left behind or restored, each that the log calls current has had all writes.
+		changed := slices.ContainsFunc(events, func(e Event) bool {
+			return e.Group == name && (e.Name == copies.EventStale || e.Name == copies.EventSource)
+		})
+		current := g.Copies.Current
+		if whole := slices.DeleteFunc(slices.Clone(current), func(n string) bool { return n != node && forgot(n, lost, kept) }); len(whole) > 0 {
+			changed, current = changed || len(whole) < len(current), whole
+		}
+		if changed {
 			f.Current = copyMap(f.Current)
-			f.Current[g.Copies.Of] = g.Copies.Current
+			f.Current[g.Copies.Of] = current
 		}
 	}
 	return f
+}
+
+// forgot reports whether a node has booted into the kept history without a word of the lost one. Its machine may then be
+// one of those that were restored, and its copy with it.
+func forgot(node string, lost, kept *State) bool {
+	then, now := lost.Nodes[node], kept.Nodes[node]
+	return then != nil && now != nil && now.Forgotten == nil && now.BootID != then.BootID && !slices.Contains(then.OldBoots, now.BootID)
 }
 
 // forgotten never sets or clears Instance.Held: the node has stopped its groups before it set its log aside.

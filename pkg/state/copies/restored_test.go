@@ -74,3 +74,20 @@ func TestOnlyACopyThatIsCurrentInBothHistoriesStaysSo(t *testing.T) {
 	l.want("current a, kept b c, partial")
 	l.refused(l.overwrite("b", false), "may have writes")
 }
+
+// The lost history left no copy behind. But b has booted into the other one and knows nothing, so its data may be as old.
+func TestCopyOfANodeThatHasForgottenIsNotReportedAsCurrent(t *testing.T) {
+	lost, kept := serving(t), serving(t)
+	current := func() []string { return state.Forgot("a", lost.s, kept.s).Current[lost.set().Of] }
+	if got := current(); got != nil {
+		t.Errorf("nobody has booted, and the report has %v", got)
+	}
+	kept.ok(state.Command{NodeBoot: &state.NodeBoot{Node: "b", BootID: "after the restore", Replaces: kept.s.Nodes["b"].Incarnation, AllStopped: true}})
+	if got := current(); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("the report has %v", got)
+	}
+	kept.ok(state.Command{Forgotten: &state.Forgotten{Node: "b", Lost: state.LostDecisions{Newest: []state.Event{{Name: state.EventGroupMove}}}}})
+	if got := current(); got != nil {
+		t.Errorf("b has remembered too, and the report has %v", got)
+	}
+}
