@@ -26,7 +26,8 @@ func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.
 		pinned := slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
 			return i.State == api.GroupUnmanaged || g.Suspended && i.State == api.GroupOnline
 		})
-		all = all && g.NoTakeover == nil && !pinned
+		named := slices.ContainsFunc(view.Awaited(g.Name), func(node string) bool { return len(view.Node(node).Unaccounted.Groups) > 0 })
+		all = all && g.NoTakeover == nil && !pinned && !named
 	}
 	ofSites := bd.answerForSites(s, view, found.sites)
 	switch q := &s.Cluster.Quorum; {
