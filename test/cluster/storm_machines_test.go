@@ -179,7 +179,7 @@ func (s *storm) revert(nodes ...string) {
 	s.pass(bootTime) // a dead daemon of the rig still saves some files
 	defer boot()
 	s.lastRestore = time.Now()
-	if s.db != nil && len(nodes) > 1 { // one member alone cannot take a row back while the others know better
+	if s.manyRestored = s.manyRestored || len(nodes) > 1 || s.facts.anywhere(wasReverted); s.db != nil {
 		s.db.do(func() { s.rowsAtRestore = s.db.written })
 	}
 	for _, n := range nodes {

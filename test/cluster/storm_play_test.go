@@ -33,8 +33,9 @@ type storm struct {
 	changes       int
 	promises      []*promise
 	rowLosses     chan rowLoss
-	rowsGone      []int
-	rowsAtRestore int // the last row that was written before the last restore
+	rowsGone      map[string]int // by node: a row that a restore has taken from the primary, and that this node still had
+	rowsAtRestore int            // the last row that was written before the last restore
+	manyRestored  bool           // there was more than one restore of a member
 	rowsReported  bool
 	outages       map[string]*downtime
 	over          bool // a finding has ended the story
@@ -64,11 +65,16 @@ func play(t *testing.T, st story) (res result) {
 		panic(fmt.Sprintf("fake time hardly advances, because daemons spin or wait for a mutex. To repeat it: make storm STORY=%s", st))
 	})
 	defer stuck.Stop()
+	defer func() { // synctest panics if goroutines stay blocked for ever
+		if why := recover(); why != nil && res.found == nil {
+			res.found = &finding{text: fmt.Sprint(why)}
+		}
+	}()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(stormBegins))
 		quiet := &quietTest{TB: t}
 		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
-			suspects: map[string]bool{}, sickSince: map[string]time.Time{},
+			rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
 			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{}, result: result{excused: map[string]bool{}}}
 		done := make(chan struct{})
 		go func() { // a fatal error ends only this goroutine
@@ -118,7 +124,7 @@ func (s *storm) tell(st story) {
 func (s *storm) prepare() {
 	s.setup.form(s.rig)
 	if s.db != nil {
-		s.db.do(func() { s.db.onLoss = func(primary string, row int) { s.rowLosses <- rowLoss{primary, row} } })
+		s.db.do(func() { s.db.onLoss = s.noteRowLoss })
 	}
 	for _, g := range s.setup.groups() {
 		s.outages[g] = &downtime{down: time.Now(), needless: time.Now()}

@@ -119,7 +119,10 @@ func (s *storm) beforeRestore(members []string) {
 	for _, p := range s.promises {
 		p.restored, p.knownBy = true, slices.DeleteFunc(p.knownBy, func(n string) bool { return slices.Contains(members, n) })
 	}
-	s.rowsReported = s.rowsReported || len(s.rowsGone) > 0 && !slices.ContainsFunc(s.others(members...), s.keepsRowsGone)
+	s.askKeptRows()
+	for _, n := range members {
+		delete(s.rowsGone, n)
+	}
 }
 
 // noteReports looks whether check shows that something was lost.
@@ -154,8 +157,8 @@ func (s *storm) askPromises() {
 			}
 		}
 	}
-	if len(s.rowsGone) > 0 && slices.ContainsFunc(s.names, s.keepsRowsGone) && !s.rowsReported {
-		s.find(lostChange, "db", "a restore has taken row %d back, but check reports nothing", s.rowsGone[0])
+	if s.askKeptRows(); len(s.rowsGone) > 0 && !s.rowsReported {
+		s.find(lostChange, "db", "a restore has taken rows back that nodes still have (%v), but check reports nothing", s.rowsGone)
 	}
 }
 
@@ -166,18 +169,32 @@ func (s *storm) askRows() {
 		if loss.row > s.rowsAtRestore {
 			s.find(lostChange, "db", "%s has become the primary without row %d, which was confirmed after the last restore", loss.primary, loss.row)
 		}
-		s.rowsGone = append(s.rowsGone, loss.row)
+		for _, n := range loss.keepers {
+			if s.rowsGone[n] = loss.row; !s.manyRestored {
+				s.find(lostChange, "db", "%s has become the primary without row %d, which %s has, although only one member has forgotten", loss.primary, loss.row, n)
+			}
+		}
+	}
+}
+
+// askKeptRows looks whether the copies that have more than a restored primary are kept.
+func (s *storm) askKeptRows() {
+	for n, row := range s.rowsGone {
+		if server := s.db.on(n); !server.has(row) {
+			s.find(lostChange, "db", "the copy on %s was overwritten, although it had the confirmed row %d", n, row)
+		}
 	}
 }
 
 type rowLoss struct {
 	primary string
 	row     int
+	keepers []string // the nodes that have it
 }
 
-func (s *storm) keepsRowsGone(node string) bool {
-	server := s.db.on(node)
-	return slices.ContainsFunc(s.rowsGone, server.has)
+// noteRowLoss is called by the database, with its lock held.
+func (s *storm) noteRowLoss(primary string, row int) {
+	s.rowLosses <- rowLoss{primary, row, slices.DeleteFunc(s.setup.servingNodes(), func(n string) bool { return !s.db.servers[n].has(row) })}
 }
 
 // askServices is questions 3 and 4. It is asked all the time.

@@ -29,6 +29,8 @@ var lessons = []string{
 	"fence:1:standby-monitor-fails,daemons-restart,holder-off",
 	"database:1:daemons-restart,daemons-restart,others-reverted-off",
 	"fence:1:raise-tolerance,holder-cut+10ms,others-reverted",
+	"database:1711:holder-disk-full,holder-disk-hangs",
+	"database:5270:others-reverted-cut",
 	"rooms:1:standby-monitor-fails,holder-off",
 	"fence:1:standby-disk-hangs,stop-node",
 	"disk:1:standby-disk-hangs,holder-monitor-fails",

@@ -137,11 +137,10 @@ var troubles = []*trouble{
 		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: s.standby(), RestartChildren: true})
 		return nil
 	}},
-	{key: "move-into-cut", words: "the standby is cut off just as the operator moves the group to it", in: withDisk, begin: func(s *storm) func() {
+	{key: "move-into-cut", words: "the standby is cut off in the middle of a move to it", in: withDisk, begin: func(s *storm) func() {
 		standby := s.standby()
-		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[1:], Node: s.holder()}) // or the move would wait for the child
-		s.pass(2 * time.Second)
-		defer s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: standby, RestartChildren: true})
+		defer s.snag(&snag{node: s.holder(), op: opStop, resource: s.setup.application(), delay: 2 * stormStep}, 1)()
+		s.request(api.Request{Op: api.OpMove, Groups: s.setup.groups()[:1], Node: standby, RestartChildren: true})
 		return s.cutOff(standby)
 	}},
 	{key: "manage-into-cut", words: "the holder is cut off just as the operator manages its groups again", in: withRooms, begin: (*storm).manageIntoCut},
