@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -26,6 +27,9 @@ type database struct {
 	confirmed []int // ascending
 	linkDown  bool  // the replication link, which the daemons do not use
 	lagging   bool  // copies that are behind stay connected, but do not catch up
+	// promises adds PostgreSQL's guard against a copy that has gone back: a primary tells the log how far it has confirmed,
+	// every ten seconds and at a planned stop, and no copy is promoted that lacks that row.
+	promises bool
 	// onLoss, if set, is told of a new primary that lacks a confirmed write, and judges that instead of the ledger.
 	onLoss func(primary string, row int)
 }
@@ -261,6 +265,9 @@ func (x *replicator) Start(ctx context.Context, r executor.Resource) executor.Re
 func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	x.change(func(s *dbServer) { s.start(r) })
 	v := x.cluster.View(r.Group)
+	if err := x.keepsPromises(r, v.Nodes); err != nil {
+		return err
+	}
 	others := slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return n == x.node })
 	waitsFor := map[string]bool{}
 	for _, n := range x.cluster.Tell(ctx, r.Group, others, replica.Notice{}) {
@@ -293,6 +300,31 @@ func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
+func (x *replicator) promise(r executor.Resource) {
+	row := 0
+	x.change(func(s *dbServer) {
+		if n := len(x.db.confirmed); x.db.promises && s.primary && n > 0 && s.has(x.db.confirmed[n-1]) {
+			row = x.db.confirmed[n-1]
+		}
+	})
+	if row != 0 {
+		_ = x.cluster.SetAttribute(r.Group, x.node, "promise", &copies.Value{Text: strconv.Itoa(row)}) // the name and the value are valid
+	}
+}
+
+func (x *replicator) keepsPromises(r executor.Resource, nodes []string) error {
+	newest := 0
+	for _, n := range nodes {
+		text, _ := x.cluster.Attribute(r.Group, n, "promise")
+		row, _ := strconv.Atoi(text) // 0 without one
+		newest = max(newest, row)
+	}
+	if s := x.db.on(x.node); newest != 0 && !s.has(newest) {
+		return fmt.Errorf("this copy lacks row %d, which a primary has confirmed", newest)
+	}
+	return nil
+}
+
 func (x *replicator) Hear(_ context.Context, r executor.Resource, n replica.Notice) error {
 	return x.cluster.SetAttribute(r.Group, x.node, "heard", &copies.Value{Text: fmt.Sprint(n.Generation), Reboot: true})
 }
@@ -306,6 +338,7 @@ func (x *replicator) Stop(ctx context.Context, r executor.Resource) executor.Res
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Err: err}
 	}
+	x.promise(r)
 	x.change(func(s *dbServer) {
 		if s.primary {
 			s.stop()
@@ -357,7 +390,11 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 }
 
 func (x *replicator) Lead(ctx context.Context, r executor.Resource) {
-	for sleep.For(ctx, 3*databaseTick) == nil {
+	for promised := time.Now(); sleep.For(ctx, 3*databaseTick) == nil; {
+		if time.Since(promised) >= 10*time.Second {
+			promised = time.Now()
+			x.promise(r)
+		}
 		var missing []string
 		x.change(func(*dbServer) { missing = x.db.missing(x.node) })
 		for _, n := range missing {

@@ -192,12 +192,13 @@ func (s *storm) revert(nodes ...string) {
 	}
 }
 
-// revertBriefly loses less of a copy than the guards of a database could see.
+// revertBriefly loses so little of a copy that the guard of the database mostly misses it.
 func (s *storm) revertBriefly() func() {
 	standby := s.standby()
 	old := s.backups[standby]
 	s.backups[standby] = s.imageOf(standby)
-	s.pass(30 * time.Second)
+	s.machines[standby].kill9() // the log learns of a start that the snapshot lacks
+	s.pass(2 * time.Second)
 	boot := s.keepOff(s.names...)
 	s.revert(standby)
 	s.backups[standby] = old

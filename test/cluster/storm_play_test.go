@@ -124,7 +124,7 @@ func (s *storm) tell(st story) {
 func (s *storm) prepare() {
 	s.setup.form(s.rig)
 	if s.db != nil {
-		s.db.do(func() { s.db.onLoss = s.noteRowLoss })
+		s.db.do(func() { s.db.promises, s.db.onLoss = true, s.noteRowLoss })
 	}
 	for _, g := range s.setup.groups() {
 		s.outages[g] = &downtime{down: time.Now(), needless: time.Now()}

@@ -208,10 +208,13 @@ func (s *storm) askServices() {
 			o.excused = true
 		}
 		if s.rig.holder(g) != "" {
-			o.down = time.Now()
+			o.down, o.claim = time.Now(), ""
 		} else if time.Since(o.down) > s.noticing() && time.Since(o.looked) >= 2*time.Second {
 			o.looked = time.Now()
-			s.askHeadlines(g)
+			was := o.claim // a new leader may need a moment to hear of it
+			if o.claim = s.calledRunningBy(g); o.claim != "" && was != "" {
+				s.find(calledRunning, g, "%s has been down for %v, but %s", g, time.Since(o.down), o.claim)
+			}
 		}
 	}
 }
@@ -220,6 +223,7 @@ func (s *storm) askServices() {
 type downtime struct {
 	down, needless time.Time
 	looked         time.Time // at the headlines
+	claim          string    // what a node said then, if that was false
 	excused        bool      // until it is served again, or the next thing happens
 }
 
@@ -231,16 +235,17 @@ func (s *storm) noticing() time.Duration {
 	return s.limit()
 }
 
-func (s *storm) askHeadlines(group string) {
+// calledRunningBy returns what a node says that shows the group as running, or "".
+func (s *storm) calledRunningBy(group string) string {
 	for _, n := range s.living() {
 		st := s.machines[n].agent().Status()
 		v, g := verdict.Judge(&st), st.Group(group)
 		if g != nil && g.Wanted != api.GroupOffline && (v.Summary == verdict.Well || v.Summary == verdict.ServingWithWarning ||
 			v.Severity == api.SeverityOK && len(g.OnlineOn()) > 0) {
-			s.find(calledRunning, group, "%s has been down for %v, but %s says: %s", group, time.Since(s.outages[group].down), n, v.Headline)
-			return
+			return n + " says: " + v.Headline
 		}
 	}
+	return ""
 }
 
 // A forecast is what one node says of a loss.
