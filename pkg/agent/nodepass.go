@@ -122,8 +122,12 @@ func (m *member) account(view *state.State, grant *lease.Grant, local nodeplan.L
 	case m.watchdog.Deadman() == nil && !m.recovery.HasParted():
 	case m.recovery.KnowsBetter():
 		m.recovery.Leave(!local.Armed || len(m.groups.Working()) == 0 && !local.Started())
+	case m.Shared.Incarnation == 0 && m.loop.node.asked == 0:
+		// The log still takes this node's last boot for alive, and would give groups to that one.
 	default:
-		if c := m.loop.node.planner.Account(view, m.Name(), grant, m.loop.node.asked, local); c != nil {
+		if f := m.recovery.Disowns(view); f != nil && m.loop.node.asked == 0 {
+			m.Once("disowned", &state.Command{Forgotten: f})
+		} else if c := m.loop.node.planner.Account(view, m.Name(), grant, m.loop.node.asked, local); c != nil {
 			m.Once("account", &state.Command{Account: c})
 		}
 	}

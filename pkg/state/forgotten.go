@@ -82,6 +82,24 @@ func forgot(node string, lost, kept *State) bool {
 	return then != nil && now != nil && now.Forgotten == nil && now.BootID != then.BootID && !slices.Contains(then.OldBoots, now.BootID)
 }
 
+// Disowned returns the report with which a marked node that was restored gives up its standby copies, or nil if it has none
+// that count as current. Cold does that only if the leader has heard of the restore in time. A last primary's copy stays,
+// so that restored nodes cannot give up all copies between them.
+func Disowned(v *State, node string) (f *Forgotten) {
+	if n := v.Nodes[node]; n == nil || n.Unaccounted == nil {
+		return nil // a start could overtake the report
+	}
+	for name, g := range v.Groups {
+		if c := g.Copies; c != nil && c.IsCurrent(node) && c.Primary != node && c.IsCurrent(c.Primary) && !v.Instance(name, node).Held {
+			if f == nil {
+				f = &Forgotten{Node: node, Current: map[string][]string{}}
+			}
+			f.Current[c.Of] = without(c.Current, node)
+		}
+	}
+	return f
+}
+
 // forgotten never sets or clears Instance.Held: the node has stopped its groups before it set its log aside.
 func (t *tx) forgotten(c *Forgotten) {
 	if t.s.Nodes[c.Node] == nil {

@@ -51,6 +51,7 @@ type dbServer struct {
 
 const (
 	databaseTick = 100 * time.Millisecond
+	promiseEvery = 10 * time.Second
 	slowBy       = 8 * time.Second
 )
 
@@ -391,7 +392,7 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 
 func (x *replicator) Lead(ctx context.Context, r executor.Resource) {
 	for promised := time.Now(); sleep.For(ctx, 3*databaseTick) == nil; {
-		if time.Since(promised) >= 10*time.Second {
+		if time.Since(promised) >= promiseEvery {
 			promised = time.Now()
 			x.promise(r)
 		}

@@ -57,6 +57,12 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool {
 			return s.db != nil && s.facts.anywhere(wasReverted) && slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool { return !s.decides(n) })
 		}},
+	{key: "copies-parted", questions: []question{notServed},
+		page: "tasks/recovery.md", sentence: "If both have writes of their own and the group does not run, it waits until you choose one",
+		applies: func(s *storm, _ finding) bool { return len(s.rowsGone) > 0 }},
+	{key: "last-seconds", questions: []question{lostChange},
+		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
+		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

@@ -27,11 +27,12 @@ const (
 	empty           defect = "empty" // it has yet to join
 
 	// These stay once they have happened.
-	wasReverted    defect = "was reverted"
-	wasUnmanaged   defect = "was unmanaged"
-	lieWasHidden   defect = "no check could find the lie"
-	clockWasWrong  defect = "a clock was wrong"
-	leaseWasRaised defect = "the lease was raised"
+	wasReverted     defect = "was reverted"
+	primaryWentBack defect = "the primary went back by seconds"
+	wasUnmanaged    defect = "was unmanaged"
+	lieWasHidden    defect = "no check could find the lie"
+	clockWasWrong   defect = "a clock was wrong"
+	leaseWasRaised  defect = "the lease was raised"
 )
 
 // repositoryDisk stands for the disk where a fact needs a node.

@@ -175,6 +175,10 @@ func (s *storm) imageOf(node string) machineImage {
 // revert puts machines back to their snapshots. The repository disk is not part of those.
 func (s *storm) revert(nodes ...string) {
 	s.beforeRestore(nodes)
+	if holder := s.holder(); s.db != nil && slices.Contains(nodes, holder) &&
+		len(s.db.on(holder).rows)-len(s.backups[holder].rows) <= int((promiseEvery+time.Second)/databaseTick) {
+		s.facts.note(primaryWentBack, holder)
+	}
 	boot := s.keepOff(nodes...)
 	s.pass(bootTime) // a dead daemon of the rig still saves some files
 	defer boot()

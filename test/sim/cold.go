@@ -45,6 +45,7 @@ func (a *agent) account(v *state.State, local nodeplan.LocalView) {
 	case a.dm == nil && a.s.parted == 0:
 	case a.knowsBetter():
 		a.leave(!local.Armed || !local.Started())
+	case a.incarnation == 0:
 	default:
 		if c := nodeplan.Account(v, a.name, a.grant, 0, local); c != nil {
 			a.once("account", &state.Command{Account: c})

@@ -64,6 +64,18 @@ func (rec *Recovery) Restored() bool {
 	return rec.memory.restored && !rec.memory.accepted
 }
 
+// Disowns returns what a restored node must report before its first account, or nil. Call it only from the loop, once the
+// log knows this boot.
+func (rec *Recovery) Disowns(view *state.State) (f *state.Forgotten) {
+	rec.memory.mu.Lock()
+	defer rec.memory.mu.Unlock()
+	if rec.memory.restored && !rec.memory.disowned {
+		f = state.Disowned(view, rec.Name())
+		rec.memory.disowned = f == nil
+	}
+	return f
+}
+
 // Ahead returns the end of the longest log that this member must reach before it votes or stands.
 func (rec *Recovery) Ahead() (end era.Position) {
 	rec.memory.mu.Lock()

@@ -47,6 +47,7 @@ type memory struct {
 	ahead    map[string]lead     // those of them that have more of the log
 	restored bool                // the store was found to be older than it should be
 	proven   bool                // by a fact, and not only by the length of its log
+	disowned bool                // the log has heard what that means for the copies here
 	lost     error               // this node no longer belongs to the cluster
 	cleared  chan struct{}       // closed once all reachable members have been asked
 

@@ -543,6 +543,9 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 	}
 	foreign := g.Started == 0 && g.Busy != Starting
 	if foreign && l.before(g.Foreign.Next()) {
+		if g.Busy == Idle && (g.Unstopped || l.v.Instance(name, l.name).Held) { // no node can have the group meanwhile
+			l.do(LocalAction{Kind: DoProbe, Group: name, Reason: "it could not be stopped"})
+		}
 		return
 	}
 	reached, _, _ := l.granted(name, 0)

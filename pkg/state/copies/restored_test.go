@@ -91,3 +91,20 @@ func TestCopyOfANodeThatHasForgottenIsNotReportedAsCurrent(t *testing.T) {
 		t.Errorf("b has remembered too, and the report has %v", got)
 	}
 }
+
+// The leader had its majority, and marked the nodes, before it heard that b was restored.
+func TestRestoredStandbyGivesUpItsCopyBeforeItsAccount(t *testing.T) {
+	l := serving(t)
+	if f := state.Disowned(l.s, "b"); f != nil {
+		t.Errorf("without a mark: %+v", f)
+	}
+	l.crash("a")
+	l.s, _ = state.Apply(l.s, state.Entry{Index: l.s.Index + 1, Term: era.Next(0, 0), Command: &state.Command{Cold: &state.Cold{Nodes: l.s.NodeNames()}}})
+	if f := state.Disowned(l.s, "a"); f != nil {
+		t.Errorf("the last primary: %+v", f)
+	}
+	l.ok(state.Command{Forgotten: state.Disowned(l.s, "b")})
+	if !slices.Equal(l.set().Current, []string{"a"}) || l.set().IsKept("b") || state.Disowned(l.s, "b") != nil {
+		t.Errorf("%+v", l.set())
+	}
+}
