@@ -293,3 +293,27 @@ func TestDatabaseStartsAfterALossOfPowerWithoutOneNode(t *testing.T) {
 		r.awaitDatabase("n2", "n2")
 	})
 }
+
+// The restored definition knows the running resources under another group's name.
+func TestRenamedGroupThatCannotStopStaysBlockedAfterARevert(t *testing.T) {
+	inBubble(t, pairAndWitness, func(r *rig) {
+		node, witness := r.image("n1"), r.image("n3")
+		r.do(api.Request{Op: api.OpOffline, Groups: []string{"g1"}})
+		time.Sleep(2 * time.Second)
+		r.mustRedefine(func(d *cluster.Definition) {
+			g := d.Group("g1")
+			g.Name, g.Nodes = "shop", []string{"n2", "n1"}
+		})
+		r.awaitAllOn("n2")
+		repair := r.snag(&snag{node: "n2", op: opStop, resource: "g1_app", err: errExit1}, 0)
+		node.revert()
+		witness.revert()
+		r.lan.Isolate("n2")
+		r.boot("n1", "n3")
+		time.Sleep(3 * time.Second)
+		r.lan.Heal()
+		time.Sleep(2 * time.Minute) // the ledger fails the test if n1 starts anything beside n2
+		repair()
+		r.recover(5 * time.Minute)
+	})
+}

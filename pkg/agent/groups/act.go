@@ -65,7 +65,7 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 		gs.Log().Info("work begins", "job", j, "group", group, "generation", generation)
 	}
 	if j == resources.JobStart {
-		gs.noteStarted(group, true)
+		gs.noteStarted(view, group)
 	}
 	var watchers []watcher
 	if j == resources.JobStop {
@@ -174,7 +174,7 @@ func (gs *Groups) finishWork(d Finished) {
 	}
 	// While the group counts as started, its monitors may start it again.
 	if g.Seen() == nodeplan.SeenStopped && (g.Known.Started == 0 || d.Job == resources.JobStop) {
-		gs.noteStarted(d.Group, false)
+		gs.noteStopped(d.Group)
 	}
 	switch d.Job {
 	case resources.JobProbe:

@@ -126,7 +126,7 @@ func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	}
 	gs.Log().Info("adopted", "group", group, "generation", generation)
 	g.Known.Started = generation
-	gs.noteStarted(group, true)
+	gs.noteStarted(view, group)
 	i := view.Instance(group, gs.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}

@@ -36,7 +36,6 @@ type Groups struct {
 	plan       announcePlan
 	forbidding map[string]bool // groups whose tombstone is being written
 	vgConcerns *vgConcerns
-	inherited  []string // from Needs.Starts, until there is a definition
 }
 
 // Needs lists this package's dependencies on the rest of the daemon. The functions are called from the loop goroutine.
@@ -90,7 +89,6 @@ func New(own *member.Member, needs Needs) *Groups {
 	m.vgConcerns = newVGConcerns(own.Name())
 	m.Losses = &Losses{Member: own, needs: &m.needs, groups: m}
 	m.Changes = &Changes{Member: own, needs: &m.needs, groups: m}
-	m.inherited = needs.Starts.names()
 	member.Serve(own, rpcDoubt, m.serveDoubt)
 	return m
 }

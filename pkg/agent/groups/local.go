@@ -26,11 +26,8 @@ func (s localSource) changed() bool { return s.group.local() != s.was }
 // Local returns the state of the groups here, as input for the node's own rule. The map stays the same as long as that
 // state does, so do not change it.
 func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
-	if view.Definition != nil { // no group has a local state before that
-		for _, name := range gs.inherited {
-			gs.Get(name).unstopped = true
-		}
-		gs.inherited = nil
+	if view.Definition != nil && view.Definition != gs.local.definition {
+		gs.followStarts(view.Definition)
 	}
 	revision := gs.needs.Tombstones.Revision() // first, so that it is not newer than the tombstones below
 	if last := &gs.local; last.byName != nil && last.definition == view.Definition && last.tombstones == revision &&

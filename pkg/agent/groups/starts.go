@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -18,6 +20,9 @@ import (
 // Starts records the groups that this boot has begun to start, or has adopted, and has not seen stopped since. A log that
 // was restored from snapshots may have forgotten them, and a probe cannot tell: it may fail on a node that runs the
 // group, and on one that never had it.
+//
+// That log may also have an older definition, in which the same resources belong to another group. So each group is
+// recorded with its exclusive resources (cluster.Thing.Holds).
 //
 // The record outlasts the daemon and the renewal of its log. It is void after a boot, so it lies in the run directory
 // and is not flushed. It is safe for concurrent use.
@@ -28,26 +33,24 @@ type Starts struct {
 	writing sync.Mutex // held during a write; the loop never takes it
 
 	mu       sync.Mutex
-	groups   map[string]bool
+	groups   map[string][]string
 	partial  bool // an earlier daemon of this boot may have started groups that are missing here
 	unstored bool
 }
 
 type startsFile struct {
-	Boot    string   `json:"boot"`
-	Groups  []string `json:"groups"`
-	Partial bool     `json:"partial,omitempty"`
+	Boot    string              `json:"boot"`
+	Groups  map[string][]string `json:"groups"`
+	Partial bool                `json:"partial,omitempty"`
 }
 
 // OpenStarts reads what earlier daemons of the boot have recorded.
 func OpenStarts(path, boot string, log *slog.Logger) *Starts {
-	s := &Starts{path: path, boot: boot, log: log, groups: map[string]bool{}, partial: true}
+	s := &Starts{path: path, boot: boot, log: log, groups: map[string][]string{}, partial: true}
 	var f startsFile
 	if b, err := os.ReadFile(path); err == nil && json.Unmarshal(b, &f) == nil && f.Boot == boot {
 		s.partial = f.Partial
-		for _, g := range f.Groups {
-			s.groups[g] = true
-		}
+		maps.Copy(s.groups, f.Groups)
 	}
 	return s
 }
@@ -58,19 +61,53 @@ func (s *Starts) names() []string {
 	return slices.Collect(maps.Keys(s.groups))
 }
 
-// set reports whether it has changed the record.
-func (s *Starts) set(group string, started bool) bool {
+// add, drop and follow report whether they have changed the record.
+func (s *Starts) add(group string, holds ...string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.groups[group] == started {
+	old, known := s.groups[group]
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(old, holds))))
+	if known && len(all) == len(old) {
 		return false
 	}
-	if s.unstored = true; started {
-		s.groups[group] = true
-	} else {
-		delete(s.groups, group)
-	}
+	s.groups[group], s.unstored = all, true
 	return true
+}
+
+func (s *Starts) drop(group string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, known := s.groups[group]
+	delete(s.groups, group)
+	s.unstored = s.unstored || known
+	return known
+}
+
+// follow takes the exclusive resources of each group of a new definition. A recorded resource goes to the group that has
+// it now, which then counts as started. A recorded group gains its new resources, because a change starts them.
+func (s *Starts) follow(defined map[string][]string) bool {
+	owner := map[string]string{}
+	for group, holds := range defined {
+		for _, h := range holds {
+			owner[h] = group
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := map[string][]string{}
+	for group, holds := range s.groups {
+		next[group] = append(next[group], defined[group]...)
+		for _, h := range holds {
+			to := cmp.Or(owner[h], group)
+			next[to] = append(next[to], h)
+		}
+	}
+	for group, holds := range next {
+		next[group] = slices.Compact(slices.Sorted(slices.Values(holds)))
+	}
+	changed := !maps.EqualFunc(s.groups, next, slices.Equal)
+	s.groups, s.unstored = next, s.unstored || changed
+	return changed
 }
 
 // isPartial takes a deadman that is not armed as proof that nothing is missing, because every start arms it.
@@ -89,7 +126,7 @@ func (s *Starts) store() {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	s.mu.Lock()
-	f, due := startsFile{Boot: s.boot, Groups: slices.Sorted(maps.Keys(s.groups)), Partial: s.partial}, s.unstored
+	f, due := startsFile{Boot: s.boot, Groups: maps.Clone(s.groups), Partial: s.partial}, s.unstored
 	s.unstored = false
 	s.mu.Unlock()
 	if !due {
@@ -110,11 +147,49 @@ func (s *Starts) store() {
 	}
 }
 
-// noteStarted changes the record at once, and its file soon.
-func (gs *Groups) noteStarted(name string, started bool) {
-	gs.Get(name).unstopped = started
-	if gs.needs.Starts.set(name, started) {
+// exclusive lists the group's resources that only one node may have.
+func (gs *Groups) exclusive(d *cluster.Definition, group string) (holds []string) {
+	if g := d.GroupOn(group, gs.Name()); g != nil {
+		for _, t := range d.Things(g) {
+			if t.Holds != "" {
+				holds = append(holds, t.Holds)
+			}
+		}
+	}
+	return holds
+}
+
+// noteStarted and noteStopped change the record at once, and its file soon.
+func (gs *Groups) noteStarted(view *state.State, name string) {
+	gs.Get(name).unstopped = true
+	if gs.needs.Starts.add(name, gs.exclusive(view.Definition, name)...) {
 		gs.storeStarts()
+	}
+}
+
+func (gs *Groups) noteStopped(name string) {
+	gs.Get(name).unstopped = false
+	if gs.needs.Starts.drop(name) {
+		gs.storeStarts()
+	}
+}
+
+// followStarts applies the record to the first definition of this process, and to each new one.
+func (gs *Groups) followStarts(d *cluster.Definition) {
+	if len(gs.needs.Starts.names()) == 0 {
+		return
+	}
+	defined := map[string][]string{}
+	for _, g := range d.ResourceGroups {
+		defined[g.Name] = gs.exclusive(d, g.Name)
+	}
+	if gs.needs.Starts.follow(defined) {
+		gs.storeStarts()
+	}
+	for _, name := range gs.needs.Starts.names() {
+		if g := gs.Get(name); !g.unstopped {
+			g.unstopped, g.SeenAt = true, 0 // only a new probe can end that
+		}
 	}
 }
 
@@ -136,7 +211,7 @@ func (gs *Groups) InheritStarts(view *state.State, armed, parted bool) {
 		i := view.Instance(name, gs.Name())
 		named := n.Unaccounted != nil && slices.Contains(n.Unaccounted.Groups, name)
 		if (i.Held && i.Incarnation == gs.Shared.Incarnation || named || parted) && gs.Get(name).Seen() != nodeplan.SeenStopped {
-			gs.noteStarted(name, true)
+			gs.noteStarted(view, name)
 		}
 	}
 }
