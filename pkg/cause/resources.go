@@ -119,7 +119,8 @@ var (
 	StandbyNotReady = NotReady.variant(Kind{
 		What: "{group} would not start on {node}"})
 	StandbyUnclear = NotReady.variant(Kind{
-		What: "the monitor of application {object} fails on the standby {node}, so {group} could get stuck there"})
+		What:   "the monitor of application {object} fails on the standby {node}, so {group} could get stuck there",
+		Advice: "Repair the monitor on {node}, so that it says \"not running\" there. The node soon asks it again. To see the result", Command: "clmgr check"})
 
 	OtherDisk = declare(Kind{Code: "other_disk", Severity: Warning,
 		Meaning: "A device name leads to another disk on a standby than on the node that has it mounted.",

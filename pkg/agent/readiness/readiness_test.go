@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // A machine stands in for the executors of the node n2. Resources are known by their names.
@@ -188,6 +190,15 @@ func TestStandbyWhoseMonitorKeepsFailingIsNotReady(t *testing.T) {
 			s.after(30 * time.Second)
 		})
 	}
+}
+
+func TestFailingMonitorStaysShownAcrossARestartOfTheDaemon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		view := viewOf(shop(), "n1")
+		view.Concerns, _, _ = view.Concerns.Replace("n2", source, concern.Only(cause.StandbyUnclear.About("agent").In("shop").On("n2")), time.Now())
+		s := newStandby(t, view, func(x *machine) { x.reports["agent"] = executor.Report{Status: executor.Degraded} })
+		s.after(time.Second, "not_ready agent blocks")
+	})
 }
 
 func TestAgentsAreRevalidated(t *testing.T) {

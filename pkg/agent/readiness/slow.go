@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // The checks in this file run programs. A round runs those that are due.
@@ -65,10 +67,22 @@ func (r slowResult) all(it item) []Finding {
 
 func (r *slowResult) noteProbe(res executor.Result) {
 	if res.Status == executor.Stopped || res.Status == executor.Running {
-		r.unclear = 0
-	} else if r.unclear++; r.unclear == 1 {
-		r.why = logTime.ReplaceAllString(resources.SentenceOf(res), "")
+		r.unclear, r.why = 0, ""
+	} else {
+		r.unclear, r.why = r.unclear+1, cmp.Or(r.why, logTime.ReplaceAllString(resources.SentenceOf(res), ""))
 	}
+}
+
+// last returns the item's newest result. If an earlier daemon has called the application not ready, one unclear probe
+// is enough, so that a restart leaves no gap in the warning.
+func (s *slowChecks) last(view *state.State, it item) slowResult {
+	r, known := s.known[keyOf(it.Resource)]
+	if !known && it.App != nil && slices.ContainsFunc(view.Concerns.From(s.m.Name(), source), func(c concern.Concern) bool {
+		return c.Code == cause.StandbyUnclear.Code && c.Group == it.Group && c.Object == it.Name
+	}) {
+		r.unclear = unclearProbes - 1
+	}
+	return r
 }
 
 func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) []Finding {
@@ -80,7 +94,7 @@ func (s *slowChecks) round(ctx context.Context, c *Checker, view *state.State) [
 	var found []Finding
 	for _, it := range items {
 		k := keyOf(it.Resource)
-		known[k] = s.check(ctx, c, it, s.known[k], stretch)
+		known[k] = s.check(ctx, c, it, s.last(view, it), stretch)
 		found = append(found, known[k].all(it)...)
 	}
 	s.known = known
