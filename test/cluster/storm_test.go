@@ -39,6 +39,7 @@ var lessons = []string{
 	"fence:1:standby-disk-hangs,stop-node",
 	"disk:1:standby-disk-hangs,holder-monitor-fails",
 	"disk:469:holder-without-repository,holder-stop-fails",
+	"disk:300:holder-hangs,standby-monitor-fails",
 }
 
 func TestStorm(t *testing.T) {

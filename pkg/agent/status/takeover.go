@@ -27,7 +27,11 @@ func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.
 			return i.State == api.GroupUnmanaged || g.Suspended && i.State == api.GroupOnline
 		})
 		named := slices.ContainsFunc(view.Awaited(g.Name), func(node string) bool { return len(view.Node(node).Unaccounted.Groups) > 0 })
-		all = all && g.NoTakeover == nil && !pinned && !named
+		// The planner forecasts only groups that run, so nothing is promised for one that could not be stopped.
+		stuck := slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+			return i.State == api.GroupError && view.Instance(g.Name, i.Node).Held
+		})
+		all = all && g.NoTakeover == nil && !pinned && !named && !stuck
 	}
 	ofSites := bd.answerForSites(s, view, found.sites)
 	switch q := &s.Cluster.Quorum; {
