@@ -29,6 +29,7 @@ const (
 	// These stay once they have happened.
 	wasReverted     defect = "was reverted"
 	primaryWentBack defect = "the primary went back by seconds"
+	cameBackSick    defect = "the holder of the snapshot came back with a failing monitor"
 	wasUnmanaged    defect = "was unmanaged"
 	lieWasHidden    defect = "no check could find the lie"
 	clockWasWrong   defect = "a clock was wrong"
