@@ -121,9 +121,13 @@ func (m *member) account(view *state.State, grant *lease.Grant, local nodeplan.L
 	switch {
 	case m.watchdog.Deadman() == nil && !m.recovery.HasParted():
 	case m.recovery.KnowsBetter():
+		if m.recovery.HasParted() && m.watchdog.Deadman() != nil {
+			m.groups.LeaveLog(view, local.Armed)
+		}
 		m.recovery.Leave(!local.Armed || len(m.groups.Working()) == 0 && !local.Started())
 	case m.Shared.Incarnation == 0 && m.loop.node.asked == 0:
 		// The log still takes this node's last boot for alive, and would give groups to that one.
+	case m.groups.ResetForLeftOvers(view):
 	default:
 		if f := m.recovery.Disowns(view); f != nil && m.loop.node.asked == 0 {
 			m.Once("disowned", &state.Command{Forgotten: f})

@@ -317,3 +317,24 @@ func TestRenamedGroupThatCannotStopStaysBlockedAfterARevert(t *testing.T) {
 		r.recover(5 * time.Minute)
 	})
 }
+
+// No definition would stop the new address, or keep its service from starting elsewhere.
+func TestNodeResetsIfARevertHasForgottenWhatItCannotStop(t *testing.T) {
+	inBubble(t, pairAndWitness, func(r *rig) {
+		node, witness := r.image("n1"), r.image("n3")
+		r.moveAndWait("g1", "n2")
+		r.mustRedefine(func(d *cluster.Definition) {
+			d.ServiceIPs = append(d.ServiceIPs, cluster.ServiceIP{Name: "more_ip", Address: "10.1.0.211", Network: "net1"})
+			d.Group("g1").ServiceIPs = append(d.Group("g1").ServiceIPs, "more_ip")
+		})
+		r.snag(&snag{node: "n2", op: opStop, resource: "more_ip", err: errExit1}, 0)
+		node.revert()
+		witness.revert()
+		r.lan.Isolate("n2")
+		r.boot("n1", "n3")
+		time.Sleep(3 * time.Second)
+		r.lan.Heal()
+		r.await(time.Minute, "n2 is reset", func() bool { return !r.machines["n2"].isOn() })
+		r.awaitAllOn("n1")
+	})
+}

@@ -34,14 +34,16 @@ type Starts struct {
 
 	mu       sync.Mutex
 	groups   map[string][]string
-	partial  bool // an earlier daemon of this boot may have started groups that are missing here
+	leftOver []string // see Groups.LeaveLog
+	partial  bool     // an earlier daemon of this boot may have started groups that are missing here
 	unstored bool
 }
 
 type startsFile struct {
-	Boot    string              `json:"boot"`
-	Groups  map[string][]string `json:"groups"`
-	Partial bool                `json:"partial,omitempty"`
+	Boot     string              `json:"boot"`
+	Groups   map[string][]string `json:"groups"`
+	LeftOver []string            `json:"left_over,omitempty"`
+	Partial  bool                `json:"partial,omitempty"`
 }
 
 // OpenStarts reads what earlier daemons of the boot have recorded.
@@ -49,7 +51,7 @@ func OpenStarts(path, boot string, log *slog.Logger) *Starts {
 	s := &Starts{path: path, boot: boot, log: log, groups: map[string][]string{}, partial: true}
 	var f startsFile
 	if b, err := os.ReadFile(path); err == nil && json.Unmarshal(b, &f) == nil && f.Boot == boot {
-		s.partial = f.Partial
+		s.partial, s.leftOver = f.Partial, f.LeftOver
 		maps.Copy(s.groups, f.Groups)
 	}
 	return s
@@ -110,6 +112,20 @@ func (s *Starts) follow(defined map[string][]string) bool {
 	return changed
 }
 
+func (s *Starts) left() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.leftOver
+}
+
+func (s *Starts) setLeft(keys []string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed := !slices.Equal(s.leftOver, keys)
+	s.leftOver, s.unstored = keys, s.unstored || changed
+	return changed
+}
+
 // isPartial takes a deadman that is not armed as proof that nothing is missing, because every start arms it.
 func (s *Starts) isPartial(armed bool) (partial, changed bool) {
 	s.mu.Lock()
@@ -126,7 +142,7 @@ func (s *Starts) store() {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	s.mu.Lock()
-	f, due := startsFile{Boot: s.boot, Groups: maps.Clone(s.groups), Partial: s.partial}, s.unstored
+	f, due := startsFile{Boot: s.boot, Groups: maps.Clone(s.groups), LeftOver: s.leftOver, Partial: s.partial}, s.unstored
 	s.unstored = false
 	s.mu.Unlock()
 	if !due {
@@ -148,13 +164,17 @@ func (s *Starts) store() {
 }
 
 // exclusive lists the group's resources that only one node may have.
-func (gs *Groups) exclusive(d *cluster.Definition, group string) (holds []string) {
-	if g := d.GroupOn(group, gs.Name()); g != nil {
-		for _, t := range d.Things(g) {
-			if t.Holds != "" {
-				holds = append(holds, t.Holds)
-			}
-		}
+func (gs *Groups) exclusive(d *cluster.Definition, group string) []cluster.Thing {
+	g := d.GroupOn(group, gs.Name())
+	if g == nil {
+		return nil
+	}
+	return slices.DeleteFunc(d.Things(g), func(t cluster.Thing) bool { return t.Holds == "" })
+}
+
+func (gs *Groups) holdsOf(d *cluster.Definition, group string) (holds []string) {
+	for _, t := range gs.exclusive(d, group) {
+		holds = append(holds, t.Holds)
 	}
 	return holds
 }
@@ -162,7 +182,7 @@ func (gs *Groups) exclusive(d *cluster.Definition, group string) (holds []string
 // noteStarted and noteStopped change the record at once, and its file soon.
 func (gs *Groups) noteStarted(view *state.State, name string) {
 	gs.Get(name).unstopped = true
-	if gs.needs.Starts.add(name, gs.exclusive(view.Definition, name)...) {
+	if gs.needs.Starts.add(name, gs.holdsOf(view.Definition, name)...) {
 		gs.storeStarts()
 	}
 }
@@ -181,7 +201,7 @@ func (gs *Groups) followStarts(d *cluster.Definition) {
 	}
 	defined := map[string][]string{}
 	for _, g := range d.ResourceGroups {
-		defined[g.Name] = gs.exclusive(d, g.Name)
+		defined[g.Name] = gs.holdsOf(d, g.Name)
 	}
 	if gs.needs.Starts.follow(defined) {
 		gs.storeStarts()

@@ -321,7 +321,9 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 // isNews reports whether a report or an account can still change the log.
 func isNews(view *state.State, c *state.Command) bool {
 	if c.Account != nil {
-		return view.Learns(c.Account)
+		// A group that the definition lacks is from a forgotten one, and may have the resources of any other. The node
+		// sends a new account once it has stopped that group.
+		return view.Learns(c.Account) && !slices.ContainsFunc(c.Account.Runs, func(g string) bool { return view.Groups[g] == nil })
 	}
 	i := view.Instance(c.Report.Group, c.Report.Node)
 	return i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation
