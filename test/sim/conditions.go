@@ -1,8 +1,10 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 	"github.com/holdfast-ha/holdfast/test/sim/rest"
@@ -10,6 +12,15 @@ import (
 
 // noticeTime is how long the drawn conditions may take to be noticed, reported and acted on.
 const noticeTime = 5 * time.Second
+
+// recoveryTime is what a holder gets on top of that if a script passes on another node first (docs/tasks/conditions.md).
+const recoveryTime = 10 * time.Second
+
+// mayStillMove reports whether a group that is on the worse node can be within that time, after so long a quiet.
+func mayStillMove(w *world, promise string, quiet time.Duration) bool {
+	return promise == rest.Passing && quiet < noticeTime+recoveryTime &&
+		slices.ContainsFunc(w.book.def.Conditions, func(c cluster.Condition) bool { return c.Script != "" })
+}
 
 func reportConditions(a *agent) {
 	if v := a.view(); v.Definition != nil && a.incarnation != 0 {

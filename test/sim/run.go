@@ -251,7 +251,9 @@ func (w *world) heal() {
 			if quiet++; quiet < 3 || len(w.book.def.Conditions) > 0 && time.Duration(quiet)*time.Second < noticeTime {
 				continue
 			}
-			if promise, text := atRest(w).Check(); promise != "" {
+			if promise, text := atRest(w).Check(); mayStillMove(w, promise, time.Duration(quiet)*time.Second) {
+				continue
+			} else if promise != "" {
 				w.fail(promise, "%s", text)
 				return
 			}
