@@ -53,6 +53,7 @@ func (m *model) instanceInError(inst *state.Instance) string {
 func (m *model) lookAtRetry(g *group) {
 	var at time.Time
 	if g.retries, at = backoff.Retries(g.def, g.st, m.now, m.old); !at.IsZero() {
+		g.retries = backoff.HeardAgain(m.v, g.def, g.st)
 		m.wake(at)
 	}
 }

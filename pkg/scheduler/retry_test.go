@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -100,5 +101,40 @@ func TestFailedRetryResetsNoNode(t *testing.T) {
 	stuck(w.s)
 	if p := Plan(w.s, start.Add(time.Minute)); len(p.Decisions) == 0 {
 		t.Error("the operator's own try ends without the reset that the group asks for")
+	}
+}
+
+func TestNodeThatIsHeardAgainIsTriedAtOnce(t *testing.T) {
+	w := twoGroups(t)
+	for _, n := range []string{"n1", "n2"} {
+		w.do(state.Command{NodeBoot: &state.NodeBoot{Node: n, BootID: n + "-boot", AllStopped: true, Format: state.Format}})
+	}
+	// tryAll lets every start of a fail, and returns where it was tried.
+	tryAll := func() (tried string) {
+		for range 4 {
+			for _, d := range Plan(w.s, start).Decisions {
+				if w.do(d.Command()); d.Op == OpAcquire && d.Group == "a" {
+					tried += d.Node
+					w.do(state.Command{Report: &state.Report{Node: d.Node, Incarnation: 1, Group: "a",
+						Generation: w.s.Instance("a", d.Node).Generation, Outcome: state.OutcomeAcquireFailed}})
+				}
+			}
+		}
+		return tried
+	}
+	lose := state.Command{NodeLost: &state.NodeLost{Node: "n2", Incarnation: 1}}
+	find := state.Command{NodeFound: &state.NodeFound{Node: "n2", Incarnation: 1}}
+	w.do(lose)
+	if tried := tryAll(); tried != "n1" || w.s.Groups["a"].Phase != state.PhaseError {
+		t.Fatalf("while n2 is silent, a was tried on %q, and its phase is %s", tried, w.s.Groups["a"].Phase)
+	}
+	w.do(find)
+	if tried := tryAll(); !strings.Contains(tried, "n2") {
+		t.Fatalf("after the return of n2, a was tried on %q", tried)
+	}
+	w.do(lose)
+	w.do(find)
+	if tried := tryAll(); tried != "" {
+		t.Errorf("a has failed on n2 too, but a hiccup there has ended its pause: it was tried on %q", tried)
 	}
 }

@@ -47,12 +47,9 @@ func Never(d *cluster.ResourceGroup, g *state.Group) bool {
 // Reopens reports whether a required condition has begun to pass on a node since the group was given up. The group
 // then need not wait for its next retry.
 func Reopens(v *state.State, def *cluster.ResourceGroup, g *state.Group, conditions []*cluster.Condition) bool {
-	if g.Phase != state.PhaseError || g.Retry == nil || g.Retry.At.IsZero() {
+	givenUp, waits := waitsSince(g)
+	if !waits {
 		return false
-	}
-	var givenUp uint64
-	for _, i := range g.Instances {
-		givenUp = max(givenUp, i.Since)
 	}
 	for _, d := range conditions {
 		for _, node := range def.Nodes {
@@ -62,6 +59,26 @@ func Reopens(v *state.State, def *cluster.ResourceGroup, g *state.Group, conditi
 		}
 	}
 	return false
+}
+
+// HeardAgain reports whether a node that was silent when the group was given up answers again, and has not failed to
+// run it. The group then need not wait for its next retry.
+func HeardAgain(v *state.State, def *cluster.ResourceGroup, g *state.Group) bool {
+	givenUp, waits := waitsSince(g)
+	return waits && slices.ContainsFunc(v.Events(0), func(e state.Event) bool {
+		return e.Name == state.EventNodeFound && e.Index > givenUp && def.Has(e.Node) && g.Marks[e.Node] == nil && v.Node(e.Node).Up()
+	})
+}
+
+// waitsSince returns the log index at which a group that waits for a retry was given up.
+func waitsSince(g *state.Group) (index uint64, waits bool) {
+	if g.Phase != state.PhaseError || g.Retry == nil || g.Retry.At.IsZero() {
+		return 0, false
+	}
+	for _, i := range g.Instances {
+		index = max(index, i.Since)
+	}
+	return index, true
 }
 
 // OldestFirst sorts nodes by when an application of the groups failed there, oldest first, so that every node gets its
