@@ -223,7 +223,8 @@ func (s *storm) resume() {
 		}
 	}
 	for _, g := range s.setup.groups() {
-		if s.server(g) == "" {
+		shown := st.Group(g) // one that could not be stopped may still serve
+		if s.server(g) == "" || shown != nil && slices.ContainsFunc(shown.Instances, func(i api.Instance) bool { return i.State == api.GroupError }) {
 			s.request(api.Request{Op: api.OpClear, Groups: []string{g}})
 		}
 	}
