@@ -338,3 +338,24 @@ func TestNodeResetsIfARevertHasForgottenWhatItCannotStop(t *testing.T) {
 		r.awaitAllOn("n1")
 	})
 }
+
+// The holder answers only by mail, and its group has gained an address that the restored definition gives to another one.
+func TestResourceThatChangedGroupsStaysBlockedAfterARevert(t *testing.T) {
+	inBubble(t, options{nodes: 2, groups: []string{"g1 n2 n1", "g2 n1 n2"}}, func(r *rig) {
+		time.Sleep(2 * time.Second)
+		node, putBack := r.image("n1"), r.copyDisk()
+		r.do(api.Request{Op: api.OpOffline, Groups: []string{"g2"}})
+		time.Sleep(2 * time.Second)
+		r.mustRedefine(func(d *cluster.Definition) { d.Group("g2").ServiceIPs = nil })
+		r.mustRedefine(func(d *cluster.Definition) { d.Group("g1").ServiceIPs = append(d.Group("g1").ServiceIPs, "g2_ip") })
+		time.Sleep(2 * time.Second)
+		repair := r.snag(&snag{node: "n2", op: opStop, resource: "g2_ip", err: errExit1}, 0)
+		node.revert()
+		r.lan.Isolate("n2")
+		putBack()
+		r.boot("n1")
+		time.Sleep(2 * time.Minute) // the ledger fails the test if n1 takes the address
+		repair()
+		r.recover(5 * time.Minute)
+	})
+}

@@ -7,16 +7,31 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// The log would drop the unknown name, and so free the group that has the same resources in its own definition.
-func TestAccountThatNamesAnUnknownGroupIsIgnored(t *testing.T) {
-	view := &state.State{Era: 2,
-		Definition: &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}}}},
-		Groups:     map[string]*state.Group{"db": {Name: "db"}},
-		Nodes:      map[string]*state.Node{"n1": {}, "n2": {Unaccounted: &state.Unaccounted{}}}}
-	for name, want := range map[string]bool{"db": true, "shop": false} {
-		c := &state.Command{Account: &state.Account{Node: "n2", Era: 2, Isolated: true, Runs: []string{name}}}
-		if got := isNews(view, c); got != want {
-			t.Errorf("an account that names %s is taken: %v", name, got)
+// The log would free the group that has the node's resources in its own definition.
+func TestAccountByMailIsIgnoredIfItMeansOtherResources(t *testing.T) {
+	define := func(group string, applications ...string) *cluster.Definition {
+		return &cluster.Definition{
+			ApplicationControllers: []cluster.ApplicationController{{Name: "pg"}, {Name: "web"}, {Name: "cache"}},
+			ResourceGroups:         []cluster.ResourceGroup{{Name: group, Nodes: []string{"n1", "n2"}, Applications: applications}}}
+	}
+	view := &state.State{Definition: define("db", "pg", "cache"), Groups: map[string]*state.Group{"db": {Name: "db"}}}
+	for what, c := range map[string]struct {
+		theirs      *cluster.Definition
+		older, want bool
+	}{
+		"the same resources":             {theirs: define("db", "cache", "pg"), want: true},
+		"one more resource":              {theirs: define("db", "pg", "cache", "web")},
+		"another name":                   {theirs: define("shop", "pg", "cache")},
+		"an older daemon":                {theirs: define("db", "pg", "cache"), older: true, want: true},
+		"an older daemon's unknown name": {theirs: define("shop", "pg", "cache"), older: true},
+	} {
+		a := &state.Account{Node: "n2", Isolated: true, Runs: []string{c.theirs.ResourceGroups[0].Name}}
+		meaning := meaningOf(c.theirs, a)
+		if c.older {
+			meaning = ""
+		}
+		if got := understood(view, a, meaning); got != c.want {
+			t.Errorf("with %s, the account is taken: %v", what, got)
 		}
 	}
 }

@@ -35,6 +35,7 @@ type askedByMail struct {
 type mailReport struct {
 	ID      string          `json:"id"`
 	Command json.RawMessage `json:"command"`
+	Meaning string          `json:"meaning,omitempty"` // of an account (account.go)
 }
 
 // A mailAnswer is the outcome of a report.
@@ -127,6 +128,8 @@ func (vo *Volume) AskByMail(req lease.Request, take func(*lease.Grant)) bool {
 // Detour sends a report by mail if no network can carry it to the leader.
 func (vo *Volume) Detour(ctx context.Context, c *state.Command) (r state.Result, taken bool, err error) {
 	switch {
+	case c.Account != nil && c.Account.Era != vo.View().Era && !vo.sendsByMail():
+		return r, true, errOtherEra
 	case c.Report == nil && c.Account == nil, !vo.sendsByMail():
 		return r, false, nil
 	case c.Account != nil:
@@ -148,7 +151,11 @@ func (vo *Volume) reportByMail(ctx context.Context, c *state.Command, group, id 
 	if err != nil {
 		return state.Result{}, err
 	}
-	body, err := json.Marshal(mailReport{ID: id, Command: b})
+	r := mailReport{ID: id, Command: b}
+	if c.Account != nil {
+		r.Meaning = meaningOf(vo.View().Definition, c.Account)
+	}
+	body, err := json.Marshal(r)
 	if err != nil {
 		return state.Result{}, err
 	}
@@ -299,7 +306,7 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 		return
 	}
 	reply := member.ReportReply{}
-	if isNews(vo.View(), c) {
+	if view := vo.View(); (c.Account == nil || understood(view, c.Account, r.Meaning)) && isNews(view, c) {
 		vo.awaitSilence(ctx, from)
 		ctx, cancel := context.WithTimeout(ctx, mailReportLimit)
 		defer cancel()
@@ -321,9 +328,7 @@ func (vo *Volume) serveMailReport(ctx context.Context, from string, body []byte)
 // isNews reports whether a report or an account can still change the log.
 func isNews(view *state.State, c *state.Command) bool {
 	if c.Account != nil {
-		// A group that the definition lacks is from a forgotten one, and may have the resources of any other. The node
-		// sends a new account once it has stopped that group.
-		return view.Learns(c.Account) && !slices.ContainsFunc(c.Account.Runs, func(g string) bool { return view.Groups[g] == nil })
+		return view.Learns(c.Account)
 	}
 	i := view.Instance(c.Report.Group, c.Report.Node)
 	return i.Held && i.Generation == c.Report.Generation && i.Incarnation == c.Report.Incarnation
