@@ -40,6 +40,7 @@ var lessons = []string{
 	"disk:1:standby-disk-hangs,holder-monitor-fails",
 	"disk:469:holder-without-repository,holder-stop-fails",
 	"disk:300:holder-hangs,standby-monitor-fails",
+	"disk:504:repository-silent,daemons-restart",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 
