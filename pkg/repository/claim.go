@@ -193,7 +193,7 @@ func (v *Volume) awaitTurn(ctx context.Context) error {
 			return err
 		}
 		h := seen.host
-		v.watch.see(h, v.timings().Host)
+		v.watch.see(h, v.index, v.timings().Host)
 		_ = v.hasGoneBack(seen.read) // only records; checked when this node claims
 		v.memory.saveSoon()
 		if h.Index != last.Index || h.Ballot != last.Ballot || h.Beat != last.Beat || h.Released != last.Released {
@@ -259,7 +259,7 @@ func (v *Volume) takeOver() (*Voter, error) {
 	if err := v.hasGoneBack(first.read); err != nil {
 		return nil, err
 	}
-	v.watch.see(first.host, v.timings().Host)
+	v.watch.see(first.host, v.index, v.timings().Host)
 	own := first.ballots[v.index]
 	next := ballot{seq: own.seq + 1, mbal: nextBallot(v.highest(first.ballots), v.index), pub: own.pub, area: own.area, base: own.base,
 		successor: noNode}

@@ -107,6 +107,16 @@ func (l *lane) busy() bool {
 	}
 }
 
+// drain waits until no access hangs.
+func (l *lane) drain() {
+	<-l.turn
+	pending := l.pending
+	l.turn <- struct{}{}
+	if pending != nil {
+		<-pending
+	}
+}
+
 // readBlocks and writeBlocks transfer all blocks or fail.
 func readBlocks(d Device, p []byte, block int64) error {
 	n, err := d.ReadAt(p, block*BlockSize)

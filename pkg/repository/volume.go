@@ -315,10 +315,11 @@ func (v *Volume) Conceals() bool { return v.head.Load().Format >= concealedForma
 // Members returns the nodes of the header, by index.
 func (v *Volume) Members() []Member { return append([]Member(nil), v.head.Load().Members...) }
 
-// Close releases the lock and closes the device. If an access is hung, the lock is held until the process exits.
+// Close releases the lock and closes the device. If an access is hung, both are kept until it has ended.
 func (v *Volume) Close() error {
 	clean := true
-	for _, l := range []*lane{v.ballotLane, v.hostLane, v.areaLane, v.beatLane, v.mailLane, v.headerLane} {
+	writers := []*lane{v.ballotLane, v.hostLane, v.areaLane, v.beatLane, v.mailLane, v.headerLane}
+	for _, l := range writers {
 		clean = clean && !l.busy()
 	}
 	var err error
@@ -331,7 +332,17 @@ func (v *Volume) Close() error {
 		if e := v.dev.Close(); err == nil {
 			err = e
 		}
+		return err
 	}
+	go func() {
+		for _, l := range append(writers, v.frontLane) {
+			l.drain()
+		}
+		if v.memory != nil && !clean {
+			_ = v.memory.lock.Close() // the next process still waits, because the end was not recorded as clean
+		}
+		_ = v.dev.Close() // nobody is left to tell
+	}()
 	return err
 }
 

@@ -591,7 +591,6 @@ func TestHungDiskDoesNotBlockCallers(t *testing.T) {
 		}
 		close(hang)
 		synctest.Wait()
-		v.memory.lock.Close() // as the kernel does when the process has ended at last
 		next := openDisk(t, d, dir, "a", RoleVoter)
 		if next.notBefore.IsZero() {
 			t.Fatal("the next process does not wait")

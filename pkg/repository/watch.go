@@ -18,11 +18,12 @@ type watch struct {
 	markedAt time.Time
 }
 
-// see records a read of the claims. After a gap of more than limit, the host must show a new sign of life.
-func (w *watch) see(h Host, limit time.Duration) {
+// see records a read of the claims. After a gap of more than limit, the host must show a new sign of life. A change
+// in this node's own slot is none: it is a late write of an earlier process, which may land on a restored volume.
+func (w *watch) see(h Host, own int, limit time.Duration) {
 	now := time.Now()
 	alive := h.Ballot != w.last.Ballot || h.Beat != w.last.Beat || h.Released != w.last.Released
-	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || alive)
+	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || alive && h.Index != own)
 	if alive {
 		w.measure(h, now)
 	}

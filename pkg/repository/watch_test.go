@@ -23,11 +23,21 @@ func TestWatchEndsWithAGap(t *testing.T) {
 			{time.Second, 4, true},
 		} {
 			time.Sleep(step.after)
-			if w.see(Host{Ballot: 1, Beat: step.beat}, 2*time.Second); w.unbroken != step.want {
+			if w.see(Host{Ballot: 1, Beat: step.beat}, 1, 2*time.Second); w.unbroken != step.want {
 				t.Errorf("read %d: unbroken is %v", i, w.unbroken)
 			}
 		}
 	})
+}
+
+// The node has lost its path as the host. Another has served since, and the volume was then put back.
+func TestLateWriteOfAnEarlierProcessIsNoSignOfLife(t *testing.T) {
+	var w watch
+	for beat := range uint64(3) {
+		if w.see(Host{Index: 1, Ballot: 1, Beat: beat}, 1, time.Hour); w.unbroken {
+			t.Fatalf("at heartbeat %d, the process believes that it would have noticed a restore", beat)
+		}
+	}
 }
 
 func TestOnlyAWaitingProcessHasWatched(t *testing.T) {
