@@ -28,7 +28,7 @@ type database struct {
 	linkDown  bool  // the replication link, which the daemons do not use
 	lagging   bool  // copies that are behind stay connected, but do not catch up
 	// promises adds PostgreSQL's guard against a copy that has gone back: a primary tells the log how far it has confirmed,
-	// every ten seconds and at a planned stop, and no copy is promoted that lacks that row.
+	// at its promotion, every ten seconds and at a planned stop. No copy is promoted that lacks that row.
 	promises bool
 	// onLoss, if set, is told of a new primary that lacks a confirmed write, and judges that instead of the ledger.
 	onLoss func(primary string, row int)
@@ -269,6 +269,7 @@ func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	if err := x.keepsPromises(r, v.Nodes); err != nil {
 		return err
 	}
+	x.promise(r, true)
 	others := slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return n == x.node })
 	waitsFor := map[string]bool{}
 	for _, n := range x.cluster.Tell(ctx, r.Group, others, replica.Notice{}) {
@@ -301,10 +302,10 @@ func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	return nil
 }
 
-func (x *replicator) promise(r executor.Resource) {
+func (x *replicator) promise(r executor.Resource, promoted bool) {
 	row := 0
 	x.change(func(s *dbServer) {
-		if n := len(x.db.confirmed); x.db.promises && s.primary && n > 0 && s.has(x.db.confirmed[n-1]) {
+		if n := len(x.db.confirmed); x.db.promises && (s.primary || promoted) && n > 0 && s.has(x.db.confirmed[n-1]) {
 			row = x.db.confirmed[n-1]
 		}
 	})
@@ -339,7 +340,7 @@ func (x *replicator) Stop(ctx context.Context, r executor.Resource) executor.Res
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Err: err}
 	}
-	x.promise(r)
+	x.promise(r, false)
 	x.change(func(s *dbServer) {
 		if s.primary {
 			s.stop()
@@ -394,7 +395,7 @@ func (x *replicator) Lead(ctx context.Context, r executor.Resource) {
 	for promised := time.Now(); sleep.For(ctx, 3*databaseTick) == nil; {
 		if time.Since(promised) >= promiseEvery {
 			promised = time.Now()
-			x.promise(r)
+			x.promise(r, false)
 		}
 		var missing []string
 		x.change(func(*dbServer) { missing = x.db.missing(x.node) })

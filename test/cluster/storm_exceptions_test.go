@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // An exception is a true limit of the product. It excuses a finding only by what the storm has done and the ledger has
@@ -66,6 +67,14 @@ var exceptions = []exception{
 	{key: "last-seconds", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
+	{key: "unmanaged-primary", questions: []question{notServed},
+		page: "tasks/replicated-data.md", sentence: "only the primary's copy is current",
+		applies: func(s *storm, f finding) bool { // and that one has gone back
+			return f.group == "db" && slices.ContainsFunc(s.names, func(n string) bool { return s.facts.has(n, wasUnmanaged) && s.facts.has(n, wasReverted) })
+		}},
+	{key: "hung-node-cannot-answer", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "meanwhile, no group starts until then, because that node cannot say what it runs",
+		applies: func(s *storm, _ finding) bool { return time.Since(s.startedBesideHang) < hungDiskEnds }},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

@@ -239,10 +239,17 @@ func (s *storm) tend() {
 		case s.facts.has(n, staysOff, hungDisk):
 		case !on && gone > bootTime:
 			m.boot()
-			s.sickSince[n] = time.Now()
+			s.noteStart(n)
 		case on && proc == nil:
 			m.startAgent()
-			s.sickSince[n] = time.Now()
+			s.noteStart(n)
 		}
+	}
+}
+
+func (s *storm) noteStart(node string) {
+	s.sickSince[node] = time.Now()
+	if slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) }) {
+		s.startedBesideHang = time.Now()
 	}
 }

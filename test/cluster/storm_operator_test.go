@@ -119,7 +119,7 @@ func (s *storm) stopServices(node, manage string) (repair func()) {
 	}
 	release := s.facts.hold(servicesStopped, node)
 	if manage == api.ManageUnmanage {
-		s.facts.note(wasUnmanaged, "")
+		s.facts.note(wasUnmanaged, node)
 		release = all(release, s.facts.hold(unmanaged, node))
 	}
 	return func() {

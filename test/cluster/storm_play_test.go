@@ -29,6 +29,8 @@ type storm struct {
 	lieUnchecked time.Time            // until when the cluster may still believe the fence device
 	lastRestore  time.Time
 	addresses    int
+	// startedBesideHang is when a daemon last started while another one ran on a disk that hangs.
+	startedBesideHang time.Time
 
 	changes       int
 	promises      []*promise

@@ -41,6 +41,7 @@ var lessons = []string{
 	"disk:469:holder-without-repository,holder-stop-fails",
 	"disk:300:holder-hangs,standby-monitor-fails",
 	"disk:504:repository-silent,daemons-restart",
+	"disk:954:others-reverted,repository-reverted",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 
