@@ -42,6 +42,7 @@ var lessons = []string{
 	"disk:300:holder-hangs,standby-monitor-fails",
 	"disk:504:repository-silent,daemons-restart",
 	"disk:954:others-reverted,repository-reverted",
+	"disk:1:move,move-into-cut",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 

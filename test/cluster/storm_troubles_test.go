@@ -170,6 +170,15 @@ var hiccups = []*trouble{
 		}
 		return nil
 	}},
+	{key: "switch-reboots", words: "the switch is away for up to five seconds, and the holder's port stays down", begin: func(s *storm) func() {
+		holder := s.holder()
+		for _, n := range s.others(holder) {
+			defer s.cutOff(n)()
+		}
+		heal := s.cutOff(holder)
+		s.pass(time.Duration(1000+s.random(4000)) * time.Millisecond)
+		return heal
+	}},
 	{key: "holder-freezes", words: "the holder's daemon stands still for up to seven seconds", begin: func(s *storm) func() {
 		s.freeze(s.holder(), time.Duration(1+s.random(7000))*time.Millisecond)
 		return nil
