@@ -64,14 +64,17 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 		}
 	}
 	m.votes = votes
-	if votes != nil && (!votes.Have || votes.Stalled != "") { // the log may be out of date
+	if votes != nil && (!votes.Have || votes.Stalled != "" || votes.Deaf != "") { // the log may be out of date
 		for _, s := range record.Standing(v, g.def) {
 			say("last known state: " + s)
 		}
-		why := cmp.Or(votes.Stalled, "this node cannot reach a majority of the votes")
-		say("the cluster cannot decide anything now, because " + why + record.Then(votes.Remedy))
+		what, why := "the cluster cannot decide anything now", cmp.Or(votes.Stalled, votes.Deaf, "this node cannot reach a majority of the votes")
+		if votes.Deaf != "" {
+			what = "this node does not know what the cluster decides"
+		}
+		say(what + ", because " + why + record.Then(votes.Remedy))
 		for _, k := range g.list {
-			out.Nodes = append(out.Nodes, NodeVerdict{Node: m.nodes[k].name, Reason: "the cluster cannot decide anything now"})
+			out.Nodes = append(out.Nodes, NodeVerdict{Node: m.nodes[k].name, Reason: what})
 		}
 		return out
 	}

@@ -58,6 +58,8 @@ func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 	switch {
 	case bd.stalls().Uncommitted > 0:
 		v.Stalled, v.Remedy = bd.Stalled(""), "Groups keep running, but none can start or move"
+	case q.Have && len(bd.withOwnStall(nil)) > 0:
+		v.Deaf, v.Remedy = "its state disk hangs", "Run the command on another node"
 	case q.Have:
 		v.Remedy = riskText(bd.voteRisk(view, q))
 	default:

@@ -20,6 +20,8 @@ type Count struct {
 	Remedy string   // what is missing and how to fix it; empty if nothing is known
 	// Stalled says why a responding majority still cannot decide. It is empty if the majority can.
 	Stalled string
+	// Deaf says why the counting node hears of none of the majority's decisions. It is empty if it does.
+	Deaf string
 }
 
 // Needed returns how many voters must answer.
