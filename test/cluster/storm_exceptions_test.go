@@ -67,6 +67,13 @@ var exceptions = []exception{
 	{key: "last-seconds", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
+	{key: "restored-standby", questions: []question{notServed},
+		page: "tasks/recovery.md", sentence: "A restored standby counts again only once it has followed a primary.",
+		applies: func(s *storm, f finding) bool {
+			return f.group == "db" && !slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool {
+				return s.fits("db", n) && !s.facts.has(n, unfollowed)
+			})
+		}},
 	{key: "unmanaged-primary", questions: []question{notServed},
 		page: "tasks/replicated-data.md", sentence: "only the primary's copy is current",
 		applies: func(s *storm, f finding) bool { // and that one has gone back

@@ -25,6 +25,7 @@ const (
 	servicesStopped defect = "services stopped"
 	unmanaged       defect = "unmanaged"
 	empty           defect = "empty" // it has yet to join
+	unfollowed      defect = "was restored, and has followed no primary since"
 
 	// These stay once they have happened.
 	wasReverted     defect = "was reverted"
@@ -178,6 +179,9 @@ func (s *storm) follow() {
 		clear(s.suspects)
 	}
 	for _, n := range s.setup.servingNodes() {
+		if s.server(first) != "" && s.decides(n) {
+			delete(s.facts, fact{unfollowed, n})
+		}
 		avoidable := s.facts.has(n, opMonitor) && time.Since(s.sickSince[n]) >= standbyFaultShows && n != s.lastHolder && s.couldRun(first)
 		if !avoidable && slices.ContainsFunc(s.ledger.holding(n), func(r string) bool { return slices.Contains(s.groups[first], r) }) {
 			s.suspects[n] = true

@@ -192,6 +192,9 @@ func (s *storm) revert(nodes ...string) {
 			s.db.do(func() { s.db.servers[n].rows = slices.Clone(s.backups[n].rows) })
 		}
 		s.facts.note(wasReverted, n)
+		if n != s.lastHolder {
+			s.facts.note(unfollowed, n)
+		}
 		s.suspects[s.backups[n].holder] = true
 		if s.backups[n].holder == n && s.facts.has(n, opMonitor) {
 			s.facts.note(cameBackSick, n)

@@ -43,6 +43,7 @@ var lessons = []string{
 	"disk:504:repository-silent,daemons-restart",
 	"disk:954:others-reverted,repository-reverted",
 	"disk:1:move,move-into-cut",
+	"disk:20270447:standby-disk-hangs,holder-monitor-fails",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 
