@@ -10,7 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
+	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
@@ -29,7 +31,7 @@ const lastingStall = 3 * time.Second
 
 // ReportStalls tells the log of the nodes whose disks stall while the others go on. Such a node learns of no decision, so
 // the planner must not choose it, and it cannot vote. Call it only from the leader's loop goroutine.
-func (bd *Board) ReportStalls() {
+func (bd *Board) ReportStalls(view *state.State) {
 	var list []concern.Concern
 	stalls := bd.stalls()
 	for _, s := range stalls.Stores {
@@ -37,7 +39,21 @@ func (bd *Board) ReportStalls() {
 			list = append(list, concern.Of(stalledDisk(s)))
 		}
 	}
-	bd.Concerns.RaiseForCluster("stalls", concern.Tidy(list))
+	for _, c := range view.Concerns.From("", stallSource) {
+		if bd.endedInStall(view, c.Object) && !slices.ContainsFunc(list, func(o concern.Concern) bool { return o.Object == c.Object }) {
+			list = append(list, c)
+		}
+	}
+	bd.Concerns.RaiseForCluster(stallSource, concern.Tidy(list))
+}
+
+const stallSource = "stalls"
+
+// endedInStall reports whether a node with a stalled disk has fallen silent, and the log does not know that yet. Its daemon
+// ends after a minute, and with a long tolerance the node would then seem ready for as long again.
+func (bd *Board) endedInStall(view *state.State, node string) (silent bool) {
+	bd.Detector(func(d *detector.Detector) { silent = d.Quiet(node, bd.Now()) > time.Second })
+	return silent && view.Node(node).Alive()
 }
 
 // withOwnStall adds a lasting stall of this node's disk to the concerns, because the leader's report cannot arrive here.
