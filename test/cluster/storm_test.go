@@ -44,6 +44,8 @@ var lessons = []string{
 	"disk:954:others-reverted,repository-reverted",
 	"disk:1:move,move-into-cut",
 	"disk:20270447:standby-disk-hangs,holder-monitor-fails",
+	"database:1612:holder-monitor-fails,holder-disk-hangs",
+	"rooms:4055:standby-disk-hangs,raise-tolerance",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 

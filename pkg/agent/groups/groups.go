@@ -50,6 +50,8 @@ type Needs struct {
 	Starts *Starts
 	// TellSystem writes a line into the system's own error log.
 	TellSystem func(text string)
+	// StateStalls reports whether this node cannot write its log. It may be nil.
+	StateStalls func() bool
 	// CostlyAnnouncements says that an announcement runs commands and configures the address again, as on AIX.
 	CostlyAnnouncements bool
 

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -116,6 +118,16 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 
 func nothingStarted(executor.Resource) bool { return false }
 
+// awaitState holds a restart back while this node learns nothing new. A primary would not see its standbys follow, and
+// would leave their copies behind just before they are needed.
+func (gs *Groups) awaitState(ctx context.Context) {
+	for gs.needs.StateStalls != nil && gs.needs.StateStalls() {
+		if sleep.For(ctx, 100*time.Millisecond) != nil {
+			return
+		}
+	}
+}
+
 func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running bool) watcher {
 	w, r, key := g.Watch, p.resource, resources.Key(p.resource)
 	c := g.suspicious(gs.needs.Worker.MonitorConfig(view.Definition, r, w.Generation, running))
@@ -123,6 +135,7 @@ func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running
 	c.AwaitStorage = func(ctx context.Context) {
 		gs.needs.Worker.AwaitDisks(ctx, r.Group)
 		gs.Losses.awaitMounts(ctx, r)
+		gs.awaitState(ctx)
 	}
 	c.Report = func(e monitor.Event) {
 		gs.OnLoop(func() {
