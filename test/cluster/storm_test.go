@@ -46,6 +46,7 @@ var lessons = []string{
 	"disk:20270447:standby-disk-hangs,holder-monitor-fails",
 	"database:1612:holder-monitor-fails,holder-disk-hangs",
 	"rooms:4055:standby-disk-hangs,raise-tolerance",
+	"database:1656:holder-hangs,others-reverted",
 	"disk:32:standby-start-fails,move-into-cut",
 }
 

@@ -27,9 +27,12 @@ func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.
 			return i.State == api.GroupUnmanaged || g.Suspended && i.State == api.GroupOnline
 		})
 		named := slices.ContainsFunc(view.Awaited(g.Name), func(node string) bool { return len(view.Node(node).Unaccounted.Groups) > 0 })
-		// The planner forecasts only groups that run, so nothing is promised for one that could not be stopped.
+		// The planner forecasts only groups that run. So nothing is promised for one that could not be stopped, or that
+		// starts or stops on its only current copy.
+		copies := view.Group(g.Name).Copies
 		stuck := slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
-			return i.State == api.GroupError && view.Instance(g.Name, i.Node).Held
+			return view.Instance(g.Name, i.Node).Held &&
+				(i.State == api.GroupError || i.State != api.GroupOnline && copies != nil && len(copies.Current) == 1)
 		})
 		all = all && g.NoTakeover == nil && !pinned && !named && !stuck
 	}
