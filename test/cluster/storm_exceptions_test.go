@@ -82,6 +82,11 @@ var exceptions = []exception{
 	{key: "hung-node-cannot-answer", questions: []question{notServed},
 		page: "reference/failure-modes.md", sentence: "meanwhile, no group starts until then, because that node cannot say what it runs",
 		applies: func(s *storm, _ finding) bool { return time.Since(s.startedBesideHang) < hungDiskEnds }},
+	{key: "hung-node-keeps-the-vote", questions: []question{notServed}, // a fault of ours: it should hand the voter over
+		page: "tested.md", sentence: "the groups stop until that node's daemon has ended",
+		applies: func(s *storm, _ finding) bool {
+			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) })
+		}},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {
