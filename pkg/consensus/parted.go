@@ -106,15 +106,16 @@ func (n *Node) screen(rpc raft.RPC) bool {
 // fits reports whether a leader's message agrees with what is committed here. Otherwise the server has parted.
 func (n *Node) fits(rpc *raft.RPC, term uint64) bool {
 	committed := era.Position{Index: n.Committed()}
-	if list, _ := n.disk.snapshots.List(); len(list) > 0 { // raft may have begun with an older one, and would never reach it
-		committed.Index = max(committed.Index, list[0].Index)
-	}
 	if committed.Term = n.disk.termAt(committed.Index); committed.Term == term || committed.Index == 0 {
 		n.agreed.Store(term) // this leader has written that entry, or there is none
 		return true
 	}
-	if committed.Term == 0 { // a snapshot has just been taken beyond it
-		return false
+	if committed.Term == 0 { // a snapshot lies beyond it, perhaps for good if raft has begun with an older one
+		list, _ := n.disk.snapshots.List()
+		if len(list) == 0 || list[0].Index < committed.Index {
+			return false
+		}
+		committed = era.Position{Term: list[0].Term, Index: list[0].Index}
 	}
 	agrees := func(term, index uint64) bool {
 		return !era.Position{Term: term, Index: index}.Contradicts(committed, n.disk.termAt)
