@@ -68,7 +68,7 @@ var exceptions = []exception{
 		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
 	{key: "restored-standby", questions: []question{notServed},
-		page: "tasks/recovery.md", sentence: "A restored standby counts again only once it has followed a primary.",
+		page: "tasks/recovery.md", sentence: "a standby counts again only once it has followed a primary.",
 		applies: func(s *storm, f finding) bool {
 			return f.group == "db" && !slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool {
 				return s.fits("db", n) && !s.facts.has(n, unfollowed)
