@@ -61,6 +61,7 @@ func Alone(file string, d *cluster.Definition) api.CheckReport {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("node %s has no fence device, so its groups wait for its lease to run out after a crash", n.Name))
 		}
 	}
+	r.Warnings = append(r.Warnings, siteMistakes(d)...)
 	return r
 }
 

@@ -14,6 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/siteloss"
 )
 
+const checkMemberSites = "V1811"
+
 // These checks judge the design, wherever the groups run today. The status answers for this moment.
 var siteChecks = []Check{
 	{ID: cause.CheckSiteMajority, Severity: api.SeverityWarning, Title: "a majority outlives each site", run: checkSiteMajority,
@@ -22,7 +24,7 @@ var siteChecks = []Check{
 		Why: "its groups start elsewhere only once it is certain that they have stopped", Fix: "give its nodes a watchdog, or a fence device outside the site"},
 	{ID: cause.CheckSiteCopy, Severity: api.SeverityWarning, Title: "a current copy outlives each site", run: checkSiteCopies,
 		Why: "the group would not start in the other site, or would lack confirmed writes", Fix: "let the writes reach another site"},
-	{ID: "V1811", Severity: api.SeverityWarning, Title: "each member is in a site", run: checkSiteless,
+	{ID: checkMemberSites, Severity: api.SeverityWarning, Title: "each member is in a site", run: checkSiteless,
 		Why: "it is not known with which site it would be lost", Fix: "set its SITE; for a third place, first run clmgr add site NAME"},
 	{ID: "V1812", Severity: api.SeverityWarning, Title: "each site has a whole copy of every logical volume on AIX", run: checkSiteMirrors,
 		Needs: []string{"mirror pools"}, Why: "the other site may be the one that is lost",
@@ -173,4 +175,18 @@ func checkSiteAddresses(in *Input, h *hits) {
 			}
 		}
 	}
+}
+
+// siteMistakes runs those checks that need nothing but the definition.
+func siteMistakes(d *cluster.Definition) (warnings []string) {
+	if len(d.Sites) == 0 {
+		return nil
+	}
+	ids := []string{cause.CheckSiteMajority, cause.CheckSiteCopy, checkMemberSites, cause.CheckSiteAddress}
+	for _, f := range Run(&Input{Definition: d, Only: func(id string) bool { return slices.Contains(ids, id) }}).Findings {
+		if f.Waived == "" && f.Severity != api.SeverityInfo {
+			warnings = append(warnings, f.Object+": "+f.Saw+" ("+f.Check+"); "+f.Fix)
+		}
+	}
+	return warnings
 }
