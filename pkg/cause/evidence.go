@@ -46,6 +46,9 @@ var (
 		Remedy:  "Make the standby like the holder, or accept the difference. clmgr compare resource_group GROUP shows it.",
 		What:    "{object} may not work on {node} as on {holder}, because of {subject}",
 		Advice:  "Repair this on {node}. To see the differences, and to copy or accept them", Command: compareGroup})
+	RunsWithOtherRights = StandbyDiffers.variant(Kind{What: "{subject} gives {object} more rights on {holder} than it had when it ran on {node}",
+		Advice:  "Check that {object} serves its clients now. Then give both files the mode and owner with which it serves. To see or accept the difference",
+		Command: compareGroup})
 	StandbyLacks = StandbyDiffers.variant(Kind{What: "{object} would probably not start on {node}, because of {subject}"})
 
 	ConfigDiffers = declare(Kind{Code: "config_differs", Severity: Warning, Class: "resource_group",

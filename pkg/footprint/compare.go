@@ -170,11 +170,14 @@ func (c *comparison) rights(ctx context.Context, want File) Difference {
 	if !e.exists || u.err != nil || want.User != "" && u.groups == nil {
 		return Difference{}
 	}
+	d := Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
 	lacks := want.Access &^ c.access(e, u)
+	if lacks != 0 && !slices.ContainsFunc(e.through, func(dir *entry) bool { return !c.enters(dir, u) }) {
+		d.DeniedSince = max(e.changed, e.linked)
+	}
 	if want.Access&mayWrite != 0 && unix.Access(c.m.Root+e.real, unix.W_OK) != nil { // it is immutable, or its file system read-only
 		lacks |= mayWrite
 	}
-	d := Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
 	if want.Role == Output {
 		d.Weight = Likely
 	}

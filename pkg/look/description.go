@@ -140,6 +140,8 @@ type Difference struct {
 	// Written is the last time at which the path may have got another text on this node, even if only for a moment. It is 0
 	// unless this node's version is a text, because two builds of a binary file may differ and mean the same.
 	Written int64
+	// DeniedSince is set if the file's own mode and owner deny an access. It is their last change, by the clock of the files.
+	DeniedSince int64
 }
 
 // A Version is a file as one node has it.

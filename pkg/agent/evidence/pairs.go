@@ -98,6 +98,8 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 			x.kind = nil
 		case recorded && r.State == drift.Drifted && r.Holder == s.Name():
 			x.kind, x.patience, x.former = cause.RunsWithOtherFile, 0, s.Name()
+		case d.DeniedSince != 0 && d.DeniedSince < ran: // the group has run here like this, so the holder may be the wrong one
+			x.kind = cause.RunsWithOtherRights
 		case d.Weight == look.Certain:
 			x.kind, x.patience = cause.StandbyLacks, certainAfter
 		case d.Weight == look.WhileItLasts:
