@@ -23,6 +23,9 @@ var (
 		What:    "the application {object} of {group} has failed on {node} and is being restarted",
 		Advice:  "Wait until it runs again. If it fails again, check the log of the application", Command: "clmgr explain {group}"})
 
+	RestartDrags = ApplicationRestarting.variant(Kind{What: "the application {object} of {group} has failed on {node}, and no restart has brought it back yet",
+		Advice: "Read its log on {node}, and check its monitor. To see what the cluster does next", Command: "clmgr explain {group}"})
+
 	ApplicationTwice = declare(Kind{Code: "application_twice", Severity: Error, Class: "application_controller",
 		Meaning: "After a restart by the cluster, a second process runs with the same program, user and arguments.",
 		What:    "the application {object} of {group} runs twice on {node}",
@@ -60,6 +63,10 @@ var (
 	MonitorUnproven = NotMonitored.variant(Kind{What: "monitor {monitor} of {object} fails on {node}, but restarts nothing, because its script may be at fault",
 		Advice:  "Correct the script on every node. If it is right, and the application has really failed",
 		Command: "clmgr restart application_controller {object}"})
+	MonitorUntried = NotMonitored.variant(Kind{What: "the new or changed monitor {monitor} of {object} has never passed on {node}, so it restarts nothing",
+		Advice: "If the application serves, correct the monitor with clmgr modify application_monitor {monitor}, because its failure would " +
+			"count after a takeover. To see its settings",
+		Command: "clmgr query application_monitor {monitor}"})
 	MonitorPassesAlone = NotMonitored.variant(Kind{What: "monitor {monitor} of {object} passes on {node}, although the processes that the start script left have ended",
 		Advice:  "If SRC or systemd runs the application, define it with AGENT=src:NAME or AGENT=systemd:UNIT. If it is down, correct the monitor, which always passes",
 		Command: "clmgr query application_monitor {monitor}"})

@@ -70,8 +70,8 @@ func TestNewPortMonitorWithAMistakeRestartsNothing(t *testing.T) {
 		w := Watch(t.Context(), c)
 		time.Sleep(5 * time.Minute)
 		w.Stop()
-		if got := f.seen(); len(got) != 1 || f.restarts != 0 {
-			t.Errorf("%q, and %d restarts", got, f.restarts)
+		if got := f.seen(); len(got) != 0 || f.restarts != 0 || c.Memory.Remarks().Untried == "" {
+			t.Errorf("%q, %d restarts, and %+v", got, f.restarts, c.Memory.Remarks())
 		}
 	})
 }

@@ -43,12 +43,14 @@ func (m *Memory) noteLife(edit func(*life)) {
 	edit(&m.life)
 }
 
-// Remarks are what is odd about an application, although no monitor fails.
+// Remarks are what is odd about an application, although it has not failed.
 type Remarks struct {
 	// PassingAlone names a monitor that passes although the application's last own process has ended.
 	PassingAlone string
 	// Twins lists the processes of a second instance.
 	Twins string
+	// Untried names a new or changed monitor that fails, and has never passed. UntriedSays is its failure.
+	Untried, UntriedSays string
 }
 
 // Remarks returns the current remarks.
@@ -135,7 +137,9 @@ func (m *Memory) noteWell(monitor string) {
 		m.well = map[string]bool{}
 	}
 	m.well[monitor] = true
-	delete(m.untried, monitor)
+	if delete(m.untried, monitor); m.remarks.Untried == monitor {
+		m.remarks.Untried = ""
+	}
 }
 
 func (m *Memory) isUntried(monitor string) bool {

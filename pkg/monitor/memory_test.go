@@ -71,11 +71,36 @@ func TestChangedMonitorDoesNotRestartBeforeFirstSuccess(t *testing.T) {
 		p.Memory.Expect(nil, true)
 		p.Memory.Expect(p.Monitors, true)
 		defer Watch(t.Context(), p.Config).Stop()
-		p.after(t, 10*time.Minute, Failed)
+		if p.after(t, 10*time.Minute); p.Memory.Remarks().Untried != p.Monitors[0].Name {
+			t.Errorf("the monitor is not blamed: %+v", p.Memory.Remarks())
+		}
 		p.well.Store(true)
-		p.after(t, 5*time.Second, Failed, Recovered)
+		if p.after(t, 5*time.Second); p.Memory.Remarks().Untried != "" {
+			t.Errorf("the monitor is still blamed: %+v", p.Memory.Remarks())
+		}
 		p.well.Store(false)
-		p.after(t, 5*time.Second, Failed, Recovered, Unhealthy, Restarting)
+		p.after(t, 5*time.Second, Unhealthy, Restarting)
+	})
+}
+
+func TestFailedUnitIsNotStillStarting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var failed, noticed atomic.Bool
+		c := Config{Monitors: []cluster.ApplicationMonitor{{Name: "m", Type: TypeAgent, Mode: ModeBoth, Stabilization: time.Minute}},
+			Look:        func(context.Context, int) (State, string) { return StateDegraded, "it is not active" },
+			MainProcess: func(context.Context) (int, bool) { return 0, failed.Load() },
+			Report:      func(Event) { noticed.Store(true) }}
+		defer Watch(t.Context(), c).Stop()
+		if time.Sleep(10 * time.Second); noticed.Load() {
+			t.Fatal("a unit that starts has got no time for that")
+		}
+		failed.Store(true)
+		if time.Sleep(4 * time.Second); !noticed.Load() {
+			t.Error("the failure was not noticed")
+		}
+		if began := time.Now(); AwaitStartup(t.Context(), c) == nil || time.Since(began) > 0 {
+			t.Errorf("the start has not failed at once, but after %v", time.Since(began))
+		}
 	})
 }
 

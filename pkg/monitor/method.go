@@ -31,7 +31,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 	for {
 		began := time.Now()
 		kind, detail := runMethodOnce(ctx, w.c, m, interval(m))
-		failed := kind != seenWell && (well || over(starting) && time.Now().After(patience))
+		failed := kind != seenWell && (well || over(starting) && time.Now().After(patience) || startHasFailed(ctx, w.c, m))
 		// A method with its own timeout fails during a stall, so it is run once more when the disks recover.
 		excused = failed && !excused && stall.Await(ctx)
 		if ctx.Err() != nil {
@@ -70,6 +70,14 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 			return
 		}
 	}
+}
+
+// startHasFailed reports whether the application's service manager has given it up, so that waiting cannot help.
+func startHasFailed(ctx context.Context, c Config, m *cluster.ApplicationMonitor) (failed bool) {
+	if m.Type == TypeAgent && c.MainProcess != nil {
+		_, failed = c.MainProcess(ctx)
+	}
+	return failed
 }
 
 // over reports whether the context's deadline has passed.
@@ -162,6 +170,9 @@ func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error
 		}
 		if ctx.Err() == nil {
 			last, doubted = detail, state == stateUnproven
+		}
+		if startHasFailed(ctx, c, m) {
+			return fmt.Errorf("application %s has failed just after its start: %s", c.App.Name, last)
 		}
 		pause := startupPause(m)
 		if m.Type == TypeProcess {

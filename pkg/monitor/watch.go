@@ -110,8 +110,8 @@ func (w *Watcher) set(suspended bool) {
 
 // loop runs the watch: it arms all monitors, handles the first failure, and arms them again.
 func (w *Watcher) loop(ctx context.Context) {
-	w.c.Memory.remark(func(r *Remarks) { r.PassingAlone = "" })        // that monitor may be gone
-	running, pending := w.c.Running && !w.catchUp(ctx), map[int]bool{} // pending: restarted after a failure, not yet found healthy
+	w.c.Memory.remark(func(r *Remarks) { r.PassingAlone, r.Untried = "", "" }) // those monitors may be gone
+	running, pending := w.c.Running && !w.catchUp(ctx), map[int]bool{}         // pending: restarted after a failure, not yet found healthy
 	if w.c.Suspect {
 		for i := range w.c.Monitors {
 			pending[i] = true
@@ -219,12 +219,17 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 		case kind == seenWell:
 			w.c.Memory.noteWell(m.Name)
 		case kind != deserted && kind != unproven && w.c.Memory.isUntried(m.Name):
+			w.c.Memory.remark(func(r *Remarks) {
+				if r.Untried == "" { // the first words stay, because each change would be written to the log
+					r.Untried, r.UntriedSays = m.Name, detail
+				}
+			})
 			if doubted = true; told {
 				return
 			}
-			told, kind = true, deserted
-			detail = fmt.Sprintf("application %s is not restarted, because monitor %s is new or changed and has not seen it well yet. "+
-				"Correct the monitor, or run clmgr restart application_controller %s: %s", w.c.App.Name, m.Name, w.c.App.Name, detail)
+			told, kind = true, unproven
+			w.log.Warn("a new or changed monitor fails, and restarts nothing", "monitor", m.Name, "detail", detail)
+			w.notify(ctx, m, "application "+w.c.App.Name+" is not restarted, because its new monitor has not passed yet: "+detail)
 		}
 		select {
 		case findings <- finding{i, kind, detail}:

@@ -41,6 +41,9 @@ func (gs *Groups) remarks() (list []concern.Concern) {
 			if r.PassingAlone != "" {
 				list = append(list, concern.Of(cause.MonitorPassesAlone.About(app).In(name).On(gs.Name()).With("monitor", r.PassingAlone)))
 			}
+			if r.Untried != "" {
+				list = append(list, concern.Of(cause.MonitorUntried.About(app).In(name).On(gs.Name()).With("monitor", r.Untried).Because(r.UntriedSays)))
+			}
 			if r.Twins != "" {
 				list = append(list, concern.Of(cause.ApplicationTwice.About(app).In(name).On(gs.Name()).With("processes", r.Twins)))
 			}
