@@ -47,6 +47,7 @@ func (m *member) request(ctx context.Context, who api.Caller, r api.Request) (ap
 	reply, err := m.operations.Do(ctx, who, r)
 	if err == nil && reply.Refused == "" && r.Op == api.OpClear {
 		m.evidence.Clear(ctx, r.Groups)
+		m.scripts.Clear(ctx, r.Groups)
 	}
 	return reply, err
 }

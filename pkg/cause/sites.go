@@ -14,6 +14,8 @@ var (
 		Meaning: "All nodes of a site are down.",
 		What:    "site {object} is down",
 		Advice:  "Bring back its power or its network; its nodes then join by themselves. To see what is known", Command: "clmgr query site {object}"})
+	SiteLeftOut = SiteDown.variant(Kind{What: "site {object} was left out when the configuration was forced",
+		Advice: "When its machines run, make a token for each, and run there the command that it prints", Command: "clmgr add token {first}"})
 
 	SiteAwaited = declare(Kind{Code: "site_awaited", Severity: Error, Class: "resource_group",
 		Meaning: "No node of a group's site can run it, and SITE_POLICY_FAILURE_ACTION=notify lets only an operator take it to another.",
@@ -26,6 +28,12 @@ var (
 		What:    "{object} runs in site {site}, where its clients may not reach it",
 		Advice:  "Move it to another site, or make an address for this one and add that to its SERVICE_LABEL",
 		Command: "clmgr add service_ip NAME ADDRESS=ADDRESS NETWORK=NETWORK SITE={site}"})
+
+	SiteCommandFailed = declare(Kind{Code: "site_command_failed", Severity: Warning, Class: "resource_group",
+		Meaning: "A command of the event site_change has failed, such as the update of a name in DNS. The cluster repeats it until it succeeds.",
+		What:    "clients may not find {object} in its new site, because the site_change command {path} has failed on {node}",
+		Advice:  "Repair the cause; the cluster repeats the command by itself. If you have done its work by hand, end this",
+		Command: "clmgr clear resource_group {object}"})
 
 	SiteUnset = declare(Kind{Code: "site_unset", Severity: Warning, Class: "node",
 		Meaning: "The cluster has sites, but a node or the repository volume is in none. What the loss of a site would do is then not known.",

@@ -72,6 +72,7 @@ type Scripts struct {
 	// meanwhile. Accessed only from the loop goroutine.
 	rising bool
 	quiet  time.Time
+	failed []*failedCommand // loop goroutine only
 
 	mu    sync.Mutex
 	lanes map[string]*lane
@@ -100,6 +101,8 @@ func New(own *member.Member, needs Needs) (*Scripts, error) {
 	d := &Scripts{Member: own, cluster: needs.Cluster, node: own.Name(), run: needs.Run, out: out, now: own.Wall, log: own.Log(), boot: needs.Boot,
 		mark: filepath.Join(needs.StateDir, "events.mark"), unfinished: needs.Unfinished, met: needs.Ran}
 	d.loadMark()
+	d.loadFailed()
+	member.Serve(own, methodClear, d.serveClear)
 	return d, nil
 }
 
@@ -182,6 +185,7 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		d.rising, d.quiet = d.risen(view), d.now()
 	}
 	d.reconcileNodeUp(view)
+	d.repeatFailed(ctx, view)
 	if last == d.taken {
 		return
 	}
@@ -199,10 +203,7 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		if k == nil || k.Kind != cluster.EventOfCluster || view.Definition == nil || now.Sub(e.At) > oldestEvent {
 			continue
 		}
-		o := occurrence{name: e.Name, node: e.Node, group: e.Group, sentence: e.Sentence, id: e.ID, site: siteVariables(view.Definition, e)}
-		if c := view.Definition.EventCommands(e.Name); c != nil {
-			o.commands = *c
-		}
+		o := occurrenceOf(view.Definition, e)
 		if own := view.Definition.UserEventOf(e.Name, e.Sentence); own != nil {
 			o.resource = own.Name
 			if own.RunOn == cluster.RunOnAll || e.Node == d.node {
@@ -276,6 +277,14 @@ type occurrence struct {
 	actions []string // for the summary
 }
 
+func occurrenceOf(d *cluster.Definition, e state.Event) occurrence {
+	o := occurrence{name: e.Name, node: e.Node, group: e.Group, sentence: e.Sentence, id: e.ID, site: siteVariables(d, e)}
+	if c := d.EventCommands(e.Name); c != nil {
+		o.commands = *c
+	}
+	return o
+}
+
 // words returns the text that follows the event's name in hacmp.out.
 func (o *occurrence) words() string {
 	return strings.Join(strings.Fields(strings.Join([]string{o.name, o.node, o.group, o.resource}, " ")), " ")
@@ -288,11 +297,11 @@ func (d *Scripts) happened(ctx context.Context, o occurrence) {
 	}
 	d.begin(ctx, &o)
 	for _, c := range o.commands.Pre {
-		_ = d.command(ctx, &o, "pre", c, nil, 0)
+		d.clusterCommand(ctx, &o, "pre", c, nil)
 	}
 	failed := d.runOwn(ctx, &o)
 	for _, c := range o.commands.Post {
-		_ = d.command(ctx, &o, "post", c, failed, 0)
+		d.clusterCommand(ctx, &o, "post", c, failed)
 	}
 	d.end(ctx, &o, failed)
 }
