@@ -205,7 +205,8 @@ func (k *Keeper) Keep(ctx context.Context) {
 			r.used = had && r.reserved < k.needs.Reserve
 			k.needs.Metrics.StateRoom(r.Free)
 			fresh := w.updateLevel(now, r.Level())
-			if fresh || w.is != Enough && now.Sub(told) >= remindAfter {
+			outdated := told == 0 && w.is == Enough && k.isReported() // by an earlier daemon
+			if fresh || outdated || w.is != Enough && now.Sub(told) >= remindAfter {
 				told = now
 				note = k.show(w.is, r, dir)
 			}
@@ -235,7 +236,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	k.level.Store(int32(is))
 	event, text := eventDiskRestored, "there is space again on the disk with the state directory of node "+k.Name()
-	low, full := "the node hands over its groups", "it hands over the leadership and its groups to nodes with space, and ends when its reserve is used up"
+	low, full := "the node hands over its groups", "it hands over the leadership and its groups to nodes with space, and ends when its reserve is used up. Free some space"
 	if k.needs.Witness {
 		low, full = "the cluster may lose the vote of this witness", "free some space, because the witness ends and its vote is lost when its reserve is used up"
 	}
@@ -351,6 +352,12 @@ type others struct {
 	last     uint64 // the last event read
 	by       map[string]string
 	warnings []string
+}
+
+// isReported reports whether the history says that this node lacks space.
+func (k *Keeper) isReported() bool {
+	o := k.others.Load()
+	return o != nil && o.by[k.Name()] != ""
 }
 
 // Warnings returns status messages about this node's disk and, from the history, about those of other nodes.
