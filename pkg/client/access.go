@@ -415,12 +415,17 @@ type Where struct {
 	Getenv  func(string) string
 	Tell    func(string) // receives notices for the user; may be nil
 	Login   string       // with the access file of a shared console: the secret of the person for whom it calls
+	// Dial, if set, connects to the daemon, and the other fields are ignored.
+	Dial func(context.Context) (net.Conn, error)
 }
 
 // Open returns a client. It uses the network if an access file or hosts are named, with options taking precedence over
 // the environment, and otherwise the socket. If no socket is named and the default one is missing, it uses the user's
 // access file, if any. The first call returns any setup error.
 func Open(w Where) *Client {
+	if w.Dial != nil {
+		return dialing(api.DefaultSocket, w.Dial)
+	}
 	if w.Getenv == nil {
 		w.Getenv = os.Getenv
 	}

@@ -59,11 +59,15 @@ func usualSocket(system string) string {
 
 // New returns a client for the daemon at socket. It connects on the first call.
 func New(socket string) *Client {
+	return dialing(socket, func(ctx context.Context) (net.Conn, error) {
+		var d net.Dialer
+		return d.DialContext(ctx, "unix", socket)
+	})
+}
+
+func dialing(socket string, dial func(context.Context) (net.Conn, error)) *Client {
 	tr := &http.Transport{
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			var d net.Dialer
-			return d.DialContext(ctx, "unix", socket)
-		},
+		DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		MaxIdleConns:       2,
 		DisableCompression: true, // the other end is the same machine
 	}

@@ -60,6 +60,7 @@ type Env struct {
 	Hopeless, Calmness time.Duration // see the constants; tests use shorter times
 	Glass              func(ctx context.Context, e Env, args []string) (status int, complaint string)
 	Lookup             func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	Dial               func(context.Context) (net.Conn, error) // as in client.Where
 }
 
 // A Simulation holds the arguments of `clmgr simulate`.
@@ -149,7 +150,7 @@ func ToolName(argv0 string) string {
 
 // New creates the session for one call.
 func New(env Env, c *Command) *Session {
-	where := client.Where{Socket: c.Socket, Connect: c.Connect, Access: c.Access, Getenv: env.Getenv}
+	where := client.Where{Socket: c.Socket, Connect: c.Connect, Access: c.Access, Getenv: env.Getenv, Dial: env.Dial}
 	s := &Session{Command: c, Env: env, Out: env.Stdout, Began: time.Now()}
 	where.Tell = func(text string) { s.Warn("%s", text) }
 	s.Client = client.Open(where)
