@@ -39,8 +39,8 @@ func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.Defini
 	return defs.diffFor(who, view, d, nil), nil
 }
 
-// Trial is like Diff, but the nodes first try the conditions that running groups would gain, and say whether they could
-// carry the change out.
+// Trial is like Diff, but the nodes first try the conditions and monitors that running groups would gain, and say
+// whether they could carry the change out.
 func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialRequest) (api.Diff, error) {
 	view := defs.View()
 	d, err := defs.proposed(who, view, api.DefinitionText(q))
@@ -52,6 +52,7 @@ func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialR
 	if out.Same || out.Refused != "" {
 		return out, nil
 	}
+	out.Effects = append(out.Effects, defs.tryMonitors(ctx, view, d)...)
 	d = d.Clone()
 	err = defs.needs.KeepVolumeIDs(view.Definition, d)
 	if err == nil {

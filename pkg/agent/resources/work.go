@@ -106,6 +106,7 @@ func New(own *member.Member, needs Needs) *Worker {
 		m.Proofs.Sourced, m.Proofs.Broken = shellscript.Sourced, shellscript.HasSyntaxError
 	}
 	member.Serve(own, methodHolds, m.serveHolds)
+	member.Serve(own, methodTryMonitor, m.serveTryMonitor)
 	return m
 }
 
