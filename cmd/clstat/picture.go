@@ -11,6 +11,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 	"github.com/holdfast-ha/holdfast/pkg/verdict/overview"
 )
@@ -99,7 +100,7 @@ func (v view) history(width, rows int) []line {
 	out := []line{{text: "Events, the newest first"}}
 	for i := len(v.events) - 1; i >= 0 && len(out) < rows; i-- {
 		e := &v.events[i]
-		text := api.Printable(fmt.Sprintf("%s %s", e.Time.Local().Format("15:04:05"), e.Sentence))
+		text := api.Printable(fmt.Sprintf("%s %s", e.Time.Local().Format("15:04:05"), cause.Plain(e.Sentence)))
 		l := line{text: text, severity: e.Severity}
 		if l.severity == api.SeverityInfo {
 			l.severity = ""

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/locks"
 	"github.com/holdfast-ha/holdfast/pkg/agent/mirrors"
 	"github.com/holdfast-ha/holdfast/pkg/agent/operate"
+	"github.com/holdfast-ha/holdfast/pkg/agent/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/agent/status"
 	"github.com/holdfast-ha/holdfast/pkg/agent/whatif"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -35,7 +36,7 @@ func (a *Agent) Answers() []api.Answer {
 	)
 	simulator := whatif.New()
 	return append(feature.Answers(a.opt.Features, a),
-		api.CallExplain.By(by(a, board, (*status.Board).Explain)),
+		api.CallExplain.By(by(a, func(m *member) *member { return m }, (*member).explain)),
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
 		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
 		api.CallLastVerification.By(by(a, inspection, (*inspect.Inspection).LastVerification)),
@@ -163,9 +164,11 @@ func (a *Agent) Status() api.Status {
 	m := a.current()
 	if m == nil {
 		return api.Status{Version: a.memberVersion() << 32, Instance: a.opt.instance, Cluster: api.Cluster{State: api.ClusterNotConfigured,
-			LocalNode: a.opt.Node.Name, ProductVersion: a.opt.Version, OnAIX: a.opt.Node.OnAIX()}, Nodes: []api.Node{}, Groups: []api.Group{}}
+			LocalNode: a.opt.Node.Name, ProductVersion: a.opt.Version, OnAIX: a.opt.Node.OnAIX(), LeftOutBy: recovery.LeftOutBy(a.opt.Node.StateDir)},
+			Nodes: []api.Node{}, Groups: []api.Group{}}
 	}
 	s := m.shown.Status()
+	m.operations.Advise(&s)
 	s.Version += a.memberVersion() << 32
 	return s
 }

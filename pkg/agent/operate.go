@@ -14,7 +14,15 @@ func (m *member) openOperations() {
 	requests[api.OpTriggerEvent] = m.scripts.Trigger
 	requests[api.OpStartMigration], requests[api.OpStopMigration] = m.migrations.Begin, m.migrations.End
 	m.operations = operate.New(m.Member, operate.Needs{Board: m.shown, Guard: m.features, Fit: fit{m},
-		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker, Look: m.evidence.LookBefore, Requests: requests})
+		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker,
+		Standbys: m.standbys, Look: m.evidence.LookBefore, Requests: requests})
+}
+
+// explain answers api.CallExplain.
+func (m *member) explain(ctx context.Context, who api.Caller, q api.ExplainQuery) (api.Explanation, error) {
+	e, err := m.shown.Explain(ctx, who, q)
+	m.operations.AdviseIn(&e)
+	return e, err
 }
 
 // fit implements operate.Fit.

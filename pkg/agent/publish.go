@@ -22,7 +22,7 @@ func (m *member) openBoard() (err error) {
 	m.shown, err = status.New(m.Member, status.Needs{ClusterUUID: m.id.ClusterUUID, ClusterName: m.id.ClusterName,
 		Instance: m.opt.instance, Version: m.opt.Version, OnAIX: m.opt.Node.OnAIX(), LogDir: m.opt.Node.LogDir, Metrics: m.opt.Metrics,
 		Log: &m.raft, Links: &m.links, Keys: m.keys, Rings: &m.rings, Watchdog: m.watchdog,
-		Volume: &m.volume, Spares: m.volume.Spares})
+		Volume: &m.volume, Spares: m.volume.Spares, Recovery: m.recovery})
 	return err
 }
 
@@ -33,6 +33,7 @@ func (m *member) sample() metrics.Sample {
 
 // publish passes the loop's own state to the status, the metrics and the logs.
 func (m *member) publish(view *state.State, now lease.Instant) {
+	m.recovery.Survey()
 	m.shown.WriteHistory(view, m.loop.caughtUp)
 	m.volume.Publish(view)
 	contact := lastNews(m, view, now)

@@ -99,6 +99,7 @@ var (
 	CallNewToken = declare[NewToken, JoinToken](Call{Method: http.MethodPost, Path: PathTokens, Role: RoleAdmin, MaxBody: MaxBody, Audited: true,
 		Summary: "Make a one-time token for a node that is to join"})
 	CallRecover = declare[Recover, Reply](Call{Method: http.MethodPost, Path: PathRecover, Role: RoleAdmin, MaxBody: MaxBody, Audited: true, Local: true,
+		Limit:   NoLimit, // it listens for as long as the longest lease
 		Summary: "Continue without the majority after an operator has confirmed that it is lost for good",
 		Notes:   "Works only on the node that continues. Every dead node and lost volume must be named twice."})
 	CallJoin = declare[Join, Reply](Call{Method: http.MethodPost, Path: PathJoin, Role: RoleAdmin, MaxBody: MaxBody, Audited: true, Local: true,

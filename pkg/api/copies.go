@@ -50,6 +50,8 @@ type Copy struct {
 	StandbySince *time.Time `json:"standby_since,omitempty"`
 	// Detail says how far the standby is, or why it has failed.
 	Detail string `json:"detail,omitempty"`
+	// Stalled means that the copy should be catching up, but has not been seen to advance for its usual time.
+	Stalled bool `json:"stalled,omitempty"`
 }
 
 // The values of Copy.State.

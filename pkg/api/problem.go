@@ -31,6 +31,8 @@ type Problem struct {
 	Since *time.Time `json:"since,omitempty"`
 	// IfFails is the node whose crash would not be survived, for a problem that stands for several groups.
 	IfFails string `json:"if_fails,omitempty"`
+	// Interrupts means that the command would stop a running group. Advice names it.
+	Interrupts bool `json:"interrupts,omitempty"`
 }
 
 // Warning returns the status warning for a device that does not answer, or "" for any other.

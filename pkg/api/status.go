@@ -103,6 +103,8 @@ type Status struct {
 	Dependencies []Dependency `json:"dependencies,omitempty"`
 	// Sites are in the definition's order.
 	Sites []Site `json:"sites,omitempty"`
+	// Offers has the advised commands that would be refused now, or would interrupt a group. Problems follows them.
+	Offers []Offer `json:"offers,omitempty"`
 }
 
 // Node returns the named node, or nil if there is none.
@@ -188,6 +190,9 @@ type Cluster struct {
 	CutOff bool `json:"cut_off,omitempty"`
 	// Patience is nil without a definition, and from older daemons.
 	Patience *Patience `json:"patience,omitempty"`
+	// LeftOutBy is set on a node that belongs to no cluster, because the configuration was forced without it. It names a
+	// member.
+	LeftOutBy string `json:"left_out_by,omitempty"`
 }
 
 // An Authority is the cluster's CA and the progress of its rotation.
@@ -288,6 +293,8 @@ type Quorum struct {
 	RefusedBy []string `json:"refused_by,omitempty"`
 	// Bridge is the member through which alone the other voters reach each other, so its failure is not survived.
 	Bridge string `json:"bridge,omitempty"`
+	// Standstill is set once this node has been without a leader for some seconds.
+	Standstill *Standstill `json:"standstill,omitempty"`
 }
 
 // Spare returns how many more votes may fail before quorum is lost, or -1 if it is lost already.
@@ -328,6 +335,8 @@ type Node struct {
 	Values map[string]float64 `json:"values,omitempty"`
 	// Witness means that the node only votes. It has no cluster services and no lease, and is NORMAL while it answers.
 	Witness bool `json:"witness,omitempty"`
+	// LeftOut means that the configuration was forced without the node, so it needs a new token.
+	LeftOut bool `json:"left_out,omitempty"`
 }
 
 // A Lease is the node's right to hold groups, as the leader sees it.

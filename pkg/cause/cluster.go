@@ -6,6 +6,8 @@ var (
 		Meaning: "The daemon runs, but has neither founded nor joined a cluster.",
 		What:    "this node does not belong to a cluster yet",
 		Advice:  "Create a cluster with clmgr add cluster, or join one", Command: "clmgr join cluster"})
+	LeftOut = NotConfigured.variant(Kind{What: "{self} was left out when the cluster's configuration was forced",
+		Advice: "Make a token, and run here the command that it prints. Run on {other}", Command: "clmgr add token {self}"})
 
 	CutOff = declare(Kind{Code: "cut_off", Severity: Unknown, Class: "cluster",
 		Meaning: "The rest of the cluster lives, but this node reaches it only through the repository volume.",
@@ -31,10 +33,24 @@ var (
 		What: "{self} has no connection to a quorum of the cluster",
 		Why:  "{self} gets no answer from {missing}, so only {votes} of {voters} votes are left, but {needed} are needed",
 		Advice: "Start {missing} again, or repair the network. Let this node continue alone only if you are sure that {missing} will never " +
-			"come back", Command: "clmgr confirm quorum_lost{attributes}"})
+			"come back{harm}", Command: "clmgr confirm quorum_lost{attributes}"})
 	NoQuorumWithoutLink = NoQuorum.variant(Kind{What: "all networks are down on {self}, so it has no connection to a quorum of the cluster",
 		Advice: "Check the cables, switches and interfaces of {self}; the other nodes may be serving. Let this node continue alone only if " +
 			"you are sure that {missing} will never come back", Command: NoQuorum.Command, Risky: NoQuorum.Risky})
+	NoQuorumNorForce = NoQuorum.variant(Kind{
+		Advice: "Start {missing} again, or repair the network. This node cannot continue alone now: {refusal}. To look again", Command: "clmgr status"})
+	NoLinkNorForce = NoQuorumWithoutLink.variant(Kind{
+		Advice: "Check the cables, switches and interfaces of {self}. To see whether the groups are served, run on another node", Command: "clmgr status"})
+	LeaderOutOfReach = NoQuorum.variant(Kind{Why: "{self} gets no answer from {missing}, but {other} still knows a leader",
+		Advice: "Repair the network of {self}. To see the state of the cluster, run on {other}", Command: "clmgr status"})
+	OtherKnowsMore = NoQuorum.variant(Kind{Why: "{self} gets no answer from {missing}, and {other} knows newer decisions than {self}",
+		Advice: "Start {missing} again, or repair the network. For any other way out, run on {other}", Command: "clmgr status"})
+	OnlyWitnessKnows = NoQuorum.variant(Kind{Risky: true,
+		Why: "{self} gets no answer from {missing}. The cluster went on while {self} was away, and may have changed its votes. Only the " +
+			"witness {other} knows those decisions, and a witness cannot lead",
+		Advice: "Start {missing} again, or repair the network. Only if you are sure that {missing} will never come back, give those decisions " +
+			"up: stop the witness, and then run clmgr confirm quorum_lost{attributes} here{harm}. To stop it, run on {other}",
+		Command: "systemctl stop {unit}"})
 	NotLetIn = NoQuorum.variant(Kind{What: "the cluster does not let {self} in",
 		Why: "{nodes} refused its certificate, because {self} was removed from the cluster or restored from an older copy",
 		Advice: "If it has left for good, run clmgr -f delete cluster on it. Otherwise let it join again: on {self} stop the daemon, remove the directory" +

@@ -9,11 +9,18 @@ var (
 	OneCopy          = NoReadyStandby.variant(Kind{What: "only {current} has a current copy of {object}, so its failure stops the group"})
 	StandbyCatchesUp = NoReadyStandby.variant(Kind{Advice: "Wait until {node} has caught up. To see how far it is",
 		Command: "clmgr explain {object}"})
+	StandbyStalled = NoReadyStandby.variant(Kind{
+		Advice:  "Read the log of the standby on {node}, and check its way to {holder}: firewall, address and password. To see the copies",
+		Command: "clmgr explain {object}"})
 	StandbyWithoutServices = NoReadyStandby.variant(Kind{Advice: "Start cluster services on {node}, so that it catches up",
 		Command: "clmgr online node {node}"})
 	NoCurrentCopy = NoReadyStandby.variant(Kind{Risky: true,
 		What:   "no copy of {object} is known to be current, so it would not start again",
 		Advice: "If no other node has newer data than {node}, confirm that", Command: "clmgr confirm data_loss {object} NODE={node}"})
+	CopyInDoubt = NoReadyStandby.variant(Kind{What: NoCurrentCopy.What,
+		Why:     "a member was restored from a snapshot, and there may be newer data on {absent}",
+		Advice:  "Start {absent}, or repair the network. Otherwise the next start of {object} waits for your confirmation. To see the copies",
+		Command: "clmgr explain {object}"})
 
 	StandbyFailed = declare(Kind{Code: "standby_failed", Severity: Warning, Class: "resource_group",
 		Meaning: "The standby of a replicated group has failed on a node.",
@@ -25,6 +32,8 @@ var (
 		What:    "the copy of {object} on {node} is kept, and does not follow the primary",
 		Why:     "it may have data that no other copy has",
 		Advice:  "Save what you need from {node}. Only then let its copy be overwritten", Command: "clmgr discard copy {object} NODE={node}"})
+	CopyMayBeNeeded = CopyKept.variant(Kind{Advice: "Leave it alone until {object} runs again, because you may need it. To see the copies",
+		Command: "clmgr explain {object}"})
 
 	CopyApart = declare(Kind{Code: "copy_apart", Severity: Error, Class: "resource_group", Risky: true,
 		Meaning: "A copy of a database was made a primary by hand while its group was offline, so the group is not started on another.",

@@ -70,7 +70,7 @@ var (
 		Why:     "default_transaction_read_only is on for the server, or for each of its databases",
 		Advice:  "Take that setting out of the configuration on all nodes and reload, or reset it with ALTER DATABASE"})
 
-	PasswordOutdated = ReplicationRefused.variant(Kind{What: "could not follow another primary after a move or a takeover",
+	PasswordOutdated = ReplicationRefused.variant(Kind{What: "has a replication password that would be refused after the next move or takeover",
 		Advice: "Correct the password in the .pgpass of the database's user on that node. The file must have the mode 600"})
 	PasswordRefused       = PasswordOutdated.variant(Kind{What: "has a standby whose password the primary does not accept"})
 	ReplicationUnanswered = ReplicationRefused.variant(Kind{What: "has a standby whose new connections the primary does not answer",

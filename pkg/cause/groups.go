@@ -13,9 +13,19 @@ var (
 		What:    "it is not known whether {object} still runs on {node}",
 		Advice:  "The group starts elsewhere when {node} is proven to be off. Confirm this only if you have checked it",
 		Command: "clmgr confirm node_down {node}"})
+	GroupOnNodeLeftOut = GroupUnknown.variant(Kind{What: "{object} waits until {node} has joined again, or is known to be off", Risky: true,
+		Why:    "a node that was left out may know of a start that this one does not",
+		Advice: "Only if {node} cannot join, and you have checked that it is off", Command: GroupUnknown.Command})
+	GroupOfEarlierBoot = GroupUnknown.variant(Kind{Risky: true,
+		Advice: "Only if you have checked that nothing of {object} runs on {node}, confirm that its earlier boot is over", Command: GroupUnknown.Command})
 	TakeoverAwaited = GroupUnknown.variant(Kind{Severity: Warning,
 		What:   "{node} does not answer; {forecast}",
 		Advice: "Wait while the cluster handles this", Command: "clmgr explain {object}"})
+
+	StopUnconfirmed = declare(Kind{Code: "stop_unconfirmed", Severity: Warning, Class: "resource_group",
+		Meaning: "After a boot or a restore, a node cannot stop a group, or cannot tell that it is stopped. No node starts the group meanwhile.",
+		What:    "{node} cannot confirm that {object} is stopped there",
+		Advice:  "Repair that monitor or stop on {node}, or switch {node} off. The node tries again by itself. To see the result", Command: "clmgr status"})
 
 	GroupRecovering = declare(Kind{Code: "group_recovering", Severity: Warning, Class: "resource_group",
 		Meaning: "A group is being stopped or started because of a failure. It is an error if a start has failed too, or if a replicated group has waited for a minute.",
@@ -27,6 +37,8 @@ var (
 	RecoveryDrags = GroupRecovering.variant(Kind{Severity: Error,
 		What:   "{object} serves no clients, and its recovery has taken more than a minute",
 		Advice: "Look at the server's log and the disks on {node}. To see what it waits for", Command: "clmgr explain {object}"})
+	RecoverySlow = GroupRecovering.variant(Kind{What: "{object} is being recovered after a failure, and its step on {node} has taken more than a minute",
+		Advice: "If it does not need this long, find out which command hangs. Run on {node}", Command: "clmgr view log hacmp.out"})
 	StartRetriedButServes = StartRetried.variant(Kind{Severity: Warning})
 
 	GroupStarting = declare(Kind{Code: "group_moving", Severity: Info, Class: "resource_group",
@@ -58,6 +70,7 @@ var (
 	GroupPerhapsUnwanted = GroupNowhere.variant(Kind{Severity: Warning})
 	GroupStartsSoon      = GroupNowhere.variant(Kind{Severity: Warning,
 		Advice: "Wait: {forecast}", Command: "clmgr explain {object}"})
+	GroupHeldUp = GroupNowhere.variant(Kind{Severity: Warning, Advice: "Repair the node that it waits for. To see which", Command: GroupNowhere.Command})
 	GroupBarred = GroupNowhere.variant(Kind{What: "{object} is offline, because its required condition {condition} passes on no node",
 		Advice: "{repair}; the group then starts by itself. To see the condition", Command: "clmgr query condition {condition}"})
 	GroupLacksData = GroupNowhere.variant(Kind{What: "{object} is offline, because {lack}"})

@@ -6,13 +6,15 @@ var (
 		Meaning: "A node is down, does not answer, or has lost all its networks.",
 		What:    "{object} is down",
 		Advice: "Start the machine. If it runs, check its networks, and start its daemon there with systemctl start holdfast " +
-			"(AIX: startsrc -s clstrmgrES). To see what is known about it", Command: "clmgr query node {object}"})
+			"(AIX: startsrc -s clstrmgrES). If it was reinstalled, let it join with clmgr add token {object}. To see what is known about it", Command: "clmgr query node {object}"})
 	NodeSilent = NodeDown.variant(Kind{What: "{object} does not answer",
 		Advice:  "Check that the machine and its daemon run, and that its networks work. To see what is known about it",
 		Command: "clmgr query node {object}"})
 	NodeIsolated = NodeDown.variant(Kind{What: "no network connection to {object}",
 		Advice: "Check that its daemon runs, and repair its networks; if this lasts, its groups move to other nodes. To see what is known " +
 			"about it", Command: "clmgr query node {object}"})
+	NodeLeftOut = NodeDown.variant(Kind{What: "{object} was left out when the configuration was forced",
+		Advice: "When its machine runs, make a token, and run there the command that it prints", Command: "clmgr add token {object}"})
 	NodeWithoutLease = NodeDown.variant(Kind{What: "{object} does not renew its lease"})
 
 	NodeMayRun = declare(Kind{Code: "node_may_run", Severity: Error, Class: "node", Quiet: true,
@@ -49,6 +51,8 @@ var (
 		What:    "the witness {object} does not answer",
 		Advice: "Check that the machine, its network and its daemon ({unit}) work; it returns by itself, unless its journal asks for a repair." +
 			" To see what is known about it", Command: "clmgr query node {object}"})
+	WitnessLeftOut = WitnessDown.variant(Kind{What: "the witness " + NodeLeftOut.What,
+		Advice: "When its daemon runs, make a token, and run there the command that it prints", Command: NodeLeftOut.Command})
 	LastSpareVoteDown = WitnessDown.variant(Kind{
 		What: "the witness {object} does not answer, so the failure of a node would now stop all groups"})
 

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -122,3 +123,25 @@ func ServicesStop(node string) string { return "cluster services of " + node + "
 
 // IsServicesStop reports whether a reason in the log begins with ServicesStop.
 func IsServicesStop(reason, node string) bool { return strings.HasPrefix(reason, ServicesStop(node)) }
+
+// The state words its events itself, and daemons of all releases must come to the same state. So those sentences stay,
+// and are reworded where people read them.
+var plainWords = []struct {
+	inner *regexp.Regexp
+	plain string
+}{
+	{regexp.MustCompile(`\bincarnation \d+ of node `), "node "},
+	{regexp.MustCompile(`has booted: incarnation \d+`), "has booted"},
+	{regexp.MustCompile(`\bproof (fenced|time|disks|boot|operator|clean-stop|never-armed): `), ""},
+	{regexp.MustCompile(`: proof (fenced|time|disks|boot|operator|clean-stop|never-armed)\b`), ""},
+	{regexp.MustCompile(`is armed: class independent, mode a,`), "is armed:"},
+	{regexp.MustCompile(`\bincarnation\b`), "boot"},
+}
+
+// Plain returns a sentence of the state without its inner words.
+func Plain(sentence string) string {
+	for _, w := range plainWords {
+		sentence = w.inner.ReplaceAllString(sentence, w.plain)
+	}
+	return sentence
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
@@ -281,7 +282,7 @@ func printEvents(s *session.Session, list []api.Event) error {
 		if e.User != "" {
 			who = " [" + e.User + "]"
 		}
-		fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%6d %s %-24s %s%s", e.ID, eventTime(s, e), e.Kind, e.Sentence, who)))
+		fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%6d %s %-24s %s%s", e.ID, eventTime(s, e), e.Kind, cause.Plain(e.Sentence), who)))
 	}
 	return nil
 }

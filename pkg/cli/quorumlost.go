@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // confirmQuorumLost forces the configuration on this node. The names are typed twice, by a human or by the script that a human wrote: -f,
@@ -48,6 +49,9 @@ func confirmQuorumLost(ctx context.Context, s *session.Session, t *grammar.Targe
 		if len(st.Nodes) > 0 && st.Node(n) == nil {
 			return exit.Fail(exit.NotFound, "there is no node %q%s", n, cluster.DidYouMean(n, goal.NodeNames(st)))
 		}
+	}
+	if others := slices.DeleteFunc(verdict.ResetByForce(st), func(n string) bool { return slices.Contains(r.Dead, n) }); len(others) > 0 {
+		s.Warn("this resets %s, which must then join again", console.Join(others))
 	}
 	if err := typeNames(s, st, &r, what); err != nil {
 		return err

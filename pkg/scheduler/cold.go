@@ -24,7 +24,7 @@ func Awaited(v *state.State, group string) string {
 	if len(nodes) > 1 {
 		has = " have"
 	}
-	return fmt.Sprintf("%s%s not answered since the cluster's start, and may still run %s. Without an answer that wait ends after %.0f s",
+	return fmt.Sprintf("%s%s not answered since the cluster's start, and may still run %s. That wait ends after %.0f s of silence",
 		strings.Join(nodes, " and "), has, group, lease.WholeSeconds(v.Nodes[first].Unaccounted.Lease).Seconds())
 }
 

@@ -132,7 +132,7 @@ func TestStaleCopyIsRefusedAndForecast(t *testing.T) {
 	w := primaryOn(t, "sync", "n1")
 	w.leaveBehind("n1", "n2")
 	w.says("db", "if n1 fails, it moves to n3")
-	w.refuses(moveDatabase("n2"), "the copy of db on n2 lacks what was written since "+start.Format("2006-01-02T15:04:05Z")+". Wait until")
+	w.refuses(moveDatabase("n2"), "the copy of db on n2 lacks what was written since "+start.Format("2006-01-02T15:04:05Z")+". It must catch up first")
 	w.standby("n3", copies.Starting)
 	w.refuses(moveDatabase("n3"), "does not run yet")
 	if gap := Gaps(w.s, start, func(_, _ string) string { return "" })["db"]; gap.Copy != replicas.Stale || gap.ByDesign || gap.Command == "" {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -88,7 +89,7 @@ func LossOfSite(v *state.State, site string, now time.Time, unfit Unfit) (fates 
 		if fate.To, fate.Why = end.place(g.def.Name); fate.To == "" {
 			fate.Placeable = slices.ContainsFunc(g.list, func(k int) bool { o, _ := f.obstacle(end.last, g, k); return o.bar == barNone })
 			gap, _ := f.explain(end.last, g, lost...)
-			fate.Why, fate.ByDesign, fate.LacksCopy = gap.Why, gap.ByDesign, gap.Copy != replicas.Fit
+			fate.Why, fate.ByDesign, fate.LacksCopy = cmp.Or(gap.Why, "it may still run on "+fate.From), gap.ByDesign, gap.Copy != replicas.Fit
 		}
 		fates = append(fates, fate)
 	}

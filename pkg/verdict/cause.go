@@ -70,6 +70,9 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 	switch root.Code {
 	case cause.NodeDown.Code, cause.WitnessDown.Code:
 		return followsFromNode(st, root.Object, effect)
+	case cause.StopUnconfirmed.Code, cause.DiskStalled.Code:
+		return holdsUp(st, root, effect.Group) &&
+			(effect.Code == cause.GroupNowhere.Code || effect.Code == cause.GroupUnknown.Code && effect.Node == root.Node)
 	case cause.SiteDown.Code:
 		return followsFromSite(st, root.Object, effect)
 	case cause.NodeQuarantined.Code, cause.NodeStopped.Code:
@@ -85,6 +88,9 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 		return slices.Contains(afterNotReady, effect.Code) && effect.Group == root.Group && sharesCause(effect.Why, root.Why)
 	case cause.ConditionFailed.Code, cause.ConditionUnmet.Code, cause.ConditionUnknown.Code:
 		return lacks(st, effect, aCondition, root.Object)
+	case cause.ReplicationRefused.Code:
+		g := st.Group(root.Group)
+		return effect.Code == cause.NoReadyStandby.Code && effect.Object == root.Group && g != nil && len(running(st, g.Nodes)) == len(g.Nodes)
 	case cause.StandbyFailed.Code, cause.CopyKept.Code:
 		return effect.Code == cause.NoReadyStandby.Code && effect.Object == root.Object
 	case cause.GroupError.Code, cause.GroupUnknown.Code, cause.GroupRecovering.Code, cause.GroupNowhere.Code: // a child waits for its parent
@@ -108,7 +114,7 @@ func followsFromNode(st *api.Status, node string, p *api.Problem) bool {
 	case cause.NoLeader.Code:
 		return n != nil && n.Voter
 	case cause.QuorumRisk.Code: // the vote of the repository volume is missing too, until it has another host
-		return n != nil && n.Voter && (st.Cluster.Quorum.Risk == "" || r != nil && r.Voter && !r.Alive)
+		return n != nil && (n.Voter || n.LeftOut) && (st.Cluster.Quorum.Risk == "" || r != nil && r.Voter && !r.Alive)
 	}
 	return lacks(st, p, aNode, node)
 }

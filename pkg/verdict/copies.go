@@ -59,7 +59,11 @@ func standbyFailed(j *judge) {
 func copyKept(j *judge) {
 	j.eachCopy(func(g *api.Group, c *api.Copy) {
 		if c.State == api.CopyKept && !g.Copies.New && c.Standby != api.StandbyStarting && LacksData(j.st, g) == nil {
-			j.add(cause.CopyKept.About(g.Name).On(c.Node))
+			kind := cause.CopyKept
+			if !serves(g) && g.Wanted == api.GroupOnline {
+				kind = cause.CopyMayBeNeeded
+			}
+			j.add(kind.About(g.Name).On(c.Node))
 		}
 	})
 }
@@ -74,6 +78,10 @@ func oneCopy(j *judge) {
 		if g.Copies == nil || !serves(g) || len(g.Nodes) < 2 && len(current) > 0 || len(current) > 1 && (ready || g.Suspended) {
 			continue
 		}
+		if len(current) == 0 && len(g.Copies.Unheard) > 0 {
+			j.add(cause.CopyInDoubt.About(g.Name).On(holder).With("absent", join(g.Copies.Unheard)))
+			continue
+		}
 		if len(current) == 0 {
 			j.add(cause.NoCurrentCopy.About(g.Name).On(holder).Because(g.Copies.On(holder).Reason))
 			continue
@@ -85,7 +93,9 @@ func oneCopy(j *judge) {
 		}
 		remedy := c
 		for _, node := range others {
-			if g.On(node).Secondary == api.GroupAcquiring {
+			if g.Copies.On(node).Stalled {
+				remedy = c.OfKind(cause.StandbyStalled).On(node).With("holder", holder)
+			} else if g.On(node).Secondary == api.GroupAcquiring {
 				remedy = c.OfKind(cause.StandbyCatchesUp).On(node)
 				break
 			}

@@ -57,6 +57,9 @@ func describeCopy(st *api.Status, g *api.Group, node, separator string) string {
 		return "its standby is starting" + brackets(c.Detail) + separator + data
 	}
 	if c.Standby == api.StandbyRunning && c.State == api.CopyStale && serves(g) {
+		if c.Stalled {
+			return "its copy does not catch up" + brackets(c.Detail)
+		}
 		return "its copy is catching up" + brackets(c.Detail)
 	}
 	if c.Standby == api.StandbyRunning && c.State == api.CopyCurrent && c.Detail != "" && Holder(g) == "" {

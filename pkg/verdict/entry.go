@@ -93,7 +93,7 @@ func asOne(set, above []api.Problem) api.Problem {
 	case len(nodes) > 1:
 		p.What += "; likewise on " + someOf(nodes[1:], "nodes")
 	}
-	if p.Code == cause.GroupError.Code && len(groups) > 1 && strings.HasSuffix(p.Command, " "+p.Group) {
+	if p.Code == cause.GroupError.Code && len(groups) > 1 && p.Command == cause.GroupError.About(p.Group).Command() {
 		p.Command = strings.TrimSuffix(p.Command, p.Group) + strings.Join(groups, ",")
 		if len(groups) > namedAtMost {
 			p.Command = "clmgr recover cluster"

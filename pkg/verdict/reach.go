@@ -22,6 +22,14 @@ func Unreachable(st *api.Status, g *api.Group) bool {
 	return len(on) > 0 && !slices.ContainsFunc(on, func(node string) bool { return st.Node(node) == nil || !lacksNetwork(st.Node(node), g) })
 }
 
+// Unanswered reports whether a group's service was found not to answer at its address.
+func Unanswered(st *api.Status, g *api.Group) bool {
+	codes := []string{cause.ServiceUnreachable.Code, cause.ServiceSilent.Code, cause.PortBlockedOnHolder.Code}
+	return slices.ContainsFunc(st.Concerns, func(p api.Problem) bool {
+		return p.Group == g.Name && (slices.Contains(codes, p.Code) || p.Code == cause.PortClosed.Code && p.Severity == api.SeverityError)
+	})
+}
+
 // cutOffBy lists the groups that run on a node, and have an address in a network that is down there.
 func cutOffBy(st *api.Status, network, node string) (out []string) {
 	for i := range st.Groups {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
@@ -28,13 +27,15 @@ var rules = []func(*judge){
 	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, groupRecovering, groupMoving,
 	groupOffline, groupLacksData, groupBarred, groupNowhere,
 	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
-	siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
+	leftOut, siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
 	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
 	siteUnset, siteLoss, unsynced,
 }
 
 func notConfigured(j *judge) {
-	if j.st.Cluster.State == api.ClusterNotConfigured {
+	if c := &j.st.Cluster; c.State == api.ClusterNotConfigured && c.LeftOutBy != "" {
+		j.add(j.ofCluster(cause.LeftOut).With("other", c.LeftOutBy))
+	} else if c.State == api.ClusterNotConfigured {
 		j.add(cause.NotConfigured.New())
 	}
 }
@@ -51,31 +52,6 @@ func cutOff(j *judge) {
 func starting(j *judge) {
 	if c := &j.st.Cluster; len(j.st.Nodes) == 0 && c.Leader != "" && len(c.Quorum.RefusedBy) == 0 {
 		j.add(j.ofCluster(cause.StateUnread))
-	}
-}
-
-// noQuorum reports that this node sees too few votes to elect a leader.
-func noQuorum(j *judge) {
-	c := &j.st.Cluster
-	q := &c.Quorum
-	missing, attributes := slices.Clone(q.Unheard), ""
-	if len(q.Unheard) > 0 {
-		attributes = " DEAD=" + strings.Join(q.Unheard, ",")
-	}
-	if r := c.Repository; r != nil && r.Voter && !r.Alive {
-		missing, attributes = append(missing, "the repository volume "+r.Name), attributes+" LOST="+r.Name
-	}
-	switch votes := q.Voters - len(missing); {
-	case !c.Stale():
-	case len(q.RefusedBy) > 0: // they are alive, so forcing quorum here would create a second cluster
-		j.add(j.ofCluster(cause.NotLetIn).With("nodes", join(q.RefusedBy)))
-	case len(missing) > 0 && votes < q.Needed:
-		kind := cause.NoQuorum
-		if hasNoLink(j.st.Node(c.LocalNode)) {
-			kind = cause.NoQuorumWithoutLink
-		}
-		j.add(j.ofCluster(kind).With("missing", join(missing)).With("attributes", attributes).
-			WithNumber("votes", max(0, votes)).WithNumber("voters", q.Voters).WithNumber("needed", q.Needed))
 	}
 }
 
@@ -170,6 +146,11 @@ func groupUnknown(j *judge) {
 		if g.Forecast != "" {
 			c = c.OfKind(cause.TakeoverAwaited).With("forecast", g.Forecast).Because(in.Reason)
 		}
+		if n := j.st.Node(in.Node); n != nil && n.LeftOut {
+			c = c.OfKind(cause.GroupOnNodeLeftOut).From(nil)
+		} else if n != nil && !absent(n) && g.Forecast == "" {
+			c = c.OfKind(cause.GroupOfEarlierBoot).Because(in.Reason)
+		}
 		p := j.add(c)
 		if n := j.st.Node(in.Node); n != nil { // the instance's own time is when the group started
 			p.Since = n.Since
@@ -194,27 +175,12 @@ func groupRecovering(j *judge) {
 		} else if node := j.dragsOn(g); node != "" {
 			j.add(cause.RecoveryDrags.About(g.Name).On(node).Because(g.Recovery.Why))
 			return
+		} else if node := j.slowOn(g); node != "" {
+			j.add(cause.RecoverySlow.About(g.Name).On(node).Because(g.Recovery.Why))
+			return
 		}
 		j.add(kind.About(g.Name).Because(g.Recovery.Why))
 	})
-}
-
-// dragsOn returns the node on which a replicated group has been waiting or starting for too long, or "". A promotion
-// takes seconds, whereas other applications may need minutes on any day.
-func (j *judge) dragsOn(g *api.Group) string {
-	long := func(since *time.Time) bool { return since != nil && j.st.Time.Sub(*since) > time.Minute }
-	if g.Copies == nil || serves(g) {
-		return ""
-	}
-	for _, in := range g.Instances {
-		if in.State == api.GroupAcquiring && long(in.Since) {
-			return in.Node
-		}
-	}
-	if g.Queued != nil && long(g.Queued.Since) {
-		return g.Queued.Node
-	}
-	return ""
 }
 
 // groupMoving reports steps that are in progress or queued: as information, or as a warning if they take too long.
@@ -260,6 +226,8 @@ func groupNowhere(j *judge) {
 		}
 		c := cause.GroupNowhere.About(g.Name).Because(cmp.Or(g.Why, g.Sentence))
 		switch {
+		case g.Forecast != "" && slices.ContainsFunc(j.st.Concerns, func(p api.Problem) bool { return holdsUp(j.st, &p, g.Name) }):
+			c.Kind = cause.GroupHeldUp
 		case g.Forecast != "":
 			c = c.OfKind(cause.GroupStartsSoon).With("forecast", g.Forecast)
 		case g.Wanted == "": // an older daemon does not say whether the operator wants it so
@@ -277,7 +245,9 @@ func applicationFailed(j *judge) {
 				continue
 			}
 			kind := cause.ApplicationFailed
-			if a.Restarting {
+			if a.Restarting && j.overdue(a.Since, usualRecovery) {
+				kind = cause.RestartDrags
+			} else if a.Restarting {
 				kind = cause.ApplicationRestarting
 			}
 			j.add(kind.About(a.Name).In(g.Name).On(a.Node).Because(a.Reason)).Since = a.Since

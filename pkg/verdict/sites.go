@@ -28,7 +28,11 @@ func siteAwaited(j *judge) {
 func siteDown(j *judge) {
 	for _, s := range j.st.Sites {
 		if s.State == api.Down && slices.ContainsFunc(s.Nodes, func(name string) bool { return !j.st.Node(name).Witness }) {
-			j.add(cause.SiteDown.About(s.Name))
+			c := cause.SiteDown.About(s.Name)
+			if at := slices.IndexFunc(s.Nodes, func(name string) bool { return j.st.Node(name).LeftOut }); at >= 0 {
+				c = c.OfKind(cause.SiteLeftOut).With("first", s.Nodes[at])
+			}
+			j.add(c)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -68,7 +67,7 @@ func (e *Entry) Lines(width int, place *time.Location, now time.Time) []Line {
 			add("So: "+p.What, indent, indent+indent)
 		}
 	}
-	for _, p := range slices.CompactFunc([]*api.Problem{&e.Root, urgent}, func(a, b *api.Problem) bool { return Next(a) == Next(b) }) {
+	for _, p := range e.Remedies() {
 		if p.Advice != "" && p.Command == "" {
 			add(p.Advice, indent, indent)
 		} else if p.Advice != "" {

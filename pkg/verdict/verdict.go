@@ -61,6 +61,11 @@ func Judge(st *api.Status) Verdict {
 			break
 		}
 	}
+	followOffers(st, j.found)
+	for _, list := range j.also {
+		followOffers(st, list)
+	}
+	ownGroupsFirst(j)
 	conflictsFirst(st, j.found)
 	worstFirst(j.found)
 	v := Verdict{Severity: api.SeverityOK, Problems: j.found, st: st, also: j.also}
@@ -230,8 +235,9 @@ func isOutage(st *api.Status, p api.Problem) bool {
 	if p.Code == cause.NetworkDown.Code {
 		return len(cutOffBy(st, p.Object, p.Node)) > 0
 	}
-	if p.Code != cause.DatabaseUnasked.Code {
-		return p.Code == cause.ApplicationRestarting.Code || p.Code == cause.ServiceAwaited.Code
+	if p.Code != cause.DatabaseUnasked.Code && p.Code != cause.ClientsRefused.Code {
+		return slices.Contains([]string{cause.ApplicationRestarting.Code, cause.ServiceAwaited.Code, cause.ServiceUnreachable.Code,
+			cause.SiteCommandFailed.Code}, p.Code)
 	}
 	return slices.ContainsFunc(st.Groups, func(g api.Group) bool { // a standby serves nobody
 		on := g.On(p.Node)

@@ -171,6 +171,8 @@ var scenarios = []scenario{
 	{"warning during an update", func(st *api.Status) { st.Concerns, st.Nodes[2].State = []api.Problem{updating}, api.NodeDead },
 		api.SeverityWarning, "node_down", "node3 is down; an update runs", "clmgr query node node3"},
 	{"quarantine", func(st *api.Status) { st.Nodes[2].State = api.NodeQuarantined }, api.SeverityWarning, "node_quarantined", "node3 is in quarantine", "clmgr clear node node3"},
+	{"node left out", func(st *api.Status) { st.Nodes[2].State, st.Nodes[2].LeftOut = api.NodeDead, true }, api.SeverityWarning, "node_down",
+		"node3 was left out", "clmgr add token node3"},
 	{"node down", func(st *api.Status) { st.Nodes[2].State, st.Cluster.Quorum.Alive = api.NodeDead, 2 }, api.SeverityWarning, "node_down",
 		"Services run, with a warning: node3 is down (and 1 more problem)", "clmgr query node node3"},
 	{"node stopped by the operator", func(st *api.Status) { st.Nodes[2].State = api.NodeOffline }, api.SeverityOK, "node_stopped", "All is well", "clmgr online node node3"},

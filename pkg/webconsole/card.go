@@ -13,6 +13,7 @@ type card struct {
 	Sign                            sign
 	Key, Word                       string
 	What, Why, Since, Next, Command string
+	First                           string // the harmless remedy, if Next is not one
 	Risky                           bool
 	Do                              *order // runs the command from the page; nil if not offered
 	Effects                         []effect
@@ -78,6 +79,9 @@ func (o *one) card(cause *verdict.Cause) card {
 	}
 	c := card{Sign: signOf(worst.Severity), Key: root.Code + " " + root.Object, Word: strings.ToLower(string(worst.Severity)),
 		What: capital(root.What), Since: o.since(root.Since), Next: urgent.Advice, Command: urgent.Command, Risky: urgent.Risky}
+	if urgent != root && (urgent.Risky || urgent.Interrupts) && !root.Risky {
+		c.First = verdict.Next(root)
+	}
 	if all := verdict.Entries(o.status, append([]api.Problem{*root}, cause.Effects...)); urgent.Code == "group_error" && len(all) == 1 {
 		c.Command = all[0].Urgent().Command // for all the groups
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
@@ -293,7 +294,7 @@ func (o *one) eventRows(most int, wanted func(*api.Event) bool) []eventRow {
 			break
 		}
 		if wanted(e) {
-			out = append(out, eventRow{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), e.Sentence, e.Advice})
+			out = append(out, eventRow{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), cause.Plain(e.Sentence), e.Advice})
 		}
 	}
 	return out

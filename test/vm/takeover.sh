@@ -70,7 +70,7 @@ on 2 'pkill -STOP clstrmgrd; pkill -STOP cldeadman'
 await 120 "n1 has taken over" holds 1
 say "      $(less "$(now)" "$stopped") s after the daemons were stopped"
 [ "$(./vm resets 2)" -ge 1 ] && ok "n2 was reset before" || fail "n2 was not reset"
-on 1 'clmgr query events | tail -12' | grep -Eq 'node n2 is dead: proof (time|boot)' && ok "n1 waited for the proof that n2 is gone" || fail "there is no proof of n2's end"
+on 1 'clmgr -a SENTENCE query events | grep SENTENCE | tail -12' | grep -Eq 'node n2 is dead: proof (time|boot)' && ok "n1 waited for the proof that n2 is gone" || fail "there is no proof of n2's end"
 is "$(label 1)" n1 "the volume group is n1's"
 ./vm wait 2 120
 await 120 "n2 is back" on 1 'clmgr query node n2 | grep -q STATE=.*NORMAL'

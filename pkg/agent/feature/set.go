@@ -161,6 +161,17 @@ func (h *Handle) admitStart(ctx context.Context, nodes []string) (done func(), r
 	return nil, refusal
 }
 
+// Reserved returns one of the nodes (none: all) on which a feature is at work, or "".
+func (s *Set) Reserved(nodes []string) string {
+	for _, h := range having[ServiceGuard](s) {
+		node, _ := Use(s.member.Context(), h, func(_ context.Context, g ServiceGuard) (string, error) { return g.Reserved(), nil })
+		if node != "" && (len(nodes) == 0 || slices.Contains(nodes, node)) {
+			return node
+		}
+	}
+	return ""
+}
+
 // GuardStop says why the groups of the nodes must not be moved away; empty if they may.
 func (s *Set) GuardStop(nodes []string) string {
 	for _, h := range having[ServiceGuard](s) {

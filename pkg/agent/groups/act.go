@@ -172,6 +172,7 @@ func (gs *Groups) finishWork(d Finished) {
 	if d.Sentence != "" {
 		g.sentence = d.Sentence
 	}
+	g.noteNotStopped(&d.Done)
 	// While the group counts as started, its monitors may start it again.
 	if g.Seen() == nodeplan.SeenStopped && (g.Known.Started == 0 || d.Job == resources.JobStop) {
 		gs.noteStopped(d.Group)

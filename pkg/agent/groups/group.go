@@ -39,6 +39,7 @@ type Group struct {
 	announcing        *announcing // of its addresses; nil if none
 	stopsForeign      bool        // the stop in progress removes what belongs to another node
 	unstopped         bool        // it is in Needs.Starts
+	notStopped        string      // why a stop or a probe has not found it stopped
 }
 
 // Get returns the local state of a group.

@@ -188,6 +188,9 @@ func (l *Losses) Found() []Finding {
 	return slices.DeleteFunc(slices.Clone(list), func(f Finding) bool {
 		i := l.View().Instance(f.R.Group, l.Name())
 		left := !i.Held || i.State == state.Online && l.needs.Tombstones.Has(f.R.Group, i.Generation) // a cut-off node's log is old
+		if n := l.View().Node(l.Name()); n != nil && i.Incarnation < n.Incarnation {                  // this boot has never had it
+			left = true
+		}
 		return f.R.Group != "" && f.Is != isForeign && left
 	})
 }

@@ -45,19 +45,26 @@ type Copy struct{ Group, Node string }
 type Progress struct {
 	Generation uint64
 	Sentence   string
+	Idle       bool      // it receives nothing
+	Since      time.Time // when the other fields last changed
 }
 
 // Behind says what a copy that is catching up still lacks, such as "12 % to go", or returns "" if that is unknown.
 func (s *Shared) Behind(view *state.State, group, node string) string {
+	return s.ProgressOf(view, group, node).Sentence
+}
+
+// ProgressOf is like Behind, and returns all that is known.
+func (s *Shared) ProgressOf(view *state.State, group, node string) Progress {
 	all, g := s.CatchingUp.Load(), view.Group(group)
 	if all == nil || g == nil || g.Copies.IsCurrent(node) {
-		return ""
+		return Progress{}
 	}
 	p := (*all)[Copy{group, node}]
 	if _, i := g.Holder(); i == nil || i.State != state.Online || i.Generation != p.Generation {
-		return ""
+		return Progress{}
 	}
-	return p.Sentence
+	return p
 }
 
 // A Lease lets this node hold groups for the duration Soft, counted from Requested.

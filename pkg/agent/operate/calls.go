@@ -4,8 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 )
 
 // Do answers api.CallRequest.
@@ -17,7 +16,12 @@ func (o *Operations) do(ctx context.Context, op Operation) (api.Reply, error) {
 	if refused, err := o.adopt(ctx, *op.Request); refused != "" || err != nil {
 		return api.Reply{Refused: refused}, err
 	}
+	prepared := o.awaitSpareCopies(ctx, *op.Request)
+	if prepared.refused != "" {
+		return prepared.reply()
+	}
 	out, err := o.Run(ctx, op)
+	out.Reply.Refused = o.withFirstStep(cause.Plain(out.Reply.Refused))
 	return out.Reply, err
 }
 
@@ -36,17 +40,14 @@ func (o *Operations) adopt(ctx context.Context, r api.Request) (refused string, 
 	if r.Op != api.OpStart || a == nil || !a.Due(r.Nodes) {
 		return "", nil
 	}
-	if why := o.stalled(Operation{}); why != "" {
-		return "", api.NotNow(why)
+	if err := o.maySend(ctx, Operation{}).err; err != nil {
+		return "", err
 	}
 	if err := o.Confirm(ctx); err != nil {
 		return "", err
 	}
-	if err := unknownNames(o.View(), r); err != nil {
-		return "", err
-	}
-	start := &state.Command{NodeServices: &state.NodeServices{Nodes: r.Nodes, Start: state.StartAuto}}
-	if o.View().SetAnew(start); scheduler.Admit(o.View(), start, o.Wall()).Refused != "" {
+	q := o.inquiry(toCommit, o.View(), r)
+	if q.isComplete(ctx).refused != "" || q.ask(ctx).refused != "" {
 		return "", nil // the leader refuses it, so nothing must change
 	}
 	return a.Prepare(ctx, r.Nodes)

@@ -24,6 +24,9 @@ func followed(d *cluster.Definition, g *cluster.ResourceGroup, named string) *cl
 
 // strandsFollower returns why a request may not take a group offline, or "" if no follower runs where it would stop.
 func strandsFollower(view *state.State, r api.Request) string {
+	if r.Op != api.OpOffline || r.Force || view.Definition == nil {
+		return ""
+	}
 	for _, named := range r.Groups {
 		var names, facts []string
 		for i := range view.Definition.ResourceGroups {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -50,7 +49,7 @@ func TestGroupIsNotTakenOfflineUnderItsFollower(t *testing.T) {
 			c.web(view.Groups["web"])
 		}
 		c.request.Op = api.OpOffline
-		if why := needlessStop(view, nil, c.request, time.Time{}); (why == "") != (c.refusal == "") || !strings.Contains(why, c.refusal) {
+		if why := strandsFollower(view, c.request); (why == "") != (c.refusal == "") || !strings.Contains(why, c.refusal) {
 			t.Errorf("%s: got %q", name, why)
 		}
 	}

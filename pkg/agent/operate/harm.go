@@ -14,14 +14,11 @@ import (
 )
 
 // needlessStop returns why a request to move a running group would only stop it, because the target node has reported
-// that it cannot take it, or why a request to stop a group would harm another. It returns "" if no such problem is known.
-// Force overrides this.
+// that it cannot take it. It returns "" if no such problem is known. Force overrides this.
 func needlessStop(view *state.State, concerns concern.Board, r api.Request, now time.Time) string {
 	const anyway = ". Repair this, or use clmgr -f to go on anyway"
 	switch {
 	case r.Force || view.Definition == nil:
-	case r.Op == api.OpOffline:
-		return strandsFollower(view, r)
 	case (r.Op == api.OpMove || r.Op == api.OpOnline) && r.Node+r.Site != "":
 		to := destinations(view, r, now)
 		for _, name := range r.Groups {

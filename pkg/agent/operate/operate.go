@@ -1,6 +1,6 @@
-// Package operate carries out operators' requests. The leader checks each request against its newest view with package
-// scheduler, which gives a reason for any refusal, and then commits it; state.Apply has the last word. Any other node
-// forwards the request to the leader, with the caller's name.
+// Package operate carries out operators' requests. The leader puts each through the gate, which gives a reason for any
+// refusal, and then commits it; state.Apply has the last word. Any other node forwards the request to the leader, with
+// the caller's name. Plans and advice ask the same gate without acting.
 package operate
 
 import (
@@ -49,7 +49,8 @@ type Reply struct {
 // Operations handles operators' requests on this node.
 type Operations struct {
 	*member.Member
-	needs Needs
+	needs  Needs
+	offers offerCache
 }
 
 // Needs lists the parts of the daemon that carry out some of the operations on the leader.
@@ -65,6 +66,7 @@ type Needs struct {
 	Admission   Admission
 	Adoption    Adoption
 	Mounts      Mounts
+	Standbys    Standbys
 	Look        consent.Look // may be nil
 }
 
@@ -90,6 +92,8 @@ type Guard interface {
 	GuardStart(ctx context.Context, nodes []string, start func() (api.Reply, error)) (api.Reply, error)
 	// GuardStop says why these nodes must keep their groups, or returns "".
 	GuardStop(nodes []string) string
+	// Reserved returns one of the nodes (none means all) whose start may be vetoed, or "". It asks no other node.
+	Reserved(nodes []string) string
 }
 
 // Fit checks a new definition on the nodes, before it goes to the leader.

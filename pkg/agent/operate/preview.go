@@ -1,11 +1,9 @@
 package operate
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/scenario"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -23,29 +21,15 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 		return out, err
 	}
 	view := o.View()
-	if err := unknownNames(view, r); err != nil {
-		return out, err
+	asked := o.inquiry(toPlan, o.withSpareCopies(view, r), r)
+	a := asked.ask(ctx)
+	if a.err != nil {
+		return out, a.err
 	}
-	r.Groups = inOrder(view, r)
-	commands, err := commandsOf(view, r, o.Wall())
-	if err != nil {
-		return out, err
-	}
-	if r.Op == api.OpConfirmDown {
-		commands = confirmFormers(view, r, commands)
-		if out.Refused = heard(view, r, commands[0]); out.Refused != "" {
-			return out, nil
-		}
-	}
-	concerns := o.Concerns.All(view) // so that nobody is asked to confirm what is then refused
-	if r.Op != api.OpOffline {
-		out.Refused = needlessStop(view, concerns, r, o.Wall())
-	}
-	advice := consent.Ask(ctx, concerns, nil, unforcedSteps(view, r, o.Wall()), false)
-	if out.Refused, out.Warnings = cmp.Or(out.Refused, advice.Refused), advice.Warnings; out.Refused != "" {
+	if out.Refused, out.Warnings = o.withFirstStep(a.refused), a.warnings; out.Refused != "" {
 		return out, nil
 	}
-	p, err := scenario.Foresee(view, o.Wall(), commands, among(view, r, o.Wall())...)
+	p, err := asked.foresee()
 	if err != nil {
 		return out, err
 	}
@@ -76,6 +60,11 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 		out.Groups = append(out.Groups, g)
 	}
 	return out, nil
+}
+
+// foresee runs the planner on a request that has passed the gate.
+func (q *inquiry) foresee() (*scenario.Prospect, error) {
+	return scenario.Foresee(q.view, q.now, q.commands, among(q.view, q.Request, q.now)...)
 }
 
 // places returns the nodes on which a group is not offline.

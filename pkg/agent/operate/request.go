@@ -1,12 +1,10 @@
 package operate
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -19,47 +17,25 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 	if other := o.needs.Requests[r.Op]; other != nil {
 		return other(ctx, who, r)
 	}
+	q := o.inquiry(toAct, o.View(), r)
+	q.unattended = unattended
+	a := q.ask(ctx)
+	if a.refused != "" {
+		return a.reply()
+	}
+	commit := func() (api.Reply, error) { return o.commit(ctx, who, q.Request, q.commands) }
 	if r.Op == api.OpStart {
-		if view := o.View(); !unattended { // a warning holds back the fallback, so the start itself need not be refused
-			consent.Ask(ctx, nil, o.needs.Look, unforcedSteps(view, r, o.Wall()), false)
-		}
-		return o.needs.Guard.GuardStart(ctx, r.Nodes, func() (api.Reply, error) { return o.commit(ctx, who, r) })
+		return o.needs.Guard.GuardStart(ctx, r.Nodes, commit)
 	}
-	var advice consent.Answer
-	if view := o.View(); r.ID == "" || !view.Applied(member.PartID(r.ID, "0")) { // a retry already has its answer
-		why := cmp.Or(needlessStop(view, o.Concerns.All(view), r, o.Wall()), o.harmfulResume(ctx, r))
-		if why == "" && !unattended {
-			advice = consent.Ask(ctx, o.Concerns.All(view), o.needs.Look, unforcedSteps(view, r, o.Wall()), r.Strict)
-		}
-		if why == "" && r.Op == api.OpStop && r.Manage == api.ManageMove && !r.Force && o.needs.Guard != nil {
-			why = o.needs.Guard.GuardStop(r.Nodes)
-		}
-		if why != "" {
-			return api.Reply{Refused: why}, nil
-		}
+	reply, err := commit()
+	if reply.Refused == "" {
+		reply.Warnings = append(reply.Warnings, a.warnings...)
 	}
-	if advice.Refused != "" {
-		return advice.Refusal(), nil
-	}
-	reply, err := o.commit(ctx, who, r)
-	return advice.Told(reply), err
+	return reply, err
 }
 
-// commit commits a request, group by group.
-func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	r.Groups = inOrder(o.View(), r)
-	commands, err := commandsOf(o.View(), r, o.Wall())
-	if err != nil {
-		return api.Reply{}, err
-	}
-	if r.Op == api.OpConfirmDown {
-		commands = confirmFormers(o.View(), r, commands)
-	}
-	if refused := o.refusesAny(who, r, commands); refused != "" && !r.Force {
-		return api.Reply{Refused: refused}, nil
-	} else if refused != "" {
-		return api.Reply{}, api.Errorf(api.CodeRefused, "%s (force does not override this)", refused)
-	}
+// commit commits the commands of a request that has passed the gate.
+func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request, commands []*state.Command) (api.Reply, error) {
 	var reply api.Reply
 	reply.Already = true
 	for i, c := range commands {
@@ -72,43 +48,27 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request) 
 			reply.Already = false
 			continue
 		}
-		if c.ID != "" && view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
-			res, err := o.Commit(ctx, c)
-			if err != nil {
-				return reply, err
-			}
-			reply.Already, reply.Index = false, max(reply.Index, res.Index)
-			if res.Refused != "" {
-				reply.Refused = res.Refused
+		if c.ID == "" || !view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
+			q := o.inquiry(toCommit, view, r)
+			q.commands = commands[i : i+1]
+			switch a := q.ask(ctx); {
+			case a.err != nil:
+				return reply, a.err
+			case a.refused != "":
+				reply.Refused = a.refused
 				return reply, nil
+			case a.already:
+				reply.Index = max(reply.Index, view.Index)
+				continue
 			}
-			continue
-		}
-		if err := unknownNames(view, r); err != nil {
-			return reply, err
-		}
-		if reply.Refused = cmp.Or(heard(view, r, c), overtaken(view, r), scheduler.Unshields(view, c, r.Force)); reply.Refused != "" {
-			return reply, nil
-		}
-		view.SetAnew(c)
-		v := scheduler.Admit(view, c, o.Wall(), among(view, r, o.Wall())...)
-		if v.Refused != "" && !r.Force {
-			reply.Refused = v.Refused
-			return reply, nil
-		}
-		if v.Refused != "" {
-			return reply, api.Errorf(api.CodeRefused, "%s (force does not override this)", v.Refused)
-		}
-		if v.Already {
-			reply.Index = max(reply.Index, view.Index)
-			continue
+			view.SetAnew(c)
 		}
 		reply.Already = false
 		res, err := o.Commit(ctx, c)
 		if err != nil {
 			return reply, err
 		}
-		reply.Index = res.Index
+		reply.Index = max(reply.Index, res.Index)
 		if res.Refused != "" {
 			reply.Refused = res.Refused
 			return reply, nil
@@ -171,25 +131,6 @@ func heard(view *state.State, r api.Request, c *state.Command) string {
 	}
 	return "node " + r.Node + " is not down: this node hears it. Stop its cluster services, or switch it off. The cluster notices its silence " +
 		"at once, and then you can confirm it"
-}
-
-// refusesAny dry-runs several commands in order before the first is committed, so that either all are done or none.
-func (o *Operations) refusesAny(who api.Caller, r api.Request, commands []*state.Command) string {
-	v := o.View()
-	if len(commands) < 2 || unknownNames(v, r) != nil || r.ID != "" && v.Applied(member.PartID(r.ID, "0")) {
-		return ""
-	}
-	for _, c := range commands {
-		trial := *c
-		v.SetAnew(&trial)
-		a := scheduler.Admit(v, &trial, o.Wall(), among(v, r, o.Wall())...)
-		if a.Refused != "" {
-			return a.Refused
-		}
-		trial.At, trial.By = o.Wall(), who.String()
-		v, _ = state.Apply(v, state.Entry{Index: v.Index + 1, Command: &trial})
-	}
-	return ""
 }
 
 // bringHome requests each group that is online nowhere on its home node, if that node is up.

@@ -46,7 +46,7 @@ func saveEpoch(dir string, r epochRecord) error {
 
 // BeginEpoch sets the epoch of a new member, so that nothing from its previous cluster carries over.
 func BeginEpoch(dir string, epoch uint64) error {
-	for _, path := range []string{epochFile(dir), outdatedFile(dir)} {
+	for _, path := range []string{epochFile(dir), outdatedFile(dir), leftOutFile(dir)} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("forget the epoch of an earlier cluster: %w", err)
 		}
@@ -171,8 +171,21 @@ func SetLogAside(dir string, log *slog.Logger) (bool, error) {
 	if err := os.Rename(filepath.Join(dir, "raft"), kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, fmt.Errorf("set the log of this node aside: %w", err)
 	}
+	if err := durable.Save(leftOutFile(dir), member.RecordFormat, o); err != nil {
+		log.Warn("cannot store why this node belongs to no cluster", "error", err)
+	}
 	log.Error("the cluster's configuration was forced without this node; its log is kept", "log", kept, "own_epoch", o.Own, "epoch", o.Epoch, "node", o.Node)
 	return true, nil
+}
+
+// leftOutFile outlasts the node's other files, until it is a member again.
+func leftOutFile(dir string) string { return filepath.Join(dir, "left-out.json") }
+
+// LeftOutBy returns a member of the cluster that went on without this node, or "".
+func LeftOutBy(dir string) string {
+	var o outdated
+	_, _ = durable.Load(leftOutFile(dir), member.RecordFormat, &o) // without it, the node only gets the general advice
+	return o.Node
 }
 
 // otherEpoch reports whether a call failed because the member is in another epoch.

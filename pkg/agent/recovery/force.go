@@ -43,6 +43,10 @@ type Standing struct {
 	Index  uint64 `json:"index"`
 }
 
+func (s Standing) after(other Standing) bool {
+	return s.Term > other.Term || s.Term == other.Term && s.Index > other.Index
+}
+
 func (rec *Recovery) standing() (Standing, error) {
 	s := Standing{Leader: rec.Leader()}
 	var err error
@@ -159,7 +163,7 @@ func (f *Forcing) checkVotes(context.Context) error {
 		}
 	}
 	if len(left) >= len(all)/2+1 {
-		return refuse("%s of %d votes are not named, which is a majority: nothing needs to be forced while they can come back. Name all that are lost for good, or wait",
+		return refuse("%s of %d votes are not named, which is a majority: nothing needs to be forced while they can come back. Name all that are lost for good. If they answer and still elect no leader, see clmgr status",
 			strings.Join(left, " and "), len(all))
 	}
 	for _, r := range f.view.Definition.FormattedRepositories() {
@@ -231,7 +235,7 @@ func (f *Forcing) listen(ctx context.Context) error {
 	m.Log().Warn("this node will force the configuration after it has listened for the other nodes", "dead", f.dead, "lost", f.lost, "for", bound)
 	began := m.Now()
 	for {
-		if err := f.pollMembers(ctx, own, began); err != nil {
+		if err := f.checkStandings(f.askMembers(ctx), own, began); err != nil {
 			return err
 		}
 		over := m.Now().Sub(began) >= bound
@@ -257,14 +261,16 @@ func (f *Forcing) longestLease() time.Duration {
 	return bound
 }
 
-// pollMembers asks every other member once, concurrently.
-func (f *Forcing) pollMembers(ctx context.Context, own Standing, began lease.Instant) error {
+// An answer is a member's standing, or the reason why it gave none.
+type answer struct {
+	node string
+	s    *Standing
+	err  error
+}
+
+// askMembers asks every other member once, concurrently.
+func (f *Forcing) askMembers(ctx context.Context) []answer {
 	m := f.m
-	type answer struct {
-		node string
-		s    *Standing
-		err  error
-	}
 	var others []string
 	for i := range f.view.Definition.Nodes {
 		if name := f.view.Definition.Nodes[i].Name; name != m.Name() {
@@ -278,20 +284,24 @@ func (f *Forcing) pollMembers(ctx context.Context, own Standing, began lease.Ins
 	ctx, cancel := context.WithTimeout(ctx, forceAsk)
 	defer cancel()
 	for _, node := range others {
-		m.Go(func(context.Context) {
+		go func() { // it must also answer while the member closes
 			a := answer{node: node}
 			var s Standing
 			if s, a.err = member.Ask[Standing](ctx, m.Member, node, rpcStanding, nil); a.err == nil {
 				a.s = &s
 			}
 			answers <- a
-		})
+		}()
 	}
 	var said []answer
 	for range others {
 		said = append(said, <-answers)
 	}
 	slices.SortFunc(said, func(x, y answer) int { return strings.Compare(x.node, y.node) })
+	return said
+}
+
+func (f *Forcing) checkStandings(said []answer, own Standing, began lease.Instant) error {
 	for _, a := range said {
 		if err := f.checkStanding(a.node, a.s, a.err, own, began); err != nil {
 			return err
@@ -316,7 +326,7 @@ func (f *Forcing) checkStanding(node string, s *Standing, err error, own Standin
 		disk = d.OnDisk(node, now)
 	})
 	heard := known && silent < now.Sub(began)
-	ahead := s != nil && (s.Term > own.Term || s.Term == own.Term && s.Index > own.Index)
+	ahead := s != nil && s.after(own)
 	switch {
 	case named && disk:
 		return refuse("node %s is not dead: it still writes its heartbeat to the repository volume", node)
@@ -348,7 +358,7 @@ func (f *Forcing) judgeVolume(server string, s *Standing, own Standing) error {
 		return nil
 	}
 	f.volumes[server] = true
-	if s.Term > own.Term || s.Term == own.Term && s.Index > own.Index {
+	if s.after(own) {
 		return refuse("%s has more of the log than this node (entry %d of term %d, here entry %d of term %d). Force the configuration on a node that has it; "+
 			"only a volume that this node cannot read is lost", f.speak(server), s.Index, s.Term, own.Index, own.Term)
 	}

@@ -32,6 +32,7 @@ type Recovery struct {
 	endAtStart uint64
 	memory     memory
 	parted     parting
+	surveys    surveys
 
 	epoch     uint64    // the cluster's, as the links use it
 	newer     sync.Once // a newer epoch was heard of

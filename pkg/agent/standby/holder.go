@@ -25,6 +25,7 @@ type tenure struct {
 	looks      map[string]context.CancelFunc // in progress, by node
 	waits      map[string]*wait              // by the node whose copy has fallen behind
 	writes     *stall.Disks                  // stalled while a Stale waits
+	preferred  preference
 }
 
 // A wait is the time during which the primary confirms no writes, because a Stale is not committed.
@@ -224,15 +225,15 @@ func (s *Standbys) watchCopy(ctx context.Context, x replica.Replicator, r execut
 	for ctx.Err() == nil {
 		v := s.View(r.Group)
 		if v.Generation != t.generation || !catchesUp(v, node) {
-			s.tellProgress(ctx, news, "")
+			s.tellProgress(ctx, news, replica.Progress{})
 			select {
 			case <-v.Changed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		if sentence, looked := s.look(ctx, x, r, t, node, v.Copies.Version); looked {
-			s.tellProgress(ctx, news, sentence)
+		if p, looked := s.look(ctx, x, r, t, node, v.Copies.Version); looked {
+			s.tellProgress(ctx, news, p)
 		}
 		_ = sleep.For(ctx, lookPause)
 	}
@@ -244,11 +245,11 @@ func catchesUp(v replica.View, node string) bool {
 		v.Copies.Standbys[node].State == copies.Running
 }
 
-// look examines a copy once, and proposes Current if it has caught up. The version was read before. The sentence says
+// look examines a copy once, and proposes Current if it has caught up. The version was read before. The result says
 // what is missing.
-func (s *Standbys) look(ctx context.Context, x replica.Replicator, r executor.Resource, t *tenure, node string, version uint64) (sentence string, looked bool) {
+func (s *Standbys) look(ctx context.Context, x replica.Replicator, r executor.Resource, t *tenure, node string, version uint64) (_ replica.Progress, looked bool) {
 	if err := s.needs.Runner.Blocked(executor.ScopeOf(r)); err != nil { // it may be an order to resume
-		return err.Error(), true
+		return replica.Progress{Sentence: err.Error()}, true
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -257,21 +258,21 @@ func (s *Standbys) look(ctx context.Context, x replica.Replicator, r executor.Re
 	t.looks[node] = cancel
 	s.mu.Unlock()
 	if !ok {
-		return "", false
+		return replica.Progress{}, false
 	}
 	p := x.Peer(ctx, r, node)
 	s.mu.Lock()
 	accepted := p.Current && ctx.Err() == nil && t.turn.Accept(look)
 	s.mu.Unlock()
 	if !accepted {
-		return p.Sentence, ctx.Err() == nil
+		return p, ctx.Err() == nil
 	}
 	res, err := try(ctx, s.own, s.command(s.own.View(), r.Group, t.generation, copies.Command{Current: &copies.Current{Node: node, Version: look.Version}}))
 	switch {
 	case err != nil:
-		return "it has caught up, but that is not recorded yet", ctx.Err() == nil
+		return replica.Progress{Sentence: "it has caught up, but that is not recorded yet"}, ctx.Err() == nil
 	case res.Refused != "":
-		return res.Refused, true
+		return replica.Progress{Sentence: res.Refused}, true
 	}
-	return "", true
+	return replica.Progress{}, true
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
+	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 )
 
 // How far a copy has caught up changes every second, for hours, and decides nothing. So the holder sends it straight to
@@ -25,6 +26,7 @@ type news struct {
 	Generation uint64 `json:"generation"`
 	Node       string `json:"node"`
 	Sentence   string `json:"sentence,omitempty"`
+	Idle       bool   `json:"idle,omitempty"`
 	at         time.Time
 }
 
@@ -32,12 +34,12 @@ func newsOf(group string, generation uint64, node string) *news {
 	return &news{Group: group, Generation: generation, Node: node}
 }
 
-func (s *Standbys) tellProgress(ctx context.Context, n *news, sentence string) {
-	sentence = text.ForLog(text.OneLine(sentence))
-	if n.Sentence == sentence && (sentence == "" || time.Since(n.at) < progressAgain) {
+func (s *Standbys) tellProgress(ctx context.Context, n *news, p replica.Progress) {
+	sentence := text.ForLog(text.OneLine(p.Sentence))
+	if n.Sentence == sentence && n.Idle == p.Idle && (sentence == "" || time.Since(n.at) < progressAgain) {
 		return
 	}
-	n.Sentence, n.at = sentence, time.Now()
+	n.Sentence, n.Idle, n.at = sentence, p.Idle, time.Now()
 	ctx, cancel := context.WithTimeout(ctx, progressLimit)
 	defer cancel()
 	view := s.own.View()
@@ -55,7 +57,12 @@ func (s *Standbys) serveProgress(_ context.Context, from string, n news) (struct
 		if old := s.own.Shared.CatchingUp.Load(); old != nil {
 			maps.Copy(all, *old)
 		}
-		all[member.Copy{Group: n.Group, Node: n.Node}] = member.Progress{Generation: n.Generation, Sentence: n.Sentence}
+		of := member.Copy{Group: n.Group, Node: n.Node}
+		p := member.Progress{Generation: n.Generation, Sentence: n.Sentence, Idle: n.Idle, Since: all[of].Since}
+		if p != all[of] {
+			p.Since = time.Now()
+		}
+		all[of] = p
 		s.own.Shared.CatchingUp.Store(&all)
 		s.own.Shared.StatusChanged()
 	})

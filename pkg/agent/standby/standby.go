@@ -86,6 +86,7 @@ func New(own *member.Member, needs Needs) (*Standbys, error) {
 	member.Serve(own, methodNotice, s.serveNotice)
 	member.Serve(own, methodDescribe, s.serveDescribe)
 	member.Serve(own, methodProgress, s.serveProgress)
+	member.Serve(own, methodPrefer, s.servePrefer)
 	return s, nil
 }
 
@@ -154,7 +155,7 @@ func (s *Standbys) viewOf(name string) replica.View {
 	v := replica.View{Self: s.own.Name()}
 	if logged := view.Group(name); logged != nil {
 		v.Nodes, v.Copies, v.HandsOff = view.Definition.Group(name).Nodes, logged.Copies, handsOff(logged)
-		v.Awaited = view.Definition.AwaitedStandbys(view.Definition.Group(name), v.Self)
+		v.Awaited = s.awaited(view, name)
 		v.Alive = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return !view.Node(n).Alive() })
 		if holder, i := logged.Holder(); i != nil {
 			v.Holder, v.Generation, v.Online = holder, i.Generation, i.State == state.Online

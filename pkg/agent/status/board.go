@@ -77,6 +77,13 @@ type Needs struct {
 	Watchdog Watchdog
 	Volume   Volume
 	Spares   Spares
+	Recovery Recovery // may be nil
+}
+
+// Recovery looks at the other members while there is no leader.
+type Recovery interface {
+	// Standstill returns nil if nothing is known.
+	Standstill() *api.Standstill
 }
 
 // An EventCounter is notified once of each event in the history.

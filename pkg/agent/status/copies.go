@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -36,6 +37,7 @@ func putCopies(view *state.State, def *cluster.ResourceGroup, shared *member.Sha
 			if s.State == copies.Running {
 				c.Detail = cmp.Or(shared.Behind(view, def.Name, node), c.Detail)
 			}
+			c.Stalled = hasStalled(&c, shared.ProgressOf(view, def.Name, node), replicas.IsSpare(view, def.Name, node))
 		default:
 			c.Standby = api.StandbyUnknown
 		}
@@ -44,6 +46,20 @@ func putCopies(view *state.State, def *cluster.ResourceGroup, shared *member.Sha
 			in.Secondary = secondary(&c, view.Node(node).Up(), verdict.Holder(g) != "")
 		}
 	}
+}
+
+// The usual times of a standby: to connect to its primary, and to advance by enough to change its report.
+const usualConnection, usualAdvance = 10 * time.Second, 5 * time.Minute
+
+// hasStalled reports whether a copy should be catching up, but has not advanced for its usual time.
+func hasStalled(c *api.Copy, p member.Progress, spare bool) bool {
+	switch {
+	case c.Standby == api.StandbyStarting:
+		return c.StandbySince != nil && time.Since(*c.StandbySince) > usualAdvance
+	case p.Idle:
+		return time.Since(p.Since) > usualConnection
+	}
+	return p.Sentence != "" && !spare && time.Since(p.Since) > usualAdvance
 }
 
 func copyOn(set *copies.Set, node string) api.Copy {

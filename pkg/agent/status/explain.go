@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // This node's explanation of a group's future depends on its own count of the votes: without a majority nothing moves,
@@ -63,36 +63,21 @@ func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 	case q.Have:
 		v.Remedy = riskText(bd.voteRisk(view, q))
 	default:
-		v.Remedy = bd.wayOut(view)
+		v.Remedy = bd.wayOut()
 	}
 	return v
 }
 
 // NoLeader returns the error for a caller that needs a decision while there is no leader.
 func (bd *Board) NoLeader() error {
-	return api.NotNow("no leader answers: " + bd.Name() + " reaches no majority of the votes. " + bd.wayOut(bd.View()))
+	return api.NotNow("no leader answers: " + bd.Name() + " reaches no majority of the votes. " + bd.wayOut())
 }
 
-// wayOut describes how to regain a majority.
-func (bd *Board) wayOut(view *state.State) string {
-	if by := bd.needs.Links.RefusedBy(); len(by) > 0 {
-		return fmt.Sprintf("%s refused the certificate of %s, which was removed from the cluster or restored from an older copy. To let it join again, run on another node: "+
-			"clmgr add token %s", strings.Join(by, " and "), bd.Name(), bd.Name())
+// wayOut describes how to regain a majority, as the status does.
+func (bd *Board) wayOut() string {
+	s := bd.Status()
+	if s.Severity != api.SeverityUnknown { // an election is in progress
+		return "If it lasts longer than a few seconds, see: clmgr status"
 	}
-	if d := view.Definition; d != nil && d.IsWitness(bd.Name()) {
-		return "A witness cannot continue alone. Check its network, and run the command on another node"
-	}
-	missing, command := bd.unheard(), "clmgr confirm quorum_lost"
-	if len(missing) > 0 {
-		command += " DEAD=" + strings.Join(missing, ",")
-	}
-	if d := view.Definition; d != nil && d.Repository() != nil {
-		if server := member.RepositoryServer(d); member.Votes(bd.Servers(), server) && !bd.needs.Volume.Alive(server) {
-			missing, command = append(missing, "the repository volume "+d.Repository().Name), command+" LOST="+d.Repository().Name
-		}
-	}
-	if len(missing) == 0 { // an election is in progress
-		return "If it lasts longer than a few seconds, see: clmgr query cluster"
-	}
-	return fmt.Sprintf("Start %s again, or repair the network. Only if what is missing is lost for good: %s", strings.Join(missing, " and "), command)
+	return verdict.Next(&s.Problems[0])
 }

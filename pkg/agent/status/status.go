@@ -154,6 +154,9 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 		}
 	}
 	q.Needed, q.RefusedBy = q.Voters/2+1, bd.needs.Links.RefusedBy()
+	if !q.Have && bd.needs.Recovery != nil {
+		q.Standstill = bd.needs.Recovery.Standstill()
+	}
 	q.Bridge = bd.bridge(view, &q)
 	switch spare := q.Spare(); {
 	case !q.Have:
@@ -180,9 +183,10 @@ func (bd *Board) lacksLog(view *state.State, node string) bool {
 func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *Local, now time.Time) api.Node {
 	n := view.Node(def.Name)
 	out := api.Node{Name: def.Name, ID: id, Site: def.Site, State: api.Unknown, RawState: api.RawInit, Witness: def.Witness}
+	out.LeftOut = view.Epoch > 1 && n != nil && n.RaftID != ""
 	for _, s := range bd.Servers() {
 		if member.NodeOf(s.ID) == def.Name {
-			out.Voter = s.Voter
+			out.Voter, out.LeftOut = s.Voter, false
 		}
 	}
 	out.Leader = bd.Leader() == def.Name

@@ -265,7 +265,7 @@ func givesWay(v replica.View, g *ledger, node string) string {
 		return ""
 	}
 	if next := candidate(v, g); slices.Contains(v.Awaited, next) {
-		return "the primary waits for " + next + " instead, which is in another site"
+		return "the primary waits for " + next + " instead"
 	}
 	return ""
 }

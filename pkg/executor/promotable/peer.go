@@ -108,7 +108,9 @@ func (x *Applications) Peer(ctx context.Context, r executor.Resource, node strin
 	ctx, a := x.enter(ctx, r)
 	err := unlessPanics(ctx, func() error { return a.prove(ctx, node) })
 	if err = cmp.Or(a.failure(), err); err != nil {
-		return replica.Progress{Sentence: err.Error()}
+		p := replica.Progress{Sentence: err.Error()}
+		a.watch.with(func(l *ledger) { p.Idle = l.known() && len(l.seen.SendersOf(node)) == 0 })
+		return p
 	}
 	return replica.Progress{Current: true}
 }

@@ -41,6 +41,8 @@ type Progress struct {
 	Current bool
 	// Sentence says what is missing, such as "12 % to go".
 	Sentence string
+	// Idle means that the copy is known to receive nothing, so waiting does not help.
+	Idle bool
 }
 
 // A Listener is a Replicator whose standbys take part in a promotion.

@@ -58,6 +58,14 @@ func Of(g *state.Group, node string) Fitness {
 	return Starting
 }
 
+// IsSpare reports whether a node's standby runs, while the group's primary waits for another.
+func IsSpare(v *state.State, group, node string) bool {
+	g := v.Group(group)
+	_, i := g.Holder()
+	return Of(g, node) == Stale && i != nil && i.State == state.Online && !Lossy(v.Definition, g) && len(g.Copies.Current) > 1 &&
+		v.Node(node).Up() && g.Copies.Standbys[node].State == copies.Running
+}
+
 // Sentence says why a node is not Fit.
 func Sentence(g *state.Group, node string) string {
 	s, its := g.Copies, "the copy of "+g.Name+" on "+node
@@ -197,7 +205,7 @@ func Remedy(g *state.Group, node string) (advice, command string) {
 	case Failed:
 		return "Repair the cause on " + node + ". To see what is known", "clmgr explain " + g.Name
 	}
-	return "Wait until it is ready. To see how far it is", "clmgr explain " + g.Name
+	return "It must catch up first. To see whether it does", "clmgr explain " + g.Name
 }
 
 // WayOut says what an operator can do whose request for a node was refused because it is not Fit.

@@ -81,6 +81,9 @@ func standing(st *api.Status, g *api.Group) (state string, nodes []string) {
 			break
 		}
 	}
+	if state == api.Unknown && st.Cluster.Stale() { // all other nodes are unknown, also those that never had it
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return g.On(node).Was == api.GroupOffline })
+	}
 	switch {
 	case g.Suspended:
 		state = "SUSPENDED"
@@ -91,6 +94,8 @@ func standing(st *api.Status, g *api.Group) (state string, nodes []string) {
 		state = "FAILED"
 	case verdict.Unreachable(st, g):
 		state = "NO NETWORK"
+	case verdict.Unanswered(st, g):
+		state = "NO ANSWER"
 	}
 	return state, nodes
 }

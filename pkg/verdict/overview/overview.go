@@ -60,6 +60,9 @@ func (s Screen) heading(st *api.Status, v *verdict.Verdict) string {
 	case len(st.Nodes) == 0:
 		return text
 	case v.Severity == api.SeverityUnknown:
+		if own := verdict.OwnGroups(st); own != "" {
+			text = cmp.Or(st.Cluster.Name, "Holdfast") + ": " + own + ". " + string(v.Summary)
+		}
 		return text + ". The tables show what " + st.Cluster.LocalNode + " knew last"
 	}
 	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"

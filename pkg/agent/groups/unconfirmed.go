@@ -1,0 +1,39 @@
+package groups
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+)
+
+// unconfirmed says why this node has not freed the groups that wait for it after a boot or a restore. The log knows only
+// that they wait.
+func (gs *Groups) unconfirmed(view *state.State) (list []concern.Concern) {
+	n := view.Node(gs.Name())
+	if n == nil || len(n.Former) == 0 && n.Unaccounted == nil {
+		return nil
+	}
+	for name, g := range gs.all {
+		i := view.Instance(name, gs.Name())
+		awaited := i.Held && i.Incarnation != n.Incarnation && i.State != state.Unmanaged ||
+			!i.Held && n.Unaccounted != nil && slices.Contains(n.Unaccounted.Groups, name)
+		if awaited && g.notStopped != "" {
+			list = append(list, concern.Of(cause.StopUnconfirmed.About(name).In(name).On(gs.Name()).Because(g.notStopped)))
+		}
+	}
+	return list
+}
+
+// noteNotStopped keeps the first words, because each change would be written to the log.
+func (g *Group) noteNotStopped(d *resources.Done) {
+	switch {
+	case d.Status == executor.Stopped || d.Job == resources.JobStart:
+		g.notStopped = ""
+	case g.notStopped == "" && (d.Job == resources.JobStop || d.Job == resources.JobProbe && d.Status == executor.Unknown):
+		g.notStopped = d.Sentence
+	}
+}
