@@ -266,7 +266,7 @@ func (x *replicator) Start(ctx context.Context, r executor.Resource) executor.Re
 func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	x.change(func(s *dbServer) { s.start(r) })
 	v := x.cluster.View(r.Group)
-	if err := x.keepsPromises(r, v.Nodes); err != nil {
+	if err := x.keepsPromises(r, v); err != nil {
 		return err
 	}
 	x.promise(r, true)
@@ -314,9 +314,13 @@ func (x *replicator) promise(r executor.Resource, promoted bool) {
 	}
 }
 
-func (x *replicator) keepsPromises(r executor.Resource, nodes []string) error {
+// keepsPromises follows package promotable: an operator who names a copy as the source waives the promise.
+func (x *replicator) keepsPromises(r executor.Resource, v replica.View) error {
+	if v.Copies == nil || v.Copies.Chosen == x.node {
+		return nil
+	}
 	newest := 0
-	for _, n := range nodes {
+	for _, n := range v.Nodes {
 		text, _ := x.cluster.Attribute(r.Group, n, "promise")
 		row, _ := strconv.Atoi(text) // 0 without one
 		newest = max(newest, row)
@@ -377,6 +381,12 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 				s.start(r)
 			}
 		})
+		if !slices.Contains(v.Alive, v.Holder) && v.Copies.IsCurrent(x.node) { // it may be the next primary
+			if err := x.keepsPromises(r, v); err != nil {
+				report(copies.Standby{State: copies.Failed, Sentence: err.Error()})
+				continue
+			}
+		}
 		if !diverged {
 			report(copies.Standby{State: copies.Running})
 			continue

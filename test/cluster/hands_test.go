@@ -242,8 +242,10 @@ var errNoPower = errors.New("the power switch does not answer")
 
 func (f *fencer) Off(ctx context.Context, d *cluster.FenceDevice, node string, still func() error) (string, error) {
 	r := f.p.m.r
-	if err := still(); err != nil {
-		return "", err
+	if still != nil {
+		if err := still(); err != nil {
+			return "", err
+		}
 	}
 	if d.Storage {
 		return r.keys.take(f.p.m.name, node)

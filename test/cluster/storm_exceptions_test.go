@@ -87,6 +87,17 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool {
 			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) })
 		}},
+	{key: "last-votes-lose-packets", questions: []question{notServed, falseForecast}, // a fault of ours
+		page: "tested.md", sentence: "A fifth can be enough while a vote is missing",
+		applies: func(s *storm, _ finding) bool {
+			return slices.ContainsFunc(s.names, func(n string) bool {
+				defer s.facts.hold(staysOff, n)()
+				return s.facts.has(n, lossy) && !slices.ContainsFunc(s.names, s.decides)
+			})
+		}},
+	{key: "room-was-away", questions: []question{notServed},
+		page: "tasks/sites.md", sentence: "A site that was away cannot take over from one that has failed meanwhile",
+		applies: func(s *storm, _ finding) bool { return s.facts.anywhere(votesHaveMoved) && s.facts.anywhere(staysOff) }},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

@@ -31,6 +31,8 @@ const (
 	wasReverted     defect = "was reverted"
 	primaryWentBack defect = "the primary went back by seconds"
 	cameBackSick    defect = "the holder of the snapshot came back with a failing monitor"
+	wasForced       defect = "the configuration was forced"
+	votesHaveMoved  defect = "a room was away for long enough to lose its votes"
 	wasUnmanaged    defect = "was unmanaged"
 	lieWasHidden    defect = "no check could find the lie"
 	clockWasWrong   defect = "a clock was wrong"

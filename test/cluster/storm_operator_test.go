@@ -177,7 +177,7 @@ func (s *storm) replace(node string) (repair func()) {
 	release := s.facts.hold(empty, node)
 	s.pass(s.limit())
 	joined := func() bool {
-		if m.agent() == nil || !s.joinAgain(node) {
+		if !s.facts.has(node, empty) || m.agent() == nil || !s.joinAgain(node) {
 			return false
 		}
 		release()

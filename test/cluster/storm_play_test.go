@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -18,6 +19,7 @@ type storm struct {
 	facts facts
 
 	repairs      map[int]func() // of the steps that last, by their place in the story
+	defects      map[int][]fact // likewise
 	afterRepairs []func()       // what the operator can finish only when the cluster is back
 	ends         map[fact]func()
 	costly       []*trouble
@@ -51,6 +53,7 @@ type result struct {
 	found    *finding // the first, or nil
 	evidence []string
 	excused  map[string]bool
+	followed map[string]bool // the codes of the problems whose command the operator has typed
 	lasted   time.Duration
 }
 
@@ -76,8 +79,9 @@ func play(t *testing.T, st story) (res result) {
 		time.Sleep(time.Until(stormBegins))
 		quiet := &quietTest{TB: t}
 		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
-			rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
-			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{}, result: result{excused: map[string]bool{}}}
+			defects: map[int][]fact{}, rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
+			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
+			result: result{excused: map[string]bool{}, followed: map[string]bool{}}}
 		done := make(chan struct{})
 		go func() { // a fatal error ends only this goroutine
 			defer close(done)
@@ -99,7 +103,7 @@ func play(t *testing.T, st story) (res result) {
 	return res
 }
 
-// tell lets the story happen, and then repairs everything.
+// tell lets the story happen, calls the night operator, and then repairs what is left.
 func (s *storm) tell(st story) {
 	s.prepare()
 	for i, step := range st.steps {
@@ -111,12 +115,11 @@ func (s *storm) tell(st story) {
 		s.settleDown(step)
 		s.makePromise()
 	}
-	if repair := s.askForecast(); repair != nil {
-		s.repairs[len(st.steps)] = repair
-	}
+	s.lasts(len(st.steps), s.askForecast)
+	s.nightShift(s.goneForGood(st.seed))
 	s.ledger.say("STORY: everything is repaired")
-	for i := range len(st.steps) + 1 {
-		s.repair(len(st.steps) - i)
+	for _, place := range slices.Backward(slices.Sorted(maps.Keys(s.repairs))) {
+		s.repair(place)
 	}
 	s.finish()
 	s.askPromises()
@@ -159,11 +162,18 @@ func (s *storm) happen(place int, st step) {
 		if st.trouble.costs > 0 && !slices.Contains(s.costly, st.trouble) {
 			s.costly = append(s.costly, st.trouble)
 		}
-		if repair := st.trouble.begin(s); repair != nil {
-			s.repairs[place] = repair
-		}
+		s.lasts(place, func() func() { return st.trouble.begin(s) })
 	}
 	s.happened()
+}
+
+// lasts begins a trouble, and notes its repair and the defects that it has left.
+func (s *storm) lasts(place int, begin func() (repair func())) {
+	before := maps.Clone(s.facts)
+	if repair := begin(); repair != nil {
+		s.repairs[place] = repair
+		s.defects[place] = slices.DeleteFunc(slices.Collect(maps.Keys(s.facts)), func(f fact) bool { return s.facts[f] <= before[f] })
+	}
 }
 
 // happened gives the cluster its published time anew.
@@ -200,10 +210,10 @@ func (s *storm) finish() {
 	s.patient(func() {
 		s.pass(shortLease + leeway)
 		s.passUntil(s.limit(), s.allAgree)
-		s.resume()
 		for _, f := range s.afterRepairs {
 			f()
 		}
+		s.nightShift(nil)
 	})
 	s.passUntil(2*s.limit(), func() bool { return s.allServed() && s.allAgree() })
 	s.pass(shortLease) // for the report of a member that has just returned

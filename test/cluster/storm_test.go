@@ -52,6 +52,7 @@ var lessons = []string{
 
 func TestStorm(t *testing.T) {
 	excused, played, lasted := map[string]int{}, 0, time.Duration(0)
+	followed := map[string]int{}
 	for _, st := range chosenStories(t) {
 		t.Run(st.String(), func(t *testing.T) {
 			res := play(t, st)
@@ -60,6 +61,9 @@ func TestStorm(t *testing.T) {
 				excused[key]++
 			}
 			if res.found == nil {
+				for code := range res.followed {
+					followed[code]++
+				}
 				return
 			}
 			if *stormShrink {
@@ -69,6 +73,7 @@ func TestStorm(t *testing.T) {
 		})
 	}
 	t.Logf("%d stories in %v of fake time", played, lasted.Round(time.Minute))
+	t.Logf("the operator has typed the commands of: %v", followed)
 	for _, key := range slices.Sorted(maps.Keys(excused)) {
 		t.Logf("the exception %s has applied in %d", key, excused[key])
 	}

@@ -102,6 +102,13 @@ var troubles = []*trouble{
 		begin: func(s *storm) func() { return s.keepOff(s.third()) }},
 	{key: "room-off", words: "the holder's room stays off", in: withRooms,
 		begin: func(s *storm) func() { return s.keepOff(s.setup.roomOf(s.holder())...) }},
+	{key: "rooms-in-turn", words: "the other room is off for a while, and returns just as the holder's goes off", in: withRooms, begin: func(s *storm) func() {
+		here := s.setup.roomOf(s.holder())
+		defer s.keepOff(slices.DeleteFunc(s.setup.servingNodes(), func(n string) bool { return slices.Contains(here, n) })...)()
+		s.pass(3 * shortLease)
+		s.facts.note(votesHaveMoved, "")
+		return s.keepOff(here...)
+	}},
 	{key: "daemons-restart", words: "all daemons restart", begin: onEach((*machine).kill9)},
 	{key: "power-cut", words: "all lose power", begin: onEach((*machine).crash)},
 
