@@ -23,7 +23,10 @@ var (
 		Command: "clmgr query cluster"})
 	StaleSinceStart   = Stale.variant(Kind{What: "{self} has not heard the cluster's leader since its daemon started", Why: Stale.Why})
 	StaleWithoutLease = Stale.variant(Kind{What: "{self} gets no lease from the cluster's leader"})
-	StateUnread       = Stale.variant(Kind{What: "the daemon of {self} has started, but has not read the cluster's state yet",
+	StaleByStop       = Stale.variant(Kind{What: "{self} cannot join the cluster again until it finds {held} stopped"})
+	StaleByDisk       = Stale.variant(Kind{What: "{self} has no news from a leader",
+		Advice: "Check that disk and its paths, because its node cannot vote meanwhile. To look again", Command: "clmgr status"})
+	StateUnread = Stale.variant(Kind{What: "the daemon of {self} has started, but has not read the cluster's state yet",
 		Advice: "Wait a few seconds, or run on another node", Command: "clmgr check"})
 
 	NoQuorum = declare(Kind{Code: "no_quorum", Severity: Unknown, Class: "cluster", Risky: true,
@@ -32,13 +35,13 @@ var (
 			"docs/tasks/recovery.md.",
 		What: "{self} has no connection to a quorum of the cluster",
 		Why:  "{self} gets no answer from {missing}, so only {votes} of {voters} votes are left, but {needed} are needed",
-		Advice: "Start {missing} again, or repair the network. Let this node continue alone only if you are sure that {missing} will never " +
+		Advice: "Start {missing} again{unit}, or repair the network. Let this node continue alone only if you are sure that {missing} will never " +
 			"come back{harm}", Command: "clmgr confirm quorum_lost{attributes}"})
 	NoQuorumWithoutLink = NoQuorum.variant(Kind{What: "all networks are down on {self}, so it has no connection to a quorum of the cluster",
 		Advice: "Check the cables, switches and interfaces of {self}; the other nodes may be serving. Let this node continue alone only if " +
-			"you are sure that {missing} will never come back", Command: NoQuorum.Command, Risky: NoQuorum.Risky})
+			"you are sure that {missing} will never come back{harm}", Command: NoQuorum.Command, Risky: NoQuorum.Risky})
 	NoQuorumNorForce = NoQuorum.variant(Kind{
-		Advice: "Start {missing} again, or repair the network. This node cannot continue alone now: {refusal}. To look again", Command: "clmgr status"})
+		Advice: "Start {missing} again{unit}, or repair the network. This node cannot continue alone now: {refusal}. To look again", Command: "clmgr status"})
 	NoLinkNorForce = NoQuorumWithoutLink.variant(Kind{
 		Advice: "Check the cables, switches and interfaces of {self}. To see whether the groups are served, run on another node", Command: "clmgr status"})
 	LeaderOutOfReach = NoQuorum.variant(Kind{Why: "{self} gets no answer from {missing}, but {other} still knows a leader",

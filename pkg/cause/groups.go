@@ -95,8 +95,10 @@ var (
 	GroupPerhapsNotRunning = GroupNotRunning.variant(Kind{
 		What: "it is not known whether {object} still runs on {holder}, where it was left {how}"})
 	GroupDownWithNode = GroupNotRunning.variant(Kind{Severity: Error,
-		Advice:  "To start it on another node, run clmgr online resource_group {object}. Or start {holder} again, and then run",
-		Command: "{command}"})
+		Advice: "Start {holder} again. Or start the group on another node", Command: "clmgr online resource_group {object}"})
+	GroupPerhapsDownWithNode = GroupPerhapsNotRunning.variant(Kind{Risky: true,
+		Advice:  "Start the daemon of {holder} again. Only if you have checked that the machine is off, free the group",
+		Command: "clmgr confirm node_down {holder}"})
 
 	ChangeFailed = declare(Kind{Code: "change_failed", Severity: Error, Class: "resource_group",
 		Meaning: "A change could not be applied to a running group. A part of the group may be stopped and unwatched.",

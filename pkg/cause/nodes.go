@@ -5,7 +5,7 @@ var (
 	NodeDown = declare(Kind{Code: "node_down", Severity: Warning, Class: "node",
 		Meaning: "A node is down, does not answer, or has lost all its networks.",
 		What:    "{object} is down",
-		Advice: "Start the machine. If it runs, check its networks, and start its daemon there with systemctl start holdfast " +
+		Advice: "Start the machine. If it runs, check its networks and its own clmgr status, and start its daemon there with systemctl start holdfast " +
 			"(AIX: startsrc -s clstrmgrES). If it was reinstalled, let it join with clmgr add token {object}. To see what is known about it", Command: "clmgr query node {object}"})
 	NodeSilent = NodeDown.variant(Kind{What: "{object} does not answer",
 		Advice:  "Check that the machine and its daemon run, and that its networks work. To see what is known about it",

@@ -56,6 +56,9 @@ func (e *Entry) Urgent() *api.Problem {
 	if len(e.Effects) > 0 && e.Effects[0].Severity == api.SeverityError && e.Root.Severity != api.SeverityError {
 		return &e.Effects[0]
 	}
+	if at := slices.IndexFunc(e.Effects, func(p api.Problem) bool { return p.Code == cause.GroupNotRunning.Code }); at >= 0 && e.Root.Code != cause.GroupNotRunning.Code {
+		return &e.Effects[at]
+	}
 	return &e.Root
 }
 

@@ -15,7 +15,9 @@ func groupLeft(j *judge) {
 				continue
 			}
 			n, kind := j.st.Node(in.Node), cause.GroupNotRunning
-			if in.Observed == api.Unknown {
+			if in.Observed == api.Unknown && n != nil && n.State == api.NodeDead {
+				kind = cause.GroupPerhapsDownWithNode
+			} else if in.Observed == api.Unknown {
 				kind = cause.GroupPerhapsNotRunning
 			} else if n != nil && n.State == api.NodeDead && !serves(g) {
 				kind = cause.GroupDownWithNode

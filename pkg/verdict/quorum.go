@@ -21,6 +21,9 @@ func noQuorum(j *judge) {
 	votes := q.Voters - len(missing)
 	p := j.ofCluster(cause.NoQuorum).With("missing", join(missing)).With("attributes", forceAttributes(q.Unheard, lost)).
 		With("harm", harmOfForce(j.st)).WithNumber("votes", max(0, votes)).WithNumber("voters", q.Voters).WithNumber("needed", q.Needed)
+	if slices.ContainsFunc(j.st.Nodes, func(n api.Node) bool { return n.Witness && slices.Contains(q.Unheard, n.Name) }) {
+		p = p.With("unit", brackets("the witness's daemon is "+WitnessUnit(j.st)))
+	}
 	switch ahead := j.st.Node(s.Ahead); {
 	case !c.Stale():
 	case len(q.RefusedBy) > 0: // they are alive, so forcing quorum here would create a second cluster
@@ -56,7 +59,7 @@ func forceAttributes(dead, lost []string) (text string) {
 }
 
 func harmOfForce(st *api.Status) string {
-	var notes []string
+	notes := []string{"otherwise a group may run twice"}
 	if reset := ResetByForce(st); len(reset) > 0 {
 		notes = append(notes, "this resets "+join(reset)+", which must then join again")
 	}

@@ -57,10 +57,16 @@ func starting(j *judge) {
 
 func stale(j *judge) {
 	c := &j.st.Cluster
+	stall := slices.IndexFunc(j.st.Concerns, func(p api.Problem) bool { return p.Code == cause.DiskStalled.Code })
+	stop := slices.IndexFunc(j.st.Concerns, func(p api.Problem) bool { return p.Code == cause.StopUnconfirmed.Code })
 	switch gone := j.deadmanGone(c.LocalNode); {
 	case !c.Stale():
 	case gone != nil:
 		takeRemedy(j.add(j.ofCluster(cause.StaleWithoutLease)), gone)
+	case stop >= 0 && c.Leader != "":
+		takeRemedy(j.add(j.ofCluster(cause.StaleByStop).With("held", j.st.Concerns[stop].Group)), &j.st.Concerns[stop])
+	case stall >= 0:
+		j.add(j.ofCluster(cause.StaleByDisk).Because(j.st.Concerns[stall].What))
 	case c.AgeSeconds == nil:
 		j.add(j.ofCluster(cause.StaleSinceStart))
 	default:
@@ -82,8 +88,9 @@ func clusterStopped(j *judge) {
 	if len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *api.Node) bool { return n.State != api.NodeOffline && n.State != api.NodeDead }) {
 		return
 	}
-	for i := range st.Groups {
-		j.seen[aGroup+" "+st.Groups[i].Name] = true
+	for i := range st.Groups { // a start of cluster services does not help a group whose data is on a node that is down
+		current := st.Groups[i].Copies.Where(api.CopyCurrent)
+		j.seen[aGroup+" "+st.Groups[i].Name] = len(current) == 0 || slices.ContainsFunc(current, func(node string) bool { return !absent(st.Node(node)) })
 	}
 	for _, n := range nodes {
 		if n.State == api.NodeOffline {
@@ -102,6 +109,7 @@ func clusterStopped(j *judge) {
 	// An operator stops the services of all nodes on purpose. When the last node that served has failed, it is an outage.
 	if len(dead) > 0 && len(off) > 0 && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Wanted != api.GroupOffline }) {
 		c = c.OfKind(cause.LastNodeFailed).With("dead", join(dead)+are(dead)).With("nodes", join(off)).With("list", strings.Join(off, ","))
+		groupLacksData(j) // its remedy comes first
 	}
 	j.add(c)
 }

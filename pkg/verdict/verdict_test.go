@@ -156,11 +156,11 @@ var scenarios = []scenario{
 	{"unmanaged on a node that is off", func(st *api.Status) {
 		st.Groups[0].Instances[0].State, st.Groups[0].Instances[0].Observed = api.GroupUnmanaged, api.GroupOffline
 		st.Nodes[0].State = api.NodeDead
-	}, api.SeverityError, "group_not_running", "Problem: app_rg does not run on node1", "clmgr online node node1"},
+	}, api.SeverityError, "group_not_running", "Problem: app_rg does not run on node1", "clmgr online resource_group app_rg"},
 	{"unmanaged without a daemon", func(st *api.Status) {
 		st.Groups[0].Instances[0].State, st.Groups[0].Instances[0].Observed = api.GroupUnmanaged, api.Unknown
 		st.Nodes[0].State = api.NodeDead
-	}, api.SeverityWarning, "group_not_running", "Warning: it is not known whether app_rg still runs", "clmgr online node node1"},
+	}, api.SeverityWarning, "group_not_running", "Warning: it is not known whether app_rg still runs", "clmgr confirm node_down node1"},
 	{"suspended and stopped", func(st *api.Status) {
 		st.Groups[0].Suspended, st.Groups[0].Instances[0].Observed = true, api.GroupOffline
 	}, api.SeverityWarning, "group_not_running", "Warning: app_rg does not run on node1", "clmgr resume resource_group app_rg"},
@@ -310,9 +310,11 @@ func TestLinesAreWrapped(t *testing.T) {
 WARNING: node3 is down (since 11:40:00)
   Cause: the fence device ipmi says?[2J that it is off, and
   has said so for some time now
-  Start the machine. If it runs, check its networks, and
-  start its daemon there with systemctl start holdfast (AIX:
-  startsrc -s clstrmgrES). To see what is known about it:
+  Start the machine. If it runs, check its networks and its
+  own clmgr status, and start its daemon there with
+  systemctl start holdfast (AIX: startsrc -s clstrmgrES). If
+  it was reinstalled, let it join with clmgr add token
+  node3. To see what is known about it:
     clmgr query node node3`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)

@@ -64,3 +64,16 @@ func TestOnlyADeviceThatOutlivesTheRoomProves(t *testing.T) {
 		}
 	}
 }
+
+func TestFileAloneShowsMistakesInSites(t *testing.T) {
+	for site, want := range map[string]string{"c": "", "C": "V1811", "a": "V1808"} {
+		in := healthy()
+		d := in.Definition
+		inRooms(in, d)
+		d.Nodes[2].Site, d.ResourceGroups[0].VolumeGroups = site, nil
+		r := verify.Alone("c.yaml", d)
+		if got := strings.Join(r.Warnings, "\n"); len(r.Faults) > 0 || !strings.Contains(got, want) || want == "" && strings.Contains(got, "V18") {
+			t.Errorf("the witness in site %s: %+v", site, r)
+		}
+	}
+}

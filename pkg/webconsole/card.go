@@ -72,11 +72,8 @@ func (o *one) allCards(problems []api.Problem) []card {
 }
 
 func (o *one) card(cause *verdict.Cause) card {
-	root, worst := &cause.Root, cause.Worst()
-	urgent := root // its advice removes the cause, but a service that is down comes first
-	if worst.Severity == api.SeverityError {
-		urgent = worst
-	}
+	entry := verdict.Entry{Root: cause.Root, Effects: cause.Effects}
+	root, worst, urgent := &entry.Root, cause.Worst(), entry.Urgent()
 	c := card{Sign: signOf(worst.Severity), Key: root.Code + " " + root.Object, Word: strings.ToLower(string(worst.Severity)),
 		What: capital(root.What), Since: o.since(root.Since), Next: urgent.Advice, Command: urgent.Command, Risky: urgent.Risky}
 	if urgent != root && (urgent.Risky || urgent.Interrupts) && !root.Risky {

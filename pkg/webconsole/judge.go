@@ -177,8 +177,10 @@ func (o *one) groupRow(g *api.Group) row {
 			r.State += ", but perhaps not running on " + in.Node
 		}
 	}
-	if slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }) {
-		r.State += ", application failed"
+	if at := slices.IndexFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }); at >= 0 {
+		r.State, r.Since = r.State+", application failed", o.since(g.Applications[at].Since)
+	} else if verdict.Unanswered(o.status, g) {
+		r.State, r.Since = r.State+", but it does not answer", ""
 	}
 	if on := on[api.GroupOnline]; len(on) == 1 {
 		if failing := o.status.Failing(g, on[0]); len(failing) > 0 {

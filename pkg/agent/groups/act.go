@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // act.go carries out the actions of the node's own rule (nodeplan.Local) outside the loop, and collects the results.
@@ -302,6 +303,7 @@ func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string) bool {
 	w := gs.needs.Worker.StopGroup(ctx, t)
 	if w.Outcome != state.OutcomeReleased {
 		gs.Log().Error("cannot stop what was running at boot", "group", group, "why", w.Sentence)
+		gs.Concerns.Raise(bootStopSource, []concern.Concern{gs.stopUnconfirmed(group, w.Sentence)})
 	}
 	return w.Outcome == state.OutcomeReleased
 }

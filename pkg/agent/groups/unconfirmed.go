@@ -10,6 +10,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
+// bootStopSource has a stop that keeps this node from joining. Only its own status can show that.
+const bootStopSource = "boot-stop"
+
+func (gs *Groups) raiseUnconfirmed(view *state.State) {
+	if view.Current(gs.Name(), gs.Shared.Incarnation) {
+		gs.Concerns.Raise(bootStopSource, nil)
+	}
+	gs.Concerns.Raise("unconfirmed", gs.unconfirmed(view))
+}
+
+func (gs *Groups) stopUnconfirmed(group, why string) concern.Concern {
+	return concern.Of(cause.StopUnconfirmed.About(group).In(group).On(gs.Name()).Because(why))
+}
+
 // unconfirmed says why this node has not freed the groups that wait for it after a boot or a restore. The log knows only
 // that they wait.
 func (gs *Groups) unconfirmed(view *state.State) (list []concern.Concern) {
@@ -22,7 +36,7 @@ func (gs *Groups) unconfirmed(view *state.State) (list []concern.Concern) {
 		awaited := i.Held && i.Incarnation != n.Incarnation && i.State != state.Unmanaged ||
 			!i.Held && n.Unaccounted != nil && slices.Contains(n.Unaccounted.Groups, name)
 		if awaited && g.notStopped != "" {
-			list = append(list, concern.Of(cause.StopUnconfirmed.About(name).In(name).On(gs.Name()).Because(g.notStopped)))
+			list = append(list, gs.stopUnconfirmed(name, g.notStopped))
 		}
 	}
 	return list

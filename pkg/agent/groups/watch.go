@@ -187,7 +187,7 @@ func (w *watch) take(wanted func(key string) bool) []watcher {
 func (gs *Groups) ReconcileWatches(view *state.State) {
 	gs.Concerns.Raise(unansweredSource, gs.Losses.unanswered.concerns(gs.Name()))
 	gs.Concerns.Raise(doubtsSource, gs.doubts())
-	gs.Concerns.Raise("unconfirmed", gs.unconfirmed(view))
+	gs.raiseUnconfirmed(view)
 	gs.Concerns.Raise("outages", gs.outages(view))
 	gs.Concerns.Raise("slow-starts", gs.needs.Worker.SlowStarts(view))
 	for source, list := range gs.vgConcerns.lists(view) {

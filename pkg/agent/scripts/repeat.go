@@ -39,14 +39,22 @@ type failedCommand struct {
 	cancel context.CancelFunc // set while it runs
 }
 
+// failedRecord is the content of failedFile.
+type failedRecord struct {
+	Commands []*failedCommand `json:"commands"`
+}
+
 func (d *Scripts) failedFile() string {
 	return filepath.Join(filepath.Dir(d.mark), "events-failed.json")
 }
 
 func (d *Scripts) loadFailed() {
-	if _, err := durable.Load(d.failedFile(), member.RecordFormat, &d.failed); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	var r failedRecord
+	if _, err := durable.Load(d.failedFile(), member.RecordFormat, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		d.log.Warn("cannot read which commands of site_change have failed", "error", err)
+		return
 	}
+	d.failed = r.Commands
 }
 
 // clusterCommand runs a command around a cluster event.
@@ -126,7 +134,7 @@ func (d *Scripts) storeFailed() {
 	d.raiseFailed()
 	list := slices.Clone(d.failed) // their stored fields never change
 	d.Save("events-failed", func() {
-		if err := durable.Save(d.failedFile(), member.RecordFormat, list); err != nil {
+		if err := durable.Save(d.failedFile(), member.RecordFormat, failedRecord{list}); err != nil {
 			d.log.Warn("cannot store which commands of site_change have failed", "error", err)
 		}
 	})

@@ -2,9 +2,11 @@ package status
 
 import (
 	"context"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // Explain answers api.CallExplain.
@@ -23,8 +25,10 @@ func (bd *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (a
 			out.Nodes = append(out.Nodes, api.NodeVerdict{Node: n.Node, State: string(view.Shown(q.Group, n.Node).State), Can: n.Can, Reason: n.Reason})
 		}
 	}
-	if view.Definition.Replicated(view.Definition.Group(q.Group)) != nil {
-		explainCopies(view, new(bd.Status()), &out)
+	s := bd.Status()
+	explainCopies(view, &s, &out)
+	if g := s.Group(q.Group); g != nil && verdict.Unserved(&s, g) != "" {
+		out.Sentences = slices.Insert(out.Sentences, min(1, len(out.Sentences)), "but "+verdict.Unserved(&s, g)+"; clmgr status has the cause")
 	}
 	return out, nil
 }

@@ -41,7 +41,7 @@ func problems(list []concern.Raised, self string) []api.Problem {
 // staleCause returns the concern of node self that explains why its status is stale, if it has one.
 func staleCause(list []concern.Raised, self string) []api.Problem {
 	for i := range list {
-		if list[i].Node == self && list[i].Code == verdict.DeadmanGone {
+		if list[i].Node == self && (list[i].Code == verdict.DeadmanGone || list[i].Code == cause.StopUnconfirmed.Code) {
 			return problems(list[i:i+1], "")
 		}
 	}

@@ -62,7 +62,7 @@ func Of(g *state.Group, node string) Fitness {
 func IsSpare(v *state.State, group, node string) bool {
 	g := v.Group(group)
 	_, i := g.Holder()
-	return Of(g, node) == Stale && i != nil && i.State == state.Online && !Lossy(v.Definition, g) && len(g.Copies.Current) > 1 &&
+	return Of(g, node) == Stale && i != nil && i.State == state.Online && len(g.Copies.Current) > 1 && !Lossy(v.Definition, g) &&
 		v.Node(node).Up() && g.Copies.Standbys[node].State == copies.Running
 }
 

@@ -65,6 +65,9 @@ func (s Screen) heading(st *api.Status, v *verdict.Verdict) string {
 		}
 		return text + ". The tables show what " + st.Cluster.LocalNode + " knew last"
 	}
+	if at := slices.IndexFunc(st.Groups, func(g api.Group) bool { return verdict.Unserved(st, &g) != "" }); at >= 0 {
+		text += ": " + verdict.Unserved(st, &st.Groups[at])
+	}
 	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"
 }
 
