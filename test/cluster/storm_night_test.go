@@ -75,6 +75,11 @@ func (w *shift) look() (sc screen, anybody bool) {
 	if sc = w.screenOf(w.at); sc.blind && w.advised(&sc) == nil {
 		w.at = living[(slices.Index(living, w.at)+1)%len(living)]
 	}
+	for _, e := range sc.entries {
+		if strings.Contains(e.Root.Advice, "its own clmgr status") && slices.Contains(living, e.Root.Object) && w.advised(&sc) == nil {
+			w.at = e.Root.Object
+		}
+	}
 	return sc, true
 }
 

@@ -51,7 +51,8 @@ var (
 	ofSilence     = []*cause.Kind{cause.NodeDown, cause.WitnessDown, cause.SiteDown, cause.NoQuorum}
 	ofNetwork     = append([]*cause.Kind{cause.CutOff, cause.Stale, cause.NoDirectPath, cause.NodeShutIn, cause.NetworkDown, cause.NetworkSilent}, ofSilence...)
 	ofApplication = []*cause.Kind{cause.GroupError, cause.GroupRecovering, cause.NotReady, cause.StandbyFailed, cause.ApplicationFailed, cause.NotMonitored,
-		cause.ChangeFailed, cause.NoTakeover, cause.GroupNowhere, cause.GroupUnknown, cause.StartTimedOut, cause.ApplicationRestarting, cause.StopUnconfirmed}
+		cause.ChangeFailed, cause.NoTakeover, cause.GroupNowhere, cause.GroupUnknown, cause.StartTimedOut, cause.ApplicationRestarting, cause.StopUnconfirmed,
+		cause.Stale}
 )
 
 // leadsTo has the problems that send an administrator to a defect, if they also name its place.
@@ -72,6 +73,10 @@ func (sc *screen) names(e *verdict.Entry, f fact) bool {
 		return strings.Contains(text, node) || node == sc.node && f.defect == fullDisk
 	})
 	switch f.defect {
+	case hungDisk:
+		if e.Root.Code == cause.Stale.Code {
+			return place && strings.Contains(text, "the disk")
+		}
 	case noRepository:
 		place = strings.Contains(text, "repository")
 	case opStart, opStop, opMonitor: // the agent's own error must be there

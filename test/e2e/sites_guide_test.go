@@ -65,6 +65,15 @@ func TestTwoSitesGuide(t *testing.T) {
 	}
 	together(all[2:4], s.rejoin)
 	all[0].awaitCheck(0, "also of a whole site")
+	for _, to := range all[:2] { // at least one is a move to the neighbour, for which the primary does not wait
+		to.must("clmgr", "move", "resource_group", "db", "NODE="+to.name)
+		s.awaitWrites()
+		to.awaitCheck(0, "also of a whole site")
+		to.await("all standbys follow", func() string {
+			out := to.must("clmgr", "explain", "db")
+			return lacks(strings.Count(out, "waits only for") >= 2, out)
+		})
+	}
 	s.verifyRows()
 }
 
