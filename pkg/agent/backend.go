@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -163,8 +164,9 @@ func (a *Agent) configured() (*member, error) {
 func (a *Agent) Status() api.Status {
 	m := a.current()
 	if m == nil {
+		self, by := recovery.LeftOut(a.opt.Node.StateDir)
 		return api.Status{Version: a.memberVersion() << 32, Instance: a.opt.instance, Cluster: api.Cluster{State: api.ClusterNotConfigured,
-			LocalNode: a.opt.Node.Name, ProductVersion: a.opt.Version, OnAIX: a.opt.Node.OnAIX(), LeftOutBy: recovery.LeftOutBy(a.opt.Node.StateDir)},
+			LocalNode: cmp.Or(a.opt.Node.Name, self), ProductVersion: a.opt.Version, OnAIX: a.opt.Node.OnAIX(), LeftOutBy: by},
 			Nodes: []api.Node{}, Groups: []api.Group{}}
 	}
 	s := m.shown.Status()

@@ -5,7 +5,7 @@ var (
 	NotConfigured = declare(Kind{Code: "not_configured", Severity: Unknown, Class: "cluster",
 		Meaning: "The daemon runs, but has neither founded nor joined a cluster.",
 		What:    "this node does not belong to a cluster yet",
-		Advice:  "Create a cluster with clmgr add cluster, or join one", Command: "clmgr join cluster"})
+		Advice:  "Create a cluster with clmgr add cluster, or join one with a token from clmgr add token on a member", Command: "clmgr join cluster"})
 	LeftOut = NotConfigured.variant(Kind{What: "{self} was left out when the cluster's configuration was forced",
 		Advice: "Make a token, and run here the command that it prints. Run on {other}", Command: "clmgr add token {self}"})
 
@@ -107,6 +107,10 @@ var (
 		Advice: "Format it", Command: "clmgr format repository {volume}"})
 	VolumeUnformattedOneVoter = VolumeUnformatted.variant(Kind{
 		What: "the repository volume is not formatted, so node {voter} votes alone: if {voter} fails, the cluster stops and nothing moves"})
+	VolumeGivenUp = VolumeUnformatted.variant(Kind{
+		Advice: "Format it. If it is the device that was given up as lost, add OVERWRITE=yes, which erases it", Command: VolumeUnformatted.Command})
+	VolumeAwaitsNode = VolumeUnformatted.variant(Kind{
+		Advice: "Bring {other} back, because both nodes are needed to format it. To see how", Command: "clmgr status"})
 	VolumeNotVoting = QuorumRisk.variant(Kind{
 		What:   "the repository volume {volume} does not vote yet: if one more vote fails, the cluster stops and nothing moves",
 		Advice: "It votes when a node reaches {device}", Command: "clmgr query repository {volume}"})

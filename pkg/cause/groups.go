@@ -18,6 +18,8 @@ var (
 		Advice: "Only if {node} cannot join, and you have checked that it is off", Command: GroupUnknown.Command})
 	GroupOfEarlierBoot = GroupUnknown.variant(Kind{Risky: true,
 		Advice: "Only if you have checked that nothing of {object} runs on {node}, confirm that its earlier boot is over", Command: GroupUnknown.Command})
+	GroupUnprobed = GroupUnknown.variant(Kind{
+		Advice: "{node} finds that out by itself. If this lasts for a minute, check the group's monitors there. To look again", Command: "clmgr status"})
 	TakeoverAwaited = GroupUnknown.variant(Kind{Severity: Warning,
 		What:   "{node} does not answer; {forecast}",
 		Advice: "Wait while the cluster handles this", Command: "clmgr explain {object}"})
@@ -70,6 +72,9 @@ var (
 	GroupPerhapsUnwanted = GroupNowhere.variant(Kind{Severity: Warning})
 	GroupStartsSoon      = GroupNowhere.variant(Kind{Severity: Warning,
 		Advice: "Wait: {forecast}", Command: "clmgr explain {object}"})
+	StartBlocked     = GroupNowhere.variant(Kind{What: "{object} runs on no node, and its start on {node} cannot begin"})
+	SuspendedNowhere = GroupNowhere.variant(Kind{Advice: "The cluster does not start it while it is suspended. If the maintenance is over",
+		Command: "clmgr resume resource_group {object}"})
 	GroupHeldUp = GroupNowhere.variant(Kind{Severity: Warning, Advice: "Repair the node that it waits for. To see which", Command: GroupNowhere.Command})
 	GroupBarred = GroupNowhere.variant(Kind{What: "{object} is offline, because its required condition {condition} passes on no node",
 		Advice: "{repair}; the group then starts by itself. To see the condition", Command: "clmgr query condition {condition}"})

@@ -16,7 +16,7 @@ type Holder struct {
 	Node    string
 	ByTime  time.Duration // after which its silence proves that; 0 if it never does
 	ByDisks bool          // taking its disks away would free its groups
-	LeftOut bool          // of a forced configuration, so nothing is known of its watchdog
+	Forced  bool          // a forced configuration has left nothing known of its watchdog
 }
 
 // Proof says whether the deaths of the site's holders would be proven without an operator. within is how long that takes
@@ -55,9 +55,9 @@ func withoutWatchdog(d *cluster.Definition, site string, h Holder, failed func(d
 			return api.SiteAnswer{Is: api.Yes, Sentence: "fence device " + level[0].Name + " in site " + level[0].Site + " can say that " + h.Node + " is off"}
 		}
 	}
-	if h.LeftOut { // that has a warning of its own
-		return api.SiteAnswer{Is: api.No, Sentence: "the death of " + h.Node + " could not be proven until it has joined again",
-			Advice: "To see how it joins", Command: "clmgr status"}
+	if h.Forced { // that has a warning of its own
+		return api.SiteAnswer{Is: api.No, Sentence: "the death of " + h.Node + " could not be proven yet after the forced configuration",
+			Advice: "To see what it needs", Command: "clmgr status"}
 	}
 	if len(unplaced) > 0 {
 		return api.SiteAnswer{Is: api.Uncertain, Severity: api.SeverityWarning, Advice: "Say where the device stands",

@@ -71,7 +71,7 @@ func holders(v *state.State, site string) (out []Holder) {
 		if len(held) == 0 || n.Armed == nil && !n.Forced { // what has never armed has started nothing
 			continue
 		}
-		h := Holder{Node: node, LeftOut: n.Forced, ByDisks: len(proof.Takeable(v, node)) >= len(held)}
+		h := Holder{Node: node, Forced: n.Forced, ByDisks: len(proof.Takeable(v, node)) >= len(held)}
 		if !n.Forced && n.Armed.TimeProves() {
 			h.ByTime = n.Armed.Expiry()
 		}

@@ -73,6 +73,8 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 	case cause.StopUnconfirmed.Code, cause.DiskStalled.Code:
 		return holdsUp(st, root, effect.Group) &&
 			(effect.Code == cause.GroupNowhere.Code || effect.Code == cause.GroupUnknown.Code && effect.Node == root.Node)
+	case DeadmanGone:
+		return effect.Code == cause.StartBlocked.Code && effect.Node == root.Node
 	case cause.SiteDown.Code:
 		return followsFromSite(st, root.Object, effect)
 	case cause.NodeQuarantined.Code, cause.NodeStopped.Code:

@@ -113,7 +113,7 @@ func Loss(g *api.Group, node string) string {
 	case c.Ends:
 		text = "the copy on " + node + " ends at " + stamp(c.Since)
 	case c.Since != nil:
-		text = "the copy on " + node + " has not counted as current since " + stamp(c.Since) + brackets(c.Reason)
+		text = "the copy on " + node + " has not counted as current since " + stamp(c.Since) + brackets(c.Reason) + ", and may end earlier"
 	}
 	switch {
 	case all.Primary == "" || all.Primary == node || len(all.Where(api.CopyCurrent)) == 0:

@@ -49,3 +49,12 @@ func holdsUp(st *api.Status, p *api.Problem, group string) bool {
 	g := st.Group(group)
 	return p.Code == cause.StopUnconfirmed.Code && p.Group == group || p.Code == cause.DiskStalled.Code && g != nil && g.Forecast != ""
 }
+
+// startBlocked comes before the rules that would call such a start under way.
+func startBlocked(j *judge) {
+	j.eachFirstInstance(api.GroupAcquiring, func(g *api.Group, in *api.Instance) {
+		if gone := j.deadmanGone(in.Node); gone != nil && !serves(g) {
+			takeRemedy(j.add(cause.StartBlocked.About(g.Name).On(in.Node)), gone)
+		}
+	})
+}

@@ -24,7 +24,7 @@ const (
 // rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []func(*judge){
 	notConfigured, cutOff, starting, witnessAlone, noQuorum, stale, noLeader, clusterStopped,
-	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, groupRecovering, groupMoving,
+	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, startBlocked, groupRecovering, groupMoving,
 	groupOffline, groupLacksData, groupBarred, groupNowhere,
 	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
 	leftOut, siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
@@ -33,7 +33,7 @@ var rules = []func(*judge){
 }
 
 func notConfigured(j *judge) {
-	if c := &j.st.Cluster; c.State == api.ClusterNotConfigured && c.LeftOutBy != "" {
+	if c := &j.st.Cluster; c.State == api.ClusterNotConfigured && c.LeftOutBy != "" && c.LocalNode != "" {
 		j.add(j.ofCluster(cause.LeftOut).With("other", c.LeftOutBy))
 	} else if c.State == api.ClusterNotConfigured {
 		j.add(cause.NotConfigured.New())
@@ -158,6 +158,9 @@ func groupUnknown(j *judge) {
 			c = c.OfKind(cause.GroupOnNodeLeftOut).From(nil)
 		} else if n != nil && !absent(n) && g.Forecast == "" {
 			c = c.OfKind(cause.GroupOfEarlierBoot).Because(in.Reason)
+			if slices.ContainsFunc(j.st.Offers, func(o api.Offer) bool { return o.Command == c.Command() && o.Refused != "" }) {
+				c.Kind = cause.GroupUnprobed // no earlier boot has it, as after a forced configuration
+			}
 		}
 		p := j.add(c)
 		if n := j.st.Node(in.Node); n != nil { // the instance's own time is when the group started
@@ -238,6 +241,8 @@ func groupNowhere(j *judge) {
 			c.Kind = cause.GroupHeldUp
 		case g.Forecast != "":
 			c = c.OfKind(cause.GroupStartsSoon).With("forecast", g.Forecast)
+		case g.Suspended && g.Wanted != "":
+			c.Kind = cause.SuspendedNowhere
 		case g.Wanted == "": // an older daemon does not say whether the operator wants it so
 			c.Kind = cause.GroupPerhapsUnwanted
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -171,6 +172,10 @@ var scenarios = []scenario{
 	{"warning during an update", func(st *api.Status) { st.Concerns, st.Nodes[2].State = []api.Problem{updating}, api.NodeDead },
 		api.SeverityWarning, "node_down", "node3 is down; an update runs", "clmgr query node node3"},
 	{"quarantine", func(st *api.Status) { st.Nodes[2].State = api.NodeQuarantined }, api.SeverityWarning, "node_quarantined", "node3 is in quarantine", "clmgr clear node node3"},
+	{"a start without a deadman", func(st *api.Status) {
+		st.Groups[0].Instances[0].State = api.GroupAcquiring
+		st.Concerns = []api.Problem{ProblemOf(cause.DeadmanGone.About("node1").With("command", "systemctl start holdfast-deadman"))}
+	}, api.SeverityError, "group_nowhere", "its start on node1 cannot begin", "systemctl start holdfast-deadman"},
 	{"node left out", func(st *api.Status) { st.Nodes[2].State, st.Nodes[2].LeftOut = api.NodeDead, true }, api.SeverityWarning, "node_down",
 		"node3 was left out", "clmgr add token node3"},
 	{"node down", func(st *api.Status) { st.Nodes[2].State, st.Cluster.Quorum.Alive = api.NodeDead, 2 }, api.SeverityWarning, "node_down",

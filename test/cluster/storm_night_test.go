@@ -26,6 +26,9 @@ const (
 	typingLimit = 2 * time.Minute
 )
 
+// The places in storm.repairs of what the operator does on advice.
+const witnessStop, detachment = -1, -2
+
 // A shift is the operator's work until all is well, or as well as it can be.
 type shift struct {
 	*storm
@@ -97,6 +100,13 @@ func (w *shift) repairMachines() {
 }
 
 func (w *shift) repairNamed(sc *screen) (repaired bool) {
+	if sc.blind && strings.Contains(sc.String(), "detach the device") && len(w.gone) > 0 && w.facts.has(repositoryDisk, wasReverted) && w.repairs[detachment] == nil {
+		w.ledger.say("the operator detaches the repository disk, because %s", sc)
+		m := w.machines[sc.node]
+		m.trouble.Store(&diskTrouble{what: "detached", err: errBlind})
+		w.repairs[detachment] = func() { m.trouble.Store(nil) }
+		return true
+	}
 	for i := range sc.entries {
 		for _, place := range slices.DeleteFunc(w.namedTroubles(sc, &sc.entries[i]), w.isForGood) {
 			w.ledger.say("the operator repairs %v, because %s shows: %s", w.defects[place], sc.node, textOf(&sc.entries[i]))
@@ -151,6 +161,8 @@ func (w *shift) conditionHolds(sc *screen, p *api.Problem) bool {
 		return !slices.ContainsFunc(w.setup.servingNodes(), func(n string) bool {
 			return !slices.Contains(w.gone, n) && sc.status.Node(n).State != api.NodeNormal
 		})
+	case "join cluster": // it needs a token from another node
+		return false
 	case "add token":
 		return !sc.blind && w.isOutside(named[0])
 	}
@@ -191,7 +203,7 @@ func (w *shift) obey(sc *screen, p *api.Problem) {
 	case "stop " + verdict.WitnessUnit(&sc.status):
 		witness := w.names[len(w.names)-1]
 		w.gone = append(w.gone, witness)
-		w.lasts(-1, func() func() { return w.keepOff(witness) })
+		w.lasts(witnessStop, func() func() { return w.keepOff(witness) })
 		return
 	case "confirm quorum_lost":
 		w.facts.note(wasForced, "")
@@ -204,6 +216,10 @@ func (w *shift) obey(sc *screen, p *api.Problem) {
 		w.manyRestored, w.rowsReported = true, true
 		w.db.do(func() { w.rowsAtRestore = w.db.written })
 		args = append(args, "CONFIRM="+named[0])
+	case "format repository":
+		if strings.Contains(p.Advice, "OVERWRITE=yes") { // the rig has no other device
+			args = append(args, "OVERWRITE=yes")
+		}
 	case "discard copy":
 		delete(w.rowsGone, named[0])
 		args = append(args, "CONFIRM="+named[0])

@@ -28,12 +28,12 @@ func (gs *Groups) stopUnconfirmed(group, why string) concern.Concern {
 // that they wait.
 func (gs *Groups) unconfirmed(view *state.State) (list []concern.Concern) {
 	n := view.Node(gs.Name())
-	if n == nil || len(n.Former) == 0 && n.Unaccounted == nil {
+	if n == nil || len(n.Former) == 0 && n.Unaccounted == nil && !n.Forced {
 		return nil
 	}
 	for name, g := range gs.all {
 		i := view.Instance(name, gs.Name())
-		awaited := i.Held && i.Incarnation != n.Incarnation && i.State != state.Unmanaged ||
+		awaited := i.Held && (i.Incarnation != n.Incarnation || i.State == state.Unknown) && i.State != state.Unmanaged ||
 			!i.Held && n.Unaccounted != nil && slices.Contains(n.Unaccounted.Groups, name)
 		if awaited && g.notStopped != "" {
 			list = append(list, gs.stopUnconfirmed(name, g.notStopped))

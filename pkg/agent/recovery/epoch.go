@@ -125,6 +125,7 @@ type outdated struct {
 	Epoch uint64 `json:"epoch"`
 	Own   uint64 `json:"own"`
 	Node  string `json:"node"` // the node that reported it
+	Self  string `json:"self,omitempty"`
 }
 
 func (o outdated) Error() string {
@@ -139,7 +140,7 @@ func outdatedFile(dir string) string { return filepath.Join(dir, "outdated.json"
 // epoch.
 func (rec *Recovery) HeardNewerEpoch(node string, epoch uint64) {
 	rec.newer.Do(func() {
-		o := outdated{Epoch: epoch, Own: rec.epoch, Node: node}
+		o := outdated{Epoch: epoch, Own: rec.epoch, Node: node, Self: rec.Name()}
 		rec.memory.mu.Lock()
 		if rec.memory.lost == nil {
 			rec.memory.lost = o // stops all log traffic
@@ -181,11 +182,11 @@ func SetLogAside(dir string, log *slog.Logger) (bool, error) {
 // leftOutFile outlasts the node's other files, until it is a member again.
 func leftOutFile(dir string) string { return filepath.Join(dir, "left-out.json") }
 
-// LeftOutBy returns a member of the cluster that went on without this node, or "".
-func LeftOutBy(dir string) string {
+// LeftOut returns this node's name in the cluster that went on without it, and a member of that. Both may be empty.
+func LeftOut(dir string) (self, by string) {
 	var o outdated
 	_, _ = durable.Load(leftOutFile(dir), member.RecordFormat, &o) // without it, the node only gets the general advice
-	return o.Node
+	return o.Self, o.Node
 }
 
 // otherEpoch reports whether a call failed because the member is in another epoch.

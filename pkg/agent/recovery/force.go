@@ -215,7 +215,8 @@ func (f *Forcing) check(over bool) error {
 		readable := m.needs.Volume.CanRead(r.UUID)
 		switch {
 		case readable && member.Votes(m.Servers(), member.RepositoryPrefix+r.UUID):
-			return refuse("the repository volume %s is not lost, because this node can read it. %s", r.Name, forceVolume)
+			return refuse("the repository volume %s is not lost, because this node can read it; %s. If it still gives no vote, as after a "+
+				"restore, and the other node is lost for good, detach the device from this node", r.Name, forceVolume)
 		case readable && over && !f.volumes[member.RepositoryPrefix+r.UUID]:
 			return refuse("this node can read the repository volume %s, but its voter has not reported yet whether it has more of the log. Try again in some seconds", r.Name)
 		}

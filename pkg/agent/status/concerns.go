@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -46,6 +47,16 @@ func staleCause(list []concern.Raised, self string) []api.Problem {
 		}
 	}
 	return nil
+}
+
+// ownBlockedStart returns this node's concern about its deadman, if a start waits for that. Otherwise it is only a warning.
+func ownBlockedStart(s *api.Status, list []concern.Raised) []api.Problem {
+	self := s.Cluster.LocalNode
+	at := slices.IndexFunc(list, func(c concern.Raised) bool { return c.Node == self && c.Code == verdict.DeadmanGone })
+	if at < 0 || !slices.ContainsFunc(s.Pending, func(p api.PendingStep) bool { return p.Node == self && p.Op == "acquire" }) {
+		return nil
+	}
+	return problems(list[at:at+1], "")
 }
 
 // unwatched keeps such applications from being shown as monitored.

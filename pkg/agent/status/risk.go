@@ -35,6 +35,7 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (c cause.Cause) {
 		}
 	}
 	repo, server, alone := d.Repository(), member.RepositoryServer(d), bd.onlyVoter()
+	away := slices.IndexFunc(d.Nodes, func(n cluster.Node) bool { return view.Node(n.Name).Dead != nil || view.Node(n.Name).Lost != nil })
 	switch spares := d.SpareRepositories(); {
 	case q.Bridge != "" && bd.volumeAnswers(view):
 		_, lack := volumeBridge(view, bd.Concerns.All(view), &q)
@@ -45,6 +46,10 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (c cause.Cause) {
 		return c
 	case len(d.Repositories) == 0:
 		return c.OfKind(cause.NoThirdVote).With("choices", cluster.ThirdVotes("clmgr add node HOST WITNESS=true", "clmgr add repository"))
+	case repo == nil && away >= 0:
+		c, repo = c.OfKind(cause.VolumeAwaitsNode).With("other", d.Nodes[away].Name), &d.Repositories[0]
+	case repo == nil && view.Epoch > 1:
+		c.Kind, repo = cause.VolumeGivenUp, &d.Repositories[0]
 	case repo == nil && alone != "":
 		c.Kind, repo = cause.VolumeUnformattedOneVoter, &d.Repositories[0]
 	case repo == nil:

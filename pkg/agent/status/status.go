@@ -56,6 +56,7 @@ func (bd *Board) Status() api.Status {
 	if !s.Cluster.Stale() {
 		broken, concerns := paths.Separate(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
 		s.Concerns = problems(slices.Concat(lostDecisions(view), broken.Merged(), concerns), bd.Name())
+		s.Concerns = append(s.Concerns, ownBlockedStart(&s, concerns)...)
 		unwatched(&s)
 		handedOver(&s, view)
 		bd.takeovers(&s, view, bd.withOwnStall(concerns))
@@ -402,6 +403,9 @@ func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node s
 	i := api.Instance{Node: node, State: string(sh.State), Due: string(sh.DueTo), Reason: sh.Sentence}
 	if g == nil {
 		return i
+	}
+	if n := view.Node(node); n != nil && n.Dead != nil && (sh.State == state.Acquiring || sh.State == state.Releasing) {
+		i.State, i.Reason = api.Unknown, node+" fell silent before its lease covered the group again" // only such an instance outlives its node
 	}
 	i.Since = bd.history.times.of(view.Instance(group, node).Since)
 	i.Stuck = sh.State == state.Error && view.Instance(group, node).Held

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
 // takeovers notes in the status which groups would not survive a crash, correcting the estimate from the votes alone.
@@ -34,7 +35,8 @@ func (bd *Board) takeovers(s *api.Status, view *state.State, concerns []concern.
 			return view.Instance(g.Name, i.Node).Held &&
 				(i.State == api.GroupError || i.State != api.GroupOnline && copies != nil && len(copies.Current) == 1)
 		})
-		all = all && g.NoTakeover == nil && !pinned && !named && !stuck
+		down := g.Wanted == api.GroupOnline && g.Queued == nil && g.Forecast == "" && verdict.Holder(g) == ""
+		all = all && !down && g.NoTakeover == nil && !pinned && !named && !stuck
 	}
 	ofSites := bd.answerForSites(s, view, found.sites)
 	switch q := &s.Cluster.Quorum; {

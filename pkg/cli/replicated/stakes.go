@@ -43,6 +43,8 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 		}
 		if !goal.Away(n) && c.State == api.CopyKept {
 			cost += " Note that " + other + " answers, and that each of the two copies may have writes that the other lacks."
+		} else if !goal.Away(n) && g.Copies.On(other).Standby == api.StandbyFailed {
+			cost += " Note that " + other + " answers and had the newest data: nothing is lost if you can repair its copy."
 		} else if !goal.Away(n) {
 			cost += " Note that " + other + " answers and has the newest data: nothing is lost if " + g.Name + " starts there."
 		}

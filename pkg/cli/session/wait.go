@@ -45,6 +45,10 @@ func (s *Session) Look(ctx context.Context, groups, nodes []string) (*api.Status
 		return nil, err
 	}
 	if st.Cluster.State == api.ClusterNotConfigured {
+		if st.Cluster.LeftOutBy != "" {
+			p := verdict.Judge(&st).Problems[0]
+			return nil, api.Errorf(api.CodeNotConfigured, "%s. %s", p.What, verdict.Next(&p))
+		}
 		return nil, noCluster(s)
 	}
 	if len(st.Nodes) == 0 { // the daemon has just started: a name it does not know may still exist
