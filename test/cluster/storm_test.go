@@ -48,6 +48,18 @@ var lessons = []string{
 	"rooms:4055:standby-disk-hangs,raise-tolerance",
 	"database:1656:holder-hangs,others-reverted",
 	"disk:32:standby-start-fails,move-into-cut",
+	"disk:284:holder-monitor-fails,holder-reverted",
+	"disk:377:holder-disk-full,holder-stop-fails",
+	"disk:1057:repository-reverted,holder-off",
+	"database:1492:standby-monitor-fails,others-reverted-cut",
+	"database:1606:holder-monitor-fails,holder-start-fails",
+	"database:1930:holder-off,replace-standby",
+	"database:7198:holder-cut,standby-monitor-hangs",
+	"fence:2722:holder-monitor-fails,others-reverted-cut",
+	"fence:2885:standby-disk-hangs,holder-off",
+	"fence:3131:standby-off,others-reverted-off",
+	"rooms:4649:manage-into-cut,room-off",
+	"rooms:4681:unmanage,holder-off",
 }
 
 func TestStorm(t *testing.T) {

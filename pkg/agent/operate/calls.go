@@ -16,9 +16,10 @@ func (o *Operations) do(ctx context.Context, op Operation) (api.Reply, error) {
 	if refused, err := o.adopt(ctx, *op.Request); refused != "" || err != nil {
 		return api.Reply{Refused: refused}, err
 	}
-	prepared := o.awaitSpareCopies(ctx, *op.Request)
-	if prepared.refused != "" {
-		return prepared.reply()
+	if !op.Unattended { // only an operator may weaken a group's protection for a move
+		if a := o.awaitSpareCopies(ctx, *op.Request); a.refused != "" {
+			return a.reply()
+		}
 	}
 	out, err := o.Run(ctx, op)
 	out.Reply.Refused = o.withFirstStep(cause.Plain(out.Reply.Refused))

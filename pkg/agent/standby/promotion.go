@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -123,7 +124,7 @@ func (s *Standbys) Demote(ctx context.Context, r executor.Resource, stop Action)
 			s.unsettle(g, false)
 			return executor.Result{Status: executor.Stopped, Detail: res.Detail}
 		}
-		err = errors.Join(seen.Err, fmt.Errorf("its state is %s", seen.Status))
+		err = errors.Join(seen.Err, fmt.Errorf("its state is %s%s", seen.Status, phrase.If(seen.Detail != "", ": "+seen.Detail)))
 	}
 	return failure(fmt.Errorf("its promotion may still take effect, and it could not be stopped: %w", err))
 }
