@@ -50,6 +50,7 @@ var lessons = []string{
 	"disk:32:standby-start-fails,move-into-cut",
 	"disk:284:holder-monitor-fails,holder-reverted",
 	"disk:377:holder-disk-full,holder-stop-fails",
+	"disk:1205:unmanage,holder-off",
 	"disk:1057:repository-reverted,holder-off",
 	"database:1492:standby-monitor-fails,others-reverted-cut",
 	"database:1606:holder-monitor-fails,holder-start-fails",

@@ -97,7 +97,7 @@ func (q *inquiry) stops() (groups []string) {
 			groups = slices.Clone(among(q.view, q.Request, q.now))
 		}
 	} else if slices.ContainsFunc(q.view.GroupNames(), runs) {
-		for _, step := range unforcedSteps(q.view, q.Request, q.now) {
+		for _, step := range stepsOf(q.view, q.Request, q.now) {
 			groups = append(groups, step.Group)
 		}
 	}

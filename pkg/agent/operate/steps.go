@@ -15,11 +15,16 @@ import (
 // unforcedSteps returns the stops of applications that a request would cause, with the nodes that they would go to. The
 // planner adds those that the request does not name, such as a group that must yield its node. A forced request, as at a
 // shutdown, has none.
-func unforcedSteps(view *state.State, r api.Request, now time.Time) (steps []concern.Step) {
+func unforcedSteps(view *state.State, r api.Request, now time.Time) []concern.Step {
 	places := len(r.Groups) > 0 || r.Op == api.OpStart || r.Op == api.OpStop || r.Op == api.OpClear
 	if r.Force || !places || unknownNames(view, r) != nil {
 		return nil
 	}
+	return stepsOf(view, r, now)
+}
+
+// stepsOf is like unforcedSteps, for any request whose names exist.
+func stepsOf(view *state.State, r api.Request, now time.Time) (steps []concern.Step) {
 	r.Groups = inOrder(view, r)
 	commands, err := commandsOf(view, r, now)
 	if err != nil {
