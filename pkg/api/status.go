@@ -293,7 +293,7 @@ type Quorum struct {
 	RefusedBy []string `json:"refused_by,omitempty"`
 	// Bridge is the member through which alone the other voters reach each other, so its failure is not survived.
 	Bridge string `json:"bridge,omitempty"`
-	// Standstill is set once this node has been without a leader for some seconds.
+	// Standstill is set while Have is false. Older daemons leave it out.
 	Standstill *Standstill `json:"standstill,omitempty"`
 }
 

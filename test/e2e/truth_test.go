@@ -82,6 +82,10 @@ func TestReportedStatesAreAccurate(t *testing.T) {
 		}
 		return ""
 	})
+	w.awaitAdvice("node2", "this node can read it") // its daemon still has the file open
+	w.refused("node2", 1, []string{"this node can read it"}, "confirm", "quorum_lost", "DEAD=node1", "LOST=repo", "CONFIRM=node1,repo")
+	w.must("node2", "sh", "-c", "umount -l "+volume+" && truncate -s 0 "+volume)
+	w.awaitAdvice("node2", "clmgr confirm quorum_lost")
 	w.refused("node2", 1, []string{"clmgr confirm quorum_lost DEAD=node1 LOST=repo"}, "online", "resource_group", "db_rg", "TIMEOUT=8")
 	w.giveVolume("node2")
 }

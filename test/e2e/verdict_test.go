@@ -88,7 +88,10 @@ var conditions = []condition{
 		w.powerAnswers(true)
 		w.onlineOn("db_rg", "node1")
 	}, "node1", api.SeverityWarning, "node_down", "clmgr query node node2"},
-	{"no quorum", func(w *world) { w.volumeGone("node1") }, "node1", api.SeverityUnknown, "no_quorum", "clmgr confirm quorum_lost DEAD=node2 LOST=repo"},
+	{"no quorum", func(w *world) {
+		w.must("node1", "truncate", "-s", "0", lateVolume) // the daemon has it open, and would refuse to give up what it can read
+		w.volumeGone("node1")
+	}, "node1", api.SeverityUnknown, "no_quorum", "clmgr confirm quorum_lost DEAD=node2 LOST=repo"},
 }
 
 func (w *world) volumeGone(nodes ...string) {
@@ -148,6 +151,9 @@ func TestAllToolsAgree(t *testing.T) {
 		c.enter(w)
 		began := time.Now()
 		w.await(c.name, func() string { return w.missing(c.asked, c.severity, c.code) })
+		if c.code == "no_quorum" {
+			w.awaitAdvice(c.asked, c.command)
+		}
 		seen := time.Since(began)
 		w.agree(&c)
 		w.t.Logf("%s: seen after %.1f s, %.1f s for the tools", c.name, seen.Seconds(), time.Since(began).Seconds()-seen.Seconds())
@@ -155,6 +161,15 @@ func TestAllToolsAgree(t *testing.T) {
 			w.noAlerts()
 		}
 	}
+}
+
+// awaitAdvice is for a command that is not accepted at once. A node forces no configuration before it has disarmed.
+func (w *world) awaitAdvice(node, command string) {
+	w.t.Helper()
+	w.await(node+" advises "+command, func() string {
+		out := w.run(node, "clmgr", "check", "-v").Stdout
+		return lacks(strings.Contains(out, command), out)
+	})
 }
 
 func (w *world) agree(c *condition) {

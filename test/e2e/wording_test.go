@@ -84,7 +84,7 @@ func (w *world) garbledVerdict(c *condition, daemonIsGarbled bool) string {
 		return err.Error()
 	}
 	for _, p := range st.Problems {
-		if p.Code == c.code && strings.HasPrefix(p.What, causetest.Nonsense) != daemonIsGarbled {
+		if p.Code == c.code && strings.Contains(p.What, causetest.Nonsense) != daemonIsGarbled {
 			return "the wrong daemon runs: " + p.What
 		}
 	}

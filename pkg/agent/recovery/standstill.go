@@ -24,8 +24,10 @@ type surveys struct {
 	last  atomic.Pointer[api.Standstill]
 }
 
-// Standstill returns what the last survey has found, or nil.
-func (rec *Recovery) Standstill() *api.Standstill { return rec.surveys.last.Load() }
+// Standstill returns what the last survey has found.
+func (rec *Recovery) Standstill() *api.Standstill {
+	return cmp.Or(rec.surveys.last.Load(), &api.Standstill{Refused: "it has yet to find out what the other members know"})
+}
 
 // Survey begins one if it is due. Call it only from the loop goroutine.
 func (rec *Recovery) Survey() {

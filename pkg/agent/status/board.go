@@ -82,7 +82,6 @@ type Needs struct {
 
 // Recovery looks at the other members while there is no leader.
 type Recovery interface {
-	// Standstill returns nil if nothing is known.
 	Standstill() *api.Standstill
 }
 
