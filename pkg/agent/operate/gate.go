@@ -14,7 +14,7 @@ import (
 )
 
 // The gate is the one list of all that can speak against a request. A request, its plan and the advice to make it pass
-// the same list, so they cannot disagree. No check changes anything.
+// the same list, and each row says to which of them it applies. No check changes anything.
 
 // A purpose says why the gate is asked.
 type purpose uint8

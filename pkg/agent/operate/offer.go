@@ -56,7 +56,7 @@ func (o *Operations) offer(view *state.State, command string, steps int) api.Off
 		out.Stops = q.stops()
 		return out
 	}
-	if a.err != nil || steps == 0 {
+	if a.err != nil || steps == 0 || unknownNames(view, r) != nil {
 		return out
 	}
 	if r.Op == api.OpMove && !r.RestartChildren {

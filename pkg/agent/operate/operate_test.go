@@ -92,6 +92,16 @@ func TestUnansweredRequestIsReportedAccurately(t *testing.T) {
 	})
 }
 
+func TestMoveOfNoGroupToASiteIsIncomplete(t *testing.T) {
+	c, _ := nodes(t)
+	view := *c.Member("n1").View()
+	view.Definition = view.Definition.Clone()
+	view.Definition.Sites = []cluster.Site{{Name: "north"}}
+	if _, err := commandsOf(&view, api.Request{Op: api.OpMove, Site: "north"}, time.Time{}); api.CodeOf(err) != api.CodeMissing {
+		t.Errorf("the gate would get no command to check: %v", err)
+	}
+}
+
 type fakeBoard struct{}
 
 func (fakeBoard) NoLeader() error       { return errNobodyLeads }

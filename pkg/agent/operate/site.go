@@ -12,7 +12,7 @@ import (
 // commandsOf is like translate, and finds the nodes for a request that names a site. It takes the groups in turn, so
 // that each leaves room for the one before it.
 func commandsOf(view *state.State, r api.Request, now time.Time) (all []*state.Command, err error) {
-	if r.Site == "" || r.Op != api.OpMove && r.Op != api.OpOnline {
+	if r.Site == "" || len(r.Groups) == 0 || r.Op != api.OpMove && r.Op != api.OpOnline {
 		return translate(r)
 	}
 	if err := unknownNames(view, r); err != nil {
