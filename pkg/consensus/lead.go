@@ -56,7 +56,7 @@ func (n *Node) watchLeadership() {
 			n.trans.forget()
 			if !up {
 				// Raft steps down after every pause of this machine, because it takes that for the others' silence.
-				if n.raft.Load().CurrentTerm() == won {
+				if n.raft.Load().CurrentTerm() == won && !n.hasHeir() {
 					n.spawn(n.standIfElectable)
 				}
 				factor = 1

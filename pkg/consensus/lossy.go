@@ -140,6 +140,7 @@ func cutPiece(req raft.AppendEntriesRequest) (piece, rest *raft.AppendEntriesReq
 
 // TimeoutNow asks a server to stand for election.
 func (t *transport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	t.heirAsked.Store(new(time.Now()))
 	m := message{Stand: req}
 	if t.node != nil {
 		m.Term = t.node.terms.highest()

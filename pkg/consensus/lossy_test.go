@@ -23,6 +23,7 @@ type byCalls struct {
 	*cluster
 	lossy, behind atomic.Bool // behind: every server knows of a longer log
 	away          atomic.Pointer[[]string]
+	onCall        atomic.Pointer[func(from string, m message)]
 }
 
 func (c *byCalls) reach(from, to string) (*Node, error) {
@@ -33,14 +34,17 @@ func (c *byCalls) reach(from, to string) (*Node, error) {
 	return s.node, nil
 }
 
-func (c *byCalls) call(ctx context.Context, from, to string, message []byte) ([]byte, error) {
+func (c *byCalls) call(ctx context.Context, from, to string, body []byte) ([]byte, error) {
+	if m, err := unpack[message](body); err == nil && c.onCall.Load() != nil {
+		(*c.onCall.Load())(from, m)
+	}
 	_ = sleep.For(ctx, 10*time.Millisecond)
 	n, err := c.reach(from, to)
-	if err != nil || len(message) > 2200 {
+	if err != nil || len(body) > 2200 {
 		return nil, errors.New("no answer")
 	}
-	time.AfterFunc(2*time.Second, func() { _, _ = n.Receive(context.Background(), message) })
-	return n.Receive(ctx, message)
+	time.AfterFunc(2*time.Second, func() { _, _ = n.Receive(context.Background(), body) })
+	return n.Receive(ctx, body)
 }
 
 func withoutStreams(t *testing.T, test func(t *testing.T, c *byCalls, lead *Lead)) {
@@ -113,6 +117,26 @@ func TestLateCopyOfAHandoverDeposesNobody(t *testing.T) {
 		if time.Sleep(10 * time.Second); lead.Ctx.Err() != nil {
 			t.Error("b was deposed")
 		}
+	})
+}
+
+// The heir's votes are slow here, so that its answer to a heartbeat ends the old lead before its term arrives.
+func TestLeaderDoesNotStandAgainstItsHeir(t *testing.T) {
+	withoutStreams(t, func(t *testing.T, c *byCalls, old *Lead) {
+		c.propose(old, "x")
+		c.away.Store(&[]string{"c"}) // raft ignores the heir's answer if it has another's first
+		time.Sleep(5 * time.Second)
+		c.onCall.Store(new(func(from string, m message) {
+			switch {
+			case from == "a" && (m.PreVote != nil || m.Vote != nil):
+				t.Error("a stands for election after it has handed the leadership over")
+			case m.Vote != nil:
+				<-old.Ctx.Done()
+				time.Sleep(50 * time.Millisecond)
+			}
+		}))
+		must(t, old.node.TransferLeadership(c.timeout(5*time.Second), "b"))
+		c.nextLead("b", time.Second)
 	})
 }
 

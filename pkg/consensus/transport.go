@@ -211,6 +211,8 @@ type transport struct {
 	asked    func(raft.RPC)
 	node     *Node                  // nil in tests of the transport alone
 	office   atomic.Pointer[office] // nil unless this server leads
+	// heirAsked is when this server last asked another to stand for election.
+	heirAsked atomic.Pointer[time.Time]
 
 	mu    sync.Mutex
 	peers map[string]Follower
