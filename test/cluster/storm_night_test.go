@@ -157,9 +157,9 @@ func (w *shift) conditionHolds(sc *screen, p *api.Problem) bool {
 		return allGone(named)
 	case "confirm quorum_lost":
 		return len(named) > 0 && allGone(named)
-	case "confirm data_loss":
+	case "confirm data_loss": // the other nodes may have the newer data, and may return
 		return !slices.ContainsFunc(w.setup.servingNodes(), func(n string) bool {
-			return !slices.Contains(w.gone, n) && sc.status.Node(n).State != api.NodeNormal
+			return n != named[0] && !slices.Contains(w.gone, n) && sc.status.Node(n).State != api.NodeNormal
 		})
 	case "join cluster": // it needs a token from another node
 		return false

@@ -56,6 +56,7 @@ var lessons = []string{
 	"database:1606:holder-monitor-fails,holder-start-fails",
 	"database:1930:holder-off,replace-standby",
 	"database:7198:holder-cut,standby-monitor-hangs",
+	"database:2343:stop-node,holder-off",
 	"fence:2722:holder-monitor-fails,others-reverted-cut",
 	"fence:2885:standby-disk-hangs,holder-off",
 	"fence:3131:standby-off,others-reverted-off",
