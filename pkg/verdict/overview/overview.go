@@ -65,8 +65,8 @@ func (s Screen) heading(st *api.Status, v *verdict.Verdict) string {
 		}
 		return text + ". The tables show what " + st.Cluster.LocalNode + " knew last"
 	}
-	if at := slices.IndexFunc(st.Groups, func(g api.Group) bool { return verdict.Unserved(st, &g) != "" }); at >= 0 {
-		text += ": " + verdict.Unserved(st, &st.Groups[at])
+	if down := verdict.Outages(st); len(down) > 0 && v.Severity != api.SeverityOK {
+		text += ": " + strings.Join(down, "; ")
 	}
 	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"
 }
@@ -192,7 +192,7 @@ func fencing(st *api.Status) string {
 	}
 	var parts []string
 	if len(by) == 0 {
-		parts = append(parts, "no deadman is armed now")
+		parts = append(parts, "no deadman armed")
 	}
 	for _, f := range st.Fences {
 		by[f.State] = append(by[f.State], f.Name)
