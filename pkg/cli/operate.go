@@ -252,10 +252,11 @@ func suspendGroups(ctx context.Context, s *session.Session, t *grammar.Target) e
 }
 
 func resumeGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	if _, err := s.Look(ctx, t.Names, nil); err != nil {
+	before, err := s.Look(ctx, t.Names, nil)
+	if err != nil {
 		return err
 	}
-	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpResume, Groups: t.Names}, goal.FlagGoal(t.Names, false, "resumed"))
+	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpResume, Groups: t.Names}, goal.ResumeGoal(before, t.Names))
 }
 
 func unmanageGroups(ctx context.Context, s *session.Session, t *grammar.Target) error {

@@ -71,3 +71,15 @@ func TestProgressDoesNotRepeatItself(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestResumeCallsNoStoppedGroupOnline(t *testing.T) {
+	before, after := twoHundred(api.GroupOnline), twoHundred(api.GroupOnline)
+	before.Groups[0].Suspended, before.Groups[1].Suspended = true, true
+	before.Groups[0].Instances[0].Observed = api.GroupOffline
+	if got := ResumeGoal(before, []string{"g0"}).Done(after); strings.Contains(got, "ONLINE") || !strings.Contains(got, "g0 had stopped") {
+		t.Error(got)
+	}
+	if got := ResumeGoal(before, []string{"g1"}).Done(after); got != "g1 is resumed; g1 is ONLINE on n1" {
+		t.Error(got)
+	}
+}

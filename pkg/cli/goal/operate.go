@@ -228,6 +228,22 @@ func FlagGoal(groups []string, suspended bool, word string) Goal {
 	}
 }
 
+// ResumeGoal calls no group ONLINE that had stopped while it was suspended. Its monitors have yet to notice that.
+func ResumeGoal(before *api.Status, groups []string) Goal {
+	resumed := FlagGoal(groups, false, "resumed")
+	stopped := slices.DeleteFunc(slices.Clone(groups), func(name string) bool {
+		g := before.Group(name)
+		return g == nil || !g.Suspended || !slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Observed == api.GroupOffline })
+	})
+	if len(stopped) > 0 {
+		resumed.Done = func(*api.Status) string {
+			return console.Join(groups) + " is resumed; " + console.Join(stopped) + " had stopped meanwhile, so the cluster now recovers it. " +
+				"To see the result: clmgr status"
+		}
+	}
+	return resumed
+}
+
 // ManagedGoal is reached when the groups are managed, or unmanaged, as requested.
 func ManagedGoal(groups []string, managed bool) Goal {
 	return Goal{
@@ -332,7 +348,7 @@ func Of(r api.Request, before *api.Status) Goal {
 	case api.OpSuspend:
 		return FlagGoal(r.Groups, true, "suspended")
 	case api.OpResume:
-		return FlagGoal(r.Groups, false, "resumed")
+		return ResumeGoal(before, r.Groups)
 	case api.OpClear:
 		if len(r.Groups) == 0 {
 			return ClearNodeGoal(r.Node)

@@ -91,7 +91,7 @@ func coming(st *api.Status, g *api.Group, node string) string {
 	}
 	for _, state := range []string{api.Unknown, api.GroupUnmanaged} {
 		if i := find(state, false); i != nil {
-			return "waiting for " + GroupIs(st, g.Name, i.Node)
+			return GroupIs(st, g.Name, i.Node)
 		}
 	}
 	if why := cmp.Or(lacksData(st, g), standbyFailure(g, node)); why != "" {
