@@ -20,16 +20,38 @@ func Middle(s string, limit int) string {
 	if limit <= len(gap) {
 		mark = ""
 	}
-	room := max(limit-len(mark), 0)
-	head := room / 4
-	tail := len(s) - (room - head)
+	head, tail := cut(s, max(limit-len(mark), 0))
+	return s[:head] + mark + s[tail:]
+}
+
+// cut returns where the beginning ends and the end begins, if they have so much room together.
+func cut(s string, room int) (head, tail int) {
+	head = room / 4
+	tail = len(s) - (room - head)
 	for head > 0 && !utf8.RuneStart(s[head]) {
 		head--
 	}
 	for tail < len(s) && !utf8.RuneStart(s[tail]) {
 		tail++
 	}
-	return s[:head] + mark + s[tail:]
+	return head, tail
+}
+
+// Words is like Middle, and also leaves out the rest of a short word that was cut. What the replicated state shortens
+// must be the same in every release, so Middle cannot do that.
+func Words(s string, limit int) string {
+	const longestWord = 20
+	if len(s) <= limit || limit <= len(gap) {
+		return Middle(s, limit)
+	}
+	head, tail := cut(s, limit-len(gap))
+	if at := strings.LastIndexByte(s[:head+1], ' '); at > 0 && head-at <= longestWord {
+		head = at
+	}
+	if at := strings.IndexByte(s[tail-1:], ' '); at >= 0 && at <= longestWord {
+		tail += at
+	}
+	return s[:head] + gap + s[tail:]
 }
 
 // Head returns s if it has at most limit bytes, and otherwise that many followed by "...". It never cuts within a

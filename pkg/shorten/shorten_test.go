@@ -33,3 +33,14 @@ func TestHeadKeepsWholeCharacters(t *testing.T) {
 		}
 	}
 }
+
+func TestWordsCutsNoShortWord(t *testing.T) {
+	const text = "application web failed, and its 3 restarts did not help: unknown directive in extra.conf"
+	for limit := range len(text) + 2 {
+		got := Words(text, limit)
+		head, tail, wasCut := strings.Cut(got, gap)
+		if len(got) > limit || limit >= 50 && wasCut && (!strings.HasPrefix(text, head+" ") || !strings.HasSuffix(text, " "+tail)) {
+			t.Errorf("in %d bytes: %q", limit, got)
+		}
+	}
+}

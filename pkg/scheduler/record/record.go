@@ -117,7 +117,7 @@ func Failure(g *state.Group, node string) string {
 	for _, other := range g.Tried {
 		causes[causeOn(g, other)] = true
 	}
-	return " (" + shorten.Middle(why, max(360/len(causes), 120)) + ")"
+	return " (" + shorten.Words(why, max(360/len(causes), 120)) + ")"
 }
 
 // causeOn returns the node's own report of why the group failed there.
