@@ -26,7 +26,7 @@ var (
 		Meaning: "A member could reach a port at a group's service address, and no longer can.",
 		Remedy:  "Check the firewalls and the network. If members are locked out on purpose, run clmgr clear resource_group GROUP.",
 		What:    "{node} no longer reaches {object} at its service address",
-		Advice:  "Check the firewall of {holder} and the network. If only members are locked out, on purpose",
+		Advice:  "Check the firewall of {holder} and the network. Only if your clients do reach it, end this warning; that repairs nothing",
 		Command: "clmgr clear resource_group {object}"})
 
 	PortBlocked = declare(Kind{Code: "port_blocked", Severity: Warning, Class: "resource_group",

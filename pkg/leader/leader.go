@@ -185,7 +185,7 @@ func (d *Duties) withoutFencing(s lease.Subject, n *state.Node, now lease.Instan
 	}
 	if n.Armed == nil {
 		return state.Proof{Kind: state.ProofNeverArmed,
-			Sentence: "node " + s.Node + " gave no sign of life and held no group"}, true
+			Sentence: "node " + s.Node + " gave no sign of life and held no managed group"}, true
 	}
 	proof, _, ok := d.grantor.Expired(s, *n.Armed, now)
 	if !ok {
