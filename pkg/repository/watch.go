@@ -18,12 +18,15 @@ type watch struct {
 	markedAt time.Time
 }
 
-// see records a read of the claims. After a gap of more than limit, the host must show a new sign of life. A change
-// in this node's own slot is none: it is a late write of an earlier process, which may land on a restored volume.
+// see records a read of the claims. After a gap of more than limit, the host must vouch for the volume again.
+//
+// A host writes without looking, so its signs of life also land on a restored volume. Only a new heartbeat of the claim
+// that the volume shows reveals such a restore: it has the number of records, and a takeover refuses fewer. One in this
+// node's own slot is a late write of an earlier process, and knows nothing of the hosts since.
 func (w *watch) see(h Host, own int, limit time.Duration) {
 	now := time.Now()
 	alive := h.Ballot != w.last.Ballot || h.Beat != w.last.Beat || h.Released != w.last.Released
-	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || alive && h.Index != own)
+	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || h.Beat != w.last.Beat && h.vouches && h.Index != own)
 	if alive {
 		w.measure(h, now)
 	}
@@ -42,6 +45,6 @@ func (w *watch) measure(h Host, now time.Time) {
 	}
 }
 
-// Watched reports whether this process saw the previous host alive, and kept reading the volume until it took over.
-// Only then would it have noticed that the volume was restored.
+// Watched reports whether this process saw the previous host vouch for the volume, and kept reading until it took
+// over. Only then would it have noticed that the volume was restored.
 func (w *Voter) Watched() bool { return w.v.watch.unbroken }

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,7 +24,7 @@ func TestWatchEndsWithAGap(t *testing.T) {
 			{time.Second, 4, true},
 		} {
 			time.Sleep(step.after)
-			if w.see(Host{Ballot: 1, Beat: step.beat}, 1, 2*time.Second); w.unbroken != step.want {
+			if w.see(Host{Ballot: 1, Beat: step.beat, vouches: true}, 1, 2*time.Second); w.unbroken != step.want {
 				t.Errorf("read %d: unbroken is %v", i, w.unbroken)
 			}
 		}
@@ -34,10 +35,42 @@ func TestWatchEndsWithAGap(t *testing.T) {
 func TestLateWriteOfAnEarlierProcessIsNoSignOfLife(t *testing.T) {
 	var w watch
 	for beat := range uint64(3) {
-		if w.see(Host{Index: 1, Ballot: 1, Beat: beat}, 1, time.Hour); w.unbroken {
+		if w.see(Host{Index: 1, Ballot: 1, Beat: beat, vouches: true}, 1, time.Hour); w.unbroken {
 			t.Fatalf("at heartbeat %d, the process believes that it would have noticed a restore", beat)
 		}
 	}
+}
+
+func TestReleaseAloneVouchesForNothing(t *testing.T) {
+	var w watch
+	w.see(Host{Ballot: 1, Beat: 1, vouches: true}, 1, time.Hour)
+	if w.see(Host{Ballot: 1, Beat: 1, vouches: true, Released: true}, 1, time.Hour); w.unbroken {
+		t.Error("the heartbeat may be that of a restored copy, but the process believes that it would have noticed")
+	}
+}
+
+// The volume goes back to an earlier claim of its host, whose heartbeats go on until it notices.
+func TestHeartbeatOnARestoredVolumeVouchesForNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := formatted(t, "a", "b")
+		a := claim(t, openAs(t, path, "a", RoleVoter))
+		older, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := a.Compact([][]byte{[]byte("b is dead, and a has its group")}); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if err := os.WriteFile(path, older, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(testTimings.Host, func() { _ = a.Check() }) // that ends its claim
+		b := claim(t, openAs(t, path, "b", RoleVoter))
+		if err := b.Close(); err != nil || b.Watched() {
+			t.Errorf("b has taken over old records, and believes that it would have noticed: %v, %v", b.Watched(), err)
+		}
+	})
 }
 
 func TestOnlyAWaitingProcessHasWatched(t *testing.T) {

@@ -48,6 +48,7 @@ var lessons = []string{
 	"rooms:4055:standby-disk-hangs,raise-tolerance",
 	"database:1656:holder-hangs,others-reverted",
 	"disk:32:standby-start-fails,move-into-cut",
+	"disk:140:standby-monitor-fails,repository-reverted",
 	"disk:284:holder-monitor-fails,holder-reverted",
 	"disk:377:holder-disk-full,holder-stop-fails",
 	"disk:1205:unmanage,holder-off",
