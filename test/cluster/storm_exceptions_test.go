@@ -95,6 +95,12 @@ var exceptions = []exception{
 				return s.facts.has(n, lossy) && !slices.ContainsFunc(s.names, s.decides)
 			})
 		}},
+	{key: "full-node-hands-on", questions: []question{falseForecast}, // a fault of ours: the planner should try that node last
+		page: "tested.md", sentence: "A takeover can go to a node whose state disk is full",
+		applies: func(s *storm, f finding) bool {
+			next := s.foretold.next[f.group]
+			return next != "" && s.facts.has(next, fullDisk) && s.server(f.group) != ""
+		}},
 	{key: "room-was-away", questions: []question{notServed},
 		page: "tasks/sites.md", sentence: "A site that was away cannot take over from one that has failed meanwhile",
 		applies: func(s *storm, _ finding) bool { return s.facts.anywhere(votesHaveMoved) && s.facts.anywhere(staysOff) }},
