@@ -102,7 +102,7 @@ var (
 	GroupDownWithNode = GroupNotRunning.variant(Kind{Severity: Error,
 		Advice: "Start {holder} again. Or start the group on another node", Command: "clmgr online resource_group {object}"})
 	GroupPerhapsDownWithNode = GroupPerhapsNotRunning.variant(Kind{Risky: true,
-		Advice:  "Start the daemon of {holder} again. Only if you have checked that the machine is off, confirm that; " +
+		Advice: "Start the daemon of {holder} again. Only if you have checked that the machine is off, confirm that; " +
 			"you can then start the group on another node",
 		Command: "clmgr confirm node_down {holder}"})
 
