@@ -237,8 +237,8 @@ func ResumeGoal(before *api.Status, groups []string) Goal {
 	})
 	if len(stopped) > 0 {
 		resumed.Done = func(*api.Status) string {
-			return console.Join(groups) + " is resumed; " + console.Join(stopped) + " had stopped meanwhile, so the cluster now recovers it. " +
-				"To see the result: clmgr status"
+			return console.Join(groups) + " is resumed; " + console.Join(stopped) + " had stopped meanwhile. " +
+				"To see whether it runs again: clmgr status"
 		}
 	}
 	return resumed
