@@ -136,6 +136,9 @@ func (d *Duties) doomed(s lease.Subject) bool { return d.grantor.Ready() && !d.g
 func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 	for _, name := range l.View.NodeNames() {
 		n := l.View.Node(name)
+		if n != nil && n.Dead != nil {
+			out = append(out, d.formerProofs(l, n)...)
+		}
 		if n == nil || n.Lost == nil || n.Dead != nil || name == d.self {
 			continue
 		}
@@ -175,6 +178,15 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 		}
 	}
 	return out, shots
+}
+
+// WaitsOutLease reports whether the end of a silent node's lease will free groups. A new leader would have to begin
+// that wait again.
+func WaitsOutLease(view *state.State) bool {
+	return slices.ContainsFunc(view.NodeNames(), func(name string) bool {
+		n := view.Node(name)
+		return n != nil && n.Lost != nil && n.Dead == nil && !n.Forced && n.Armed != nil && n.Armed.TimeProves()
+	})
 }
 
 // withoutFencing returns the proof that silence alone gives. There is none after a forced configuration: what the

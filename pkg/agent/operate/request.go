@@ -173,14 +173,17 @@ func unknownNames(view *state.State, r api.Request) error {
 	return nil
 }
 
-// confirmFormers applies the operator's confirmation for a node that is up again to its earlier boots, if they still
-// hold something.
+// confirmFormers applies the operator's confirmation to the node's earlier boots, if they still hold something. For a
+// node that is up again, it is about those alone.
 func confirmFormers(v *state.State, r api.Request, commands []*state.Command) []*state.Command {
 	n := v.Node(r.Node)
-	if !n.Alive() || len(n.Former) == 0 {
+	if n == nil || len(n.Former) == 0 {
 		return commands
 	}
 	var out []*state.Command
+	if !n.Alive() {
+		out = commands
+	}
 	for _, f := range n.Former {
 		out = append(out, &state.Command{Proof: &state.Proof{Node: r.Node, Incarnation: f.Incarnation, Kind: state.ProofOperator, Sentence: confirmSentence(r)}})
 	}
