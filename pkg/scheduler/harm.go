@@ -131,20 +131,31 @@ func unreadyFor(m *model, members []int, k int) string {
 }
 
 // unreadyLast puts the nodes that have reported a fault behind the others, also behind those of another site. A start
-// that fails there may not be undone, and then blocks the group. It leaves none out.
+// that fails there may not be undone, and then blocks the group. Before them come those with a full state disk, which
+// would start the group and hand it on. It leaves none out.
 func unreadyLast(m *model, members, candidates []int) []int {
 	if len(m.v.Concerns) == 0 {
 		return candidates
 	}
-	var first, last []int
+	var first, full, last []int
 	for _, k := range candidates {
-		if unreadyFor(m, members, k) == "" {
-			first = append(first, k)
-		} else {
+		switch {
+		case unreadyFor(m, members, k) != "":
 			last = append(last, k)
+		case m.v.Concerns.HasFullDisk(m.nodes[k].name):
+			full = append(full, k)
+		default:
+			first = append(first, k)
 		}
 	}
-	return append(first, last...)
+	return slices.Concat(first, full, last)
+}
+
+// readyElsewhere reports whether node k has reported a fault, and another node of the members' list is up and has not.
+func readyElsewhere(m *model, members []int, k int) bool {
+	return len(m.v.Concerns) > 0 && unreadyFor(m, members, k) != "" && slices.ContainsFunc(m.groups[members[0]].list, func(other int) bool {
+		return m.nodes[other].bar == barNone && unreadyFor(m, members, other) == ""
+	})
 }
 
 // SuspendedStops returns the suspended groups whose turn has come in a forced stop of the node's services. The log takes

@@ -24,10 +24,12 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
+	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
 // Reserve is what a node sets aside, in bytes.
@@ -41,6 +43,8 @@ const (
 	tryAgain    = 15 * time.Second // between attempts to hand over
 	remindAfter = 6 * time.Hour    // old events leave the history, which other nodes rely on
 	rpcRoom     = "room"
+
+	concernSource = "state-disk"
 )
 
 // Events about a node's state disk.
@@ -251,6 +255,11 @@ func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	} else {
 		k.warning.Store(&text)
 	}
+	var concerns []concern.Concern
+	if is == Full {
+		concerns = []concern.Concern{{Code: concern.StateDiskFull, Class: "node", Object: k.Name(), Quiet: true, What: "the state disk of " + k.Name() + " is full"}}
+	}
+	k.Concerns.Raise(concernSource, concerns)
 	k.Log().Warn(text, "event", event)
 	k.OnLoop(func() {}) // so that the status shows it at once
 	return &state.Note{Event: event, Node: k.Name(), Sentence: text}
@@ -272,11 +281,11 @@ func caller(node string) api.Caller {
 
 // makeWay hands over leadership and this node's groups to nodes that have space.
 func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
-	if k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
+	view := k.View()
+	if !leader.WaitsOutLease(view) && k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
 		k.Log().Info("the disk is full; handing over the leadership")
 	}
-	view := k.View()
-	if view.Definition == nil {
+	if view = k.View(); view.Definition == nil {
 		return
 	}
 	has := map[string]bool{}

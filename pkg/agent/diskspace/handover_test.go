@@ -11,19 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-type leader struct{ refusal string }
+type fakeLeader struct{ refusal string }
 
-func (leader) HandOverTo(func(string) bool) bool { return false }
+func (fakeLeader) HandOverTo(func(string) bool) bool { return false }
 
-func (l leader) Do(context.Context, api.Caller, api.Request) (api.Reply, error) {
+func (l fakeLeader) Do(context.Context, api.Caller, api.Request) (api.Reply, error) {
 	return api.Reply{Refused: l.refusal}, nil
 }
 
 func TestHandoverSaysWhy(t *testing.T) {
-	for _, l := range []leader{{}, {refusal: "n2 is not ready"}} {
+	for _, l := range []fakeLeader{{}, {refusal: "n2 is not ready"}} {
 		c, d := membertest.New(t, "n1", "n2"), membertest.Definition("n1", "n2")
 		d.ResourceGroups = []cluster.ResourceGroup{{Name: "rg", Nodes: []string{"n1", "n2"}}}
 		c.Found(d)
@@ -70,5 +71,21 @@ func TestLeadGoesOnlyToNodeWithRoom(t *testing.T) {
 		if full.makeWay(t.Context(), gate.Case{}); o.fit != (level == Enough) {
 			t.Errorf("n2 has the level %d, and gets the lead: %v", level, o.fit)
 		}
+	}
+}
+
+func TestLeadStaysWhileALeaseRunsOut(t *testing.T) {
+	c, o := membertest.New(t, "n1", "n2", "n3"), &offer{}
+	c.Found(membertest.Definition("n1", "n2", "n3"))
+	full := New(c.Member("n1"), Needs{Voters: o})
+	New(c.Member("n2"), Needs{})
+	silent := full.View().Node("n3")
+	silent.Lost, silent.Armed = &state.Loss{}, &lease.Armed{Class: lease.Independent, Mode: lease.ModeReset}
+	if full.makeWay(t.Context(), gate.Case{}); o.fit {
+		t.Error("n2 gets the lead, and must wait a whole lease again")
+	}
+	silent.Dead = &state.Death{Kind: state.ProofTime}
+	if full.makeWay(t.Context(), gate.Case{}); !o.fit {
+		t.Error("n2 does not get the lead after the takeover")
 	}
 }

@@ -45,10 +45,11 @@ func (bd *Board) volumeAnswers(view *state.State) bool {
 	return member.Votes(bd.Servers(), server) && bd.needs.Volume.Alive(server)
 }
 
-// withoutRepeats drops the reports about the volume that the quorum's risk covers, and all but one about each node.
+// withoutRepeats drops the reports about the volume that the quorum's risk covers, and all but one about each node. A
+// full state disk has its own warning.
 func withoutRepeats(view *state.State, all []concern.Raised, q *api.Quorum) []concern.Raised {
 	lacking := withoutVolume(view, all)
 	return slices.DeleteFunc(all, func(r concern.Raised) bool {
-		return r.Code == cause.VolumeUnreached.Code && (q.Risk != "" || lacking[r.Object].Node != r.Node)
+		return r.Code == concern.StateDiskFull || r.Code == cause.VolumeUnreached.Code && (q.Risk != "" || lacking[r.Object].Node != r.Node)
 	})
 }

@@ -47,6 +47,13 @@ func Only(c cause.Cause) []Concern { return []Concern{Of(c)} }
 // another node were answered.
 const NetworkSilent = "network_silent"
 
+// StateDiskFull is the code with which a node asks to be tried last. The history has the warning for operators.
+const StateDiskFull = "state_disk_full"
+
+// BootSource is the source of a node's concerns about groups that it checks or stops after a boot, before the log knows
+// that boot. The node signs them with the boot that the log knows.
+const BootSource = "boot-stop"
+
 // LinkSource returns the source of a node's concerns about the loss of packets on one network.
 func LinkSource(network string) string { return "link/" + network }
 
@@ -167,6 +174,16 @@ func (b Board) Replace(node, source string, list []Concern, now time.Time) (next
 // BlamesLinkOf reports whether the node has found that its own link loses packets.
 func (b Board) BlamesLinkOf(node string) bool {
 	return slices.ContainsFunc(b, func(r Raised) bool { return r.Code == cause.LinkLossy.Code && r.Node == node })
+}
+
+// HasFullDisk reports whether the node has found its state disk full.
+func (b Board) HasFullDisk(node string) bool {
+	return slices.ContainsFunc(b, func(r Raised) bool { return r.Code == StateDiskFull && r.Node == node })
+}
+
+// ChecksAtBoot reports whether the node has booted, and has not yet found the group stopped.
+func (b Board) ChecksAtBoot(group, node string) bool {
+	return slices.ContainsFunc(b, func(r Raised) bool { return r.Source == BootSource && r.Node == node && r.Group == group })
 }
 
 // OfNodes returns the cluster-wide concerns, and those of the nodes for which keep returns true.
