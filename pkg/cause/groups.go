@@ -28,6 +28,8 @@ var (
 		Meaning: "After a boot or a restore, a node cannot stop a group, or cannot tell that it is stopped. No node starts the group meanwhile.",
 		What:    "{node} cannot confirm that {object} is stopped there",
 		Advice:  "Repair that monitor or stop on {node}, or switch {node} off. The node tries again by itself. To see the result", Command: "clmgr status"})
+	CheckedAtBoot = StopUnconfirmed.variant(Kind{Why: "it has booted, and is still checking",
+		Advice: "Wait: {node} ends that within half a minute. To see the result", Command: "clmgr status"})
 
 	GroupRecovering = declare(Kind{Code: "group_recovering", Severity: Warning, Class: "resource_group",
 		Meaning: "A group is being stopped or started because of a failure. It is an error if a start has failed too, or if a replicated group has waited for a minute.",

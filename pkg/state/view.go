@@ -115,7 +115,7 @@ func (s *State) Shown(group, node string) Shown {
 	case n.lostItsDisks() && i.State != Unmanaged:
 		out.State, out.Sentence = Unknown, "node "+node+" may still run it, and taking disks away does not free this group. "+
 			"If you know that the node is off: clmgr confirm node_down "+node
-	case i.Incarnation != n.Incarnation && i.State != Unmanaged:
+	case i.State != Unmanaged && (i.Incarnation != n.Incarnation || s.Concerns.ChecksAtBoot(group, node)):
 		out.State, out.Sentence = Unknown, "it ran on node "+node+" before the node's last boot, and the node has not yet confirmed that it is stopped"
 	}
 	return out

@@ -10,12 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// bootStopSource has a stop that keeps this node from joining. Only its own status can show that.
-const bootStopSource = "boot-stop"
-
 func (gs *Groups) raiseUnconfirmed(view *state.State) {
 	if view.Current(gs.Name(), gs.Shared.Incarnation) {
-		gs.Concerns.Raise(bootStopSource, nil)
+		gs.Concerns.Raise(concern.BootSource, nil)
 	}
 	gs.Concerns.Raise("unconfirmed", gs.unconfirmed(view))
 }

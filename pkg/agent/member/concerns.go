@@ -86,7 +86,11 @@ func (c *Concerns) All(view *state.State) []concern.Raised {
 // Send reports each list that differs from the log's. The loop calls it in every pass.
 func (c *Concerns) Send(view *state.State, now lease.Instant) {
 	incarnation := c.m.Incarnation(view)
-	if incarnation == 0 || c.m.Leader() == "" || !carriesConcerns(view) {
+	if c.m.Leader() == "" || !carriesConcerns(view) {
+		return
+	}
+	if incarnation == 0 {
+		c.sendOfBoot(view)
 		return
 	}
 	c.joined = cmp.Or(c.joined, now)
@@ -99,6 +103,18 @@ func (c *Concerns) Send(view *state.State, now lease.Instant) {
 		}
 		c.m.Once("concerns/"+c.nodeOf(s)+"/"+s.name, &state.Command{Concerns: &concern.Report{
 			Node: c.m.Name(), Incarnation: incarnation, Source: s.name, Cluster: s.cluster, List: list}})
+	}
+}
+
+// sendOfBoot reports what keeps this boot from being introduced. Otherwise the others would show the groups of the
+// earlier boot as running meanwhile.
+func (c *Concerns) sendOfBoot(view *state.State) {
+	c.mu.Lock()
+	list := c.lists[source{name: concern.BootSource}].concerns
+	c.mu.Unlock()
+	if n := view.Node(c.m.Name()); n.Alive() && len(list) > 0 && !slices.Equal(view.Concerns.From(n.Name, concern.BootSource), list) {
+		c.m.Once("concerns/"+n.Name+"/"+concern.BootSource, &state.Command{Concerns: &concern.Report{
+			Node: n.Name, Incarnation: n.Incarnation, Source: concern.BootSource, List: list}})
 	}
 }
 
