@@ -48,6 +48,12 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool {
 			return slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, opMonitor) && s.machines[n].isOn() })
 		}},
+	{key: "silent-in-doubt", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "If that node then falls silent, it may still run the group",
+		applies: func(s *storm, _ finding) bool { // no power switch can show that it does not
+			return (!s.setup.fence || s.facts.has("", noFence, fenceLies)) &&
+				slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, leftInDoubt) && !s.machines[n].isOn() })
+		}},
 	{key: "one-side-goes-on", questions: []question{notServed},
 		page: "guides/two-nodes.md", sentence: "At any time, one of the two nodes casts the disk's vote.",
 		applies: func(s *storm, _ finding) bool { // and that one may be the unfit one
@@ -94,12 +100,6 @@ var exceptions = []exception{
 				defer s.facts.hold(staysOff, n)()
 				return s.facts.has(n, lossy) && !slices.ContainsFunc(s.names, s.decides)
 			})
-		}},
-	{key: "full-node-hands-on", questions: []question{falseForecast}, // a fault of ours: the planner should try that node last
-		page: "tested.md", sentence: "A takeover can go to a node whose state disk is full",
-		applies: func(s *storm, f finding) bool {
-			next := s.foretold.next[f.group]
-			return next != "" && s.facts.has(next, fullDisk) && s.server(f.group) != ""
 		}},
 	{key: "room-was-away", questions: []question{notServed},
 		page: "tasks/sites.md", sentence: "A site that was away cannot take over from one that has failed meanwhile",

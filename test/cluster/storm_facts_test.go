@@ -31,6 +31,7 @@ const (
 	wasReverted     defect = "was reverted"
 	primaryWentBack defect = "the primary went back by seconds"
 	cameBackSick    defect = "the holder of the snapshot came back with a failing monitor"
+	leftInDoubt     defect = "went off while its monitor could not tell that the group was stopped"
 	wasForced       defect = "the configuration was forced"
 	votesHaveMoved  defect = "a room was away for long enough to lose its votes"
 	wasUnmanaged    defect = "was unmanaged"

@@ -145,6 +145,9 @@ func (s *storm) rewire() {
 func (s *storm) keepOff(nodes ...string) (repair func()) {
 	var repairs []func()
 	for _, n := range nodes {
+		if s.machines[n].isOn() && s.suspects[n] && s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) == 0 {
+			s.facts.note(leftInDoubt, n)
+		}
 		s.machines[n].crash()
 		repairs = append(repairs, s.facts.hold(staysOff, n))
 	}

@@ -63,6 +63,11 @@ var lessons = []string{
 	"fence:3131:standby-off,others-reverted-off",
 	"rooms:4649:manage-into-cut,room-off",
 	"rooms:4681:unmanage,holder-off",
+	"disk:1799035231:holder-hangs+1.52s,standby-off+7.15s,holder-off",
+	"disk:1799035098:standby-disk-hangs,holder-mute",
+	"fence:1799035179:holder-disk-full+9.2s,fence-lies",
+	"fence:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
+	"rooms:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
 }
 
 func TestStorm(t *testing.T) {
