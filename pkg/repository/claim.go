@@ -26,7 +26,7 @@ type Host struct {
 	Tail     uint32 // blocks of its area that hold acknowledged records
 	Term     uint64
 
-	vouches bool // the heartbeat belongs to this ballot, so Tail says how many records the volume must have
+	vouches bool // the heartbeat belongs to the claim that is published, so Tail says how many records the volume must have
 }
 
 // host finds the node with the highest ballot.
@@ -42,7 +42,7 @@ func (v *Volume) host(bs []ballot, beats []hostBeat) Host {
 		}
 		h.Beat = beats[i].seq
 		if beats[i].ballot == b.mbal {
-			h.Tail, h.Term, h.vouches = beats[i].tail, beats[i].term, true
+			h.Tail, h.Term, h.vouches = beats[i].tail, beats[i].term, b.pub == b.mbal
 		}
 	}
 	return h

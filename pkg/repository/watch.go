@@ -10,6 +10,7 @@ type watch struct {
 	last     Host
 	at       time.Time
 	unbroken bool
+	vouched  bool // once since the last gap
 
 	// pace is the time between the host's heartbeats, or 0 if that is not known. It is measured, because older
 	// releases and hosts with a slow disk write fewer.
@@ -22,11 +23,17 @@ type watch struct {
 //
 // A host writes without looking, so its signs of life also land on a restored volume. Only a new heartbeat of the claim
 // that the volume shows reveals such a restore: it has the number of records, and a takeover refuses fewer. One in this
-// node's own slot is a late write of an earlier process, and knows nothing of the hosts since.
+// node's own slot is a late write of an earlier process, and knows nothing of the hosts since. Another node's
+// write can be as late, but a host has only one under way. So it takes two.
 func (w *watch) see(h Host, own int, limit time.Duration) {
 	now := time.Now()
 	alive := h.Ballot != w.last.Ballot || h.Beat != w.last.Beat || h.Released != w.last.Released
-	w.unbroken = now.Sub(w.at) <= limit && (w.unbroken || h.Beat != w.last.Beat && h.vouches && h.Index != own)
+	switch {
+	case now.Sub(w.at) > limit:
+		w.unbroken, w.vouched = false, false
+	case h.Beat != w.last.Beat && h.vouches && h.Index != own:
+		w.unbroken, w.vouched = w.vouched, true
+	}
 	if alive {
 		w.measure(h, now)
 	}

@@ -17,11 +17,14 @@ func TestWatchEndsWithAGap(t *testing.T) {
 		}{
 			{0, 1, false},
 			{time.Second, 1, false}, // the host may be long gone
-			{time.Second, 2, true},
-			{time.Second, 2, true}, // it has died before our eyes
-			{time.Minute, 3, false},
-			{time.Second, 3, false},
-			{time.Second, 4, true},
+			{time.Second, 2, false}, // that may be a late write, on a restored volume
+			{time.Second, 2, false},
+			{time.Second, 3, true},
+			{time.Second, 3, true}, // it has died before our eyes
+			{time.Minute, 4, false},
+			{time.Second, 4, false},
+			{time.Second, 9, false},
+			{time.Second, 10, true},
 		} {
 			time.Sleep(step.after)
 			if w.see(Host{Ballot: 1, Beat: step.beat, vouches: true}, 1, 2*time.Second); w.unbroken != step.want {
@@ -44,8 +47,19 @@ func TestLateWriteOfAnEarlierProcessIsNoSignOfLife(t *testing.T) {
 func TestReleaseAloneVouchesForNothing(t *testing.T) {
 	var w watch
 	w.see(Host{Ballot: 1, Beat: 1, vouches: true}, 1, time.Hour)
-	if w.see(Host{Ballot: 1, Beat: 1, vouches: true, Released: true}, 1, time.Hour); w.unbroken {
+	w.see(Host{Ballot: 1, Beat: 2, vouches: true}, 1, time.Hour)
+	if w.see(Host{Ballot: 1, Beat: 2, vouches: true, Released: true}, 1, time.Hour); w.unbroken {
 		t.Error("the heartbeat may be that of a restored copy, but the process believes that it would have noticed")
+	}
+}
+
+// A copy made between the announcement of a claim and its publication has the records of the claim before.
+func TestHeartbeatOfAnUnpublishedClaimVouchesForNothing(t *testing.T) {
+	v := openAs(t, formatted(t, "a", "b"), "b", RoleVoter)
+	for published, want := range map[uint64]bool{1: false, 2: true} {
+		if h := v.host([]ballot{{mbal: 2, pub: published}, {}}, []hostBeat{{ballot: 2, seq: 7}, {}}); h.vouches != want {
+			t.Errorf("claim %d is published, and a heartbeat of claim 2 vouches: %v", published, h.vouches)
+		}
 	}
 }
 
