@@ -22,7 +22,7 @@ import (
 // unknown node can take no group at all. Resources that remain are stopped later, and block only their own group.
 const BootStop = 20 * time.Second
 
-// bootCheckShows is how long the check of a group may take before the other nodes are told of the boot.
+// bootCheckShows is how long the checks may take before the other nodes are told of the boot.
 const bootCheckShows = 500 * time.Millisecond
 
 // A Boot is the leader's answer to a node that has restarted.
@@ -46,6 +46,8 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 	all.Store(len(busy) == 0)
 	var wg sync.WaitGroup
 	doubts := &bootDoubts{concerns: gs.Concerns, by: map[string]concern.Concern{}}
+	slow := time.AfterFunc(bootCheckShows, func() { doubts.addChecks(gs.View(), gs.Name(), h.Outside) })
+	defer slow.Stop()
 	slots := make(chan struct{}, resources.MaxAtOnce)
 	for i := range h.Definition.ResourceGroups {
 		g := &h.Definition.ResourceGroups[i]
@@ -72,12 +74,6 @@ func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string, doubts 
 		return false
 	}
 	t.Leftovers = gs.Changes.leftovers(gs.View(), group)
-	if gs.View().Instance(group, gs.Name()).Held {
-		checks := concern.Of(cause.CheckedAtBoot.About(group).In(group).On(gs.Name()))
-		checks.Quiet = true // a slow monitor is no reason to notify anybody
-		slow := time.AfterFunc(bootCheckShows, func() { doubts.add(checks) })
-		defer slow.Stop()
-	}
 	if gs.needs.Worker.ProbeGroup(ctx, t).Status == executor.Stopped {
 		return true
 	}
@@ -90,17 +86,31 @@ func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string, doubts 
 	return w.Outcome == state.OutcomeReleased
 }
 
-// bootDoubts has one concern for each group that a boot has not found stopped at once. They last until the log knows
-// the boot.
+// bootDoubts has a slow boot's concerns, one for each group. They last until the log knows the boot.
 type bootDoubts struct {
 	concerns *member.Concerns
 	mu       sync.Mutex
 	by       map[string]concern.Concern
 }
 
+// addChecks names all groups that the log still gives the node, because one slow check holds up the word on each.
+func (d *bootDoubts) addChecks(view *state.State, node string, outside []string) {
+	for _, group := range view.GroupNames() {
+		if view.Instance(group, node).Held && !slices.Contains(outside, group) {
+			c := concern.Of(cause.CheckedAtBoot.About(group).In(group).On(node))
+			c.Quiet = true // a slow monitor is no reason to notify anybody
+			d.add(c)
+		}
+	}
+}
+
+// add keeps a failure that is known already.
 func (d *bootDoubts) add(c concern.Concern) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if _, known := d.by[c.Group]; known && c.Quiet {
+		return
+	}
 	d.by[c.Group] = c
 	d.concerns.Raise(concern.BootSource, concern.Tidy(slices.Collect(maps.Values(d.by))))
 }
