@@ -62,11 +62,14 @@ func TestLeaderKnowsWhenItWaitsOutALease(t *testing.T) {
 		armed.Class = class
 		w.must(state.Command{Armed: &state.Armed{Arming: "y", Fact: armed}})
 		w.must(state.Command{NodeLost: &state.NodeLost{Node: "n3", Incarnation: 1}})
-		if WaitsOutLease(w.s) {
+		if WaitsOutLease(w.s, wall) {
 			t.Error("it waits for a node that has not armed")
 		}
-		if w.must(state.Command{NodeLost: &state.NodeLost{Node: "n2", Incarnation: 1}}); WaitsOutLease(w.s) != waits {
+		if w.must(state.Command{NodeLost: &state.NodeLost{Node: "n2", Incarnation: 1}}); WaitsOutLease(w.s, wall) != waits {
 			t.Errorf("class %s: it waits: %v", class, !waits)
+		}
+		if WaitsOutLease(w.s, wall.Add(time.Minute)) {
+			t.Error("it waits long after the lease has run out")
 		}
 	}
 }

@@ -181,11 +181,12 @@ func (d *Duties) proofs(l Look) (out []Proposal, shots []Shot) {
 }
 
 // WaitsOutLease reports whether the end of a silent node's lease will free groups. A new leader would have to begin
-// that wait again.
-func WaitsOutLease(view *state.State) bool {
+// that wait again. After two leases, something else holds the proof back.
+func WaitsOutLease(view *state.State, wall time.Time) bool {
 	return slices.ContainsFunc(view.NodeNames(), func(name string) bool {
 		n := view.Node(name)
-		return n != nil && n.Lost != nil && n.Dead == nil && !n.Forced && n.Armed != nil && n.Armed.TimeProves()
+		return n != nil && n.Lost != nil && n.Dead == nil && !n.Forced && n.Armed != nil && n.Armed.TimeProves() &&
+			wall.Sub(n.Lost.At).Abs() < 2*n.Armed.Expiry()
 	})
 }
 

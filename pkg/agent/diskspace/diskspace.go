@@ -282,7 +282,7 @@ func caller(node string) api.Caller {
 // makeWay hands over leadership and this node's groups to nodes that have space.
 func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
 	view := k.View()
-	if !leader.WaitsOutLease(view) && k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
+	if !leader.WaitsOutLease(view, k.Wall()) && k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
 		k.Log().Info("the disk is full; handing over the leadership")
 	}
 	if view = k.View(); view.Definition == nil {

@@ -80,7 +80,7 @@ func TestLeadStaysWhileALeaseRunsOut(t *testing.T) {
 	full := New(c.Member("n1"), Needs{Voters: o})
 	New(c.Member("n2"), Needs{})
 	silent := full.View().Node("n3")
-	silent.Lost, silent.Armed = &state.Loss{}, &lease.Armed{Class: lease.Independent, Mode: lease.ModeReset}
+	silent.Lost, silent.Armed = &state.Loss{At: full.Wall()}, &lease.Armed{Class: lease.Independent, Mode: lease.ModeReset, Watchdog: time.Hour}
 	if full.makeWay(t.Context(), gate.Case{}); o.fit {
 		t.Error("n2 gets the lead, and must wait a whole lease again")
 	}
