@@ -30,18 +30,6 @@ func Unanswered(st *api.Status, g *api.Group) bool {
 	})
 }
 
-// Unserved says what clients see of a group that the cluster counts as started, if that is not a service. Otherwise it
-// returns "".
-func Unserved(st *api.Status, g *api.Group) string {
-	switch {
-	case !serves(g) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Observed == api.GroupOffline }):
-		return g.Name + " does not run"
-	case len(g.OnlineOn()) > 0 && Unanswered(st, g):
-		return g.Name + " does not answer at its address"
-	}
-	return ""
-}
-
 // cutOffBy lists the groups that run on a node, and have an address in a network that is down there.
 func cutOffBy(st *api.Status, network, node string) (out []string) {
 	for i := range st.Groups {
