@@ -112,7 +112,7 @@ func explainRefusal(view *state.State, d *cluster.Definition, refused string) st
 		}
 		if to := renamed(view.Definition, d, name); to != "" {
 			return "group " + name + " cannot be renamed to " + to + " while it runs, because its node knows its resources by the group's name. " +
-				"Stop it first: clmgr offline resource_group " + name
+				"After the rename it starts by its policy, like a new group. Stop it first: clmgr offline resource_group " + name
 		}
 	}
 	return refused
