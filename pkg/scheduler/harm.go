@@ -130,6 +130,17 @@ func unreadyFor(m *model, members []int, k int) string {
 	return ""
 }
 
+// unreadySince is like unreadyFor, for what the node has reported since the operator chose it. The operator knew the rest.
+func unreadySince(m *model, members []int, o *state.Override) string {
+	unready := slices.DeleteFunc(slices.Clone(m.v.Concerns), func(r concern.Raised) bool { return !r.Since.After(o.At) }).Unready()
+	for _, i := range members {
+		if why := unready(m.groups[i].def.Name, o.Node); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
 // unreadyLast puts the nodes that have reported a fault behind the others, also behind those of another site. A start
 // that fails there may not be undone, and then blocks the group. Before them come those with a full state disk, which
 // would start the group and hand it on. It leaves none out.

@@ -432,6 +432,9 @@ func (m *model) better(members []int, lead *group, at int) (cause state.Cause, c
 		if o.bar == barNone {
 			o, of = againstPlacement(m, members, override)
 		}
+		if why := unreadySince(m, members, override); o.bar == barNone && why != "" {
+			o, of = obstacle{bar: barUnready, other: why}, lead
+		}
 		if o.bar == barNone {
 			return state.CauseMove, choice{node: k, members: members}, placedOn + override.Node, ""
 		}

@@ -463,7 +463,8 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		if first != in.to && in.to != "" && in.fallover != cluster.FalloverBringOffline && shunnedLink(m, members, k) != nil {
 			continue // the placement would undo the move away from that link
 		}
-		if first != in.override && in.phase == state.PhaseRecover && in.fallover != cluster.FalloverBringOffline && readyElsewhere(m, members, k) {
+		moved := first == in.override && first == in.to // by the operator just now, perhaps with force
+		if !moved && in.phase == state.PhaseRecover && in.fallover != cluster.FalloverBringOffline && readyElsewhere(m, members, k) {
 			continue // it is tried last
 		}
 		there := s

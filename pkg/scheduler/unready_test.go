@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -37,4 +38,16 @@ func TestChildReturnsToUnreadyNodeOnlyIfNoOtherIsReady(t *testing.T) {
 	w.want("acquire child n3")
 	w.troubled("n3", concern.Of(cause.DiskStalled.About("n3")))
 	w.want("acquire child n2")
+}
+
+func TestPlacementYieldsToFaultsThatCameAfterIt(t *testing.T) {
+	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}}})
+	w.online("a", "n1")
+	w.troubled("n2", concern.Of(cause.DiskStalled.About("n2")))
+	w.do(state.Command{MoveGroup: &state.MoveGroup{Group: "a", Node: "n2"}})
+	w.want("release a n1") // the operator has used force
+	w.s.Concerns[0].Since = w.s.Group("a").Override.At.Add(time.Second)
+	w.want()
+	w.crash("n1")
+	w.want("acquire a n3")
 }
