@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 )
@@ -19,7 +21,7 @@ func groupLeft(j *judge) {
 				kind = cause.GroupPerhapsDownWithNode
 			} else if in.Observed == api.Unknown {
 				kind = cause.GroupPerhapsNotRunning
-			} else if n != nil && n.State == api.NodeDead && !serves(g) {
+			} else if EndedWithNode(j.st, in) && !serves(g) {
 				kind = cause.GroupDownWithNode
 			}
 			how, command := "unmanaged", "clmgr manage resource_group "+g.Name
@@ -28,7 +30,24 @@ func groupLeft(j *judge) {
 			} else if n != nil && n.State != api.NodeNormal {
 				command = "clmgr online node " + in.Node
 			}
-			j.add(kind.About(g.Name).With("holder", in.Node).With("how", how).With("command", command).Because(in.Reason))
+			p := j.add(kind.About(g.Name).With("holder", in.Node).With("how", how).With("command", command).Because(in.Reason))
+			if lack := LacksData(j.st, without(g, i)); kind == cause.GroupDownWithNode && lack != nil { // no other node could start it
+				p.Advice, p.Command, p.Risky = lack.Advice, lack.Command, lack.Risky
+			}
 		}
 	})
+}
+
+// EndedWithNode reports whether an instance that was left running is known to have stopped, and its node is down.
+func EndedWithNode(st *api.Status, in *api.Instance) bool {
+	n := st.Node(in.Node)
+	return in.Observed == api.GroupOffline && n != nil && n.State == api.NodeDead
+}
+
+// without returns a group as it would be with one instance offline.
+func without(g *api.Group, instance int) *api.Group {
+	out := *g
+	out.Instances = slices.Clone(g.Instances)
+	out.Instances[instance].State = api.GroupOffline
+	return &out
 }

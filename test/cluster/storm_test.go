@@ -67,6 +67,8 @@ var lessons = []string{
 	"disk:1799035098:standby-disk-hangs,holder-mute",
 	"fence:1799035179:holder-disk-full+9.2s,fence-lies",
 	"fence:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
+	"fence:1799042759:standby-start-hangs+5.6s,move,standby-monitor-fails",
+	"database:1799042855:unmanage+3.82s,holder-off",
 	"rooms:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
 }
 

@@ -22,6 +22,7 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 	case holder != "" && g.On(holder).State == api.Unknown:
 		return stakes{refused: g.Name + " may still run on " + holder + ". First the cluster needs proof that " + holder + " is down; see clmgr explain " + g.Name}
 	case holder == node && len(g.Copies.Where(api.CopyCurrent)) == 0: // as after a forced configuration
+	case holder != "" && holder != node && verdict.EndedWithNode(st, g.On(holder)):
 	case holder != "":
 		return stakes{refused: goal.GroupIs(st, g.Name, holder) + ", so no data is lost. To go on with the copy on " + node +
 			" anyway, first run: clmgr offline resource_group " + g.Name}
