@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -63,6 +64,13 @@ var stormBegins = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
 // longestPlay is in real time. A story takes seconds.
 const longestPlay = 5 * time.Minute
 
+// goroutinesLeft returns the stacks of the goroutines that still live in fake time.
+func goroutinesLeft() []string {
+	all := make([]byte, 8<<20)
+	stacks := strings.Split(string(all[:runtime.Stack(all, true)]), "\n\n")
+	return slices.DeleteFunc(stacks, func(stack string) bool { return !strings.Contains(stack, "synctest bubble") })
+}
+
 // play never fails the test, so that a story can be played again while it is shrunk.
 func play(t *testing.T, st story) (res result) {
 	stuck := time.AfterFunc(longestPlay, func() {
@@ -72,7 +80,7 @@ func play(t *testing.T, st story) (res result) {
 	defer stuck.Stop()
 	defer func() { // synctest panics if goroutines stay blocked for ever
 		if why := recover(); why != nil && res.found == nil {
-			res.found = &finding{text: fmt.Sprint(why)}
+			res.found, res.evidence = &finding{text: fmt.Sprint(why)}, goroutinesLeft()
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
