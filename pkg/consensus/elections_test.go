@@ -180,6 +180,33 @@ func (c *pausedConn) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// An expiredConn has failed for good with a timeout, as TLS does after a handshake that took too long.
+type expiredConn struct {
+	net.Conn
+	reads int
+}
+
+func (*expiredConn) SetReadDeadline(time.Time) error { return nil }
+
+func (c *expiredConn) Read([]byte) (int, error) {
+	if c.reads++; c.reads > 100 {
+		return 0, net.ErrClosed
+	}
+	return 0, os.ErrDeadlineExceeded
+}
+
+func TestLastingTimeoutEndsStreamAtOnce(t *testing.T) {
+	for _, deadline := range []time.Time{{}, time.Now().Add(time.Hour)} {
+		c := &expiredConn{}
+		s := &stream{Conn: c, of: &streams{overdue: func(string) bool { return false },
+			allow: func(limit time.Duration, _ int, _ string) time.Duration { return limit }}}
+		must(t, s.SetReadDeadline(deadline))
+		if _, err := s.Read(make([]byte, 1)); err == nil || c.reads != 1 {
+			t.Errorf("deadline %v: %d reads: %v", deadline, c.reads, err)
+		}
+	}
+}
+
 func TestOwnPauseDoesNotBreakStream(t *testing.T) {
 	for pause, breaks := range map[time.Duration]bool{transportTimeout: true, 4 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -139,6 +139,9 @@ func (s *stream) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		now := time.Now()
+		if s.wakeAt.IsZero() || now.Before(s.wakeAt) { // not this read's deadline: the connection would repeat it at once
+			return 0, err
+		}
 		paused := now.Sub(s.wakeAt) > transportTimeout/4 && pauses < ownPauses
 		if paused {
 			pauses++
