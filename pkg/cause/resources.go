@@ -125,6 +125,9 @@ var (
 		Advice:  "Repair this on {node}, then check the cluster", Command: "clmgr verify cluster"})
 	StandbyNotReady = NotReady.variant(Kind{
 		What: "{group} would not start on {node}"})
+	StandbyBoots = NotReady.variant(Kind{Class: "node",
+		What: "{node} can start no group yet", Why: "it has booted, and is still checking what runs there",
+		Advice: "Wait: {node} ends that within half a minute. To see the result", Command: "clmgr status"})
 	StandbyUnclear = NotReady.variant(Kind{
 		What:   "the monitor of application {object} fails on the standby {node}, so {group} could get stuck there",
 		Advice: "Repair the monitor on {node}, so that it says \"not running\" there. The node soon asks it again. To see the result", Command: "clmgr check"})

@@ -25,6 +25,10 @@ const BootStop = 20 * time.Second
 // bootCheckShows is how long the checks may take before the other nodes are told of the boot.
 const bootCheckShows = 500 * time.Millisecond
 
+// bootCheckHangs is how long they may take before the node asks to be tried last. The log may still count its earlier
+// boot as a standby. An ordinary check ends sooner, and so changes no placement.
+const bootCheckHangs = 3 * time.Second
+
 // A Boot is the leader's answer to a node that has restarted.
 type Boot struct {
 	Definition  *cluster.Definition
@@ -48,6 +52,8 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 	doubts := &bootDoubts{concerns: gs.Concerns, by: map[string]concern.Concern{}}
 	slow := time.AfterFunc(bootCheckShows, func() { doubts.addChecks(gs.View(), gs.Name(), h.Outside) })
 	defer slow.Stop()
+	hung := time.AfterFunc(bootCheckHangs, func() { doubts.addQuietly(cause.StandbyBoots.About(gs.Name()).On(gs.Name())) })
+	defer hung.Stop()
 	slots := make(chan struct{}, resources.MaxAtOnce)
 	for i := range h.Definition.ResourceGroups {
 		g := &h.Definition.ResourceGroups[i]
@@ -86,7 +92,7 @@ func (gs *Groups) stopAtBoot(ctx context.Context, h *Boot, group string, doubts 
 	return w.Outcome == state.OutcomeReleased
 }
 
-// bootDoubts has a slow boot's concerns, one for each group. They last until the log knows the boot.
+// bootDoubts has a slow boot's concerns, one for each group and one for the node. They last until the log knows the boot.
 type bootDoubts struct {
 	concerns *member.Concerns
 	mu       sync.Mutex
@@ -97,11 +103,16 @@ type bootDoubts struct {
 func (d *bootDoubts) addChecks(view *state.State, node string, outside []string) {
 	for _, group := range view.GroupNames() {
 		if view.Instance(group, node).Held && !slices.Contains(outside, group) {
-			c := concern.Of(cause.CheckedAtBoot.About(group).In(group).On(node))
-			c.Quiet = true // a slow monitor is no reason to notify anybody
-			d.add(c)
+			d.addQuietly(cause.CheckedAtBoot.About(group).In(group).On(node))
 		}
 	}
+}
+
+// addQuietly writes no event, because a slow monitor is no reason to notify anybody.
+func (d *bootDoubts) addQuietly(why cause.Cause) {
+	c := concern.Of(why)
+	c.Quiet = true
+	d.add(c)
 }
 
 // add keeps a failure that is known already.

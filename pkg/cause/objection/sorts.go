@@ -8,7 +8,7 @@ import (
 
 // facts lists the kinds with which a node could not start a group. An entry stands for all its variants.
 var facts = []*cause.Kind{
-	cause.DeadmanGone, cause.StateDamaged, cause.NotRegistered, cause.NodeShutIn, cause.DiskStalled,
+	cause.DeadmanGone, cause.StateDamaged, cause.NotRegistered, cause.NodeShutIn, cause.DiskStalled, cause.StandbyBoots,
 	cause.StandbyNotReady, cause.StandbyUnclear, cause.OtherDisk, cause.DiskSilent, cause.VolumeGroupInUseTwice, cause.StandbyLacksDisks,
 	cause.StandbyBroken, cause.StandbyFilesLost, cause.StandbyCannotServe, cause.StandbyLacksFiles, cause.ReplayLags, cause.StandbyBehind,
 }
