@@ -64,11 +64,16 @@ var stormBegins = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
 // longestPlay is in real time. A story takes seconds.
 const longestPlay = 5 * time.Minute
 
-// goroutinesLeft returns the stacks of the goroutines that still live in fake time.
+// goroutinesLeft returns the stacks of the goroutines that still live in fake time. It leaves out those that wait for
+// a request which raft has dropped: raft does not answer what is still in its queues when it shuts down, and its futures
+// cannot be cancelled. A real daemon's process ends then.
 func goroutinesLeft() []string {
 	all := make([]byte, 8<<20)
 	stacks := strings.Split(string(all[:runtime.Stack(all, true)]), "\n\n")
-	return slices.DeleteFunc(stacks, func(stack string) bool { return !strings.Contains(stack, "synctest bubble") })
+	return slices.DeleteFunc(stacks, func(stack string) bool {
+		return !strings.Contains(stack, "synctest bubble") || strings.Contains(stack, "consensus.(*Node).settle.func") ||
+			strings.Contains(stack, "raft.(*deferError).Error") && strings.Contains(stack, "consensus.(*Node).await.func")
+	})
 }
 
 // play never fails the test, so that a story can be played again while it is shrunk.
@@ -79,8 +84,12 @@ func play(t *testing.T, st story) (res result) {
 	})
 	defer stuck.Stop()
 	defer func() { // synctest panics if goroutines stay blocked for ever
-		if why := recover(); why != nil && res.found == nil {
-			res.found, res.evidence = &finding{text: fmt.Sprint(why)}, goroutinesLeft()
+		why := recover()
+		if why == nil || res.found != nil {
+			return
+		}
+		if left := goroutinesLeft(); len(left) > 0 || fmt.Sprintf("%T", why) != "runtime.synctestDeadlockError" {
+			res.found, res.evidence = &finding{text: fmt.Sprint(why)}, left
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {

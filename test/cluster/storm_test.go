@@ -70,6 +70,8 @@ var lessons = []string{
 	"fence:1799042759:standby-start-hangs+5.6s,move,standby-monitor-fails",
 	"database:1799042855:unmanage+3.82s,holder-off",
 	"rooms:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
+	"rooms:1799043602:standby-monitor-hangs+8.36s,power-cut",
+	"database:1799043163:third-off+8.11s,standby-disk-hangs,daemons-restart",
 }
 
 func TestStorm(t *testing.T) {
