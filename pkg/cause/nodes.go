@@ -111,6 +111,12 @@ var (
 			"cannot restart an application meanwhile, so check that yours answer"})
 	OwnDiskStalled = DiskStalled.variant(Kind{Why: "this node receives no changes meanwhile, so what it shows may be out of date"})
 
+	StateDiskFull = declare(Kind{Code: "state_disk_full", Severity: Warning, Class: "node", Quiet: true,
+		Meaning: "The disk with a node's state directory is full, so groups try that node last. The node's own warning has the figures, " +
+			"and is shown instead.",
+		What:   "the state disk of {object} is full",
+		Advice: "Free some space there"})
+
 	ProgramsUnlimited = declare(Kind{Code: "programs_unlimited", Severity: Warning, Class: "node",
 		Meaning: "The key programs in a node.yaml is empty. That looks like a ban, but allows all programs of root.",
 		What:    "node {object} lets the cluster run all programs of root",

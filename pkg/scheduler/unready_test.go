@@ -18,7 +18,7 @@ func (w *planWorld) troubled(node string, c concern.Concern) {
 func TestNodeWithFullDiskIsTriedAfterHealthyOnesAndBeforeUnreadyOnes(t *testing.T) {
 	w := newPlanWorld(t, &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "a"}}})
 	w.online("a", "n1")
-	w.troubled("n2", concern.Concern{Code: concern.StateDiskFull})
+	w.troubled("n2", concern.Of(cause.StateDiskFull.About("n2")))
 	w.crash("n1")
 	w.want("acquire a n3")
 	w.troubled("n3", concern.Of(cause.DiskStalled.About("n3")))

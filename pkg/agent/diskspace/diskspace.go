@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
@@ -257,7 +258,7 @@ func (k *Keeper) show(is Level, r Room, dir string) *state.Note {
 	}
 	var concerns []concern.Concern
 	if is == Full {
-		concerns = []concern.Concern{{Code: concern.StateDiskFull, Class: "node", Object: k.Name(), Quiet: true, What: "the state disk of " + k.Name() + " is full"}}
+		concerns = concern.Only(cause.StateDiskFull.About(k.Name()))
 	}
 	k.Concerns.Raise(concernSource, concerns)
 	k.Log().Warn(text, "event", event)

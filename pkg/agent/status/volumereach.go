@@ -50,6 +50,6 @@ func (bd *Board) volumeAnswers(view *state.State) bool {
 func withoutRepeats(view *state.State, all []concern.Raised, q *api.Quorum) []concern.Raised {
 	lacking := withoutVolume(view, all)
 	return slices.DeleteFunc(all, func(r concern.Raised) bool {
-		return r.Code == concern.StateDiskFull || r.Code == cause.VolumeUnreached.Code && (q.Risk != "" || lacking[r.Object].Node != r.Node)
+		return r.Code == cause.StateDiskFull.Code || r.Code == cause.VolumeUnreached.Code && (q.Risk != "" || lacking[r.Object].Node != r.Node)
 	})
 }

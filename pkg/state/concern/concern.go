@@ -47,9 +47,6 @@ func Only(c cause.Cause) []Concern { return []Concern{Of(c)} }
 // another node were answered.
 const NetworkSilent = "network_silent"
 
-// StateDiskFull is the code with which a node asks to be tried last. The history has the warning for operators.
-const StateDiskFull = "state_disk_full"
-
 // BootSource is the source of a node's concerns about groups that it checks or stops after a boot, before the log knows
 // that boot. The node signs them with the boot that the log knows.
 const BootSource = "boot-stop"
@@ -178,7 +175,7 @@ func (b Board) BlamesLinkOf(node string) bool {
 
 // HasFullDisk reports whether the node has found its state disk full.
 func (b Board) HasFullDisk(node string) bool {
-	return slices.ContainsFunc(b, func(r Raised) bool { return r.Code == StateDiskFull && r.Node == node })
+	return slices.ContainsFunc(b, func(r Raised) bool { return r.Code == cause.StateDiskFull.Code && r.Node == node })
 }
 
 // ChecksAtBoot reports whether the node has booted, and has not yet found the group stopped.
