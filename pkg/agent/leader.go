@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/decisions"
 	"github.com/holdfast-ha/holdfast/pkg/agent/fencing"
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/status"
 	"github.com/holdfast-ha/holdfast/pkg/agent/volume"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
@@ -24,12 +25,13 @@ type leadership struct {
 
 	// Accessed only from the loop goroutine:
 	voters lease.Instant // when the voters were last checked
+	stalls status.StalledAt
 }
 
 func (m *member) newLeadership(l *consensus.Lead) *leadership {
 	t := base.NewTerm(l.Ctx, l.Term, l)
 	t.Began = m.Now()
-	led := &leadership{Term: t, volume: volume.NewLead(t), decisions: m.decisions.NewLead(t)}
+	led := &leadership{Term: t, volume: volume.NewLead(t), decisions: m.decisions.NewLead(t), stalls: status.StalledAt{}}
 	led.fencing = fencing.NewLead(t, led.decisions.Duties)
 	led.Grants.SetVoters(base.VotersOf(m.raft.Configuration()))
 	led.Grants.Committed(l.FirstCommit)
@@ -58,7 +60,7 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 		m.volume.Members.Keep(led.volume, view, now)
 		m.volume.Spares.Pass(led.volume, view, now)
 		m.shown.ReconcileRisk(led.Term, view, now)
-		m.shown.ReportStalls(view)
+		m.shown.ReportStalls(led.Term, led.stalls, view)
 		m.fencing.CheckDevices(led.fencing, view, now)
 		m.fencing.PowerOn(led.fencing, view, now)
 		m.fencing.AskForConfirmation(led.fencing, view, now)

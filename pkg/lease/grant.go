@@ -17,7 +17,7 @@ type Request struct {
 	Node        string `json:"node"`
 	BootID      string `json:"boot_id"`
 	Incarnation uint64 `json:"incarnation"`      // as the log numbered this boot; 0 if the node does not know yet
-	Applied     uint64 `json:"applied"`          // the node's own applied index, for monitoring
+	Applied     uint64 `json:"applied"`          // the node's own applied index, which no grant depends on
 	Urgent      bool   `json:"urgent,omitempty"` // unscheduled, because a caller is waiting for it
 }
 

@@ -166,6 +166,32 @@ func TestOneStoreStalls(t *testing.T) {
 	}
 }
 
+// A cut keeps the probes of a stalled node from the leader, which must not take that for a recovery.
+func TestStallOutlastsACut(t *testing.T) {
+	for cut := 6 * time.Second; cut < 7*time.Second; cut += 170 * time.Millisecond {
+		inBubble(t, options{nodes: 2}, func(r *rig) {
+			host := r.host()
+			victim, since := r.others(host)[0], r.eventsSeen()
+			resume := r.machines[victim].stallStore()
+			defer resume()
+			r.await(20*time.Second, "the log knows the stall", func() bool { return len(r.sentences(since, "problem_found")) > 0 })
+			r.lan.CutOneWay(host, victim)
+			time.Sleep(cut)
+			r.lan.Heal()
+			time.Sleep(10 * time.Second)
+			solved := func() bool {
+				return slices.ContainsFunc(r.sentences(since, "problem_solved"), func(s string) bool { return strings.Contains(s, "the disk with") })
+			}
+			if solved() {
+				r.fatal("after a cut of %v, the stall is called over", cut)
+			}
+			resume()
+			r.await(5*time.Second, "the stall is called over", solved)
+			r.recover(2 * time.Minute)
+		})
+	}
+}
+
 // A permanent stall of the store makes its daemon exit, and the node's group moves once its death is proven.
 func TestPermanentStoreStallCausesFailover(t *testing.T) {
 	for _, nodes := range []int{2, 3} {

@@ -115,6 +115,7 @@ func (gr *Granter) grant(ctx context.Context, from string, req lease.Request, ma
 	if req.Node != from {
 		return Answer{Wait: "the request names another node than the one that sent it"}
 	}
+	lead.NoteApplied(from, req.Applied)
 	if why := gr.unfitToGrant(lead); why != "" {
 		return Answer{Wait: why}
 	}

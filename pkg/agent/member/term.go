@@ -24,6 +24,7 @@ type Term struct {
 	Lead Lead
 
 	restored []string // under Mu
+	applied  sync.Map // node -> uint64
 }
 
 // A Lead is the log's side of a term. *consensus.Lead implements it.
@@ -35,6 +36,16 @@ type Lead interface {
 // NewTerm returns the Term for a term that is starting.
 func NewTerm(ctx context.Context, number uint64, l Lead) *Term {
 	return &Term{Context: ctx, Number: number, Grants: lease.NewGrantor(number), Lead: l}
+}
+
+// NoteApplied records how far a node says that it has applied the log.
+func (t *Term) NoteApplied(node string, index uint64) { t.applied.Store(node, index) }
+
+// Applied returns what NoteApplied has last recorded for the node, or 0.
+func (t *Term) Applied(node string) uint64 {
+	noted, _ := t.applied.Load(node)
+	index, _ := noted.(uint64)
+	return index
 }
 
 // Term returns this node's term, or nil if this node is not the leader. A stopped feature never leads.

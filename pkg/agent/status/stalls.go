@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -29,18 +29,28 @@ func (bd *Board) stalls() consensus.Stalls {
 // lastingStall is how long a node's disk must have stalled before the log hears of it.
 const lastingStall = 3 * time.Second
 
+// StalledAt has, for each node with a reported stall, an index of the log that it could not store. It is kept for one term.
+type StalledAt map[string]uint64
+
 // ReportStalls tells the log of the nodes whose disks stall while the others go on. Such a node learns of no decision, so
 // the planner must not choose it, and it cannot vote. Call it only from the leader's loop goroutine.
-func (bd *Board) ReportStalls(view *state.State) {
+//
+// A report stands until the node has caught up. That its probes have stopped shows nothing: its link may be cut, the
+// leader may be new, or its daemon may have ended in the stall.
+func (bd *Board) ReportStalls(term *member.Term, at StalledAt, view *state.State) {
 	var list []concern.Concern
 	stalls := bd.stalls()
 	for _, s := range stalls.Stores {
 		if stalls.Uncommitted == 0 && s.For >= lastingStall && !member.IsRepository(s.Server) {
 			list = append(list, concern.Of(stalledDisk(s)))
+			at[member.NodeOf(s.Server)] = view.Index
 		}
 	}
 	for _, c := range view.Concerns.From("", stallSource) {
-		if bd.endedInStall(view, c.Object) && !slices.ContainsFunc(list, func(o concern.Concern) bool { return o.Object == c.Object }) {
+		at[c.Object] = cmp.Or(at[c.Object], view.Index)
+		n := view.Node(c.Object)
+		behind := n != nil && n.Dead == nil && term.Applied(c.Object) < at[c.Object]
+		if behind && !slices.ContainsFunc(list, func(o concern.Concern) bool { return o.Object == c.Object }) {
 			list = append(list, c)
 		}
 	}
@@ -48,13 +58,6 @@ func (bd *Board) ReportStalls(view *state.State) {
 }
 
 const stallSource = "stalls"
-
-// endedInStall reports whether a node with a stalled disk has fallen silent, and the log does not know that yet. Its daemon
-// ends after a minute, and with a long tolerance the node would then seem ready for as long again.
-func (bd *Board) endedInStall(view *state.State, node string) (silent bool) {
-	bd.Detector(func(d *detector.Detector) { silent = d.Quiet(node, bd.Now()) > time.Second })
-	return silent && view.Node(node).Alive()
-}
 
 // withOwnStall adds a lasting stall of this node's disk to the concerns, because the leader's report cannot arrive here.
 func (bd *Board) withOwnStall(concerns []concern.Raised) []concern.Raised {
