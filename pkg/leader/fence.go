@@ -144,7 +144,14 @@ func (d *Duties) hasTimeToHandOver(l Look, s lease.Subject) bool {
 		return true // there is nothing to free
 	}
 	t0 := d.grantor.T0(s)
-	return t0 == 0 || l.Now.Sub(t0) < state.Timings(l.View, s.Node).Hard
+	return !l.sitsOnGroups(s) && (t0 == 0 || l.Now.Sub(t0) < state.Timings(l.View, s.Node).Hard)
+}
+
+// sitsOnGroups reports whether an isolated node has had a whole lease to return groups that it cannot have started. If
+// it was cut off before it had caught up with the log, it takes grants for ever and returns nothing.
+func (l *Look) sitsOnGroups(s lease.Subject) bool {
+	return l.View.Node(s.Node).Armed == nil && l.isolatedFor(s.Node) >= state.Timings(l.View, s.Node).Hard &&
+		len(l.View.Holds(s.Node, s.Incarnation)) > 0 && len(l.View.RunsOutside(s.Node, s.Incarnation)) == 0
 }
 
 // Fired records that a shot from the last Findings is in progress. No other shot is aimed at its subject until Fenced

@@ -331,6 +331,41 @@ func TestIsolatedNodes(t *testing.T) {
 	look("proof")
 }
 
+func TestIsolatedNodeThatNeverReturnsItsGroup(t *testing.T) {
+	for name, c := range map[string]struct {
+		node     string // n2 is armed, and n3 is not
+		instance state.Instance
+		mark     *state.Unaccounted
+		given    bool
+	}{
+		"it has not armed":                         {"n3", state.Instance{State: state.Acquiring}, nil, true},
+		"it has armed":                             {"n2", state.Instance{State: state.Acquiring}, nil, false},
+		"the group runs outside":                   {"n3", state.Instance{State: state.Acquiring, Outside: true}, nil, false},
+		"the log may have forgotten that it armed": {"n3", state.Instance{State: state.Acquiring}, &state.Unaccounted{Groups: []string{"g"}, Lease: time.Hour}, false},
+	} {
+		w, s := newWorld(t), lease.Subject{Node: c.node, Incarnation: 1}
+		w.s.Nodes[c.node].Unaccounted = c.mark
+		c.instance.Held, c.instance.Incarnation, c.instance.Generation = true, 1, 3
+		w.s.Definition.ResourceGroups = []cluster.ResourceGroup{{Name: "g", Nodes: []string{c.node}}}
+		w.s.Groups = map[string]*state.Group{"g": {Instances: map[string]*state.Instance{c.node: &c.instance}}}
+		w.pass(2*time.Second, "n2", "n3")
+		since, given := w.now, time.Duration(0)
+		for given == 0 && w.now.Sub(since) < time.Minute {
+			w.pass(100*time.Millisecond, map[string]string{"n2": "n3", "n3": "n2"}[c.node])
+			w.det.Observe(c.node, detector.PathDisk, w.now)
+			w.grantor.Granted(s, w.now)
+			found, _ := w.d.Findings(Look{Now: w.now, View: w.s, Incarnation: 1, Detector: w.det, Params: w.params,
+				Isolated: map[string]lease.Instant{c.node: since}})
+			if w.commit(found); w.s.Node(c.node).Dead != nil {
+				given = w.now.Sub(since)
+			}
+		}
+		if (given != 0) != c.given || c.given && (given-w.params.Hard).Abs() > 100*time.Millisecond {
+			t.Errorf("%s: given up after %v", name, given)
+		}
+	}
+}
+
 // If a dead incarnation's machine may still be running, its sessions end once their clients have given up: the longest
 // TTL plus twice L_soft after this leader saw the death. A proof that the machine is down ends them by itself.
 func TestLockEnds(t *testing.T) {

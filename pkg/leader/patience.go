@@ -33,7 +33,7 @@ func (f *fencing) saysOn() bool {
 // bears reports whether a node's silence is still tolerated.
 func (d *Duties) bears(l Look, s lease.Subject, n *state.Node) bool {
 	tolerance := state.Tolerance(l.View, s.Node)
-	if tolerance == 0 || n.Resetting != "" || d.doomed(s) {
+	if tolerance == 0 || n.Resetting != "" || d.doomed(s) || l.sitsOnGroups(s) {
 		return false
 	}
 	// Add Silence, because a node that returns at the last moment must reconnect before it is heard.

@@ -544,6 +544,36 @@ func TestTwoNodesIsolatedReturnsGroupItNeverReceived(t *testing.T) {
 	}
 }
 
+// The log gives a group to a node in the moment of its boot. Cut off before it has caught up, the node takes grants
+// by mail, and cannot return the group.
+func TestTwoNodesIsolatedBeforeItHasCaughtUp(t *testing.T) {
+	inBubble(t, options{nodes: 2}, func(r *rig) {
+		host := r.host()
+		loser := r.others(host)[0]
+		group := "g" + loser[1:]
+		if r.awaitLeader(time.Minute) != host || r.holder(group) != loser {
+			r.fatal("%s must lead, and %s must hold %s", host, loser, group)
+		}
+		since := r.eventsSeen()
+		r.machines[loser].crash()
+		time.Sleep(time.Second)
+		// Its check at the boot takes so long that it has applied the rest of the log.
+		defer r.snag(&snag{node: loser, op: opMonitor, resource: group + "_app", delay: 2 * time.Second}, 1)()
+		r.machines[loser].boot()
+		time.Sleep(2 * time.Second)
+		for end := time.Now().Add(10 * time.Second); len(r.sentences(since, "node_boot")) == 0 && time.Now().Before(end); {
+			time.Sleep(50 * time.Microsecond) // less than a packet takes
+		}
+		r.lan.Cut("n1", "n2")
+		r.await(time.Second, group+" is given to "+loser, func() bool {
+			return slices.ContainsFunc(r.sentences(since, "rg_move_acquire"), func(s string) bool { return strings.Contains(s, group+" on "+loser) })
+		})
+		r.await(12*time.Second, group+" runs on "+host, func() bool { return r.holder(group) == host })
+		r.lan.Heal()
+		r.recover(time.Minute)
+	})
+}
+
 // The cluster waits for a stop that takes longer than any lease. Grants continue through the volume, and no node is
 // reset or fenced. The group starts elsewhere only after it was seen to be stopped (the ledger checks that), and not
 // because a lease expired (attack B2).
