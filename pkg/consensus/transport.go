@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -419,55 +418,6 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 	return t.large.InstallSnapshot(id, to, req, resp, data)
 }
 
-// A pipeline wraps raft's so that we can close it while raft is using it. A leader that is deposed by an answer in the
-// pipeline stops reading answers, while its sender may be blocked on the full pipeline. Raft v1.8.0 never unblocks that
-// sender, and its shutdown waits for it.
-type pipeline struct {
-	raft.AppendPipeline
-	of *transport
-	to raft.ServerID
-}
-
-// AppendEntriesPipeline opens a pipeline to a follower.
-func (t *transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
-	if t.byCall(id) {
-		return nil, raft.ErrPipelineReplicationNotSupported
-	}
-	inner, err := t.large.AppendEntriesPipeline(id, to)
-	if err != nil {
-		return nil, err
-	}
-	p := &pipeline{AppendPipeline: inner, of: t, to: id}
-	t.mu.Lock()
-	over := t.over
-	t.pipes[p] = struct{}{}
-	t.mu.Unlock()
-	if over {
-		return nil, errors.Join(raft.ErrTransportShutdown, p.Close())
-	}
-	return p, nil
-}
-
-func (p *pipeline) Close() error {
-	p.of.mu.Lock()
-	delete(p.of.pipes, p)
-	p.of.mu.Unlock()
-	if p.of.broken != nil {
-		p.of.broken()
-	}
-	return p.AppendPipeline.Close()
-}
-
-// closePipelines makes raft send its entries to the follower one message at a time.
-func (t *transport) closePipelines(to raft.ServerID) {
-	t.mu.Lock()
-	pipes := slices.DeleteFunc(slices.Collect(maps.Keys(t.pipes)), func(p *pipeline) bool { return p.to != to })
-	t.mu.Unlock()
-	for _, p := range pipes {
-		_ = p.Close() // its user will see that it is closed
-	}
-}
-
 // end is like forget, but permanent.
 func (t *transport) end() {
 	t.mu.Lock()
@@ -490,7 +440,7 @@ func (t *transport) forget() {
 	}
 	t.mu.Unlock()
 	for p := range pipes {
-		_ = p.AppendPipeline.Close() // its user will see that it is closed
+		_ = p.shut() // its user will see that it is closed
 	}
 }
 

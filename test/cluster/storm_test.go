@@ -72,6 +72,7 @@ var lessons = []string{
 	"rooms:1799035380:holder-monitor-fails+3.16s,holder-reverted+8.17s,holder-off",
 	"rooms:1799043602:standby-monitor-hangs+8.36s,power-cut",
 	"database:1799043163:third-off+8.11s,standby-disk-hangs,daemons-restart",
+	"database:1876:holder-lossy,holder-disk-hangs",
 }
 
 func TestStorm(t *testing.T) {
