@@ -71,7 +71,7 @@ func (x *AllFileSystems) Validate(ctx context.Context, r executor.Resource) erro
 type volumes struct {
 	known, on bool      // the volume group is in the ODM, and varied on
 	devices   []string  // of its logical volumes
-	formatted bool      // one of them is of a type for file systems
+	listed    []lvInfo  // the same, if it is varied on
 	table     []mounted // all mounts of the node, oldest first
 	mounted   []mounted // those from these devices
 	stanzas   []stanza  // for these devices, outermost first
@@ -109,9 +109,9 @@ func (s *System) volumesOf(ctx context.Context, r executor.Resource, name string
 	case !strings.HasPrefix(strings.TrimSpace(o.Output), name+":"):
 		return v, fmt.Errorf("list the logical volumes of volume group %s: the output of lsvg does not contain it", name)
 	default:
-		for _, lv := range parseVolumes(o.Output) {
+		v.listed = parseVolumes(o.Output)
+		for _, lv := range v.listed {
 			v.devices = append(v.devices, "/dev/"+lv.name)
-			v.formatted = v.formatted || lv.kind == "jfs2" || lv.kind == "jfs" || lv.point != ""
 			if !lv.open && (strings.HasPrefix(lv.point, "/") || lv.kind == "???") {
 				idle = append(idle, lv)
 			}
@@ -337,9 +337,10 @@ func (x *AllFileSystems) mountAll(ctx context.Context, r executor.Resource, v vo
 		return fmt.Errorf("the file systems cannot be mounted because volume group %s is not varied on on this node", r.All.VolumeGroup)
 	case len(v.unlearned) > 0 && len(v.mounted) == 0: // an application would write into the bare mount point
 		return notLearned(r.All.VolumeGroup, v.unlearned[0])
-	case len(v.stanzas) == 0 && v.formatted:
-		return fmt.Errorf("/etc/filesystems has no file system of volume group %s, so this node does not know where to mount them; run: importvg -L %s hdiskN",
-			r.All.VolumeGroup, r.All.VolumeGroup)
+	case len(v.stanzas) == 0:
+		if err := x.sys.checkNoFileSystems(ctx, r, v.listed); err != nil {
+			return err
+		}
 	}
 	var others []mountset.Member
 	for _, sibling := range mountset.Siblings(r) {
