@@ -65,6 +65,7 @@ func TestAllFileSystems(t *testing.T) {
 		for _, g := range w.Shared.Groups {
 			if g.Name == "vg1" {
 				g.Volumes["hand1"] = &fake.Volume{Type: "jfs2"}
+				g.Volumes["lv1"].Point = m.fs(1).FileSystem.MountPoint // as crfs has left it
 			}
 		}
 		w.ODM.Groups["vg1"].Volumes = append(w.ODM.Groups["vg1"].Volumes, "hand1")

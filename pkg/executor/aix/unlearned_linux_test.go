@@ -47,3 +47,26 @@ func TestFileSystemWithoutStanzaIsReported(t *testing.T) {
 		t.Errorf("monitor: %+v", res)
 	}
 }
+
+func TestVolumeWithoutFileSystemDoesNotKeepGroupFromStarting(t *testing.T) {
+	for _, answer := range fake.Answers("mount-column") {
+		t.Run(answer, func(t *testing.T) {
+			m := machines(t, 1)[0]
+			m.answer("mount-column", answer)
+			m.must("varyonvg", "vg1")
+			m.must("mklv", "-y", "old", "vg1", "1")
+			x := m.sys.AllFileSystems()
+			started(t, x, all(1))
+			if res := x.Monitor(t.Context(), all(1), 0); res.Status != executor.Running {
+				t.Errorf("monitor: %+v", res)
+			}
+			stopped(t, x, all(1))
+			m.fault(fake.Fault{Command: "getlvcb", Mode: "fail", Text: "no answer", Times: 1})
+			refused(t, x, all(1), "find out whether logical volume lv1 has a file system")
+
+			m.must("crfs", "-v", "jfs2", "-d", "old", "-m", "/arch")
+			m.change(func(w *fake.World) { clear(w.ODM.FileSystems) })
+			refused(t, x, all(1), "logical volume old has /arch; run: importvg -L vg1")
+		})
+	}
+}

@@ -46,6 +46,8 @@ var Questions = []Question{
 	{"forced-state", "in which state does varyonvg -f leave the disks that it cannot read?", []string{"removed", "missing"}, fromMemory, "lsvg -L -p $SPARE"},
 	{"map-from-disk", "does lsvg -M -n DISK list the partitions while the volume group is varied off?", []string{"yes", "without-stale", "no"},
 		"from memory, -n reads the disk's descriptor area", `lsvg -L -M -n "$DISK"`},
+	{"mount-column", "from where does lsvg -l take the mount point?", []string{"label", "stanza"},
+		"from memory, lslv shows a label beside the mount point N/A if /etc/filesystems has no entry", `lsvg -L -l "$g"`},
 	{"sync-lock", "does syncvg hold the volume group's lock, and leave it behind when it is killed?", []string{"no", "yes"},
 		"no source was found", "lsvg $SPARE"},
 	{"lost-disk-listed", "does lspv list a disk that does not answer?", []string{"no", "yes"},

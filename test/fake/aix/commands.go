@@ -33,6 +33,7 @@ func init() {
 			{"the last lines of the layout are missing in 7.1", fromMemory, Guessed}}},
 		"lspv": {play: lspv, flags: "Lln:pMPuv:", usage: "lspv [-L] [-l|-p|-M] [-n PVname] [-v VGid] PVname", from: []Belief{
 			{"four columns, the last empty where the volume group is not varied on", "github.com/nodejs/build/issues/4466, a terminal of 7.3", Proven},
+			{"-u adds the unique id and a UUID", "the module pv_info of enfence.powerha_aix, which parses them", Likely},
 			{"VG IDENTIFIER has no colon, and what is not known is ???????", ibmModules, Proven}}},
 		"varyonvg": {play: varyonvg, flags: "APObcdfk:M:noprsut", usage: "varyonvg [-b] [-c] [-d] [-f] [-k loc|rem] [-M ltg] [-n] [-o] [-O] [-p] [-r] [-s] [-t] [-u] vgname", from: []Belief{
 			{"0516-052 and a list of the disks when some are missing; -f goes on without them", ibmPage, Likely},
@@ -46,7 +47,9 @@ func init() {
 		"exportvg": {play: exportvg, usage: "exportvg vgname", from: []Belief{{"the entries of /etc/filesystems go with it", ibmPage, Proven}}},
 		"chvg":     {play: chvg, flags: "s:h:a:clCL:Q:ur:x:St:BGPvgbIMONj", usage: "chvg [-s y|n] [-a y|n] [-Q y|n] [-u] [-C] vgname", from: []Belief{{"-u removes the lock, whoever has it", ibmPage, Proven}}},
 		"mkvg": {play: mkvg, flags: "aBt:Sv:P:CGfiIcX:L:ns:V:y:M:p:O:N:r:e:k:", usage: "mkvg [-S] [-f] [-n] [-s size] [-V majornumber] [-y volumegroup] physicalvolume...", from: []Belief{
-			{"without -f it refuses disks of another volume group; it varies the new one on; -n: not at boot", ibmPage, Proven}}},
+			{"without -f it refuses disks of another volume group; it varies the new one on; -n: not at boot", ibmPage, Proven},
+			{"on 7.3 it makes a scalable volume group that allows encryption, and only there it has -a", ibmPage, Proven},
+			{"-a asks for the original format", fromMemory, Likely}}},
 		"extendvg": {play: extendvg, flags: "fp:", usage: "extendvg [-f] [-p mirrorpool] volumegroup physicalvolume...", from: []Belief{{"without -f it refuses disks of another volume group", ibmPage, Proven}}},
 		"reducevg": {play: reducevg, flags: "df", usage: "reducevg [-d] [-f] volumegroup physicalvolume...", from: []Belief{
 			{"it refuses a disk with a logical volume, but for -d; the volume group ends with its last disk", ibmPage, Proven}}},

@@ -537,10 +537,9 @@ func mklv(c *call) int {
 	if len(args) > 2 {
 		disks = c.pvids(args[2:])
 	}
-	if copies, _ := strconv.Atoi(f['c']); copies > len(disks) {
-		return c.fail(1, "0516-404 allocp: This system cannot fulfill the allocation request.\n0516-822 mklv: Unable to create logical volume.") //nolint:misspell // AIX's spelling
-	} else if copies > 1 {
-		v.Copies = slices.Collect(slices.Chunk(disks[:copies], 1))
+	var refusal string
+	if v.Copies, refusal = c.allocate(g, disks); refusal != "" {
+		return c.fail(1, "%s\n0516-822 mklv: Unable to create logical volume.", refusal)
 	}
 	mk(&g.Volumes)
 	g.Volumes[f['y']] = v

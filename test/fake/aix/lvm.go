@@ -2,6 +2,7 @@ package aix
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,9 +95,17 @@ func lspv(c *call) int {
 				state = "active"
 			}
 		}
+		if c.f['u'] != "" { // like the real ids, these are the same on all nodes
+			state = fmt.Sprintf("%-11s 332136005076801908100%s04214503IBMfcp %s", state, strings.ToUpper(pvid), diskUUID(pvid))
+		}
 		c.say("%-15s %-35s %-15s %s", h, pvid, group, state)
 	}
 	return 0
+}
+
+func diskUUID(pvid string) string {
+	sum := sha256.Sum256([]byte(pvid))
+	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])
 }
 
 func (c *call) onePV(h string) int {
@@ -203,7 +212,9 @@ func (c *call) describe(name string, k *Known, g *Group, state string) {
 	if c.Config.before("7.2") {
 		return
 	}
-	c.say("MIRROR POOL STRICT: off")
+	if g.Format == "" {
+		c.say("MIRROR POOL STRICT: %s", cmp.Or(g.Strict, "off"))
+	}
 	row("PV RESTRICTION:", "none", "INFINITE RETRY:", "no")
 	row("DISK BLOCK SIZE:", "512", "CRITICAL VG:", "no")
 	row("FS SYNC OPTION:", "no", "CRITICAL PVs:", "no")
@@ -237,10 +248,10 @@ func (c *call) listVolumes(name string, g *Group) int {
 		if stale[n] > 0 {
 			sync = "stale"
 		}
-		if point == "" {
+		if point == "" || c.ODM.FileSystems[point] == nil && c.Config.answer("mount-column") == "stanza" {
 			point = "N/A"
 		}
-		c.say("%-*s %-10s %-7d %-7d %-4d %-13s %s", width, n, v.Type, partsOfVolume, partsOfVolume*len(copies),
+		c.say("%-*s %-10s %-7d %-7d %-4d %-13s %s", width, n, v.Type, v.parts(), v.parts()*len(copies),
 			len(slices.Concat(copies...)), state+"/"+sync, point)
 	}
 	return 0

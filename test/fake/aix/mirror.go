@@ -112,8 +112,13 @@ func (c *call) newestStatus(all, unreadable []string) StatusArea {
 	return s.clone()
 }
 
-// partsOfVolume is how many logical partitions each logical volume has.
-const partsOfVolume = 10
+// parts returns the number of its logical partitions. A volume that a test gave no size has few, to keep listings short.
+func (v *Volume) parts() int {
+	if v.Blocks == 0 {
+		return 10
+	}
+	return int((v.Blocks + partition - 1) / partition)
+}
 
 // copies returns the disks of each copy of a logical volume.
 func (c *call) copies(g *Group, v *Volume) [][]string {
@@ -133,7 +138,7 @@ func (c *call) pinVolumes(g *Group) {
 
 // hasOtherCopy reports whether each partition that a logical volume has on a disk is current on another active disk.
 func (s StatusArea) hasOtherCopy(name string, v *Volume, pvid string) bool {
-	for p := range partsOfVolume {
+	for p := range v.parts() {
 		here, other := false, false
 		for _, disks := range v.Copies {
 			id := disks[p%len(disks)]
@@ -275,7 +280,7 @@ func (c *call) partitions(g *Group, s StatusArea) (out []physicalPartition) {
 	for _, lv := range keys(g.Volumes) {
 		copies := c.copies(g, g.Volumes[lv])
 		for n, disks := range copies {
-			for p := 0; p < partsOfVolume && len(disks) > 0; p++ {
+			for p := 0; p < g.Volumes[lv].parts() && len(disks) > 0; p++ {
 				id, label := disks[p%len(disks)], fmt.Sprintf("%s:%d", lv, p+1)
 				if len(copies) > 1 {
 					label += fmt.Sprintf(":%d", n+1)

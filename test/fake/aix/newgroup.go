@@ -24,7 +24,8 @@ func (c *call) taken(names []string) ([]*Disk, int) {
 
 func mkvg(c *call) int {
 	name := c.f['y']
-	if len(c.rest) == 0 {
+	old := c.Config.before("7.3")
+	if len(c.rest) == 0 || old && c.f['a'] != "" || c.Config.before("7.2") && c.f['k'] != "" {
 		return c.misused()
 	}
 	if name == "" {
@@ -39,9 +40,15 @@ func mkvg(c *call) int {
 	}
 	id := "00c0ffee00004c00" + c.stamp()[:16]
 	g := &Group{Name: name, ID: id, Timestamp: c.stamp(), Quorum: true, Concurrent: c.f['C'] != "", Volumes: map[string]*Volume{}}
+	g.Strict, g.Encrypted = map[string]string{"y": "on", "s": "super"}[c.f['M']], c.f['k'] == "y" || !old && c.f['k'] == ""
+	if c.f['B'] != "" {
+		g.Format = "big"
+	} else if c.f['a'] != "" || old && c.f['S'] == "" {
+		g.Format = "original"
+	}
 	c.Shared.Groups[id] = g
 	for _, d := range disks {
-		d.Group = id
+		d.Group, d.Pool = id, c.f['p']
 	}
 	major := 0
 	_, _ = fmt.Sscan(c.f['V'], &major)

@@ -102,6 +102,8 @@ type Group struct {
 	ID         string             `json:"id"`
 	Timestamp  string             `json:"timestamp"`
 	Quorum     bool               `json:"quorum"`
+	Format     string             `json:"format,omitempty"` // original or big; empty if it is scalable
+	Strict     string             `json:"strict,omitempty"` // of its mirror pools: on or super
 	Encrypted  bool               `json:"encrypted,omitempty"`
 	Concurrent bool               `json:"concurrent,omitempty"` // enhanced concurrent capable
 	Volumes    map[string]*Volume `json:"volumes,omitempty"`
