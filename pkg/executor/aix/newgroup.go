@@ -89,6 +89,12 @@ func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []
 	if g.Creation != nil {
 		args = slices.Clone(g.Creation)
 	}
+	if x.sys.hasNewDefaults(ctx, r) {
+		if !slices.Contains(args, "-S") && !slices.Contains(args, "-B") {
+			args = append(args, "-a") // the original format
+		}
+		args = append(args, "-k", "n")
+	}
 	args = append(args, "-n", "-y", g.Name)
 	if g.MajorNumber > 0 {
 		args = append(args, "-V", strconv.Itoa(g.MajorNumber))
@@ -106,6 +112,13 @@ func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []
 		return errors.Join(err, x.Destroy(context.WithoutCancel(ctx), r, disks))
 	}
 	return nil
+}
+
+// hasNewDefaults reports whether this is AIX 7.3 or later. There mkvg makes a scalable volume group that allows
+// encryption, unless it gets flags which older levels refuse.
+func (s *System) hasNewDefaults(ctx context.Context, r executor.Resource) bool {
+	version, release := number(strings.TrimSpace(s.ask(ctx, r, "uname", "-v").Output)), number(strings.TrimSpace(s.ask(ctx, r, "uname", "-r").Output))
+	return version > 7 || version == 7 && release >= 3
 }
 
 // off varies the volume group off, and checks the result.

@@ -80,3 +80,28 @@ func TestNewVolumeGroup(t *testing.T) {
 		t.Error(o)
 	}
 }
+
+func TestNewVolumeGroupIsTheSameOnEachLevel(t *testing.T) {
+	for _, level := range []string{"7.1", "7.2", "7.3"} {
+		m := machines(t, 1)[0]
+		if err := fake.Reconfigure(m.dir, func(c *fake.Config) { c.Level = level }); err != nil {
+			t.Fatal(err)
+		}
+		for i, c := range []struct {
+			flags  []string
+			format string
+		}{{nil, ""}, {[]string{}, "original"}, {[]string{"-I"}, "original"}, {[]string{"-B"}, "big"}} {
+			disk, r := pvid(20+i), vg(5+i)
+			m.change(func(w *fake.World) {
+				w.Shared.Disks[disk], w.ODM.Disks["hdisk"+disk] = &fake.Disk{Policy: "no_reserve"}, disk
+			})
+			r.VolumeGroup.Creation = c.flags
+			if err := m.sys.VolumeGroups().Create(t.Context(), r, []string{disk}); err != nil {
+				t.Fatal(err)
+			}
+			if g := see(m, func(w *fake.World) *fake.Group { return w.Shared.Groups[w.ODM.Groups[r.Name].ID] }); g.Format != c.format || g.Encrypted {
+				t.Errorf("AIX %s with %v: %+v", level, c.flags, g)
+			}
+		}
+	}
+}
