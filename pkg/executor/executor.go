@@ -66,7 +66,7 @@ type Resource struct {
 	IP          *Address
 	VolumeGroup *VolumeGroup
 	FileSystem  *cluster.FileSystem
-	Definition  *cluster.Definition // the file system's definition, where others may use its device under another name; nil if standalone
+	Definition  *cluster.Definition // for the other users of a device, and the sites of mirror pools; nil if standalone
 	All         *AllFileSystems
 	Disk        *cluster.RawDisk
 	Export      *cluster.NFSExport

@@ -81,6 +81,7 @@ func (st *storage) changeUnused(ctx context.Context, x executor.VolumeManager, c
 	if defined := view.Definition.VolumeGroup(c.VolumeGroup); defined != nil {
 		r.VolumeGroup.VolumeGroup = *defined
 	}
+	r.Definition = view.Definition
 	wasOn := g.executor.Probe(ctx, r).Status != executor.Stopped // an administrator has it, and keeps it
 	if wasOn && c.Op == lvm.DeleteGroup {
 		return Refused("node %s has volume group %s varied on. Run there: varyoffvg %[2]s; nothing was done", st.Name(), r.Name)

@@ -267,6 +267,7 @@ func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem)
 		if err := st.unusedDisks(ctx, def, def.Group(r.Group), n.Disks); err != nil {
 			return Refused("%v", err)
 		}
+		r.Definition = def
 		wanted := executor.NewFileSystem{Name: n.Name, Bytes: n.Bytes, Type: n.Type, MountPoint: n.MountPoint, Disks: n.Disks}
 		device, err := "", error(nil)
 		if _, shared := x.(executor.Sharer); shared && len(n.Disks) > 0 {

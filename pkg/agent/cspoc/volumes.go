@@ -131,6 +131,7 @@ func (st *storage) changeVolume(ctx context.Context, c *lvm.VolumeChange) api.Re
 func (st *storage) volumeJob(ctx context.Context, view *state.State, g *cluster.ResourceGroup, x executor.VolumeManager, c *lvm.VolumeChange) groups.StorageJob {
 	list, _ := resources.VolumeGroupsOf(view.Definition, g) // the group runs, so it resolves
 	volumes := list[slices.Index(g.VolumeGroups, c.VolumeGroup)]
+	volumes.Definition = view.Definition
 	kind := executor.KindVolumeGroup
 	if g.AllFileSystems && c.Op == lvm.AddFileSystem {
 		kind = executor.KindAllFileSystems

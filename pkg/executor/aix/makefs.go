@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
 )
 
 var _ executor.Maker = (*VolumeGroups)(nil)
@@ -39,11 +41,14 @@ func (x *VolumeGroups) Make(ctx context.Context, r executor.Resource, n executor
 // makeWithVolume leaves no logical volume behind if the file system cannot be made. flags go to crfs.
 func (x *VolumeGroups) makeWithVolume(ctx context.Context, r executor.Resource, name, point string, bytes int64, flags []string) error {
 	megabytes := (bytes + 1<<20 - 1) >> 20 // mklv allocates whole partitions
-	if o := x.sys.do(ctx, r, "mklv", "mklv", "-y", name, "-t", "jfs2", r.VolumeGroup.Name, strconv.FormatInt(megabytes, 10)+"M"); o.Err != nil {
-		return fmt.Errorf("create the logical volume %s in %s: %w", name, r.VolumeGroup.Name, failed(o))
+	pooled, err := x.makeVolume(ctx, r, name, strconv.FormatInt(megabytes, 10)+"M", []lvm.VolumeFlag{{Letter: "t", Value: "jfs2"}}, nil)
+	if err != nil {
+		return err
 	}
-	err := x.format(ctx, r, name, point, flags)
-	if err == nil {
+	if pooled && !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "logname=") }) {
+		flags = append(flags, "-a", "logname=INLINE") // a log that crfs finds or makes may lie in one pool only
+	}
+	if err = x.format(ctx, r, name, point, flags); err == nil {
 		return nil
 	}
 	if ctx.Err() != nil {

@@ -216,6 +216,7 @@ type vgInfo struct {
 	total, active, stale, open          int
 	partition                           int // megabytes
 	autoOn                              bool
+	strict                              strictness
 	enhanced                            bool   // Enhanced-Capable
 	mode                                string // "Concurrent", or ""
 }
@@ -244,7 +245,8 @@ func parseLsvg(text string) (*vgInfo, error) {
 	g := &vgInfo{name: v["VOLUME GROUP"], id: v["VG IDENTIFIER"], state: v["VG STATE"], permission: v["VG PERMISSION"], quorum: v["QUORUM"],
 		total: number(v["TOTAL PVs"]), active: number(v["ACTIVE PVs"]), stale: number(v["STALE PVs"]), open: number(v["OPEN LVs"]),
 		partition: number(strings.TrimSuffix(v["PP SIZE"], " megabyte(s)")),
-		autoOn:    v["AUTO ON"] == "yes", enhanced: v["Concurrent"] == "Enhanced-Capable", mode: v["VG Mode"]}
+		autoOn:    v["AUTO ON"] == "yes", enhanced: v["Concurrent"] == "Enhanced-Capable", mode: v["VG Mode"],
+		strict: strictness(v["MIRROR POOL STRICT"])}
 	if g.name == "" || g.state == "" {
 		return nil, errors.New("lsvg does not describe a volume group")
 	}

@@ -120,7 +120,7 @@ ENCRYPTION:         no
 func TestParseLsvg(t *testing.T) {
 	g, err := parseLsvg(lsvgText)
 	want := &vgInfo{name: "testvg", id: "00f6f42a00004c000000017a0bd88942", state: "active", permission: "read/write", quorum: "2 (Enabled)",
-		total: 2, active: 2, stale: 0, open: 0, partition: 16, autoOn: true, enhanced: true, mode: "Concurrent"}
+		total: 2, active: 2, stale: 0, open: 0, partition: 16, autoOn: true, enhanced: true, mode: "Concurrent", strict: "off"}
 	if err != nil || !reflect.DeepEqual(g, want) {
 		t.Errorf("%+v, %v", g, err)
 	}

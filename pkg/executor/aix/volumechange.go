@@ -49,7 +49,8 @@ func (x *VolumeGroups) ChangeVolume(ctx context.Context, r executor.Resource, c 
 	}
 	switch c.Op {
 	case lvm.AddVolume:
-		return x.must(ctx, r, "mklv", slices.Concat([]string{"-y", c.Name}, lvm.Arguments(c.Flags), []string{r.Name, strconv.Itoa(c.Partitions)}, disks)...)
+		_, err := x.makeVolume(ctx, r, c.Name, strconv.Itoa(c.Partitions), c.Flags, disks)
+		return err
 	case lvm.AddPool:
 		return x.must(ctx, r, "chpv", append([]string{"-p", c.Name}, disks...)...)
 	case lvm.DeletePool:
