@@ -191,6 +191,10 @@ func (t *tx) apply(c *Command) {
 		applyCopy(t, c.Copy)
 	case c.PowerOn != nil:
 		t.powerOn(c.PowerOn)
+	case c.TakeTurn != nil:
+		takeTurn(t, c.TakeTurn)
+	case c.EndTurn != nil:
+		endTurn(t, c.EndTurn)
 	case c.DiskTrial != nil:
 		t.diskTrial(c.DiskTrial)
 	case c.Note != nil:

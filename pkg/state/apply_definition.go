@@ -240,6 +240,7 @@ func (t *tx) install(d *cluster.Definition) {
 	}
 	t.fitTimers(old, d)
 	fitRebuilds(t)
+	fitTurn(t)
 	fitCopies(t, sets, waiting)
 	fitConditions(t, old, d)
 	t.fitFenceChecks(old, d)

@@ -105,6 +105,9 @@ type Command struct {
 	DiskTrial *DiskTrial `json:"disk_trial,omitempty"`
 
 	PowerOn *PowerOn `json:"power_on,omitempty"`
+
+	TakeTurn *TakeTurn `json:"take_turn,omitempty"`
+	EndTurn  *EndTurn  `json:"end_turn,omitempty"`
 }
 
 // A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one

@@ -11,6 +11,8 @@ import (
 // understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
+	case c.TakeTurn != nil, c.EndTurn != nil:
+		return TurnFormat
 	case c.PowerOn != nil, c.Cold != nil, c.Account != nil, c.Absent != nil, c.Forgotten != nil, c.NodeBoot != nil && c.NodeBoot.Anew:
 		return 12
 	case c.Copy != nil && c.Copy.Keep != nil, c.NodeServices != nil && c.NodeServices.AwaitSilent:
@@ -61,6 +63,9 @@ func (c *Command) Needs() int {
 // needs returns the oldest format in which the state can be written.
 func (s *State) needs() int {
 	least := formats.OfDefinition(s.Definition)
+	if s.Turn != nil {
+		least = max(least, TurnFormat)
+	}
 	if s.usesEras() {
 		least = max(least, 12)
 	}

@@ -67,6 +67,7 @@ const (
 	EventGossipKey                    = "gossip_key"          // a step of its rotation
 	EventRemote                       = "cspoc"               // an operation on several nodes has ended
 	EventNotify                       = "cluster_notify"      // the cluster waits for an operator
+	EventUpdateProgress               = "update_progress"     // a step of a rolling update, or a turn that begins or ends
 	maxEvents                         = 1024
 	maxAppliedIDs                     = 512
 	maxOldBoots                       = 64

@@ -31,7 +31,8 @@ import (
 //	11 a node has its own copy kept; groups that move away wait for a silent node
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
 //	   nodes that are to be switched on again; the setting for bad links; sites
-const Format = 12
+//	13 the turn for the maintenance of a machine
+const Format = 13
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
 // parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.
@@ -67,6 +68,9 @@ type State struct {
 
 	// Rebuilds holds each node's current or last rebuild from an image.
 	Rebuilds map[string]*Rebuild `json:"rebuilds,omitempty"`
+
+	// Turn is nil unless somebody may take a machine out for maintenance.
+	Turn *Turn `json:"turn,omitempty"`
 
 	// Locks are the named locks. It is nil until the first one is used.
 	Locks *Locks `json:"locks,omitempty"`

@@ -370,6 +370,16 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1, Device: "ilo"}}), do(Command{PowerOn: &PowerOn{Node: "n1", Incarnation: 1}}),
 			do(Command{PowerOn: &PowerOn{Node: "n2", Incarnation: 1, Device: "ilo"}}),
 		),
+		"turn": with(
+			do(Command{TakeTurn: &TakeTurn{Node: "none", Owner: "a"}}), do(Command{TakeTurn: &TakeTurn{Node: "n3"}}),
+			do(Command{TakeTurn: &TakeTurn{Node: "n3", Owner: "a"}}), do(Command{TakeTurn: &TakeTurn{Node: "n3", Owner: "a"}}),
+			do(Command{TakeTurn: &TakeTurn{Node: "n3", Owner: "b"}}), do(Command{TakeTurn: &TakeTurn{Node: "n2", Owner: "a"}}),
+			do(Command{NodeBoot: &NodeBoot{Node: "n3", BootID: "n3-2", Replaces: 1, AllStopped: true}}),
+			do(Command{TakeTurn: &TakeTurn{Node: "n3", Owner: "b", Replaces: "a"}}),
+			do(Command{TakeTurn: &TakeTurn{Node: "n3", Owner: "c", Replaces: "a"}}),
+			do(Command{EndTurn: &EndTurn{Node: "n3", Owner: "a"}}), do(Command{By: "root", EndTurn: &EndTurn{Node: "n3", Owner: "b"}}),
+			do(Command{TakeTurn: &TakeTurn{Node: "n2", Owner: "c"}}),
+		),
 		"disk-trial": with(
 			do(Command{DiskTrial: &DiskTrial{By: "n1", Nodes: []string{"n1", "none"}}}),
 			do(Command{DiskTrial: &DiskTrial{By: "n1", Nodes: []string{"n1", "n2"}}}), do(Command{DiskTrial: &DiskTrial{By: "n2"}}),
