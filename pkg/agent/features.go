@@ -45,6 +45,10 @@ func (o featureOperator) Do(ctx context.Context, who api.Caller, r api.Request) 
 	return operate.Unattended{Operations: o.m.operations}.Do(ctx, who, r)
 }
 
+func (o featureOperator) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
+	return o.m.operations.Preview(ctx, who, q)
+}
+
 func (o featureOperator) Verify(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error) {
 	return o.m.inspection.Verify(ctx, who, r)
 }

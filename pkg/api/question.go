@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -242,6 +243,10 @@ func (r *Request) Check() error {
 			return need(false, "a program (COMMAND=)")
 		}
 		return r.Update.Check()
+	case OpStartTurn:
+		return cmp.Or(need(r.Node != "", "a node"), r.Turn.Check())
+	case OpStopTurn:
+		return r.Turn.Check()
 	case OpStopUpdate, OpStartUpdate:
 		return nil
 	}
@@ -281,6 +286,9 @@ func (r *Request) Record() string {
 	}
 	if r.Update != nil {
 		s += " " + Printable(bounded(r.Update.Command, 200))
+	}
+	if r.Turn.Owner != "" {
+		s += " of " + Printable(bounded(r.Turn.Owner, maxOwner))
 	}
 	if r.Manage != "" {
 		s += " manage=" + bounded(r.Manage, 20)

@@ -38,6 +38,9 @@ const (
 	OpStartMigration Op = "start-migration" // announces a live migration of Node, and waits until its long lease is in force
 	OpStopMigration  Op = "stop-migration"  // gives Node its usual timings again
 
+	OpStartTurn Op = "start-turn" // asks for the turn to take Node out for maintenance; Groups may be down meanwhile
+	OpStopTurn  Op = "stop-turn"  // ends the turn, if it is that of Node (none: any)
+
 	OpConfirmLoss Op = "confirm-data-loss" // makes the copy on Node the only current one of the group in Groups
 	OpDiscardCopy Op = "discard-copy"      // lets the kept copy on Node of the group in Groups be overwritten
 )
@@ -50,7 +53,7 @@ func (o Op) Role() Role {
 		return RoleAdmin
 	case OpStart, OpStop, OpOnline, OpOffline, OpMove, OpUnsetPriority, OpClear, OpRestart, OpSuspend, OpResume,
 		OpUnmanage, OpManage, OpReleaseLock, OpTestMethod, OpTriggerEvent, OpStartBackup, OpStopBackup, OpStopUpdate,
-		OpStartMigration, OpStopMigration:
+		OpStartMigration, OpStopMigration, OpStartTurn, OpStopTurn:
 		return RoleOperate
 	}
 	return RoleNone
@@ -110,6 +113,8 @@ type Request struct {
 	CopiesVersion uint64 `json:"copies_version,omitempty"`
 	// Site takes the place of Node for OpMove and OpOnline. The cluster chooses a node there for each group.
 	Site string `json:"site,omitempty"`
+	// Turn is for OpStartTurn and OpStopTurn.
+	Turn TurnClaim `json:"turn,omitzero"`
 }
 
 // A Reply means that a command was committed and applied, or has the reason why it was refused.

@@ -193,6 +193,9 @@ type Cluster struct {
 	// LeftOutBy is set on a node that belongs to no cluster, because the configuration was forced without it. It names a
 	// member.
 	LeftOutBy string `json:"left_out_by,omitempty"`
+	// KnowsTurns means that the daemons of all members are new enough for OpStartTurn. Turn is nil while nobody has it.
+	KnowsTurns bool  `json:"knows_turns,omitempty"`
+	Turn       *Turn `json:"turn,omitempty"`
 }
 
 // An Authority is the cluster's CA and the progress of its rotation.

@@ -52,6 +52,11 @@ var (
 		What:    "a rolling update is under way{where}",
 		Advice:  "Wait until it has finished. To see how far it is", Command: "clmgr query update"})
 
+	TurnTaken = declare(Kind{Code: "turn_taken", Severity: Info, Class: "update", Quiet: true,
+		Meaning: "A patch run or another job may take one machine out. No other turn or rolling update begins meanwhile.",
+		What:    "{owner} has had the turn for the maintenance of {node} since {since}",
+		Advice:  "Wait for its end. If that work is over", Command: "clmgr stop turn {node}", Risky: true})
+
 	UpdateStuck = declare(Kind{Code: "update_stuck", Severity: Warning, Class: "update",
 		Meaning: "A rolling update has made no progress for a long time.",
 		Remedy:  "Run clmgr query update to see what it waits for.",

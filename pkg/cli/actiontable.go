@@ -20,7 +20,7 @@ import (
 func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), siteCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
-		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), agentCommands(),
+		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), turnCommands(), agentCommands(),
 		replicated.Commands(), differences.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands(), powerha.Commands(), scriptcheck.Commands())

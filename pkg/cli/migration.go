@@ -29,15 +29,18 @@ func migrate(op api.Op) func(context.Context, *session.Session, *grammar.Target)
 	return func(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		ctx, cancel := s.Limited(ctx)
 		defer cancel()
-		node := t.Name()
-		if node == "" {
-			st, err := s.Client.Status(ctx)
-			if err != nil {
-				return err
-			}
-			node = st.Cluster.LocalNode
+		node, err := namedOrLocalNode(ctx, s, t)
+		if err == nil {
+			_, err = askUpdate(ctx, s, t, api.Request{Op: op, Node: node})
 		}
-		_, err := askUpdate(ctx, s, t, api.Request{Op: op, Node: node})
 		return err
 	}
+}
+
+func namedOrLocalNode(ctx context.Context, s *session.Session, t *grammar.Target) (string, error) {
+	if t.Name() != "" {
+		return t.Name(), nil
+	}
+	st, err := s.Client.Status(ctx)
+	return st.Cluster.LocalNode, err
 }

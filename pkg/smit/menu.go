@@ -25,7 +25,8 @@ var menus = []menu{
 		list("@resource_group @dependency @policies @service_ip @application_controller @application_monitor @condition @agent @volume_group @file_system @nfs_export @raw_disk @mirrored_disk @fallback_timer")},
 	{"policies", "Startup, Fallover and Fallback Policies", []entry{{to: "set startup"}, {to: "set failover"}, {to: "set fallback"}, {to: "unset priority"}}},
 	{"services", "Cluster Services", []entry{{to: "online cluster"}, {to: "online node"}, {to: "offline cluster"}, {to: "offline node"},
-		{"!clshowsrv -v", "Show Cluster Services"}, {to: "online migration"}, {to: "offline migration"}}},
+		{"!clshowsrv -v", "Show Cluster Services"}, {to: "online migration"}, {to: "offline migration"},
+		{to: "online turn"}, {to: "offline turn"}}},
 	{"verification", "Verify and Synchronise Cluster Configuration", []entry{{to: "verify cluster"}, {to: "sync cluster"}, {to: "diff"}, {to: "undo"},
 		{to: "compare resource_group"}, {to: "sync differences"}, {to: "accept differences"},
 		{to: "@method"}, {to: "@waiver"}}},
@@ -145,6 +146,7 @@ func (e entry) text() string {
 // titles holds the titles of operations that their action and class describe poorly.
 var titles = map[string]string{
 	"online cluster": "Start Cluster Services on All Nodes", "online node": "Start Cluster Services", "offline cluster": "Stop Cluster Services on All Nodes",
+	"online turn": "Ask for the Turn to Maintain a Node", "offline turn": "End the Turn to Maintain a Node",
 	"online migration": "Announce a Live Migration", "offline migration": "End a Live Migration",
 	"offline node": "Stop Cluster Services", "online resource_group": "Bring a Resource Group Online", "offline resource_group": "Bring a Resource Group Offline",
 	"move resource_group": "Move Resource Groups to Another Node", "verify cluster": "Verify Cluster Configuration", "sync cluster": "Synchronise Cluster Configuration",

@@ -29,7 +29,7 @@ var rules = []func(*judge){
 	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
 	leftOut, siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, quorumRisk, fenceDown, backupUnusable, networkDown,
 	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
-	siteUnset, siteLoss, unsynced,
+	siteUnset, siteLoss, turnTaken, unsynced,
 }
 
 func notConfigured(j *judge) {
@@ -488,6 +488,12 @@ func networkDown(j *judge) {
 // otherWarnings passes on the daemon's warnings that no rule has reported.
 func otherWarnings(j *judge) {
 	j.found = append(j.found, slices.DeleteFunc(slices.Clone(j.findings), isQuorumRisk)...)
+}
+
+func turnTaken(j *judge) {
+	if t := j.st.Cluster.Turn; t != nil {
+		j.add(cause.TurnTaken.New().On(t.Node).With("owner", t.Owner).With("since", stamp(&t.Since)))
+	}
 }
 
 func unsynced(j *judge) {

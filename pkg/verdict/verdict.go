@@ -152,9 +152,9 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 	return Problem, first + more
 }
 
-// updating names a running update. It causes warnings, such as a missing standby, which nobody should set out to repair.
+// updating names a running update or a turn. It causes warnings, such as a missing standby, which nobody should set out to repair.
 func (v *Verdict) updating() string {
-	if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Code == cause.UpdateRunning.Code }); k >= 0 {
+	if k := slices.IndexFunc(v.Problems, func(p api.Problem) bool { return p.Code == cause.UpdateRunning.Code || p.Code == cause.TurnTaken.Code }); k >= 0 {
 		return "; " + v.Problems[k].What
 	}
 	return ""
@@ -172,7 +172,7 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 		}
 		return nil
 	}
-	if p := first(cause.UpdateRunning.Code, cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code,
+	if p := first(cause.UpdateRunning.Code, cause.TurnTaken.Code, cause.GroupStarting.Code, cause.ChangeWaiting.Code, cause.ConditionAwaited.Code,
 		cause.VoteAwaited.Code); p != nil {
 		return InProgress, p.What + "; " + numbers(st)
 	}

@@ -169,6 +169,8 @@ var scenarios = []scenario{
 		api.SeverityWarning, "fence_down", "ipmi answers, but could not switch", "clmgr query fence_device ipmi"},
 	{"update", func(st *api.Status) { st.Concerns = []api.Problem{updating} }, api.SeverityOK, "update_running",
 		"In progress: an update runs", "clmgr query update"},
+	{"turn", func(st *api.Status) { st.Cluster.Turn = &api.Turn{Node: "node2", Owner: "job 7", Since: st.Time} }, api.SeverityOK, "turn_taken",
+		"In progress: job 7 has had the turn for the maintenance of node2 since", "clmgr stop turn node2"},
 	{"warning during an update", func(st *api.Status) { st.Concerns, st.Nodes[2].State = []api.Problem{updating}, api.NodeDead },
 		api.SeverityWarning, "node_down", "node3 is down; an update runs", "clmgr query node node3"},
 	{"quarantine", func(st *api.Status) { st.Nodes[2].State = api.NodeQuarantined }, api.SeverityWarning, "node_quarantined", "node3 is in quarantine", "clmgr clear node node3"},

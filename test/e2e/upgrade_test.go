@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
@@ -127,9 +128,9 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	var refused [][]string
+	refused := [][]string{takesTurn}
 	if !hasFormat12 {
-		refused = slices.Clone(needFormat12)
+		refused = append(refused, needFormat12...)
 	}
 	if !hasFormat11 {
 		refused = append(refused, needFormat11...)
@@ -157,7 +158,10 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 			t.Errorf("the definition was\n%s\nand on %s it is\n%s", definition, m.name, now)
 		}
 	}
-	u.useNewerFormat()
+	n1.must(takesTurn...)
+	n1.mustHaveFormat(state.TurnFormat)
+	u.useNewerFormat() // the released clmgr reads a state that has a turn
+	n2.must("clmgr", "stop", "turn")
 	n2.must("truncate", "-s", "0", "/run/demo.log")
 	if !hasFormat11 {
 		useFormat11()
@@ -188,6 +192,9 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 		t.Errorf("the application ran twice: %s", twice)
 	}
 }
+
+// takesTurn needs format 13.
+var takesTurn = []string{"clmgr", "start", "turn", "node3"}
 
 // runsDemo returns "" if the unit demo is active, and otherwise its state.
 func (m *machine) runsDemo() string {

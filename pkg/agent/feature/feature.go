@@ -80,6 +80,7 @@ type Runner interface {
 type Operator interface {
 	Status() api.Status
 	Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error)
+	Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error)
 	Verify(ctx context.Context, who api.Caller, r api.VerifyRequest) (api.VerifyReport, error)
 }
 

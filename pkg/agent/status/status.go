@@ -84,7 +84,11 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		Profile: bd.Params().Profile, DeadmanMode: string(watchdog.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
 		GossipKeys: view.GossipKeyNumbers(), CA: bd.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
 		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, OnAIX: bd.needs.OnAIX, Findings: []api.Problem{}}
+	if t := view.Turn; t != nil {
+		c.Turn = &api.Turn{Node: t.Node, Owner: t.Owner, Since: t.Since}
+	}
 	if view.Definition != nil {
+		c.KnowsTurns = len(view.BehindFormat(state.TurnFormat)) == 0
 		set := &view.Definition.Settings
 		c.Name, c.SettlingSeconds, c.SlowSeconds = view.Definition.Name, set.SettlingTime.Seconds(), (set.MaxEventTime + set.MaxGroupTime).Seconds()
 	}

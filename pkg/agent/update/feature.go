@@ -22,13 +22,15 @@ var _ feature.ServiceGuard = (*Updates)(nil)
 func (Feature) Describe() feature.Description {
 	return feature.Description{
 		Name:   "update",
-		Effect: "no rolling update can begin or continue",
+		Effect: "no rolling update or turn can begin or continue",
 		Files:  []string{ledgerFile},
 		Calls:  []feature.Call{feature.Show(api.CallUpdate, (*Updates).Show)},
 		Operations: []feature.Operation{
 			feature.Operate(api.OpUpdate, (*Updates).Begin),
 			feature.Operate(api.OpStopUpdate, (*Updates).Stop),
 			feature.Operate(api.OpStartUpdate, (*Updates).Resume),
+			feature.Operate(api.OpStartTurn, (*Updates).StartTurn),
+			feature.Operate(api.OpStopTurn, (*Updates).StopTurn),
 		},
 	}
 }

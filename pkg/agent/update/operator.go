@@ -52,6 +52,14 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 		u.mu.Unlock()
 		u.Wake()
 	}()
+	done, err := u.admit(ctx) // a turn that is being granted is in the log after this, and a later one sees starting
+	if err != nil {
+		return api.Reply{}, err
+	}
+	done()
+	if why := u.turnTaken(); why != "" {
+		return api.Reply{Refused: why}, nil
+	}
 	seen := u.look()
 	if why := u.refuses(ctx, r, &seen); why != "" {
 		return api.Reply{Refused: why}, nil
@@ -170,6 +178,14 @@ func (u *Updates) Stop(ctx context.Context, _ api.Caller, _ api.Request) (api.Re
 
 // Resume continues an update that was stopped or has failed.
 func (u *Updates) Resume(ctx context.Context, who api.Caller, _ api.Request) (api.Reply, error) {
+	done, err := u.admit(ctx)
+	if err != nil {
+		return api.Reply{}, err
+	}
+	defer done()
+	if why := u.turnTaken(); why != "" {
+		return api.Reply{Refused: why}, nil
+	}
 	if reply, err := u.forgive(ctx, who); err != nil || reply.Refused != "" {
 		return reply, err
 	}

@@ -3,7 +3,8 @@
 //
 // The leader acts as an operator would: it stops and starts cluster services, and moves groups back, with the same
 // requests. Nothing here decides who holds a group. The update's progress is kept in a ledger, and every live member
-// has a copy before the leader acts on it. The replicated log gets only lines of history.
+// has a copy before the leader acts on it. The replicated log gets only lines of history, and the turns of
+// tools that update the machines by themselves.
 package update
 
 import (
@@ -38,7 +39,7 @@ const (
 
 // The events of updates.
 const (
-	eventProgress = "update_progress"
+	eventProgress = state.EventUpdateProgress
 	eventComplete = "update_complete"
 	eventFailed   = "update_failed"
 )
@@ -56,14 +57,15 @@ const (
 // Updates is this node's part in updates.
 type Updates struct {
 	*member.Member
-	needs    Needs
-	ledger   *ledger.Ledger
-	wake     chan struct{}
-	gate     sync.RWMutex // read-locked while a start of cluster services is checked and committed
-	node     sync.Mutex
-	reboots  bool                   // this node was told to reboot; guarded by node, like began
-	began    string                 // directory of the try that this daemon started
-	reserved atomic.Pointer[string] // see Reserved
+	needs     Needs
+	ledger    *ledger.Ledger
+	wake      chan struct{}
+	gate      sync.RWMutex  // read-locked while a start of cluster services is checked and committed
+	admitting chan struct{} // see admit
+	node      sync.Mutex
+	reboots   bool                   // this node was told to reboot; guarded by node, like began
+	began     string                 // directory of the try that this daemon started
+	reserved  atomic.Pointer[string] // see Reserved
 
 	mu       sync.Mutex
 	progress progress
@@ -118,7 +120,8 @@ func (p *progress) newer(o *progress) bool {
 
 // New reads this node's copy of the ledger.
 func New(own *member.Member, needs Needs) *Updates {
-	u := &Updates{Member: own, needs: needs, wake: make(chan struct{}, 1), progress: progress{Cluster: needs.ClusterID}}
+	u := &Updates{Member: own, needs: needs, wake: make(chan struct{}, 1), admitting: make(chan struct{}, 1),
+		progress: progress{Cluster: needs.ClusterID}}
 	u.ledger = ledger.Open(own, ledger.Config{What: "the state of the update", ShareCall: rpcShare, FetchCall: rpcFetch,
 		Path: filepath.Join(needs.StateDir, ledgerFile), Delivery: ledger.Everyone}, u)
 	member.Serve(own, rpcNode, u.serveNode)

@@ -79,6 +79,10 @@ func (n node) Do(ctx context.Context, who api.Caller, q api.Request) (api.Reply,
 	return n.rig.do(ctx, who, q)
 }
 
+func (node) Preview(context.Context, api.Caller, api.PreviewRequest) (api.Preview, error) {
+	return api.Preview{}, nil
+}
+
 func (node) Verify(context.Context, api.Caller, api.VerifyRequest) (api.VerifyReport, error) {
 	return api.VerifyReport{}, nil
 }

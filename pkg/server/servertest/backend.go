@@ -303,7 +303,11 @@ func (b *Backend) do(_ context.Context, who api.Caller, r api.Request) (api.Repl
 		return old, nil
 	}
 	b.requests = append(b.requests, r)
+	unknown := r.Node != "" && b.status.Node(r.Node) == nil
 	b.mu.Unlock()
+	if unknown && (r.Op == api.OpStartTurn || r.Op == api.OpStopTurn) { // clmgr leaves these names to the leader
+		return api.Reply{}, api.Errorf(api.CodeNotFound, "no node %q", r.Node)
+	}
 	var reply api.Reply
 	var err error
 	if b.OnDo != nil {

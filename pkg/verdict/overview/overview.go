@@ -71,10 +71,10 @@ func (s Screen) heading(st *api.Status, v *verdict.Verdict) string {
 	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"
 }
 
-// note shows what needs no action. A group that somebody has stopped may have been forgotten, so it gets its command.
+// note shows what needs no action. A stopped group or a turn may have been forgotten, so it gets its command.
 func (s Screen) note(p *api.Problem) []verdict.Line {
 	text := verdict.LocalTimes(p.What, s.Place, s.Now)
-	if p.Code == cause.GroupOffline.Code {
+	if p.Code == cause.GroupOffline.Code || p.Code == cause.TurnTaken.Code {
 		text += ". " + verdict.Next(p)
 	}
 	return s.labelled("Note:", text)
