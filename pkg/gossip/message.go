@@ -1,9 +1,15 @@
 package gossip
 
-import "github.com/hashicorp/memberlist"
+import (
+	"errors"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
 
 // Send sends one packet to a member on each network that both use, also if the member counts as down. It reports
-// whether there is such a network. An older daemon ignores the message.
+// whether one of them can carry it. An older daemon ignores the message.
 func (g *Gossip) Send(node string, message []byte) (known bool) {
 	for _, r := range *g.running.Load() {
 		to, err := addrPort(g.cfg.Members(r.network)[node])
@@ -11,11 +17,26 @@ func (g *Gossip) Send(node string, message []byte) (known bool) {
 		list := r.list
 		r.mu.Unlock()
 		if err == nil && list != nil {
-			known = true
-			_ = list.SendToAddress(memberlist.Address{Addr: to.String(), Name: node}, message) // as good as lost on the way
+			if err = list.SendToAddress(memberlist.Address{Addr: to.String(), Name: node}, message); err != nil {
+				r.warnOfSend(node, len(message), err)
+			}
+			known = known || !errors.Is(err, syscall.EMSGSIZE) // after other errors, the next try may succeed
 		}
 	}
 	return known
+}
+
+// warnOfSend logs at most once a minute, because callers repeat their messages many times a second.
+func (r *ring) warnOfSend(node string, bytes int, err error) {
+	r.mu.Lock()
+	due := time.Since(r.warned) >= time.Minute
+	if due {
+		r.warned = time.Now()
+	}
+	r.mu.Unlock()
+	if due {
+		r.g.log.Warn("cannot send a datagram", "network", r.network, "to", node, "bytes", bytes, "error", err)
+	}
 }
 
 // A receiver is a memberlist.Delegate that only takes messages.

@@ -45,6 +45,8 @@ type ring struct {
 	list  *memberlist.Memberlist // nil until it listens
 	nodes map[string]*seen       // memberlist's view of other nodes, including removed ones
 
+	warned time.Time // of a message that could not be sent
+
 	stopped bool
 }
 
@@ -133,6 +135,9 @@ func (r *ring) create(ctx context.Context) (*memberlist.Memberlist, error) {
 	packet, err := cfg.ListenPacket(r.address.String())
 	if err != nil {
 		return nil, err
+	}
+	if err := raiseBuffers(packet); err != nil {
+		r.g.log.Warn("cannot enlarge the buffers for datagrams", "network", r.network, "error", err)
 	}
 	stream, err := cfg.Listen(r.address.String())
 	if err != nil {
