@@ -67,7 +67,7 @@ func newReleaseClone(t *testing.T) *releaseClone {
 func TestReleaseBuildIsReproducible(t *testing.T) {
 	c := newReleaseClone(t)
 	t.Cleanup(func() { _ = exec.Command("gpgconf", "--homedir", c.keys, "--kill", "gpg-agent").Run() })
-	c.must(`gpg --batch --passphrase '' --quick-generate-key 'Release test' ed25519 sign never`)
+	c.must(`gpg --batch --passphrase '' --quick-generate-key 'Release test' rsa3072 sign never`)
 	c.must(`$RELEASE VERSION=1.2.3 SIGN_KEY='Release test'`)
 	// The second build has a different directory, umask and time zone, later file times, and an uncommitted file.
 	c.must(`umask 077; git clone -q . other; cd other; echo draft >docs/draft.md; TZ=Asia/Tokyo $RELEASE VERSION=1.2.3`)
@@ -88,6 +88,8 @@ func TestReleaseRefusesUnreproducibleBuilds(t *testing.T) {
 		{`$RELEASE`, "VERSION must be three numbers"},
 		{`$RELEASE VERSION=v1.2`, "VERSION must be three numbers"},
 		{`$RELEASE VERSION=1.2.3 SIGN_KEY=nobody`, "gpg cannot sign with nobody"},
+		{`gpg --batch --passphrase '' --quick-generate-key Curve ed25519 sign never; $RELEASE VERSION=1.2.3 SIGN_KEY=Curve`, "does not sign with RSA"},
+		{`deploy/package/repository.sh dist/repository Curve a.deb b.rpm`, "does not sign with RSA"},
 		{`git tag v1.2.3; git -c user.name=test -c user.email= commit -q --allow-empty -m later; $RELEASE VERSION=1.2.3`, "names another commit"},
 		{`echo >>README.md; $RELEASE VERSION=1.2.4`, "not committed"},
 	} {

@@ -24,7 +24,7 @@ target=$(cd "$dist" && pwd)/holdfast-$version
 if [ -n "$SIGN_KEY" ]; then
     echo test | gpg --local-user "$SIGN_KEY" --armor --detach-sign >/dev/null ||
         fail "gpg cannot sign with $SIGN_KEY. To list your keys: gpg --list-secret-keys"
-    ./deploy/package/repository.sh --can
+    case $PLATFORMS in *linux/*) ./deploy/package/repository.sh --can "$SIGN_KEY" ;; esac
 fi
 grep -Fq "## $version," CHANGELOG.md || echo "Warning: CHANGELOG.md has no section for $version." >&2
 

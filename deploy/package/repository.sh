@@ -1,7 +1,7 @@
 #!/bin/sh
 # repository.sh OUT KEY PACKAGE...: makes the directory OUT, with repositories for apt and dnf that gpg's KEY has signed.
 # Any web server can serve it. Give the packages of several releases to let machines choose among them.
-# repository.sh --can: fails, and says why, if a program is missing.
+# repository.sh --can [KEY]: fails, and says why, if a program is missing, or if KEY cannot sign an rpm.
 set -eu
 
 fail() {
@@ -12,11 +12,25 @@ fail() {
 for need in gpg:gnupg apt-ftparchive:apt-utils createrepo_c:createrepo-c rpmsign:rpm; do
     command -v "${need%:*}" >/dev/null || fail "there is no ${need%:*}. On Debian: apt-get install ${need#*:}"
 done
-[ "${1:-}" != --can ] || exit 0
+
+# RHEL 8 and SUSE cannot check the signatures of other kinds of keys. gpg may sign with a subkey, so a signature is asked.
+need_rsa() {
+    said=$(echo test | gpg --local-user "$1" --status-fd 1 --armor --detach-sign) || fail "gpg cannot sign with $1. To list your keys: gpg --list-secret-keys"
+    printf '%s\n' "$said" | grep -q '^\[GNUPG:\] SIG_CREATED D [13] ' ||
+        fail "$1 does not sign with RSA, which rpm needs on RHEL 8 and SUSE. To make such a key: gpg --quick-generate-key NAME rsa4096 sign"
+}
+
+if [ "${1:-}" = --can ]; then
+    [ $# -lt 2 ] || need_rsa "$2"
+    exit 0
+fi
 [ $# -ge 3 ] || fail "usage: repository.sh OUT KEY PACKAGE..."
 out=${1%/} key=$2
 shift 2
 [ ! -e "$out" ] || fail "$out exists. Remove it, or name another directory"
+for package; do
+    case $package in *.rpm) need_rsa "$key"; break ;; esac
+done
 umask 022
 work=$(mktemp -d "$out.XXXXXX")
 trap 'rm -rf "$work"' EXIT
