@@ -25,7 +25,7 @@ func Commands() map[string][]grammar.Operation {
 	return map[string][]grammar.Operation{"verify": {{Class: "script", Aliases: []string{"scripts"}, Since: grammar.Release5, Usage: "PATH ...",
 		Names: grammar.NamesAll, Run: run,
 		Doc: "read scripts and playbooks for PowerHA, or directories of them, and list each line that would not work, with its replacement. " +
-			"Nothing is run, and no cluster is needed. The exit status is 1 if there is such a line"}}}
+			"Nothing is run, and no cluster is needed. The exit status is 1 if there is such a line, or a text over 1 MiB, which is not read"}}}
 }
 
 // A Finding is one call that would not work, or that could not be checked.
@@ -43,6 +43,8 @@ type Report struct {
 	Files    int       `json:"files"`
 	Calls    int       `json:"calls"` // that concern PowerHA
 	Findings []Finding `json:"findings"`
+
+	skipped bool // a whole file was not checked
 }
 
 func run(_ context.Context, s *session.Session, t *grammar.Target) error {
@@ -67,7 +69,7 @@ func run(_ context.Context, s *session.Session, t *grammar.Target) error {
 		fmt.Fprintf(s.Out, "%s in %s: %d would not work, %d could not be checked\n", console.Count(r.Calls, "PowerHA command"),
 			console.Count(r.Files, "file"), len(r.Findings)-unchecked, unchecked)
 	}
-	if len(r.Findings) > unchecked {
+	if len(r.Findings) > unchecked || r.skipped {
 		return exit.Silently(exit.Failed)
 	}
 	return nil
@@ -109,7 +111,9 @@ func (r *Report) readFile(path string, named bool) error {
 	case binary:
 		return nil
 	case len(text) > maxFile:
-		r.Findings = append(r.Findings, Finding{File: path, Line: 1, Advice: "not checked: the file is longer than 1 MiB", Unchecked: true})
+		r.skipped = true
+		r.Findings = append(r.Findings, Finding{File: path, Line: 1, Unchecked: true,
+			Advice: "not checked: the file is longer than 1 MiB. Split it, or name only the other files"})
 		return nil
 	}
 	r.Files++
