@@ -13,7 +13,7 @@ GOLANGCI_VERSION := v2.15.0
 GOLANGCI := $(CACHE)/golangci-lint-$(GOLANGCI_VERSION)
 PLATFORMS := linux/amd64 linux/ppc64le linux/ppc64 aix/ppc64
 LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp clverify clsnapshot lscluster clcmd cl_nodecmd clsmit \
-  clfindres cllsclstr cllsnode cllscf cllsserv cllsfs cllsvg cllsgrp cllsres halevel
+  clfindres cllsclstr cllsnode cllsnw cllscf cllsserv cllsfs cllsvg cllsgrp cllsres halevel
 # These lie only below PowerHA's directory, where scripts call them.
 PLACES  := $(addprefix utilities/,cldare clstop clruncmd get_local_nodename clnodename clgetaddr clgetactivenodes clcheck_server cllssite) \
   sbin/cl_rc.cluster sbin/cl_clstop cspoc/cl_rc.cluster cspoc/cl_clstop cspoc/fix_args cspoc/cli_chfs etc/rc.cluster

@@ -23,7 +23,8 @@ lssrc -s sshd
 if lslpp -l cluster.es.server.rte; then :; fi # !
 clmgr add tape t1 # !
 clmgr modify resource_group rg1 STARTUP=never # !
-/usr/es/sbin/cluster/utilities/cllsnw # !
+/usr/es/sbin/cluster/utilities/cllsnw -c
+/usr/es/sbin/cluster/utilities/cllsvgdata # !
 clmgr $action rg1 # ?
 clRGmove -g rg1 -n b -m
 clRGmove -g rg1 -n b -s true # !
@@ -64,6 +65,16 @@ func TestVerifyScript(t *testing.T) {
 			if _, err := os.Stat(dir + "/ran"); err == nil {
 				t.Error("the script has run")
 			}
+		}
+	}
+}
+
+func TestVerifyScriptFailsForAFileThatItDoesNotRead(t *testing.T) {
+	l := newLab(t)
+	long := l.file("long.sh", strings.Repeat("true\n", 1<<18)+"odmget HACMPnode\n")
+	for _, path := range []string{long, filepath.Dir(long)} {
+		if got := l.run("verify", "script", path); got.status != 1 || !strings.Contains(got.out, "longer than 1 MiB") {
+			t.Errorf("%s: %+v", path, got)
 		}
 	}
 }

@@ -34,6 +34,8 @@ func TestStatusTools(t *testing.T) {
 		"cllsclstr-c.txt":    {"cllsclstr", "-c"},
 		"cllsnode.txt":       {"cllsnode"},
 		"cllsnode-c.txt":     {"cllsnode", "-c"},
+		"cllsnw.txt":         {"cllsnw"},
+		"cllsnw-c.txt":       {"cllsnw", "-c"},
 		"cllsserv.txt":       {"cllsserv"},
 		"cllsserv-c.txt":     {"cllsserv", "-c"},
 		"cllsres.txt":        {"cllsres", "-g", "rg1"},

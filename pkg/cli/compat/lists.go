@@ -24,6 +24,8 @@ func listTools(help grammar.Argument) map[string]Tool {
 		"cllsclstr": {Usage: "cllsclstr [-c] [-S]", Defined: true, Run: listCluster, Doc: "the cluster's number, name and repository disk", Options: []grammar.Argument{help, colons, bare}},
 		"cllsnode": {Usage: "cllsnode [-c] [-S] [-i node]", Defined: true, Run: listNodes, Doc: "the nodes with their addresses",
 			Options: []grammar.Argument{help, colons, bare, {"i", "node", "only this node"}}},
+		"cllsnw": {Usage: "cllsnw [-c] [-S] [-n network]", Defined: true, Run: listNetworks, Doc: "the networks, with the labels that each node has on them",
+			Options: []grammar.Argument{help, colons, bare, {"n", "network", "only this one"}}},
 		"cllscf": {Usage: "cllscf", Defined: true, Run: topinfo, Doc: "the topology as it is defined: the old name of cltopinfo", Options: []grammar.Argument{help}},
 		"cllsserv": {Usage: "cllsserv [-c] [-S] [-n application]", Defined: true, Run: listApplications, Doc: "the applications with their start and stop scripts",
 			Options: []grammar.Argument{help, colons, bare, {"n", "application", "only this one"}}},
@@ -114,6 +116,40 @@ func listNodes(ctx context.Context, t *ToolCall) error {
 			t.topNode(d, n)
 		}
 	}
+	return nil
+}
+
+// listNetworks prints a row for each node of a network. With -c it prints one line per network: its name, attribute, alias
+// and monitor method, and then each node with its labels.
+func listNetworks(ctx context.Context, t *ToolCall) error {
+	d, err := t.definitionOf(ctx)
+	if err != nil {
+		return err
+	}
+	only := t.Flags['n']
+	if only != "" && d.Network(only) == nil {
+		return exit.Fail(exit.NotFound, "there is no network %q", only)
+	}
+	labels := map[[2]string][]string{} // by network and node
+	t.eachInterface(d, func(c []string) { labels[[2]string{c[2], c[5]}] = append(labels[[2]string{c[2], c[5]}], c[0]) })
+	var rows [][]string
+	for i := range d.Networks {
+		w := &d.Networks[i]
+		if only != "" && w.Name != only {
+			continue
+		}
+		row := []string{w.Name, attributeOf(w), "true", "default"} // a service address is always an alias
+		for _, node := range d.ServingNodes() {
+			if own := labels[[2]string{w.Name, node}]; own != nil {
+				if !t.has('c') && len(row) > 4 {
+					rows, row = append(rows, row), make([]string, 4)
+				}
+				row = append(row, node, strings.Join(own, " "))
+			}
+		}
+		rows = append(rows, row)
+	}
+	t.columnsOf([]string{"Network", "Attribute", "Alias", "Monitor method", "Node", "Labels"}, rows)
 	return nil
 }
 

@@ -202,8 +202,8 @@ func (t *ToolCall) rgLocations(groups []*api.Group) {
 	}
 }
 
-// rgColon prints the format for programs: group, state, node, concurrent or not, policies, site policy, and fields that
-// only sites fill. Like PowerHA 7.2.9 it prints 16 fields; older releases have 15, so monitoring made for PowerHA
+// rgColon prints the format for programs: group, state, node, concurrent or not, policies, site policy, the node's site,
+// and empty fields. Like PowerHA 7.2.9 it prints 16 fields; older releases have 15, so monitoring made for PowerHA
 // cannot rely on their number.
 func (t *ToolCall) rgColon(groups []*api.Group) {
 	for _, g := range groups {
@@ -213,7 +213,7 @@ func (t *ToolCall) rgColon(groups []*api.Group) {
 		}
 		for i := range g.Instances {
 			in := &g.Instances[i]
-			t.line("%s:%s:%s:%s:%s:%s:%s:%s::: : ::::", g.Name, in.Text(), in.Node, kind, g.Startup, g.Fallover, g.Fallback, sitePolicy(g))
+			t.line("%s:%s:%s:%s:%s:%s:%s:%s:%s:: : ::::", g.Name, in.Text(), in.Node, kind, g.Startup, g.Fallover, g.Fallback, sitePolicy(g), t.st.SiteOf(in.Node))
 		}
 	}
 }

@@ -227,12 +227,8 @@ func (t *ToolCall) eachInterface(d *cluster.Definition, show func([]string)) {
 			if !ok {
 				continue
 			}
-			attribute := "public"
-			if w.Private {
-				attribute = "private"
-			}
 			row := func(label, kind, address, iface string, bits int) {
-				show([]string{label, kind, w.Name, "ether", attribute, n.Name, address, "", iface, "", netmask(address, bits), "", length(bits)})
+				show([]string{label, kind, w.Name, "ether", attributeOf(&w), n.Name, address, "", iface, "", netmask(address, bits), "", length(bits)})
 			}
 			address, bits := splitPrefix(own)
 			row(t.bootLabel(n.Name, w.Name), "boot", address, t.interfaceOf(n.Name, w.Name), bits)
@@ -248,6 +244,13 @@ func (t *ToolCall) eachInterface(d *cluster.Definition, show func([]string)) {
 			}
 		}
 	}
+}
+
+func attributeOf(w *cluster.Network) string {
+	if w.Private {
+		return "private"
+	}
+	return "public"
 }
 
 func firstNonZero(list ...int) int {

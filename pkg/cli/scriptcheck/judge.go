@@ -21,7 +21,7 @@ const powerHA = "/usr/es/sbin/cluster/"
 
 // missing has PowerHA's tools that do not exist here, with what takes their place.
 var missing = map[string]string{
-	"cl_showfs2": "clmgr -v query file_system", "cllsnw": "clmgr -v query network", "cllsvgdata": "clmgr -v query volume_group",
+	"cl_showfs2": "clmgr -v query file_system", "cllsvgdata": "clmgr -v query volume_group",
 	"cllssvcs": "clmgr -v query service_ip", "cllsstbys": "cllsif", "cllslv": "clmgr -v query logical_volume", "cllsdisk": "clmgr query physical_volume",
 	"clgetif": "clmgr -v query interface", "clgetgrp": "clmgr -v query resource_group", "cllsappmon": "clmgr -v query application_monitor",
 	"cllsparam": "clmgr query cluster", "clvt": "clmgr", "clver": "clmgr verify cluster", "clconfig": "clmgr verify cluster",
