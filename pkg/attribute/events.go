@@ -102,9 +102,9 @@ func collectionClass() Class {
 		names(Attribute{Name: "NODES", Refers: "node", emptyMeansAll: true, Doc: "the nodes with these files; default: all nodes"}, func(f *F) *[]string { return &f.Nodes }),
 		text(Attribute{Name: "SOURCE", Kind: KindName, Refers: "node", Doc: "the node whose copy wins; default: you name it with each clmgr sync file_collection"},
 			func(f *F) *string { return &f.Source }),
-		boolean(Attribute{Name: "SYNC_WITH_CLUSTER", Default: "false", Doc: "copy the files with each clmgr sync cluster; needs SOURCE"},
+		boolean(Attribute{Name: "SYNC_WITH_CLUSTER", Default: "false", Doc: "copy the files with each clmgr sync cluster; SOURCE then defaults to this node"},
 			func(f *F) bool { return f.SyncWithCluster }, func(f *F, v bool) { f.SyncWithCluster = v }),
-		boolean(Attribute{Name: "SYNC_WHEN_CHANGED", Default: "false", Doc: "copy changed files automatically, every FC_SYNC_INTERVAL; needs SOURCE"},
+		boolean(Attribute{Name: "SYNC_WHEN_CHANGED", Default: "false", Doc: "copy changed files automatically, every FC_SYNC_INTERVAL; SOURCE then defaults to this node"},
 			func(f *F) bool { return f.SyncWhenChanged }, func(f *F, v bool) { f.SyncWhenChanged = v }),
 	)
 }

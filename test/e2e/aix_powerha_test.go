@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
@@ -43,6 +44,35 @@ func TestScriptInPowerHAsWords(t *testing.T) {
 		{"node1", "listed"}, {"node2", "hold"},
 		{"node1", "elsewhere"}, {"node2", "release"}, {"node1", "remove"}, {"node2", "nothing"}, {"node1", "leave"}, {"node2", "leave"}} {
 		t.Log(part(step[0], step[1]))
+	}
+	w.judgeStorage()
+}
+
+//go:embed testdata/modules.sh
+var modulesScript []byte
+
+func TestCallsOfPowerHAsAnsibleModules(t *testing.T) {
+	long(t)
+	w := bootAIX(t, setup{nodes: 2, noAutoBoot: true, fence: true}, func(_ *aixWorld, x *fake.World, _ int) {
+		for d, megabytes := range []int64{128, 16384, 4096, 4096} {
+			pvid := fmt.Sprintf("00f6f42a8bd9ee1%d", d)
+			x.Shared.Disks[pvid] = &fake.Disk{Policy: "no_reserve", Megabytes: megabytes}
+			x.ODM.Disks[fmt.Sprintf("hdisk%d", 2+d)] = pvid
+		}
+	})
+	check(t, os.WriteFile(w.SharedPath("modules.sh"), modulesScript, 0o644))
+	part := func(name string) string {
+		t.Helper()
+		return w.must("node1", "sh", "-c", `PATH=`+program("")+`:/shared/aix/bin:$PATH sh /shared/modules.sh "$0" 2>&1`, name)
+	}
+	for _, n := range w.nodes {
+		(&site{aixWorld: w}).answers(n)
+		w.emulated(n, "cfgmgr")
+	}
+	w.clmgr("node2", "join", "cluster", "TOKEN="+regexp.MustCompile(`holdfast-join-[\w.-]+`).FindString(part("create")))
+	w.clmgr("node1", "add", "fence_device", "power", "AGENT="+program("fence_cllab"), "NODES=node1,node2", "TIMEOUT=10")
+	for _, name := range strings.Fields("build unmanage volumes again facts format again collect facts rooms facts") {
+		part(name)
 	}
 	w.judgeStorage()
 }

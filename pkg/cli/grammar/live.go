@@ -46,7 +46,7 @@ var LiveAttributes = map[string][]liveAttribute{
 	"cluster": {
 		{"CLUSTER_ID", "the cluster's short number", func(st *api.Status, _ string) string { return strconv.FormatUint(st.Cluster.ID, 10) }},
 		{"CLUSTER_UUID", "the cluster's id", func(st *api.Status, _ string) string { return st.Cluster.UUID }},
-		{"STATE", "STABLE, UNSTABLE, ERROR, OFFLINE", func(st *api.Status, _ string) string { return st.Cluster.State }},
+		{"STATE", "STABLE, UNSTABLE, ERROR, OFFLINE; UNMANAGED if cluster services are stopped, but groups were left running", clusterState},
 		{"LEADER", "the node that leads; UNKNOWN: none is known", func(st *api.Status, _ string) string { return console.OrUnknown(st.Cluster.Leader) }},
 		{"QUORUM", "whether the cluster can decide", func(st *api.Status, _ string) string { return quorumText(&st.Cluster) }},
 		{"EPOCH", "starts at 1 and grows each time the configuration is forced", func(st *api.Status, _ string) string { return strconv.FormatUint(st.Cluster.Epoch, 10) }},
@@ -469,4 +469,15 @@ func ChosenAttributes(c *attribute.Class, names []string) ([]string, error) {
 		out = append(out, can)
 	}
 	return out, nil
+}
+
+// clusterState does not call a cluster stable in which no node watches the groups, because a script would not start it.
+func clusterState(st *api.Status, _ string) string {
+	in := func(state string) bool {
+		return slices.ContainsFunc(st.ServingNodes(), func(n *api.Node) bool { return n.State == state })
+	}
+	if st.Cluster.State == api.ClusterStable && in(api.NodeUnmanaged) && !in(api.NodeNormal) {
+		return api.NodeUnmanaged
+	}
+	return st.Cluster.State
 }

@@ -98,6 +98,8 @@ func Translate(table []grammar.Action) {
 		{"delete file_system", deleteFileSystems, nil},
 		{"add application_controller", addController, nil},
 		{"delete application_monitor", deleteMonitors, []grammar.Argument{grammar.TimeoutAttr}},
+		{"add file_collection", editCollection, nil},
+		{"modify file_collection", editCollection, nil},
 		{"sync cluster", withRepository, nil},
 		{"online cluster", services, nil},
 		{"online node", services, nil},

@@ -96,6 +96,9 @@ func newFileSystem(s *session.Session, t *grammar.Target) (c *lvm.VolumeChange, 
 	if options, _ := s.Take("OPTIONS"); options != "" {
 		c.Flags = append(c.Flags, lvm.VolumeFlag{Letter: "a", Value: "options=" + strings.ReplaceAll(options, "all", "nodev,nosuid")})
 	}
+	if c.Name != "" && !has(s, "UNITS") {
+		s.Take("SIZE_PER_UNIT") // clients send it always
+	}
 	if c.Bytes, _, err = define.NewSize(s); err != nil {
 		return nil, err
 	}
@@ -122,11 +125,21 @@ func (x *storage) place(t *grammar.Target, c *lvm.VolumeChange) (*volumeGroup, e
 		c.Name = freeName(path.Base(t.Name()), longestVolumeName, func(name string) bool { return x.taken[name] })
 		return x.group(c.VolumeGroup)
 	}
-	g, _, err := x.volume(c.Name)
-	if err == nil && (c.Bytes > 0 || c.VolumeGroup != "" && c.VolumeGroup != g.Name) {
-		err = exit.Fail(exit.Incorrect, "%s: logical volume %s has its size, and is in %s; leave both out. Nothing was done", x.what, c.Name, g.Name)
+	g, v, err := x.volume(c.Name)
+	if err != nil {
+		return nil, err
 	}
-	return g, err
+	switch megabytes := int64(v.Partitions) * int64(g.PartitionMegabytes); {
+	case c.VolumeGroup != "" && c.VolumeGroup != g.Name:
+		return nil, exit.Fail(exit.Incorrect, "%s: logical volume %s is in %s; leave VOLUME_GROUP out. Nothing was done", x.what, c.Name, g.Name)
+	case megabytes > 0 && c.Bytes > megabytes<<20:
+		return nil, exit.Fail(exit.Incorrect, "%s: logical volume %s has only %d MiB; nothing was done. Leave the size out, and then run: "+
+			"clmgr extend file_system %s SIZE=%dM", x.what, c.Name, megabytes, c.MountPoint, (c.Bytes+1<<20-1)>>20)
+	case c.Bytes > 0 && c.Bytes != megabytes<<20:
+		x.s.Notice("the size has no effect, because a file system fills its logical volume %s", c.Name)
+	}
+	c.Bytes = 0
+	return g, nil
 }
 
 func (x *storage) addFileSystem(ctx context.Context, t *grammar.Target, c *lvm.VolumeChange) error {

@@ -23,6 +23,7 @@ type View struct {
 	Doubt string
 
 	d       *cluster.Definition
+	st      *api.Status
 	class   string
 	inv     *inventory
 	dialect bool
@@ -31,7 +32,7 @@ type View struct {
 
 // NewView adds the volume groups or file systems to the definition that only AIX knows. bare means that only names are shown.
 func NewView(ctx context.Context, s *session.Session, d *cluster.Definition, st *api.Status, t *grammar.Target, bare bool) *View {
-	v := &View{Names: slices.Clone(t.Names), d: d, class: t.Class.Name, inv: &inventory{}, byPoint: map[string]bool{},
+	v := &View{Names: slices.Clone(t.Names), d: d, st: st, class: t.Class.Name, inv: &inventory{}, byPoint: map[string]bool{},
 		dialect: speaksPowerHA(d) && s.Form != session.FormJSON}
 	v.resolve()
 	lacks := len(v.Names) == 0 && v.dialect || slices.ContainsFunc(v.Names, func(name string) bool { return !t.Class.Has(d, name) })
@@ -100,6 +101,10 @@ func (v *View) mountPoints(names []string) []string {
 // Complete adds PowerHA's attributes to an object's record. In its dialect, it also changes how some are written.
 func (v *View) Complete(name string, r session.Record) session.Record {
 	switch v.class {
+	case "cluster": // PowerHA's clients start a cluster only if it is not stable
+		if v.dialect && v.st.Cluster.State == api.ClusterStable && slices.ContainsFunc(v.st.Nodes, func(n api.Node) bool { return n.State == api.NodeUnmanaged }) {
+			replace(r, "STATE", api.NodeUnmanaged)
+		}
 	case "service_ip", "persistent_ip":
 		return append(r, session.Pair{"IPADDR", r.Value("ADDRESS")})
 	case "volume_group":
