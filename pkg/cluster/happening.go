@@ -21,6 +21,9 @@ type Happening = happening.Happening
 // NeedsFormat10 reports whether only daemons of that format know the event.
 func NeedsFormat10(event string) bool { return happening.NeedsFormat10(event) }
 
+// NeedsFormat13 reports whether only daemons of that format know the event.
+func NeedsFormat13(event string) bool { return happening.NeedsFormat13(event) }
+
 // NeedsFormat12 reports whether only daemons of that format know the event.
 func NeedsFormat12(event string) bool { return happening.NeedsFormat12(event) }
 

@@ -40,6 +40,9 @@ const (
 	EventSiteUp     = "site_up"
 	EventSiteDown   = "site_down"
 	EventSiteChange = "site_change"
+
+	EventSiteUpComplete   = "site_up_complete"
+	EventSiteDownComplete = "site_down_complete"
 )
 
 // Site finds a site by name.

@@ -49,7 +49,7 @@ func TestEveryEventIsKnown(t *testing.T) {
 }
 
 func TestNotifyingOnNewEventRequiresNewFormat(t *testing.T) {
-	for event, want := range map[string]int{"node_dead": 5, "problem_found": 10, "node_paused": 10, "decisions_lost": 12} {
+	for event, want := range map[string]int{"node_dead": 5, "problem_found": 10, "node_paused": 10, "decisions_lost": 12, "site_up_complete": 13} {
 		d := &cluster.Definition{Methods: []cluster.Method{{Name: "mail", Type: cluster.MethodNotify, Events: []string{event}}}}
 		if got := formats.OfDefinition(d); got != want {
 			t.Errorf("%s needs format %d, want %d", event, got, want)

@@ -31,7 +31,7 @@ import (
 //	11 a node has its own copy kept; groups that move away wait for a silent node
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
 //	   nodes that are to be switched on again; the setting for bad links; sites
-//	13 the turn for the maintenance of a machine
+//	13 the turn for the maintenance of a machine; the events that complete those of sites
 const Format = 13
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -294,4 +295,31 @@ zone "lab.test" { type primary; file "zone"; allow-update { key holdfast; }; };
 		check(w.t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
 	w.write("exec named -g -n 1 -c " + dir + "/named.conf 2>" + dir + "/log")
+}
+
+// The commands for the completed loss of a site find its group in the other one.
+func TestCompletedSiteEventsRunTheirCommands(t *testing.T) {
+	t.Parallel()
+	long(t)
+	w := begin(t, setup{nodes: 2, witness: true, rooms: true})
+	for _, n := range w.serving() {
+		w.must(n, "sh", "-ec", `printf '#!/bin/sh\necho $1 $HOLDFAST_SITE $(%s -s | grep :ONLINE: | cut -d: -f9) >>/shared/told.$HOLDFAST_NODE\n' "$0" >/etc/holdfast/tell
+			chmod 755 /etc/holdfast/tell`, program("clRGinfo"))
+	}
+	for _, event := range []string{"site_down_complete", "site_up_complete"} {
+		w.clmgr("node1", "add", "event", event, "POSTCOMMAND=/etc/holdfast/tell")
+	}
+	told := func(node, want string) {
+		t.Helper()
+		w.await(node+" has run the commands", func() string {
+			got, _ := os.ReadFile(w.SharedPath("told." + node))
+			return lacks(regexp.MustCompile(want).Match(got), string(got))
+		})
+	}
+	w.survivesEachSite()
+	check(t, w.CrashSite(w.ctx(), roomA))
+	told("node2", "^site_down_complete a b\n$")
+	check(t, w.Boot(w.ctx(), roomA))
+	told("node2", "^site_down_complete a b\nsite_up_complete a.*\n$")
+	told("node1", "site_up_complete a.*\n$")
 }

@@ -72,7 +72,8 @@ type Scripts struct {
 	// meanwhile. Accessed only from the loop goroutine.
 	rising bool
 	quiet  time.Time
-	failed []*failedCommand // loop goroutine only
+	failed []*failedCommand      // loop goroutine only
+	sites  map[string]*siteEvent // loop goroutine only
 
 	mu    sync.Mutex
 	lanes map[string]*lane
@@ -183,10 +184,16 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		}
 		d.begun, d.taken = true, d.readMark(view)
 		d.rising, d.quiet = d.risen(view), d.now()
+		for _, e := range view.Events(0) {
+			if e.ID <= d.taken {
+				d.followSites(view.Definition, e)
+			}
+		}
 	}
 	d.reconcileNodeUp(view)
 	d.repeatFailed(ctx, view)
 	if last == d.taken {
+		d.completeSites(view)
 		return
 	}
 	if last < d.taken { // another cluster's history
@@ -199,6 +206,7 @@ func (d *Scripts) Take(ctx context.Context, view *state.State, known bool) {
 		if e.Name == state.EventNodeUp && e.Node == d.node {
 			d.rising, d.quiet = true, now
 		}
+		d.followSites(view.Definition, e)
 		k := cluster.FindEvent(e.Name)
 		if k == nil || k.Kind != cluster.EventOfCluster || view.Definition == nil || now.Sub(e.At) > oldestEvent {
 			continue

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -87,7 +88,7 @@ func (h *historyLog) write(view *state.State) error {
 
 // completed and failed select the words that start PowerHA's lines, by event.
 var completed = map[string]bool{state.EventNodeUpComplete: true, state.EventNodeDownComplete: true, state.EventGroupMoveComplete: true,
-	state.EventGroupRelease: true, state.EventConfiguration: true}
+	state.EventGroupRelease: true, state.EventConfiguration: true, cluster.EventSiteUpComplete: true, cluster.EventSiteDownComplete: true}
 
 var failed = map[string]bool{state.EventGroupAcquireFailed: true, state.EventGroupReleaseFailed: true, state.EventGroupError: true,
 	state.EventNodeFenceFailed: true}

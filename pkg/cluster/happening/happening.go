@@ -46,7 +46,7 @@ type Happening struct {
 }
 
 // happenings lists all events that the history can contain, apart from user-defined ones.
-var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10, happeningsOfFormat12)
+var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10, happeningsOfFormat12, happeningsOfFormat13)
 
 // happeningsOfFormat9 must not grow: a daemon of that format refuses a definition that names any other event.
 var happeningsOfFormat9 = []Happening{
@@ -148,6 +148,13 @@ var happeningsOfFormat12 = []Happening{
 	{"site_down", SeverityError, "clmgr check says what runs, and what waits for you."},
 	{"site_up", SeverityInfo, ""}, {"site_change", SeverityInfo, ""},
 	{"decisions_lost", SeverityError, "Repeat the decisions that you still want, then run: clmgr clear node NODE"},
+}
+
+var happeningsOfFormat13 = []Happening{{"site_down_complete", SeverityInfo, ""}, {"site_up_complete", SeverityInfo, ""}}
+
+// NeedsFormat13 reports whether only daemons of that format know the event.
+func NeedsFormat13(event string) bool {
+	return slices.ContainsFunc(happeningsOfFormat13, func(h Happening) bool { return h.Name == event })
 }
 
 // NeedsFormat12 reports whether only daemons of that format know the event.

@@ -13,6 +13,10 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
+	if slices.ContainsFunc(d.Events, func(e cluster.EventCommands) bool { return cluster.NeedsFormat13(e.Name) }) ||
+		slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return slices.ContainsFunc(m.Events, cluster.NeedsFormat13) }) {
+		return 13 // an older daemon would call the definition invalid, and refuse every change
+	}
 	if slices.ContainsFunc(d.Methods, func(m cluster.Method) bool { return slices.ContainsFunc(m.Events, cluster.NeedsFormat12) }) {
 		return 12 // an older daemon would call the definition invalid, and refuse every change
 	}

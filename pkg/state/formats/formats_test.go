@@ -23,3 +23,11 @@ func TestWhatOlderDaemonsCannotPlaceNeedsFormat10(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsForACompletedSiteEventNeedANewerFormat(t *testing.T) {
+	for event, want := range map[string]int{cluster.EventSiteDown: 12, cluster.EventSiteDownComplete: 13, cluster.EventSiteUpComplete: 13} {
+		if got := OfDefinition(&cluster.Definition{Events: []cluster.EventCommands{{Name: event}}}); got != want {
+			t.Errorf("%s: format %d, want %d", event, got, want)
+		}
+	}
+}
