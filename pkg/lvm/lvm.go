@@ -2,7 +2,8 @@
 // administrator may ask for. They belong to the nodes, and not to the cluster's definition. The package is pure.
 package lvm
 
-// A VolumeGroup is what one node knows of it. Sizes and mirror pools are known only where it is active.
+// A VolumeGroup is what one node knows of it. Mirror pools are known only where it is active, and sizes
+// also where it was last changed.
 type VolumeGroup struct {
 	Name   string   `json:"name"`
 	Disks  []string `json:"disks,omitempty"` // PVIDs

@@ -72,7 +72,7 @@ func mergeInventories(op *api.RemoteOperation) *inventory {
 				inv.take(&g.VolumeGroup)
 				inv.take(&v)
 			}
-			if !g.Active && (v.Active || v.Stamp > g.Stamp) {
+			if !g.Active && (v.Active || v.Stamp > g.Stamp || v.Stamp == g.Stamp && v.PartitionMegabytes > g.PartitionMegabytes) {
 				g.VolumeGroup, g.best = v, node
 			}
 		}

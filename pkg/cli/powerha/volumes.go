@@ -158,7 +158,7 @@ func printNamed(s *session.Session, t *grammar.Target, all []session.Record, dou
 	return s.PrintChosen(class, list)
 }
 
-// known shows a number that is 0 while its volume group is varied off.
+// known shows a number that may be 0 while its volume group is varied off.
 func known(n int) string {
 	if n == 0 {
 		return api.Unknown

@@ -64,9 +64,7 @@ func (x *VolumeGroups) readActive(ctx context.Context, r executor.Resource, g *l
 }
 
 func (x *VolumeGroups) readInactive(ctx context.Context, r executor.Resource, g *lvm.VolumeGroup, stanzas []stanza) {
-	if o := x.sys.ask(ctx, r, "getlvodm", "-T", g.Name); o.Err == nil {
-		g.Stamp = strings.TrimSpace(o.Output)
-	}
+	g.Stamp = x.stamp(ctx, r, g.Name)
 	o := x.sys.ask(ctx, r, "lsdev", "-p", g.Name, "-F", "name")
 	if o.Err != nil {
 		return
@@ -77,6 +75,36 @@ func (x *VolumeGroups) readInactive(ctx context.Context, r executor.Resource, g 
 			v.Type, v.MountPoint = stanzas[at].vfs, stanzas[at].point
 		}
 		g.Volumes = append(g.Volumes, v)
+	}
+	stored, _ := x.sys.sizes.Load(g.Name)
+	if last, ok := stored.(lvm.VolumeGroup); ok && last.Stamp == g.Stamp {
+		g.PartitionMegabytes = last.PartitionMegabytes
+		copySizes(g.Volumes, last.Volumes)
+	}
+}
+
+// stamp returns that of the last change which this node knows, or "".
+func (x *VolumeGroups) stamp(ctx context.Context, r executor.Resource, name string) string {
+	if o := x.sys.ask(ctx, r, "getlvodm", "-T", name); o.Err == nil {
+		return strings.TrimSpace(o.Output)
+	}
+	return ""
+}
+
+// rememberSizes is called while the volume group is varied on. Clients build on one that is off and need its sizes, but a
+// query must not open its disks, because that can disturb their reservations.
+func (x *VolumeGroups) rememberSizes(ctx context.Context, r executor.Resource) {
+	g := lvm.VolumeGroup{Name: r.VolumeGroup.Name, Stamp: x.stamp(ctx, r, r.VolumeGroup.Name)}
+	if x.readActive(ctx, r, &g, nil); g.Stamp != "" {
+		x.sys.sizes.Store(g.Name, g)
+	}
+}
+
+func copySizes(to, from []lvm.LogicalVolume) {
+	for _, known := range from {
+		if at := slices.IndexFunc(to, func(v lvm.LogicalVolume) bool { return v.Name == known.Name }); at >= 0 {
+			to[at].Type, to[at].Partitions, to[at].Copies = known.Type, known.Partitions, known.Copies
+		}
 	}
 }
 

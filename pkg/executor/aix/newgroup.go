@@ -106,6 +106,7 @@ func (x *VolumeGroups) Create(ctx context.Context, r executor.Resource, disks []
 		err = fmt.Errorf("switch off the vary-on of volume group %s at boot: %w", g.Name, failed(o))
 	}
 	if err == nil {
+		x.rememberSizes(ctx, r)
 		err = x.off(ctx, r)
 	}
 	if err != nil {
@@ -150,6 +151,7 @@ func (x *VolumeGroups) Learn(ctx context.Context, r executor.Resource) error {
 	r.VolumeGroup = &copied
 	ctx = context.WithValue(ctx, ownerLives{}, true)
 	err = x.importGroup(ctx, r)
+	x.rememberSizes(ctx, r)
 	after := context.WithoutCancel(ctx) // it must not stay varied on
 	return errors.Join(err, x.off(after, r))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lvm"
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 
@@ -103,5 +104,30 @@ func TestNewVolumeGroupIsTheSameOnEachLevel(t *testing.T) {
 				t.Errorf("AIX %s with %v: %+v", level, c.flags, g)
 			}
 		}
+	}
+}
+
+func TestSizesAreKnownUntilSomebodyElseChangesThem(t *testing.T) {
+	m := machines(t, 1)[0]
+	x, r := m.sys.VolumeGroups(), vg(0)
+	megabytes := func() int {
+		t.Helper()
+		list, err := x.Inventory(t.Context())
+		if err != nil || list[0].Active || list[0].Volumes[0].Name != "a" {
+			t.Fatalf("%+v, %v", list, err)
+		}
+		return list[0].Volumes[0].Partitions * list[0].PartitionMegabytes
+	}
+	started(t, x, r)
+	if err := x.ChangeVolume(t.Context(), r, &lvm.VolumeChange{Op: lvm.AddVolume, Name: "a", Partitions: 3}); err != nil {
+		t.Fatal(err)
+	}
+	if stopped(t, x, r); megabytes() != 192 {
+		t.Errorf("it has %d MiB", megabytes())
+	}
+	started(t, x, r)
+	m.must("mklv", "-y", "b", "vg0", "1")
+	if stopped(t, x, r); megabytes() != 0 {
+		t.Errorf("after a change by hand, it is said to have %d MiB", megabytes())
 	}
 }

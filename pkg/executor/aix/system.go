@@ -66,6 +66,7 @@ type System struct {
 	uplinks *executor.Holdings[bool] // the interfaces whose uplink was up in this boot
 
 	tests     flight.Group // the commands that test disks, by disk
+	sizes     sync.Map     // an lvm.VolumeGroup for each name, as it was when this node last changed it
 	diskLists sync.Map     // a diskList for each resource
 }
 

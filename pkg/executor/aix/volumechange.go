@@ -39,6 +39,7 @@ func (x *VolumeGroups) ChangeVolume(ctx context.Context, r executor.Resource, c 
 	if seen := x.Probe(ctx, r); seen.Status != executor.Running {
 		return errors.New(seen.Detail)
 	}
+	defer x.rememberSizes(ctx, r)
 	volumes, err := x.volumes(ctx, r)
 	if err != nil {
 		return err

@@ -35,6 +35,8 @@ create() { clmgr add cluster shop NODES=node1,node2 REPOSITORIES=hdisk2 TYPE=NSC
 build() {
     start
     clmgr add volume_group vg02 nodes=node1,node2 physical_volumes=hdisk4 type=scalable
+    clmgr add logical_volume early volume_group=vg02 logical_partitions=$((1024 / $(value PPART_SIZE volume_group vg02))) type=jfs2
+    is 1024 SIZE logical_volume early # although vg02 is varied off
     clmgr add resource_group rg1 startup=OHN fallover=FNPN fallback=NFB nodes=node1,node2 volume_group=vg02
     synchronise
     is ONLINE STATE resource_group rg1
