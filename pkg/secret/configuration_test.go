@@ -11,6 +11,8 @@ func TestMaskConfiguration(t *testing.T) {
 		"DB_PW=abc":                         "DB_PW=***",
 		"export PGPASSWORD='a b'":           "export PGPASSWORD=***",
 		"URL=postgres://app:abc@db/x":       "URL=postgres://app:***@db/x",
+		`al Clear-Password := "a b"`:        "al Clear-Password := ***",
+		"al:$6$saltsalt$abcdefghijk:1":      "al:***:1",
 		"proxy_pass http://backend;":        "",
 		"password required pam_unix.so":     "",
 		"PermitEmptyPasswords no":           "",
