@@ -158,6 +158,8 @@ func (c *Call) ReadQuery(values url.Values, question any) error {
 			*x = values.Has(p.Name)
 		case *string:
 			*x = text
+		case *Lines:
+			*x = Lines(text)
 		}
 		if err != nil {
 			return err

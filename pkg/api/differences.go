@@ -10,7 +10,7 @@ import (
 var (
 	CallDifferences = declare[DifferencesQuery, Differences](Call{Method: http.MethodGet, Path: PathDifferences, Heavy: true, Role: RoleView,
 		Limit: 30 * time.Second, Summary: "How each standby of a group differs from its holder, after a new comparison",
-		Notes: "Only administrators get the contents of files."})
+		Notes: "Only administrators get the contents of files, and those of a file that not every user may read only with lines=all."})
 	CallAccept = declare[Acceptance, Accepted](Call{Method: http.MethodPost, Path: PathDifferences, Role: RoleAdmin, MaxBody: MaxBody, Audited: true,
 		Limit: 30 * time.Second, Summary: "Accept differences of a group, until one node's file changes again"})
 )
@@ -18,12 +18,26 @@ var (
 // A DifferencesQuery names a resource group.
 type DifferencesQuery struct {
 	Group string `query:"group"` // the resource group
+	Lines Lines  `query:"lines"` // all: also the lines of files that not every user may read; none: no lines; default: public
 }
+
+// Lines says of which files an administrator gets the lines.
+type Lines string
+
+// The choices. Public files are those that every user of both nodes may read.
+const (
+	LinesPublic Lines = "public"
+	LinesAll    Lines = "all"
+	LinesNone   Lines = "none"
+)
 
 // Check rejects a query without a group.
 func (q *DifferencesQuery) Check() error {
 	if q.Group == "" {
 		return Errorf(CodeMissing, "the resource group is missing")
+	}
+	if q.Lines != "" && q.Lines != LinesPublic && q.Lines != LinesAll && q.Lines != LinesNone {
+		return Errorf(CodeInvalid, "lines must be public, all or none")
 	}
 	return nil
 }
@@ -70,6 +84,18 @@ type Difference struct {
 	// Texts are both versions, for an administrator. Withheld says why they are not shown.
 	Texts    *Texts `json:"texts,omitempty"`
 	Withheld string `json:"withheld,omitempty"`
+	// Numbers stand in place of Texts if not every user may read the file.
+	Numbers *LineNumbers `json:"line_numbers,omitempty"`
+	// OpenOn is the node on which a secret file is more open than on the other.
+	OpenOn string `json:"open_on,omitempty"`
+	// PartlyAccepted means that an earlier difference of the file was accepted, which a copy would undo.
+	PartlyAccepted bool `json:"partly_accepted,omitempty"`
+}
+
+// LineNumbers are those of the lines that differ, in each node's version. They begin with 1.
+type LineNumbers struct {
+	Holder  []int `json:"holder,omitempty"`
+	Standby []int `json:"standby,omitempty"`
 }
 
 // Texts are two versions of a file. One that is missing is empty.
@@ -85,7 +111,7 @@ type Acceptance struct {
 }
 
 // Check rejects an acceptance without a group.
-func (a *Acceptance) Check() error { return (&DifferencesQuery{a.Group}).Check() }
+func (a *Acceptance) Check() error { return (&DifferencesQuery{Group: a.Group}).Check() }
 
 // Record names the group and the subjects.
 func (a *Acceptance) Record() string {

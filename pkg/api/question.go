@@ -336,6 +336,8 @@ func (r *RemoteRequest) Record() string {
 		s = "query volume_group"
 	case r.Volume != nil:
 		s = Printable(bounded(r.Volume.String(), 400))
+	case r.Restore != nil:
+		s = "restore file " + Printable(bounded(r.Restore.Path, 400))
 	case r.Collection != nil:
 		s = "sync file_collection "
 		if r.Collection.CompareOnly {
@@ -344,6 +346,9 @@ func (r *RemoteRequest) Record() string {
 		s += Printable(bounded(strings.Join(r.Collection.Names, ","), 200))
 		if r.Collection.Group != "" {
 			s = "sync differences " + Printable(bounded(r.Collection.Group+" "+strings.Join(r.Collection.Files, ","), 400))
+		}
+		if r.Collection.Overwrite {
+			s += " with overwrite"
 		}
 		if r.Collection.Source != "" {
 			s += " from " + Printable(bounded(r.Collection.Source, 64))

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"path"
 	"strings"
 	"time"
 	"unicode"
@@ -10,8 +11,8 @@ import (
 )
 
 // A RemoteRequest starts one operation on several nodes. Sending it again with the same ID returns the operation that
-// already runs. Exactly one of Command, Collection, Account, Storage, Make, Destroy, Test, Disks, Volumes and
-// Volume is set.
+// already runs. Exactly one of Command, Collection, Account, Storage, Make, Destroy, Test, Disks, Volumes,
+// Volume and Restore is set.
 type RemoteRequest struct {
 	ID         string          `json:"id"`
 	Nodes      []string        `json:"nodes,omitempty"` // if empty, all nodes concerned
@@ -26,6 +27,8 @@ type RemoteRequest struct {
 	// Volumes asks AIX nodes for their volume groups, and Volume changes one.
 	Volumes *VolumeQuery      `json:"volumes,omitempty"`
 	Volume  *lvm.VolumeChange `json:"volume,omitempty"`
+	// Restore undoes the last copy of a file on the nodes.
+	Restore *FileRestore `json:"restore,omitempty"`
 	// Timeout is how long one node may take, in seconds; 0: DefaultRemoteTimeout.
 	Timeout int `json:"timeout,omitempty"`
 }
@@ -48,6 +51,24 @@ type CollectionSync struct {
 	// Group and Files stand in place of Names. They copy files that are known to differ between the nodes of that group.
 	Group string   `json:"group,omitempty"`
 	Files []string `json:"files,omitempty"`
+	// Parts says what each node takes of Files. Without any, each takes the content of all.
+	Parts []CopyPart `json:"parts,omitempty"`
+	// Overwrite also replaces a file with an accepted difference, and one on a node whose daemon is too old to keep its attributes.
+	Overwrite bool `json:"overwrite,omitempty"`
+}
+
+// A CopyPart is what one node takes of one file.
+type CopyPart struct {
+	Node    string `json:"node"`
+	Path    string `json:"path"`
+	Content bool   `json:"content,omitempty"`
+	// Rights are the owner, group and mode. They are taken only from a file that is less open.
+	Rights bool `json:"rights,omitempty"`
+}
+
+// A FileRestore names a file that a copy has replaced or created.
+type FileRestore struct {
+	Path string `json:"path"`
 }
 
 // Limits of operations on several nodes.
@@ -104,11 +125,18 @@ type RemoteResult struct {
 // A FileResult is one file of a collection on one node.
 type FileResult struct {
 	Path  string `json:"path"`
-	State string `json:"state"` // same, differs, replaced, created, failed, refused
+	State string `json:"state"` // same, differs, replaced, created, removed, failed, refused
 	// Detail says why it failed, what differs, or where the former copy is.
 	Detail string `json:"detail,omitempty"`
 	// Unreachable means that it failed because the node could not be reached.
 	Unreachable bool `json:"unreachable,omitempty"`
+	// Undo is the command that puts the former file back.
+	Undo string `json:"undo,omitempty"`
+}
+
+// Changed reports whether the file was written or removed.
+func (f *FileResult) Changed() bool {
+	return f.State == FileReplaced || f.State == FileCreated || f.State == FileRemoved
 }
 
 // The states of a file.
@@ -117,6 +145,7 @@ const (
 	FileDiffers  = "differs"
 	FileReplaced = "replaced"
 	FileCreated  = "created"
+	FileRemoved  = "removed"
 	FileFailed   = "failed"
 	FileRefused  = "refused"
 )
@@ -147,14 +176,14 @@ func (o *RemoteOperation) Failed() []string {
 func (r *RemoteRequest) Check() error {
 	kinds := 0
 	for _, there := range []bool{r.Command != nil, r.Collection != nil, r.Account != nil, r.Storage != nil, r.Make != nil, r.Destroy != nil, r.Test != nil, r.Disks != nil,
-		r.Volumes != nil, r.Volume != nil} {
+		r.Volumes != nil, r.Volume != nil, r.Restore != nil} {
 		if there {
 			kinds++
 		}
 	}
 	switch {
 	case kinds != 1:
-		return Errorf(CodeMissing, "the request needs exactly one of: command, collection, account, storage, make, destroy, test, disks, volumes, volume")
+		return Errorf(CodeMissing, "the request needs exactly one of: command, collection, account, storage, make, destroy, test, disks, volumes, volume, restore")
 	case r.Timeout < 0 || r.Timeout > MaxRemoteTimeout:
 		return Errorf(CodeInvalid, "a time of %d s is not allowed; use 1 to %d", r.Timeout, MaxRemoteTimeout)
 	case len(r.Nodes) > 256:
@@ -171,7 +200,9 @@ func (r *RemoteRequest) Check() error {
 		return r.Destroy.check()
 	case r.Test != nil:
 		return r.Test.check()
-	case r.Disks != nil, r.Volumes != nil:
+	case r.Restore != nil && (len(r.Nodes) == 0 || !path.IsAbs(r.Restore.Path) || path.Clean(r.Restore.Path) != r.Restore.Path):
+		return Errorf(CodeInvalid, "to restore a file, give its node and its absolute path, without . or .. in it")
+	case r.Disks != nil, r.Volumes != nil, r.Restore != nil:
 		return nil
 	case r.Volume != nil:
 		if err := r.Volume.Check(); err != nil {

@@ -49,6 +49,11 @@ var (
 	RunsWithOtherRights = StandbyDiffers.variant(Kind{What: "{subject} gives {object} more rights on {holder} than it had when it ran on {node}",
 		Advice:  "Check that {object} serves its clients now. Then give both files the mode and owner with which it serves. To see or accept the difference",
 		Command: compareGroup})
+	SecretOpen = StandbyDiffers.variant(Kind{What: "{subject} of {object} is more open on {node} than on {holder}",
+		Advice: "Take those rights away on {node}. To see the difference, and to repair or accept it", Command: compareGroup})
+	SecretOpenOnHolder = StandbyDiffers.variant(Kind{What: "{subject} of {object} is more open on {holder} than it was when the group ran on {node}",
+		Advice:  "Check that {object} serves its clients now, and take those rights away on {holder}. To see the difference, and to repair or accept it",
+		Command: compareGroup})
 	StandbyLacks = StandbyDiffers.variant(Kind{What: "{object} would probably not start on {node}, because of {subject}"})
 
 	ConfigDiffers = declare(Kind{Code: "config_differs", Severity: Warning, Class: "resource_group",

@@ -128,7 +128,7 @@ func actions() []grammar.Action {
 
 		// Update and restore systems.
 		{Name: "update", Since: grammar.Release2, Doc: "update the nodes one after another"},
-		{Name: "restore", Since: grammar.Release2, Doc: "restore files from a backup"},
+		{Name: "restore", Since: grammar.Release2, Doc: "restore files from a backup, or undo a sync"},
 		{Name: "rebuild", Since: grammar.Release2, Doc: "restore a dead node from its image"},
 		{Name: "install", Since: grammar.Release2, Doc: "install AIX machines with NIM"},
 

@@ -405,8 +405,14 @@ func systemCommands() commands {
 				Doc: "remove groups of users from all nodes (asks, or needs -f)"},
 		},
 		"sync": {
-			{Class: "file_collection", Usage: "[NAME[,NAME]] [SOURCE=node] [NODES=node,...]", Names: grammar.NamesListOpt, Run: cspoc.SyncCollections, Attrs: cspoc.CollectionAttrs,
-				Doc: "copy the files of collections from their source to all other nodes, and report each node where this failed"},
+			{Class: "file_collection", Usage: "[NAME[,NAME]] [SOURCE=node] [NODES=node,...]", Names: grammar.NamesListOpt, Run: cspoc.SyncCollections,
+				Attrs: append([]grammar.Argument{cspoc.OverwriteAttr}, cspoc.CollectionAttrs...),
+				Doc:   "copy the files of collections from their source to all other nodes, and report each node where this failed"},
+		},
+		"restore": {
+			{Class: "file", Since: grammar.Release6, Usage: "PATH NODE=node", Names: grammar.NamesOne, Run: cspoc.RestoreFile,
+				Doc:   "undo the last sync of a file on one node: put its content, owner, mode, access list and extended attributes back, or remove it if it was new",
+				Attrs: []grammar.Argument{{"NODE", "node", "the node on which the file was replaced"}, grammar.TimeoutAttr}},
 		},
 		"verify": {
 			{Class: "file_collection", Usage: "[NAME[,NAME]] [SOURCE=node] [NODES=node,...]", Names: grammar.NamesListOpt, Run: cspoc.VerifyCollections, Attrs: cspoc.CollectionAttrs,

@@ -224,6 +224,11 @@ func (c *Client) Differences(ctx context.Context, group string) (api.Differences
 	return invoke(ctx, c, api.CallDifferences, api.DifferencesQuery{Group: group})
 }
 
+// Compare is Differences with a choice of the lines that an administrator gets.
+func (c *Client) Compare(ctx context.Context, q api.DifferencesQuery) (api.Differences, error) {
+	return invoke(ctx, c, api.CallDifferences, q)
+}
+
 // Accept accepts differences of a group.
 func (c *Client) Accept(ctx context.Context, a api.Acceptance) (api.Accepted, error) {
 	return invoke(ctx, c, api.CallAccept, a)

@@ -82,8 +82,10 @@ func init() {
 		return a
 	})
 	serveLook(look.Unsaved, func(_ context.Context, l *Look, parameter string) bool { return l.Unsaved(parameter) })
-	serveLook(look.Texts, func(_ context.Context, l *Look, paths []string) map[string]look.Text { return l.texts(paths) })
-	serveLook(look.Assist, consult)
+	serveLook(look.Texts, func(_ context.Context, l *Look, q look.ToRead) map[string]look.Text { return l.texts(q) })
+	serveLook(look.Assist, func(ctx context.Context, l *Look, q look.Consultation) []look.Report {
+		return l.withoutPrivateText(&q, consult(ctx, l, q))
+	})
 }
 
 func describeGroup(ctx context.Context, l *Look, q look.ToDescribe) look.Described {

@@ -103,7 +103,11 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 			continue
 		}
 		here := c.describe(want.Path, want.Role)
-		switch c.add(c.keys(want)); {
+		key := c.keys(want)
+		if c.add(key); !key.OpenHere {
+			c.addOpenness(ctx, d, want)
+		}
+		switch {
 		case want.Binds && want.Digest == here.Digest:
 			c.add(Difference{Subject: want.Path, Weight: weigh(want), Aspect: "address",
 				Fault: "names " + c.holder + ", at whose own address the group listens there. Use the service address, or all addresses"})

@@ -70,6 +70,9 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 	for _, path := range slices.Sorted(maps.Keys(d.files)) {
 		f := d.files[path]
 		f.Binds = g.Bound && f.Role == Config && f.Form == formText && d.content(d.at(path)).namesSelf
+		if maySecret(&f, d.at(path)) {
+			f.Secrecy = d.secrecy(d.at(path))
+		}
 		d.out.Files = append(d.out.Files, f)
 	}
 	for _, subject := range slices.Sorted(maps.Keys(d.accounts)) {

@@ -79,12 +79,13 @@ type Look struct {
 	seen   map[string]*entry
 	users  map[string]user
 	listed map[string][]string // by directory
+	named  map[accountID]string
 }
 
 // Begin begins a look at the machine as it is now.
 func (m *Machine) Begin(site Site) *Look {
 	l := &Look{m: m, site: site, now: time.Now(), began: look.FileTime(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{},
-		listed: map[string][]string{}}
+		listed: map[string][]string{}, named: map[accountID]string{}}
 	mounts, _ := m.Mounts() // AIX has no such table, and only declared files are compared there
 	for _, mount := range mounts {
 		switch {

@@ -54,11 +54,6 @@ func fileSystemSize(point string) int64 {
 	return int64(s.Blocks) * s.Frsize //nolint:gosec // no file system has that many
 }
 
-func hasAccessList(path string) bool {
-	n, err := unix.Lgetxattr(path, "system.posix_acl_access", nil)
-	return err == nil && n > 0
-}
-
 // bornAfter reports whether a file or directory was made after that time.
 func bornAfter(path string, t time.Time) bool {
 	var st unix.Statx_t

@@ -12,7 +12,6 @@ import (
 func mounts() ([]mtab.Mount, error)                   { return nil, errors.ErrUnsupported }
 func measure(string) (d Disk, number string, ok bool) { return d, "", false }
 func identify(string) (string, error)                 { return "", errors.ErrUnsupported }
-func hasAccessList(string) bool                       { return false }
 func bornAfter(string, time.Time) bool                { return false }
 func fileSystemSize(string) int64                     { return 0 }
 func (*Look) madeAtBoot(string) bool                  { return false }

@@ -1,50 +1,101 @@
 package footprint
 
 import (
+	"bytes"
+	"encoding/hex"
 	"io"
 	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/secret"
 )
 
-const maxShownText, maxShownTexts = 256 << 10, 1 << 20
+const maxShownText, maxShownTexts, maxNumbered = 256 << 10, 1 << 20, 20_000
 
-// texts reads files for an administrator who is to compare them. A file that is missing is empty. What looks like a password is masked,
-// because the output ends up on screens and in tickets.
-func (l *Look) texts(paths []string) map[string]look.Text {
+// texts reads files for an administrator who is to compare them. A file that is missing is empty. The output ends up on
+// screens and in tickets, so a file that not every user may read gives only digests, and passwords in any other are masked.
+func (l *Look) texts(q look.ToRead) map[string]look.Text {
 	out, left := map[string]look.Text{}, int64(maxShownTexts)
-	for _, path := range paths {
+	for _, path := range q.Paths {
 		if !filepath.IsAbs(path) {
 			continue
 		}
 		switch e, form := l.at(path), l.describe(path, Config).Form; {
-		case form == formMissing, form == formEmpty:
-			out[path] = look.Text{}
-		case form != formText:
+		case form == formMissing:
+			out[path] = look.Text{Public: true}
+		case form != formText && form != formEmpty:
 			out[path] = look.Text{Withheld: "it is " + string(form)}
 		case e.size > min(maxShownText, left):
 			out[path] = look.Text{Withheld: "it is too large"}
 		default:
-			text, err := l.text(e)
-			if out[path], left = (look.Text{Content: secret.MaskConfiguration(string(text))}), left-e.size; err != nil {
-				out[path] = look.Text{Withheld: err.Error()}
-			}
+			out[path] = l.shownText(e, q.Private)
+			left -= int64(len(out[path].Content) + 2*len(out[path].Lines))
 		}
 	}
 	return out
 }
 
-// text reads a regular file.
-func (l *Look) text(e *entry) ([]byte, error) {
+func (l *Look) shownText(e *entry, evenPrivate bool) look.Text {
+	text, public, err := l.textAndWhetherPublic(e)
+	if err != nil {
+		return look.Text{Withheld: err.Error()}
+	}
+	t := look.Text{Public: public, Private: !public, Unnumbered: bytes.Count(text, []byte("\n")) > maxNumbered}
+	if public || evenPrivate {
+		t.Content = secret.MaskConfiguration(string(text))
+	} else {
+		t.Withheld = "not every user may read it" // for an older daemon, which knows no other field
+	}
+	if !t.Unnumbered {
+		for line := range bytes.Lines(text) {
+			digest, _ := hex.DecodeString(l.digest(line))
+			t.Lines = append(t.Lines, digest[:look.LineDigest]...)
+		}
+	}
+	return t
+}
+
+// textAndWhetherPublic takes the rights from the very file that it reads. In doubt, a file is not public.
+func (l *Look) textAndWhetherPublic(e *entry) (text []byte, public bool, err error) {
+	f, err := l.open(e)
+	if err != nil {
+		return nil, false, err
+	}
+	defer f.Close()
+	if text, err = io.ReadAll(io.LimitReader(f, maxText)); err != nil {
+		return nil, false, err
+	}
+	public = allMay(f, fileattr.MayRead)
+	for dir := e.real; public && dir != "/"; {
+		dir = filepath.Dir(dir)
+		d, err := safepath.Open(l.m.Root+dir, os.O_RDONLY)
+		if public = err == nil && allMay(d, fileattr.MayEnter); err == nil {
+			_ = d.Close()
+		}
+	}
+	return text, public, nil
+}
+
+func allMay(f *os.File, rights uint32) bool {
+	a, err := fileattr.Read(f)
+	return err == nil && a.AllMay(rights)
+}
+
+func (l *Look) open(e *entry) (*os.File, error) {
 	if !e.is(unix.S_IFREG) {
 		return nil, os.ErrInvalid
 	}
-	f, err := safepath.Open(l.m.Root+e.real, os.O_RDONLY)
+	return safepath.Open(l.m.Root+e.real, os.O_RDONLY)
+}
+
+// text reads a regular file.
+func (l *Look) text(e *entry) ([]byte, error) {
+	f, err := l.open(e)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
 
@@ -132,7 +133,7 @@ func (l *Look) access(e *entry, u user) uint8 {
 	case slices.Contains(u.groups, e.gid):
 		bits >>= 3
 	}
-	if beyond := e.mode >> 3 & 7 &^ bits; beyond != 0 && e.uid != u.id && hasAccessList(l.m.Root+e.real) {
+	if beyond := e.mode >> 3 & 7 &^ bits; beyond != 0 && e.uid != u.id && fileattr.ListAt(l.m.Root+e.real) != nil {
 		bits |= beyond // the group's bits are then the list's mask
 	}
 	return uint8(bits & 7)

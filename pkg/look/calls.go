@@ -76,7 +76,7 @@ const (
 	Stray        Call[Sharing, Strayed]              = "stray"
 	Unsaved      Call[string, bool]                  = "unsaved" // a parameter of the kernel
 	Storage      Call[OnStorage, Stored]             = "storage"
-	Texts        Call[[]string, map[string]Text]     = "texts"
+	Texts        Call[ToRead, map[string]Text]       = "texts"
 	Firewall     Call[Clients, map[uint16]Treatment] = "firewall"
 	Assist       Call[Consultation, []Report]        = "assist"
 )
@@ -174,10 +174,38 @@ type Memory struct {
 	Open, Undecided bool
 }
 
-// A Text is the content of a file, or else says why that is not shown.
+// ToRead names files for a person to compare. Private asks also for the content of those that not every user may read.
+type ToRead struct {
+	Paths   []string
+	Private bool
+}
+
+// A Text is the content of a file, or else says why that is not shown. It travels between daemons, so its JSON must stay
+// compatible.
 type Text struct {
 	Content  string `json:"content,omitempty"`
 	Withheld string `json:"withheld,omitempty"`
+	// Public means that every user of the node may read it, and Private that some may not. An older daemon says neither.
+	Public  bool `json:"public,omitempty"`
+	Private bool `json:"private,omitempty"`
+	// Lines has a keyed digest of LineDigest bytes for each line, unless Unnumbered is set.
+	Lines      []byte `json:"lines,omitempty"`
+	Unnumbered bool   `json:"unnumbered,omitempty"`
+}
+
+// LineDigest is the size of the digest of one line.
+const LineDigest = 6
+
+// Known is what a node knows of how one of its files differs from another node's.
+type Known struct {
+	// Differs means that the content does. Compared means that at least the rights are compared.
+	Differs, Compared bool
+	// Looked is when it was compared last, by the clock of the files.
+	Looked int64
+	// Unseen means that it has changed since an administrator was shown the difference.
+	Unseen bool
+	// AcceptedFor is a group for which a difference of it was accepted. The file has differed ever since.
+	AcceptedFor string
 }
 
 // Clients asks how the firewall treats them at some ports. Fresh makes it read the rules again.

@@ -71,6 +71,8 @@ type File struct {
 	// Access is what User may do with it, as the bits of a mode. The user is empty for root.
 	User   string `json:"user,omitempty"`
 	Access uint8  `json:"access,omitempty"`
+	// Secrecy is empty if it is not compared, and from an older daemon.
+	Secrecy Secrecy `json:"secrecy,omitzero"`
 	// Optional means that nothing shows that a start needs it, so a difference is only a note.
 	Optional bool `json:"optional,omitempty"`
 	// Vital means that no start works without it.
@@ -91,6 +93,18 @@ type File struct {
 	// Script means that the definition names it. Readiness finds it if it is missing or cannot run.
 	Script bool `json:"script,omitempty"`
 }
+
+// Secrecy says who may read or write a file.
+type Secrecy struct {
+	// Users is Everybody, or else lists "user NAME" and "group NAME" with commas. Rights then has the mode and the owner, for people.
+	Users  string `json:"users,omitempty"`
+	Rights string `json:"rights,omitempty"`
+	// Behind is a directory above it that other users may not enter.
+	Behind string `json:"behind,omitempty"`
+}
+
+// Everybody stands for all users of a node.
+const Everybody = "all"
 
 // An Account is a user or a group of users.
 type Account struct {
@@ -142,6 +156,10 @@ type Difference struct {
 	Written int64
 	// DeniedSince is set if the file's own mode and owner deny an access. It is their last change, by the clock of the files.
 	DeniedSince int64
+	// OpenHere means that a secret is more open on this node than on the holder. ClosedSince is set if it is more open on the
+	// holder. It is the last change of this node's file.
+	OpenHere    bool
+	ClosedSince int64
 }
 
 // A Version is a file as one node has it.

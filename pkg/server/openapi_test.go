@@ -225,6 +225,8 @@ func exchange(t *testing.T, doc *openapi3.T, base string, f filler, c *api.Call,
 			v = "0"
 		case p.Value.Name == "id":
 			v = strings.Repeat("a", 16)
+		case p.Value.Name == "lines":
+			v = string(api.LinesAll)
 		case p.Value.Name == "confirmed":
 			v = "yes"
 		}
@@ -276,7 +278,7 @@ func askable(v any) {
 		r.Confirm = slices.Concat(r.Dead, r.Lost)
 	case *api.RemoteRequest:
 		r.ID, r.Command, r.Account, r.Storage, r.Make, r.Destroy, r.Test, r.Disks = strings.Repeat("a", 16), nil, nil, nil, nil, nil, nil, nil
-		r.Volumes, r.Volume = nil, nil
+		r.Volumes, r.Volume, r.Restore = nil, nil, nil
 		if r.Collection != nil {
 			r.Collection.Group = ""
 		}

@@ -96,6 +96,11 @@ func TestOperationsOnAllNodes(t *testing.T) {
 		if out := w.must("node2", "sh", "-c", "cat /ha/conf; stat -c %a /ha/conf"); out != "copy 1\n640\n" {
 			t.Errorf("node2 has %q", out)
 		}
+		w.expect("the undo", r, 1, "clmgr restore file /ha/conf NODE=node2")
+		w.clmgr("node1", "restore", "file", "/ha/conf", "NODE=node2")
+		if out := w.must("node2", "cat", "/ha/conf"); out != "copy 2\n" {
+			t.Errorf("after the restore, node2 has %q", out)
+		}
 		if out := w.must("node3", "cat", "/ha/conf"); out != "copy 3\n" {
 			t.Errorf("node3, which refused, has %q", out)
 		}

@@ -3,43 +3,22 @@ package cspoc
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
-	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/durable"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/host/users"
 )
 
 // File collections. The operator chooses whose copy wins. Each file is read once from that node, offered to the other
 // nodes by digest, and sent to those that lack it. A node accepts a file only if its own copy of the definition lists
 // the file in a collection for that node, or if it knows itself that the file differs for a group. So this call cannot
-// make a member write anything else. The node renames the file into place and keeps the previous copy. Access lists, extended attributes and hard links are not preserved.
-
-// fileFacts holds the properties that must match for two copies to be the same.
-type fileFacts struct {
-	Digest string `json:"digest"` // SHA-256 in hexadecimal
-	Size   int64  `json:"size"`
-	Mode   uint32 `json:"mode"` // permission bits only
-	Owner  string `json:"owner"`
-	Group  string `json:"group"`
-}
+// make a member write anything else.
 
 // fileAsk is about one file of a collection. Without Content it asks whether the file is the same here.
 type fileAsk struct {
@@ -50,12 +29,23 @@ type fileAsk struct {
 	Who        api.Caller `json:"who"`
 	Facts      fileFacts  `json:"facts"`
 	Content    []byte     `json:"content,omitempty"`
+
+	// An older daemon sends none of these.
+	Source    string `json:"source,omitempty"`
+	Overwrite bool   `json:"overwrite,omitempty"`
+	// Rights means that a group's file takes the owner and the mode too, and NoContent that it takes nothing else. Write
+	// then stands in place of Content.
+	Rights    bool `json:"rights,omitempty"`
+	NoContent bool `json:"no_content,omitempty"`
+	Write     bool `json:"write,omitempty"`
 }
 
 type fileAnswer struct {
 	File    api.FileResult `json:"file"`
 	Facts   fileFacts      `json:"facts"`
 	Content []byte         `json:"content,omitempty"` // set for a read
+	// Keeps means that the node would keep the file's attributes. An older daemon does not.
+	Keeps bool `json:"keeps,omitempty"`
 }
 
 // planCollections finds the collections, their sources and their nodes.
@@ -166,7 +156,10 @@ func (ops *Operations) bringInStep(ctx context.Context, op *remoteOp, def *clust
 		op.set(n, func(res *api.RemoteResult) { res.State = api.RemoteRunning })
 	}
 	for _, path := range c.Files {
-		q := fileAsk{Collection: c.Name, Group: r.Collection.Group, Path: path, Version: version, Who: who}
+		parts := partsOf(r.Collection, path, targets)
+		targets := slices.Sorted(maps.Keys(parts))
+		q := fileAsk{Collection: c.Name, Group: r.Collection.Group, Path: path, Version: version, Who: who, Source: source, Overwrite: r.Collection.Overwrite,
+			NoContent: len(parts) > 0 && !slices.ContainsFunc(targets, func(n string) bool { return parts[n].Content })}
 		a := ops.fetch(ctx, source, q, away)
 		if a.File.State != api.FileSame {
 			op.set(source, func(res *api.RemoteResult) { res.Files = append(res.Files, a.File) })
@@ -184,12 +177,27 @@ func (ops *Operations) bringInStep(ctx context.Context, op *remoteOp, def *clust
 		ops.onAll(targets, func(node string) {
 			got := unreachableFile(path)
 			if !away.has(node) {
+				q := q
+				q.Rights, q.NoContent = parts[node].Rights, !parts[node].Content
 				got = ops.offer(ctx, node, q, a.Content, r.Collection.CompareOnly)
 				away.note(node, got)
 			}
 			op.set(node, func(res *api.RemoteResult) { res.Files = append(res.Files, got) })
 		})
 	}
+}
+
+// partsOf returns what each target takes of a file.
+func partsOf(c *api.CollectionSync, path string, targets []string) map[string]api.CopyPart {
+	parts := map[string]api.CopyPart{}
+	for _, node := range targets {
+		if len(c.Parts) == 0 || c.Group == "" {
+			parts[node] = api.CopyPart{Content: true}
+		} else if at := slices.IndexFunc(c.Parts, func(p api.CopyPart) bool { return p.Node == node && p.Path == path }); at >= 0 {
+			parts[node] = c.Parts[at]
+		}
+	}
+	return parts
 }
 
 // fetch reads the winning copy at its node.
@@ -222,7 +230,16 @@ func (ops *Operations) onAll(nodes []string, do func(string)) {
 func (ops *Operations) offer(ctx context.Context, node string, q fileAsk, content []byte, compare bool) api.FileResult {
 	a, err := callNode[fileAnswer](ctx, ops, node, rpcPutFile, q, ops.agree(node))
 	if err == nil && a.File.State == api.FileDiffers && !compare {
-		q.Content = content
+		if !a.Keeps && (!q.Overwrite || q.NoContent) {
+			return api.FileResult{Path: q.Path, State: api.FileRefused, Detail: "the node's daemon is older, and would drop the file's access list and " +
+				"extended attributes. Update the node first. If the file has none, you can repeat the command with OVERWRITE=yes"}
+		}
+		if !a.Keeps { // it would give the mask of an access list to the file's group
+			q.Facts.Mode = q.Facts.permissions()
+		}
+		if q.Write = true; !q.NoContent {
+			q.Content = content
+		}
 		a, err = callNode[fileAnswer](ctx, ops, node, rpcPutFile, q, fileLimit)
 		if err != nil {
 			return api.FileResult{Path: q.Path, State: api.FileFailed, Detail: "it was sent, and no answer came: the file is the old or the new one (" + member.PlainCause(err) + ")"}
@@ -275,323 +292,6 @@ func settleFiles(r *api.RemoteResult) {
 	default:
 		r.State, r.Exit = api.RemoteDone, 0
 	}
-}
-
-func (ops *Operations) serveReadFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
-	if q.Path == "" {
-		return fileAnswer{}, errUnreadable
-	}
-	q.Who = ops.caller(q.Who, from)
-	a := fileAnswer{File: api.FileResult{Path: q.Path, State: api.FileSame}}
-	path, err := ops.collected(ctx, q)
-	if err == nil {
-		a.Content, a.Facts, err = readCollected(path)
-	}
-	if err != nil {
-		a.File.State, a.File.Detail = api.FileRefused, err.Error()
-		a.Content = nil
-	}
-	return a, nil
-}
-
-func (ops *Operations) servePutFile(ctx context.Context, from string, q fileAsk) (fileAnswer, error) {
-	if q.Path == "" {
-		return fileAnswer{}, errUnreadable
-	}
-	q.Who = ops.caller(q.Who, from)
-	return fileAnswer{File: ops.putFile(ctx, q)}, nil
-}
-
-// collected checks that this node may send or receive the file, and returns its path with links resolved.
-func (ops *Operations) collected(ctx context.Context, q fileAsk) (string, error) {
-	def := ops.definitionAt(ctx, q.Version)
-	var c *cluster.FileCollection
-	if def != nil {
-		c = def.FileCollection(q.Collection)
-	}
-	if q.Group != "" {
-		if ops.differs == nil || !ops.differs(q.Group, q.Path) {
-			return "", fmt.Errorf("this node does not know it as a difference of group %s", q.Group)
-		}
-	} else if c == nil || !slices.Contains(c.Files, q.Path) || !slices.Contains(c.On(def), ops.Name()) {
-		return "", fmt.Errorf("the definition that this node has does not list it in the file collection %s for this node", q.Collection)
-	}
-	dir, err := ops.inside(filepath.Dir(q.Path))
-	if err != nil {
-		return "", errors.New("its directory is not safe: " + executor.WhyUnsafe(err))
-	}
-	path := filepath.Join(dir, filepath.Base(q.Path))
-	for _, own := range ops.own() {
-		for _, dir := range []string{own, withoutLinks(own)} {
-			if dir != "" && dir != "." && (cluster.Below(path, dir) || cluster.Below(q.Path, dir)) {
-				return "", fmt.Errorf("%s belongs to Holdfast and has the keys of this node, so its files are never collected", dir)
-			}
-		}
-	}
-	return path, nil
-}
-
-func withoutLinks(path string) string {
-	if p, err := filepath.EvalSymlinks(path); err == nil {
-		return p
-	}
-	return path
-}
-
-// openCollected opens a regular file and refuses links.
-func openCollected(path string) (*os.File, fs.FileInfo, error) {
-	info, err := os.Lstat(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, nil, fmt.Errorf("it is not a regular file (%s); name each file of a directory, and the target of a link", info.Mode().Type())
-	}
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	if info, err = f.Stat(); err == nil && !info.Mode().IsRegular() {
-		err = errors.New("it is not a regular file any more")
-	}
-	if err != nil {
-		_ = f.Close()
-		return nil, nil, err
-	}
-	return f, info, nil
-}
-
-// readCollected reads the winning copy.
-func readCollected(path string) ([]byte, fileFacts, error) {
-	var facts fileFacts
-	f, info, err := openCollected(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, facts, errors.New("the file is missing there, so the other nodes keep theirs")
-	}
-	if err != nil {
-		return nil, facts, err
-	}
-	defer func() { _ = f.Close() }()
-	content, err := io.ReadAll(io.LimitReader(f, cluster.MaxCollectionFile+1))
-	switch {
-	case err != nil:
-		return nil, facts, err
-	case len(content) == 0:
-		return nil, facts, errors.New("the file is empty there, and an empty file is not sent")
-	case len(content) > cluster.MaxCollectionFile:
-		return nil, facts, fmt.Errorf("it has more than %d KiB, which is the most that a collected file may have", cluster.MaxCollectionFile>>10)
-	case info.Mode()&(fs.ModeSetuid|fs.ModeSetgid|fs.ModeSticky) != 0:
-		return nil, facts, errors.New("it runs with another user's rights (mode " + info.Mode().String() + "): such a file is not sent")
-	}
-	facts = factsOf(info, sha256.Sum256(content))
-	return content, facts, nil
-}
-
-func factsOf(info fs.FileInfo, sum [sha256.Size]byte) fileFacts {
-	f := fileFacts{Digest: hex.EncodeToString(sum[:]), Size: info.Size(), Mode: uint32(info.Mode().Perm())}
-	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		f.Owner, f.Group = accountName(users.User, int(st.Uid)), accountName(users.Group, int(st.Gid))
-	}
-	return f
-}
-
-// accountName returns the name of a number, or else the number.
-func accountName(kind users.Kind, id int) string {
-	if a, err := users.System.ByID(context.Background(), kind, id); err == nil {
-		return a.Name
-	}
-	return strconv.Itoa(id)
-}
-
-// tooLarge replaces the digest of a copy that is too large to come from a collection. Such a copy is not read.
-const tooLarge = "larger than any collected file"
-
-// hereNow examines the local copy. A missing file has no digest.
-func hereNow(path string) (fileFacts, error) {
-	f, info, err := openCollected(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return fileFacts{}, nil
-	}
-	if err != nil {
-		return fileFacts{}, err
-	}
-	defer func() { _ = f.Close() }()
-	h := sha256.New()
-	n, err := io.Copy(h, io.LimitReader(f, cluster.MaxCollectionFile+1))
-	if err != nil {
-		return fileFacts{}, err
-	}
-	if n > cluster.MaxCollectionFile {
-		facts := factsOf(info, [sha256.Size]byte{})
-		facts.Digest = tooLarge
-		return facts, nil
-	}
-	return factsOf(info, [sha256.Size]byte(h.Sum(nil))), nil
-}
-
-// differs describes how the local copy differs, or returns "" if it is the same.
-func (f fileFacts) differs(here fileFacts) string {
-	var out []string
-	switch {
-	case here.Digest == "":
-		return "it is missing here"
-	case here.Digest != f.Digest:
-		out = append(out, fmt.Sprintf("other content (%d bytes here, %d there)", here.Size, f.Size))
-	}
-	if here.Mode != f.Mode {
-		out = append(out, fmt.Sprintf("mode %04o here, %04o there", here.Mode, f.Mode))
-	}
-	if here.Owner != f.Owner || here.Group != f.Group {
-		out = append(out, fmt.Sprintf("owner %s:%s here, %s:%s there", here.Owner, here.Group, f.Owner, f.Group))
-	}
-	return strings.Join(out, ", ")
-}
-
-// putFile compares the local copy, and updates it if the request carries content.
-func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
-	out := api.FileResult{Path: q.Path}
-	began := time.Now()
-	path, err := ops.collected(ctx, q)
-	if err != nil {
-		out.State, out.Detail = api.FileRefused, err.Error()
-		ops.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, "refused", out.Detail, time.Since(began))
-		return out
-	}
-	ops.files.Lock()
-	defer ops.files.Unlock()
-	here, err := hereNow(path)
-	if err != nil {
-		out.State, out.Detail = api.FileRefused, err.Error()
-		return out
-	}
-	what := q.Facts.differs(here)
-	switch {
-	case what == "":
-		out.State = api.FileSame
-		return out
-	case q.Content == nil:
-		out.State, out.Detail = api.FileDiffers, what
-		return out
-	}
-	out.State = api.FileReplaced
-	if here.Digest == "" {
-		out.State = api.FileCreated
-	}
-	former, err := ops.replace(path, q, here)
-	out.Detail = what
-	if former != "" {
-		out.Detail += "; the former copy is " + former
-	}
-	result := "done"
-	if err != nil {
-		out.State, out.Detail, result = api.FileFailed, err.Error(), "failed"
-	}
-	ops.auditRemote(q.Who, "take the file "+api.Printable(q.Path)+" of collection "+q.Collection, result, out.Detail, time.Since(began))
-	return out
-}
-
-// replace replaces the old copy with the new one atomically, even across a crash.
-func (ops *Operations) replace(path string, q fileAsk, here fileFacts) (former string, err error) {
-	sum := sha256.Sum256(q.Content)
-	if hex.EncodeToString(sum[:]) != q.Facts.Digest || len(q.Content) == 0 || len(q.Content) > cluster.MaxCollectionFile {
-		return "", errors.New("the file was damaged on its way here; nothing was changed")
-	}
-	uid, gid, err := idsOf(q.Facts)
-	if err != nil {
-		return "", err
-	}
-	if here.Digest != "" && here.Digest != q.Facts.Digest {
-		if former, err = ops.backup(path); err != nil {
-			return "", fmt.Errorf("nothing was changed, because the former copy could not be kept: %w", err)
-		}
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".holdfast-new-*") // mode 0600
-	if err != nil {
-		return "", err
-	}
-	defer func() {
-		if err != nil {
-			_ = f.Close()
-			_ = os.Remove(f.Name())
-		}
-	}()
-	if _, err = f.Write(q.Content); err != nil {
-		return former, err
-	}
-	if err = f.Chown(uid, gid); err != nil {
-		return former, fmt.Errorf("give it to %s:%s: %w", q.Facts.Owner, q.Facts.Group, err)
-	}
-	if err = f.Chmod(fs.FileMode(q.Facts.Mode).Perm()); err != nil {
-		return former, err
-	}
-	if err = f.Sync(); err != nil {
-		return former, err
-	}
-	if err = f.Close(); err != nil {
-		return former, err
-	}
-	if err = os.Rename(f.Name(), path); err != nil {
-		return former, err
-	}
-	return former, durable.SyncDir(filepath.Dir(path))
-}
-
-// maxBackup is the maximum size of a saved previous copy, in bytes.
-const maxBackup = 64 << 20
-
-// backup copies the file to the directory of previous copies, replacing any earlier backup of it.
-func (ops *Operations) backup(path string) (string, error) {
-	if err := os.MkdirAll(ops.backups, 0o700); err != nil {
-		return "", err
-	}
-	from, info, err := openCollected(path)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = from.Close() }()
-	if info.Size() > maxBackup {
-		return "", fmt.Errorf("it has %d bytes, and at most %d are kept: move it away yourself", info.Size(), maxBackup)
-	}
-	to := filepath.Join(ops.backups, backupName(path))
-	f, err := os.CreateTemp(ops.backups, ".new-*")
-	if err != nil {
-		return "", err
-	}
-	_, err = io.Copy(f, io.LimitReader(from, maxBackup))
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), to)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-		return "", err
-	}
-	return to, durable.SyncDir(ops.backups)
-}
-
-// backupName maps a path to a unique file name. Characters that could be mistaken for the separator are URL-escaped.
-func backupName(path string) string {
-	name := strings.NewReplacer("%", "%25", "_", "%5F", "/", "_").Replace(strings.TrimPrefix(path, "/"))
-	if len(name) > 200 {
-		sum := sha256.Sum256([]byte(path))
-		name = name[len(name)-120:] + "." + hex.EncodeToString(sum[:8])
-	}
-	return name
-}
-
-func idsOf(f fileFacts) (uid, gid int, err error) {
-	id := func(kind users.Kind, role, name string) (int, error) {
-		id, err := users.System.ID(context.Background(), kind, name)
-		if errors.Is(err, users.ErrSilent) {
-			return 0, fmt.Errorf("the file's %s %s cannot be looked up, because %w: nothing was changed", role, api.Printable(name), users.ErrSilent)
-		} else if err != nil {
-			return 0, fmt.Errorf("the file's %s %s is not known here: nothing was changed", role, api.Printable(name))
-		}
-		return id, nil
-	}
-	if uid, err = id(users.User, "owner", f.Owner); err == nil {
-		gid, err = id(users.Group, "group", f.Group)
-	}
-	return uid, gid, err
 }
 
 // KeepCollections lets the leader synchronise the automatic collections. It is harmless if two leaders briefly do so at

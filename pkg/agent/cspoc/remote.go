@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/account"
+	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -41,6 +42,7 @@ const (
 	rpcCommand  = "free-command"
 	rpcReadFile = "read-collected"
 	rpcPutFile  = "put-collected"
+	rpcRestore  = "restore-file"
 	rpcNodeTest = "node-test"
 )
 
@@ -77,8 +79,8 @@ type Operations struct {
 	test       func(context.Context, api.Caller, *api.NodeTest) api.RemoteResult
 	storage    func(context.Context, *storageAsk) api.RemoteResult
 	unused     func(context.Context, *cluster.Definition, *cluster.ResourceGroup, []string) error
-	differs    func(group, path string) bool // may be nil
-	ctx        context.Context               // cancelled by stop
+	known      func(group, path, other string) look.Known
+	ctx        context.Context // cancelled by stop
 	stop       context.CancelCauseFunc
 
 	mu     sync.Mutex
@@ -111,8 +113,8 @@ type Needs struct {
 
 	VolumeGroups executor.Executor // nil if this daemon changes no volume groups
 
-	// Differs reports whether a file of a group is known to differ between this node and another. It may be nil.
-	Differs func(group, path string) bool
+	// Known says how a file of a group differs between this node and another. It may be nil.
+	Known func(group, path, other string) look.Known
 
 	Drill  Drill
 	Worker Worker
@@ -141,13 +143,16 @@ type Groups interface {
 
 // New connects the operations to the member, and starts serving other nodes' requests.
 func New(own *member.Member, needs Needs) *Operations {
-	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record, differs: needs.Differs,
+	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record, known: needs.Known,
 		backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
 		own:        func() []string { return needs.Own },
 		definition: func() (*cluster.Definition, uint64) { return own.View().Definition, own.View().DefinitionVersion },
 		tell: func(sentence string) {
 			own.Submit(&state.Command{Note: &state.Note{Event: state.EventRemote, Node: own.Name(), Sentence: sentence}})
 		}}
+	if d.known == nil {
+		d.known = func(_, _, _ string) look.Known { return look.Known{} }
+	}
 	if needs.Drill != nil {
 		d.test = needs.Drill.Do
 	}
@@ -157,6 +162,7 @@ func New(own *member.Member, needs Needs) *Operations {
 	member.Serve(own, rpcCommand, d.serveCommand)
 	member.Serve(own, rpcReadFile, d.serveReadFile)
 	member.Serve(own, rpcPutFile, d.servePutFile)
+	member.Serve(own, rpcRestore, d.serveRestore)
 	member.Serve(own, rpcLookAccount, d.serveLookAccount)
 	member.Serve(own, rpcChangeAccount, d.serveChangeAccount)
 	member.Serve(own, rpcNodeTest, d.serveTest)
@@ -400,6 +406,9 @@ func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.Remot
 	if r.Account != nil {
 		return ops.planAccount(def, who, r)
 	}
+	if r.Restore != nil {
+		return ops.planRestore(def, who, r)
+	}
 	if r.Disks != nil {
 		return ops.planDisks(def, r)
 	}
@@ -505,7 +514,7 @@ func (ops *Operations) auditRemote(who api.Caller, what, result, detail string, 
 func anyChange(s *api.RemoteOperation) bool {
 	for i := range s.Nodes {
 		for _, f := range s.Nodes[i].Files {
-			if f.State == api.FileReplaced || f.State == api.FileCreated {
+			if f.Changed() {
 				return true
 			}
 		}

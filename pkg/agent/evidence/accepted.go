@@ -26,6 +26,7 @@ type acceptance struct {
 
 	mu    sync.Mutex
 	saved time.Time
+	shown map[pairFile]sighting
 	record
 }
 
@@ -55,7 +56,7 @@ type lastRun struct {
 func pairOf(group, node string) string { return group + "/" + node }
 
 func newAcceptance(m *member.Member, dir string) *acceptance {
-	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), record: record{Accepted: map[string][]string{},
+	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, record: record{Accepted: map[string][]string{},
 		Starts: map[string][]look.Start{}, Missed: map[string][]look.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}}
 }
 

@@ -3,7 +3,6 @@ package evidence
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/look"
-	"github.com/holdfast-ha/holdfast/pkg/look/drift"
 )
 
 const (
@@ -33,6 +31,13 @@ func (e *Evidence) Differences(ctx context.Context, who api.Caller, q api.Differ
 	if err != nil {
 		return api.Differences{}, err
 	}
+	isAdmin := who.Role.Allows(api.RoleAdmin)
+	if q.Lines == api.LinesAll {
+		if !isAdmin {
+			return api.Differences{}, api.Errorf(api.CodeForbidden, "only the role admin may see the lines of files")
+		}
+		e.Log().Info("the lines of private files were asked for", "group", g.Name, "by", who.String())
+	}
 	out := api.Differences{Group: g.Name, Nodes: []api.NodeDifferences{}}
 	if !g.Concurrent() {
 		out.Holder, _ = view.Group(g.Name).Holder()
@@ -45,8 +50,8 @@ func (e *Evidence) Differences(ctx context.Context, who api.Caller, q api.Differ
 		if n.Node = node; !answered {
 			n.Unknown = cmp.Or(silent[node], "it is down")
 		}
-		if who.Role.Allows(api.RoleAdmin) && node != out.Holder {
-			e.addTexts(ctx, g.Name, out.Holder, &n)
+		if isAdmin && q.Lines != api.LinesNone && node != out.Holder {
+			e.addTexts(ctx, textsRequest{Group: g.Name, Standby: node, Private: q.Lines == api.LinesAll}, out.Holder, &n)
 		}
 		out.Nodes = append(out.Nodes, n)
 	}
@@ -106,7 +111,8 @@ func (e *Evidence) serveDifferences(ctx context.Context, _ string, group string)
 	n.Unchecked = f.unchecked
 	for i := range f.findings {
 		x := &f.findings[i]
-		d := api.Difference{Subject: x.subject, Fault: x.fault, State: api.DifferenceWarns, File: x.file, Copies: x.copies}
+		d := api.Difference{Subject: x.subject, Fault: x.fault, State: api.DifferenceWarns, File: x.file, Copies: x.copies,
+			OpenOn: x.openOn, PartlyAccepted: x.protected}
 		switch {
 		case x.kind == nil:
 			d.State = api.DifferenceNote
@@ -115,63 +121,10 @@ func (e *Evidence) serveDifferences(ctx context.Context, _ string, group string)
 		case x.kind == cause.NotReviewed:
 			d.State = api.DifferenceNotReviewed
 		}
+		d.PartlyAccepted = d.PartlyAccepted && d.State != api.DifferenceAccepted
 		n.Differences = append(n.Differences, d)
 	}
 	return n, nil
-}
-
-// A textsRequest asks for the content of some files of a group.
-type textsRequest struct {
-	Group string   `json:"group"`
-	Paths []string `json:"paths"`
-}
-
-func (e *Evidence) addTexts(ctx context.Context, group, holder string, n *api.NodeDifferences) {
-	q := textsRequest{Group: group}
-	for _, d := range n.Differences {
-		if d.File && d.State != api.DifferenceNote && len(q.Paths) < maxTexts {
-			q.Paths = append(q.Paths, d.Subject)
-		}
-	}
-	if len(q.Paths) == 0 || holder == "" {
-		return
-	}
-	texts, silent := member.AskAll[map[string]look.Text](ctx, e.Member, []string{holder, n.Node}, rpcTexts, q)
-	for i := range n.Differences {
-		d := &n.Differences[i]
-		if !d.File || !slices.Contains(q.Paths, d.Subject) {
-			continue
-		}
-		here, there := texts[n.Node][d.Subject], texts[holder][d.Subject]
-		if d.Withheld = cmp.Or(silent[holder], silent[n.Node], there.Withheld, here.Withheld); d.Withheld == "" {
-			d.Texts = &api.Texts{Holder: there.Content, Standby: here.Content}
-		}
-	}
-}
-
-// serveTexts gives out only files that this node knows to differ.
-func (e *Evidence) serveTexts(ctx context.Context, _ string, q textsRequest) (map[string]look.Text, error) {
-	known := slices.DeleteFunc(slices.Clone(q.Paths), func(path string) bool { return !e.Differs(q.Group, path) })
-	texts := map[string]look.Text{}
-	for _, path := range q.Paths {
-		texts[path] = look.Text{Withheld: e.Name() + " does not know of this difference yet"}
-	}
-	if len(known) == 0 {
-		return texts, nil
-	}
-	s := e.sight(ctx, e.View().Definition)
-	maps.Copy(texts, see(s, look.Texts, known))
-	return texts, s.err
-}
-
-// Differs reports whether a file of a group is known to differ between this node and another.
-func (e *Evidence) Differs(group, path string) bool {
-	for _, list := range e.acceptance.records(group) {
-		if slices.ContainsFunc(list, func(r drift.Record) bool { return r.Subject == path }) {
-			return true
-		}
-	}
-	return false
 }
 
 // Accept answers api.CallAccept.

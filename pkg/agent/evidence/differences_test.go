@@ -109,7 +109,7 @@ func TestOnlyAdministratorsSeeContents(t *testing.T) {
 			}
 		}
 		n2.write("/etc/shadow", "secret")
-		if texts, _ := n2.serveTexts(r.t.Context(), "n1", textsRequest{"shop", []string{"/etc/shadow"}}); texts["/etc/shadow"].Content != "" {
+		if texts, _ := n2.serveTexts(r.t.Context(), "n1", textsRequest{Group: "shop", Paths: []string{"/etc/shadow"}, Private: true}); texts["/etc/shadow"].Content != "" {
 			t.Error("a member can read any file")
 		}
 	})

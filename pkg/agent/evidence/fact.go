@@ -58,6 +58,9 @@ type finding struct {
 	accepted bool
 	// file means that the nodes have different versions of one, and copies that the cluster could copy it.
 	file, copies bool
+	// protected means that a copy would undo what was accepted. openOn is the node on which a secret is more open.
+	protected bool
+	openOn    string
 
 	since  time.Time
 	lasted bool

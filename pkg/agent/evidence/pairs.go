@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,10 @@ func (l *acceptance) keepPair(group, node string, p drift.Pair) {
 	if l.Pairs[pairOf(group, node)] = p; !known || p.Revision != old.Revision || time.Since(l.saved) > lookedKept {
 		l.save()
 	}
+	maps.DeleteFunc(l.shown, func(f pairFile, _ sighting) bool {
+		_, differs := p.Find(f.path)
+		return f.pair == pairOf(group, node) && !differs
+	})
 }
 
 // records lists those of a group, by the other node.
@@ -78,8 +83,6 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 	next := pair.Judge(&drift.Comparison{Standby: s.Name(), Holder: w.holder, At: drift.Times{s.Name(): c.At, w.holder: w.At},
 		Ahead: w.clockAhead, Ran: ran, Idle: w.idle,
 		Now: w.Description, Last: w.last, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
-	s.acceptance.keepPair(group, w.holder, next)
-	w.last, w.untold = w.Description, w.At != 0 && next.Revision != w.Pair.Revision
 	for i := range c.Found {
 		d := &c.Found[i]
 		x := finding{kind: cause.StandbyDiffers, subject: d.Subject, fault: d.Fault, patience: likelyAfter, id: d.ID, aspect: d.Aspect, mark: d.Mark,
@@ -89,6 +92,17 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 		}
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
+		case d.OpenHere:
+			x.kind, x.openOn = cause.SecretOpen, s.Name()
+			if d.Weight == look.Note {
+				x.kind = nil
+			} else if d.Weight == look.Certain {
+				x.patience = certainAfter
+			}
+		case d.ClosedSince != 0: // only a start here shows that the application can do with these rights
+			if x.kind, x.openOn = cause.SecretOpenOnHolder, w.holder; d.Weight == look.Note || d.ClosedSince >= ran {
+				x.kind = nil
+			}
 		case recorded && r.State == drift.Unreviewed && home && d.Written > ran:
 			// No start is known to have tried it. A change on both nodes may hide a second one here, which may choose other data.
 			x.kind, x.patience = cause.ConfigDiffers, 0
@@ -111,8 +125,14 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 			x.patience = 0 // it has waited before the group was restarted, or this daemon was
 		}
 		x.accepted = x.accepted || recorded && r.State == drift.Accepted
+		x.protected = recorded && r.Protected()
+		if recorded && x.kind != nil && x.waived(s.View().Definition, s.Name(), s.Wall()) {
+			next = next.Waive(d.Subject)
+		}
 		found = append(found, x)
 	}
+	s.acceptance.keepPair(group, w.holder, next)
+	w.last, w.untold = w.Description, w.At != 0 && next.Revision != w.Pair.Revision
 	return found
 }
 

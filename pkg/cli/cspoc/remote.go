@@ -23,6 +23,38 @@ var CollectionAttrs = []grammar.Argument{
 	grammar.TimeoutAttr,
 }
 
+// OverwriteAttr is an argument of the commands that copy files.
+var OverwriteAttr = grammar.Argument{"OVERWRITE", "yes|no", "also replace a file with an accepted difference, and one on a node whose " +
+	"daemon is too old to keep its attributes (default no)"}
+
+// Overwrites takes that argument.
+func Overwrites(s *session.Session) (bool, error) {
+	v, given := s.Take("OVERWRITE")
+	yes, err := cluster.ParseBool(v)
+	if given && err != nil {
+		return false, exit.Fail(exit.Incorrect, "OVERWRITE: %v", err)
+	}
+	return given && yes, nil
+}
+
+// RestoreFile undoes the last copy of a file on one node.
+func RestoreFile(ctx context.Context, s *session.Session, t *grammar.Target) error {
+	node, _ := s.Take("NODE")
+	if node == "" {
+		return exit.Fail(exit.Missing, "%s needs NODE=node, the node on which the file was replaced; usage: %s", t.What(), t.Usage())
+	}
+	op, err := s.Remote(ctx, t.What(), api.RemoteRequest{Nodes: []string{node}, Restore: &api.FileRestore{Path: t.Name()}})
+	switch {
+	case err != nil:
+		return err
+	case s.Form == session.FormJSON:
+		return s.RemoteJSON(&op)
+	case len(op.Failed()) == 0:
+		printFiles(s, &op, true)
+	}
+	return s.RemoteEnd(t.What(), &op)
+}
+
 // SyncCollections synchronises file collections.
 func SyncCollections(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return collections(ctx, s, t, false)
@@ -56,6 +88,10 @@ func collections(ctx context.Context, s *session.Session, t *grammar.Target, com
 		}
 	}
 	r.ID, _ = s.Take("ID")
+	var err error
+	if r.Collection.Overwrite, err = Overwrites(s); err != nil {
+		return err
+	}
 	return Copy(ctx, s, t.What(), r)
 }
 
@@ -73,22 +109,7 @@ func collectionsEnd(s *session.Session, what string, op *api.RemoteOperation, co
 	if s.Form == session.FormJSON {
 		return s.RemoteJSON(op)
 	}
-	changed := 0
-	for i := range op.Nodes {
-		for _, f := range op.Nodes[i].Files {
-			if f.State == api.FileReplaced || f.State == api.FileCreated {
-				changed++
-			}
-			if f.State == api.FileSame && !s.Verbose {
-				continue
-			}
-			detail := ""
-			if f.Detail != "" {
-				detail = ": " + f.Detail
-			}
-			fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%-12s %-9s %s%s", op.Nodes[i].Node, f.State, f.Path, detail)))
-		}
-	}
+	changed := printFiles(s, op, s.Verbose)
 	failed := op.Failed()
 	switch {
 	case len(failed) > 0 && compare:
@@ -101,6 +122,29 @@ func collectionsEnd(s *session.Session, what string, op *api.RemoteOperation, co
 		fmt.Fprintf(s.Out, "the files are the same on %s; copies written: %d\n", console.Count(len(op.Nodes), "node"), changed)
 	}
 	return nil
+}
+
+// printFiles prints a line for each file, and returns how many were changed.
+func printFiles(s *session.Session, op *api.RemoteOperation, alsoSame bool) (changed int) {
+	for i := range op.Nodes {
+		for _, f := range op.Nodes[i].Files {
+			if f.Changed() {
+				changed++
+			}
+			if f.State == api.FileSame && !alsoSame {
+				continue
+			}
+			detail := ""
+			if f.Detail != "" {
+				detail = ": " + f.Detail
+			}
+			fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%-12s %-9s %s%s", op.Nodes[i].Node, f.State, f.Path, detail)))
+			if f.Undo != "" {
+				fmt.Fprintln(s.Out, console.Printable("  To undo this: "+f.Undo))
+			}
+		}
+	}
+	return changed
 }
 
 // SyncWithCluster synchronises the collections that accompany each cluster sync. The definition is already active, and

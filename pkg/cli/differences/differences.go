@@ -21,26 +21,29 @@ import (
 // Commands returns the operations by their action.
 func Commands() map[string][]grammar.Operation {
 	return map[string][]grammar.Operation{
-		"compare": {{Class: "resource_group", Since: grammar.Release5, Usage: "RG", Names: grammar.NamesOne, Run: compare,
+		"compare": {{Class: "resource_group", Since: grammar.Release5, Usage: "RG [LINES=all]", Names: grammar.NamesOne, Run: compare,
 			Doc: "show how each standby differs from the node that runs the group, and when the group last started there. Administrators " +
-				"see the lines that differ. With -v, also show what was accepted, and which files are compared"}},
+				"see the lines that differ. With -v, also show what was accepted, and which files are compared",
+			Attrs: []grammar.Argument{{"LINES", "public|all|none", "of which files to show the lines. The default is public: those that every user of " +
+				"both nodes may read. Of the others, it shows the numbers of the lines"}}}},
 		"sync": {{Class: "differences", Since: grammar.Release5, Usage: "RG SOURCE=node [FILES=path,...]", Names: grammar.NamesOne, Run: copyFiles,
-			Doc: "copy files that clmgr compare resource_group shows from one node to the others. The last former copy of each is kept, as for a file collection. Nothing is reloaded",
+			Doc: "copy files that clmgr compare resource_group shows from one node to the others. " +
+				"Each keeps its owner, mode and attributes, unless it is a secret that is too open. clmgr restore file undoes a copy. Nothing is reloaded",
 			Attrs: []grammar.Argument{{"SOURCE", "node", "the node that has the right files"},
-				{"FILES", "path,...", "only these files (default: all that have a warning)"}, grammar.TimeoutAttr}}},
+				{"FILES", "path,...", "only these files (default: all that have a warning)"}, cspoc.OverwriteAttr, grammar.TimeoutAttr}}},
 		"accept": {{Class: "differences", Since: grammar.Release5, Usage: "RG [FILES=path,...]", Names: grammar.NamesOne, Run: accept,
 			Doc:   "accept what clmgr compare resource_group shows. A file is reported again when it changes on one node only",
 			Attrs: []grammar.Argument{{"FILES", "path,...", "only these files, or other subjects (default: all)"}, grammar.TimeoutAttr}}},
 	}
 }
 
-func ask(ctx context.Context, s *session.Session, t *grammar.Target, nodes ...string) (api.Differences, error) {
+func ask(ctx context.Context, s *session.Session, t *grammar.Target, lines api.Lines, nodes ...string) (api.Differences, error) {
 	if _, err := s.Look(ctx, t.Names, nodes); err != nil {
 		return api.Differences{}, err
 	}
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
-	return s.Client.Differences(ctx, t.Name())
+	return s.Client.Compare(ctx, api.DifferencesQuery{Group: t.Name(), Lines: lines})
 }
 
 func isOpen(d *api.Difference) bool {
@@ -65,7 +68,7 @@ func chosen(s *session.Session, all *api.Differences) ([]string, error) {
 }
 
 func accept(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	all, err := ask(ctx, s, t)
+	all, err := ask(ctx, s, t, api.LinesNone)
 	if err != nil {
 		return err
 	}
@@ -90,46 +93,4 @@ func accept(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		sentence = fmt.Sprintf("accepted %s of %s: %s", phrase.Count(len(done.Subjects), "difference"), all.Group, strings.Join(done.Subjects, ", "))
 	}
 	return s.Say(session.Result{What: t.What(), Result: "done", Sentence: console.Printable(sentence), Changed: len(done.Subjects) > 0})
-}
-
-func copyFiles(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	source, _ := s.Take("SOURCE")
-	if source == "" {
-		return exit.Fail(exit.Missing, "%s needs SOURCE=node, the node that has the right files; usage: %s", t.What(), t.Usage())
-	}
-	all, err := ask(ctx, s, t, source)
-	if err != nil {
-		return err
-	}
-	named, err := chosen(s, &all)
-	if err != nil {
-		return err
-	}
-	r := api.RemoteRequest{Collection: &api.CollectionSync{Group: all.Group, Source: source}}
-	for _, n := range all.Nodes {
-		if n.Node == all.Holder || source != all.Holder && n.Node != source { // a third node compares itself anew afterwards
-			continue
-		}
-		for _, d := range n.Differences {
-			if named == nil && (!d.File || d.State != api.DifferenceWarns) || named != nil && !slices.Contains(named, d.Subject) {
-				continue
-			}
-			if !d.Copies {
-				return exit.Fail(exit.Failed, "%s cannot be copied, so nothing was done: the cluster copies only regular files that name no node, "+
-					"in directories that only root can change. Copy it by hand, and name any others with FILES=", d.Subject)
-			}
-			r.Collection.Files, r.Nodes = append(r.Collection.Files, d.Subject), append(r.Nodes, n.Node, all.Holder)
-		}
-	}
-	if len(r.Nodes) == 0 {
-		return exit.Fail(exit.NoMatch, "no file of %s has a warning that a copy from %s would end. To copy one that is not reviewed, name it with FILES=", all.Group, source)
-	}
-	r.Collection.Files, r.Nodes = slices.Compact(slices.Sorted(slices.Values(r.Collection.Files))), slices.Compact(slices.Sorted(slices.Values(r.Nodes)))
-	if err := cspoc.Copy(ctx, s, t.What(), r); err != nil {
-		return err
-	}
-	if _, _ = ask(ctx, s, t); source != all.Holder && s.Form == session.FormText { // a new comparison ends the warning at once
-		s.Notice("%s runs on %s, and may need a reload to use the new files", all.Group, all.Holder)
-	}
-	return nil
 }

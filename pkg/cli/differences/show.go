@@ -3,22 +3,30 @@ package differences
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/internal/shellquote"
 )
 
 var labels = map[api.DifferenceState]string{api.DifferenceWarns: "WARNING", api.DifferenceNotReviewed: "not reviewed",
 	api.DifferenceAccepted: "accepted", api.DifferenceNote: "note"}
 
 func compare(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	all, err := ask(ctx, s, t)
+	lines, _ := s.Take("LINES")
+	if (&api.DifferencesQuery{Group: t.Name(), Lines: api.Lines(lines)}).Check() != nil {
+		return exit.Fail(exit.Incorrect, "LINES=%s is not known; use public, all or none", lines)
+	}
+	all, err := ask(ctx, s, t, api.Lines(lines))
 	if err != nil {
 		return err
 	}
@@ -26,7 +34,7 @@ func compare(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return console.WriteJSON(s.Out, all)
 	}
 	s.Verbatim()
-	p := printer{Session: s, holder: all.Holder}
+	p := printer{Session: s, group: all.Group, holder: all.Holder}
 	for i := range all.Nodes {
 		if all.Nodes[i].Node == all.Holder {
 			p.ofHolder(all.Group, &all.Nodes[i])
@@ -36,6 +44,9 @@ func compare(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		if all.Nodes[i].Node != all.Holder {
 			p.ofStandby(&all.Nodes[i])
 		}
+	}
+	if p.private {
+		p.line("To see the lines of those files too: clmgr compare resource_group %s LINES=all", all.Group)
 	}
 	if p.copies {
 		p.line("To copy the files of the node that has the right ones: clmgr sync differences %s SOURCE=NODE [FILES=PATH,...]", all.Group)
@@ -48,8 +59,8 @@ func compare(ctx context.Context, s *session.Session, t *grammar.Target) error {
 
 type printer struct {
 	*session.Session
-	holder       string
-	open, copies bool // whether it has shown such a difference
+	group, holder         string
+	open, copies, private bool // whether it has shown such a difference
 }
 
 func (p *printer) line(format string, args ...any) {
@@ -94,9 +105,20 @@ func (p *printer) differences(n *api.NodeDifferences) {
 		if !isOpen(d) && !p.Verbose {
 			continue
 		}
-		p.open, p.copies = p.open || isOpen(d), p.copies || isOpen(d) && d.Copies
+		p.open, p.copies = p.open || isOpen(d), p.copies || isOpen(d) && d.Copies && d.File && !d.PartlyAccepted
 		p.line("  %s: %s %s", labels[d.State], d.Subject, d.Fault)
+		if d.PartlyAccepted {
+			p.line("    an earlier difference of this file was accepted, and a copy would undo it. Make the new change by hand")
+		}
 		switch {
+		case d.OpenOn != "" && d.Copies:
+			source := map[bool]string{true: n.Node, false: p.holder}[d.OpenOn == p.holder]
+			p.line("    To give it the rights that it has on %s: clmgr sync differences %s SOURCE=%[1]s FILES=%[3]s", source, p.group, shellquote.IfNeeded(d.Subject))
+		case d.OpenOn != "":
+			p.line("    Take those rights away on %s, with chmod, chown or setfacl", d.OpenOn)
+		case d.Numbers != nil:
+			p.private = true
+			p.line("    %s; not shown, because %s", strings.Join(slices.Concat(lineNumbers(d.Numbers.Holder, p.holder), lineNumbers(d.Numbers.Standby, n.Node)), ", and "), d.Withheld)
 		case d.Withheld != "":
 			p.line("    its content is not shown, because %s", d.Withheld)
 		case d.Texts == nil:
@@ -108,4 +130,21 @@ func (p *printer) differences(n *api.NodeDifferences) {
 			}
 		}
 	}
+}
+
+// lineNumbers returns a phrase such as "lines 1, 4-6 on node1", or none.
+func lineNumbers(numbers []int, node string) []string {
+	var ranges []string
+	for i, n := range numbers {
+		first, last := i == 0 || numbers[i-1] != n-1, i == len(numbers)-1 || numbers[i+1] != n+1
+		if first {
+			ranges = append(ranges, strconv.Itoa(n))
+		} else if last {
+			ranges[len(ranges)-1] += "-" + strconv.Itoa(n)
+		}
+	}
+	if len(ranges) == 0 {
+		return nil
+	}
+	return []string{phrase.Plural(len(numbers), "line ", "lines ") + strings.Join(ranges, ", ") + " on " + node}
 }

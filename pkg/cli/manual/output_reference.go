@@ -49,7 +49,7 @@ var outputs = []struct {
 	{"export", api.Definition{}, false},
 	{"diff, compare, apply --plan", api.Diff{}, false},
 	{"verify cluster, verify method", api.VerifyReport{}, false},
-	{"sync file_collection, verify file_collection; add, modify and delete of user and group", api.RemoteOperation{}, false},
+	{"sync file_collection, verify file_collection, sync differences, restore file; add, modify and delete of user and group", api.RemoteOperation{}, false},
 	{"verify cluster FILE=..., with DAEMON=no or where no cluster can be asked", api.CheckReport{}, false},
 	{"describe agent, describe fence_agent", discover.Description{}, false},
 	{"import pacemaker, import keepalived", importer.Result{}, false},

@@ -3,6 +3,7 @@
 package drift
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -50,6 +51,32 @@ type Record struct {
 	// The file drifted between the looks Before and Seen.
 	Before Times `json:"before,omitempty"`
 	Seen   Times `json:"seen,omitempty"`
+	// WasAccepted is the mark of an earlier difference that was accepted. Waived means that a waiver has accepted one.
+	// Both stay until the files are equal, because each node may still have lines of its own.
+	WasAccepted string `json:"was_accepted,omitempty"`
+	Waived      bool   `json:"waived,omitempty"`
+}
+
+// accepted returns the mark of the last difference that was accepted, or "".
+func (r *Record) accepted() string {
+	if r.State == Accepted {
+		return cmp.Or(r.Mark, r.ID)
+	}
+	return r.WasAccepted
+}
+
+// Protected reports whether a copy would undo something that was accepted.
+func (r *Record) Protected() bool { return r.accepted() != "" || r.Waived }
+
+// Waive returns the pair with a note that a waiver accepts the difference of a file.
+func (p *Pair) Waive(subject string) Pair {
+	next := Pair{p.Revision, slices.Clone(p.Records), p.Looked}
+	for i := range next.Records {
+		if r := &next.Records[i]; r.Subject == subject && !r.Waived {
+			r.Waived, next.Revision = true, p.Revision+1
+		}
+	}
+	return next
 }
 
 // Find returns the record of a file.
@@ -98,7 +125,7 @@ func (p *Pair) Judge(c *Comparison) Pair {
 			continue
 		}
 		old, _ := p.Find(d.Subject)
-		r := Record{Subject: d.Subject, ID: d.ID, Mark: d.Mark, State: p.state(c, d, &old),
+		r := Record{Subject: d.Subject, ID: d.ID, Mark: d.Mark, State: p.state(c, d, &old), WasAccepted: old.accepted(), Waived: old.Waived,
 			Versions: map[string]string{c.Standby: d.Here.Digest, c.Holder: d.There.Digest}}
 		if r.State == Drifted && old.State == Drifted {
 			r.Holder, r.Before, r.Seen = old.Holder, old.Before, old.Seen
@@ -144,7 +171,7 @@ func (c *Comparison) started() Times {
 func (p *Pair) state(c *Comparison, d *look.Difference, old *Record) State {
 	same := old.ID == d.ID || d.Mark != "" && old.Mark == d.Mark
 	switch {
-	case c.Accepted(*d), same && old.State == Accepted:
+	case c.Accepted(*d), same && old.State == Accepted, d.Mark != "" && d.Mark == old.WasAccepted:
 		return Accepted
 	case d.Own && old.State != Drifted && d.Here.Changed <= max(c.Idle, p.before(c)[c.Standby]):
 		return "" // only a change where the application does not run is known not to be its own
