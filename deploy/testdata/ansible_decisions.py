@@ -1,9 +1,10 @@
 """The decisions of the Ansible roles that the lab tests do not reach."""
 
+import subprocess
 import unittest
 
 from plugins.filter import cluster
-from plugins.plugin_utils import health, node, stops
+from plugins.plugin_utils import health, node, stops, turns
 
 FILE = {"name": "shop", "nodes": ["a", "b"], "witnesses": ["w"], "repositories": {}}
 
@@ -96,6 +97,23 @@ class Decisions(unittest.TestCase):
         self.assertEqual(health.indispensable(status("b", 3, "NORMAL", "OFFLINE")), [])
         for needed in [status("w", 2, "NORMAL", "DEAD"), status("b", 2, "NORMAL", "OFFLINE"), status("b", 3, "OFFLINE", "NORMAL"), None]:
             self.assertTrue(health.indispensable(needed), needed)
+
+    def test_only_a_run_that_has_certainly_ended_is_replaced(self):
+        ended = subprocess.Popen(["true"])
+        ended.wait()
+        alive = turns.Owner.this_run(turns.PATCH)
+        gone = alive._replace(process=ended.pid)
+        for owner, of, replaced in [
+            (gone, "a", True),
+            (gone, "b", False),
+            (gone._replace(work=turns.UPGRADE), "b", True),
+            (gone._replace(realm="elsewhere"), "a", False),
+            (gone._replace(process=-ended.pid), "a", False),
+            (alive, "a", False),
+            ("root via a", "a", False),
+        ]:
+            status = {"cluster": {"local_node": "a", "turn": {"node": of, "owner": str(owner)}}}
+            self.assertEqual(turns.inheritance(status), str(owner) if replaced else "", (owner, of))
 
     def test_output_among_other_lines(self):
         self.assertEqual(node.documents('[motd]\n{\n "a": [\n1]\n}\nWARNING: x\n[]'), [{"a": [1]}, []])

@@ -103,7 +103,12 @@ func (c *controller) edit(name, from, to string) {
 }
 
 func (c *controller) run(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), playLimit)
+	return c.runUntil(c.t.Context(), args...)
+}
+
+// runUntil kills the command, with its workers and their ssh, when the context ends.
+func (c *controller) runUntil(ctx context.Context, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, playLimit)
 	defer cancel()
 	args = slices.Concat(c.enter, args)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)

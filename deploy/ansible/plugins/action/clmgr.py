@@ -1,7 +1,10 @@
+from __future__ import annotations
+
 import shlex
 
 from ..plugin_utils import stops
 from ..plugin_utils.node import ClmgrFailed, Failed, NodeAction
+from ..plugin_utils.shapes import Json
 
 # These actions change nothing, so they also run under --check. The exception is verify with FIX.
 READING = ("query", "status", "describe", "explain", "view", "diff", "export", "compare", "check", "verify", "simulate")
@@ -14,12 +17,12 @@ class ActionModule(NodeAction):
         "may_stop": {"type": "raw", "default": True},
     }
 
-    def act(self):
+    def act(self) -> Json:
         command = self.args["command"]
         words = [str(word) for word in command] if isinstance(command, list) else shlex.split(command)
         return self.carry_out(words, self.args["stdin"], self.args["may_stop"])
 
-    def carry_out(self, words, stdin, may_stop):
+    def carry_out(self, words: list[str], stdin: str, may_stop: object) -> Json:
         action = next((word.lower() for word in words if not word.startswith("-")), "")
         if action in READING and not any(word.upper().startswith("FIX=") for word in words):
             return {"changed": False, "result": self.clmgr(*words, stdin=stdin)}
@@ -33,7 +36,6 @@ class ActionModule(NodeAction):
             if forbidden := stops.forbidden(plan, may_stop):
                 raise Failed("nothing was done, because " + stops.refusal(forbidden), code="would_stop", result=plan)
             if self.dry:
-                steps = "".join(f"{step['op']} {step['group']} on {step['node']}\n" for step in plan.get("steps") or [])
-                return {"changed": not plan.get("same") and not plan.get("already"), "result": plan, "diff": {"prepared": steps}}
+                return {"changed": not plan.get("same") and not plan.get("already"), "result": plan, "diff": {"prepared": stops.steps(plan)}}
         result = self.clmgr(*words, stdin=stdin)
         return {"changed": result.get("changed", True) if isinstance(result, dict) else True, "result": result}

@@ -1,9 +1,12 @@
+from __future__ import annotations
+
 from ..plugin_utils.node import Failed, NodeAction, patiently
+from ..plugin_utils.shapes import Json
 from ..plugin_utils.systems import identify
 
 
 class ActionModule(NodeAction):
-    def act(self):
+    def act(self) -> Json:
         system, _ = identify(self)
         witness_of = self.args["witness_of"]
         changed = self.sh(system.running(witness_of)).status != 0

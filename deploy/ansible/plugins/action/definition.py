@@ -1,12 +1,15 @@
+from __future__ import annotations
+
 from ..plugin_utils import stops
 from ..plugin_utils.clusterfile import text_of
 from ..plugin_utils.node import Failed, NodeAction
+from ..plugin_utils.shapes import Json
 
 
 class ActionModule(NodeAction):
     ARGUMENTS = {"cluster": {"type": "raw", "required": True}, "may_stop": {"type": "raw", "default": False}}
 
-    def act(self):
+    def act(self) -> Json:
         text = text_of(self.args["cluster"])
         difference = self.clmgr("diff", "-f", "-", stdin=text)
         if difference["same"]:
@@ -34,12 +37,12 @@ class ActionModule(NodeAction):
         return result
 
     @staticmethod
-    def refuse(plan):
+    def refuse(plan: Json) -> None:
         if plan.get("refused"):
             raise Failed("the cluster refuses the file: " + plan["refused"], code="refused")
 
 
-def shown(plan):
+def shown(plan: Json) -> str:
     """The plan as clmgr diff shows it. clmgr has masked its secrets."""
     lines = []
     for change in plan["changes"]:

@@ -1,5 +1,8 @@
-from ..plugin_utils import health, stops
+from __future__ import annotations
+
+from ..plugin_utils import health, stops, turns, unfinished
 from ..plugin_utils.node import NOTES, Failed, NodeAction, patiently
+from ..plugin_utils.shapes import Json
 from ..plugin_utils.values import names
 
 
@@ -9,60 +12,94 @@ class ActionModule(NodeAction):
         "may_stop": {"type": "raw", "default": False},
         "wait": {"type": "int", "default": 120},
         "soak": {"type": "int", "default": 10},
+        "take_turn": {"type": "bool", "default": False},
     }
 
-    def act(self):
+    def act(self) -> Json:
         try:
             return self.evacuate()
         except Failed as failure:
             raise Failed(f"this machine was not patched, because {failure}", **failure.details) from None
 
-    def evacuate(self):
-        status = self.status()
-        left_empty = own_state(status) == "OFFLINE" and not self.args["witness_of"] and self.stopped_by_us(status["cluster"]["local_node"])
-        if obstacles := patiently(0 if self.dry else self.args["wait"], lambda: self.obstacles(left_empty)):
+    def evacuate(self) -> Json:
+        turn = turns.Turn(self, turns.PATCH)
+        if obstacles := patiently(0 if self.dry else self.args["wait"], lambda: self.admit(turn)):
             raise Failed("the cluster cannot do without it now:\n" + "\n".join(obstacles))
-        if left_empty or self.args["witness_of"]:
-            return {"changed": self.set_note("patching", True)}
-        status = self.status()
+        status = self.status()  # another run may have changed it during the wait
+        if not status:
+            raise Failed("its daemon does not answer")
         node = status["cluster"]["local_node"]
-        # A warning against the target is the cheapest way to learn of a bad patch. Whoever accepts problems has overruled it.
-        leave = ([] if names(self.args["accept"]) else ["--strict"]) + ["offline", "node", node, "MANAGE=move"]
-        plan = self.clmgr("--plan", *leave)
-        stranded = [group["group"] for group in plan.get("groups") or [] if serves(group["before"]) and not serves(group["after"])]
-        stopping = {"stops": [{"group": name, "sentence": f"group {name} would run on no node"} for name in stranded]}
-        if forbidden := stops.forbidden(stopping, self.args["may_stop"]):
-            raise Failed(stops.refusal(forbidden), code="would_stop")
+        if self.args["take_turn"] and not self.dry:
+            unfinished.begin(status, bool(self.args["witness_of"]))
+            if not status["cluster"].get("knows_turns"):
+                self.warnings.append("nothing keeps a second run from taking another machine out, until Holdfast is upgraded on all of them")
+        if self.args["witness_of"] or self.left_empty(status):
+            return {"changed": self.set_note("patching", True), "node": node}
+        plan = self.plan(node)
         if not self.dry:
-            self.leave(leave, node, [group["name"] for group in status["groups"] or [] if serves(group["instances"]) and group["name"] not in stranded])
-        return {"changed": True, "diff": {"prepared": "".join(f"{step['op']} {step['group']} on {step['node']}\n" for step in plan.get("steps") or [])}}
+            self.leave(node, [group["name"] for group in status["groups"] or [] if serves(group["instances"]) and group["name"] not in stranded(plan)])
+        return {"changed": True, "node": node, "diff": {"prepared": stops.steps(plan)}}
 
-    def stopped_by_us(self, node):
-        """If somebody has started the node since an earlier run stopped it, its present stop is theirs."""
+    def admit(self, turn: turns.Turn) -> list[str]:
+        """Takes the turn, or says what is in the way."""
+        status = self.status()
+        if found := turn.others(status) or self.obstacles(status):
+            return found
+        if not status or not self.args["take_turn"]:
+            return []
+        refusal = turn.take(status, self.args["may_stop"])
+        if refusal and not self.args["witness_of"] and own_state(status) == "NORMAL":
+            try:
+                self.plan(status["cluster"]["local_node"])
+            except Failed:  # waiting will not help, unless another run has just begun
+                if not turn.others(self.status()):
+                    raise
+        return refusal
+
+    def left_empty(self, status: Json) -> bool:
+        """Whether an earlier run has stopped the node. If somebody has started it since, its present stop is theirs."""
+        if own_state(status) != "OFFLINE" or self.args["witness_of"]:
+            return False
         noted = self.sh(f"cat {NOTES}/patching")
-        return noted.status == 0 and self.last_start(node) in ("", noted.out.strip())  # the history forgets old events
+        return noted.status == 0 and self.last_start(status["cluster"]["local_node"]) in ("", noted.out.strip())  # the history forgets old events
 
-    def last_start(self, node):
+    def last_start(self, node: str) -> str:
         starts = [event["time"] for event in self.clmgr("query", "events", "TAIL=1000") or [] if event["kind"] == "node_up" and event.get("node") == node]
         return starts[-1] if starts else ""
 
-    def obstacles(self, left_empty):
-        status = self.status()
-        if found := health.indispensable(status):
+    def obstacles(self, status: Json | None) -> list[str]:
+        if (found := health.indispensable(status)) or not status:
             return found
-        if left_empty:  # check objects to this very node, so only a lost service counts
+        if self.left_empty(status):  # check objects to this very node, so only a lost service counts
             return [health.sentence(problem) for problem in status.get("problems", []) if problem["severity"] == "ERROR"]
         if not self.args["witness_of"] and own_state(status) != "NORMAL":
             return [f"it is {own_state(status)}, and the role would start it. To let it: clmgr online node {status['cluster']['local_node']}"]
         return health.problems(self, names(self.args["accept"]))
 
-    def leave(self, command, node, groups):
+    def stop_command(self, node: str) -> list[str]:
+        # A warning against the target is the cheapest way to learn of a bad patch. Whoever accepts problems has overruled it.
+        return [*([] if names(self.args["accept"]) else ["--strict"]), "offline", "node", node, "MANAGE=move"]
+
+    def plan(self, node: str) -> Json:
+        """What the stop would do. It fails if that ends a service which must stay."""
+        plan: Json = self.clmgr("--plan", *self.stop_command(node))
+        stopping = {"stops": [{"group": name, "sentence": f"group {name} would run on no node"} for name in stranded(plan)]}
+        if forbidden := stops.forbidden(stopping, self.args["may_stop"]):
+            raise Failed(stops.refusal(forbidden), code="would_stop")
+        return plan
+
+    def leave(self, node: str, groups: list[str]) -> None:
         """clmgr returns when the moves have ended, so a group that does not serve then gets its node back at once."""
-        found = []
+        found: list[str] = []
+
+        def all_serve() -> bool:
+            found.extend(health.unserved(self.status(), groups))
+            return not found
+
         self.must("write a note", f"umask 022; mkdir -p {NOTES} && cat >{NOTES}/patching", self.last_start(node).encode())
         try:
-            self.clmgr(*command)
-            patiently(self.args["soak"], lambda: not (found.extend(health.unserved(self.status(), groups)) or found))
+            self.clmgr(*self.stop_command(node))
+            patiently(self.args["soak"], all_serve)
         except Failed as failure:
             found.append(str(failure))
         if found:
@@ -74,10 +111,14 @@ class ActionModule(NodeAction):
             raise Failed("its groups are not well without it:\n" + "\n".join(found), changed=True)
 
 
-def own_state(status):
-    own = [node["state"] for node in (status or {}).get("nodes") or [] if node["name"] == status["cluster"]["local_node"]]
+def own_state(status: Json) -> str:
+    own = [node["state"] for node in status.get("nodes") or [] if node["name"] == status["cluster"]["local_node"]]
     return own[0] if own else "UNKNOWN"
 
 
-def serves(places):
+def stranded(plan: Json) -> list[str]:
+    return [group["group"] for group in plan.get("groups") or [] if serves(group["before"]) and not serves(group["after"])]
+
+
+def serves(places: list[Json] | None) -> bool:
     return any(place["state"] == "ONLINE" for place in places or [])

@@ -1,11 +1,14 @@
+from __future__ import annotations
+
 import shlex
 
 from ..plugin_utils.node import NOTES, NodeAction, patiently, witness_instance
+from ..plugin_utils.shapes import Facts, Json
 from ..plugin_utils.systems import identify
 
 
 class ActionModule(NodeAction):
-    def act(self):
+    def act(self) -> Json:
         system, version = identify(self)
         witness_of = self.args["witness_of"]
         state = f"/var/lib/holdfast-witness/{witness_instance(witness_of)}" if witness_of else "/var/lib/holdfast"
@@ -15,7 +18,7 @@ class ActionModule(NodeAction):
             f"[ ! -e {shlex.quote(state)}/identity/identity.json ] || echo holdfast-has-state; ls {NOTES} 2>/dev/null; :").split()
         status = self.settled_status()
         member = status["cluster"]["state"] != "NOT_CONFIGURED" if status else "holdfast-has-state" in listed
-        return {"ansible_facts": {"holdfast": {
+        facts: Facts = {
             "system": system.name,
             "version": version,
             "answers": status is not None,
@@ -24,20 +27,21 @@ class ActionModule(NodeAction):
             "status": status if status and member else {},
             "groups": places(status or {}),
             "notes": [note for note in ("unstarted", "patching") if note in listed],
-        }}}
+        }
+        return {"ansible_facts": {"holdfast": facts}}
 
-    def settled_status(self):
+    def settled_status(self) -> Json | None:
         """A member that has just started needs a moment to find its leader."""
-        status = None
+        status: Json | None = None
 
-        def leaderless():
+        def leaderless() -> bool:
             nonlocal status
             status = self.status()
-            return status and status["cluster"]["state"] != "NOT_CONFIGURED" and not status["cluster"]["leader"]
+            return status is not None and status["cluster"]["state"] != "NOT_CONFIGURED" and not status["cluster"]["leader"]
 
         patiently(10, leaderless)
         return status
 
 
-def places(status):
+def places(status: Json) -> dict[str, list[str]]:
     return {group["name"]: [on["node"] for on in group["instances"] or [] if on["state"] == "ONLINE"] for group in status.get("groups") or []}

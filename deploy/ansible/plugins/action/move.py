@@ -1,3 +1,6 @@
+from __future__ import annotations
+
+from ..plugin_utils.shapes import Json
 from . import clmgr
 
 
@@ -8,6 +11,6 @@ class ActionModule(clmgr.ActionModule):
         "restart_children": {"type": "bool", "default": False},
     }
 
-    def act(self):
+    def act(self) -> Json:
         words = ["move", "resource_group", self.args["group"], "NODE=" + self.args["node"]]
         return self.carry_out(words + (["CHILDREN=restart"] if self.args["restart_children"] else []), "", True)

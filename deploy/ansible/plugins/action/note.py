@@ -1,4 +1,7 @@
+from __future__ import annotations
+
 from ..plugin_utils.node import NodeAction
+from ..plugin_utils.shapes import Json
 
 
 class ActionModule(NodeAction):
@@ -7,5 +10,5 @@ class ActionModule(NodeAction):
         "state": {"type": "str", "default": "present", "choices": ["present", "absent"]},
     }
 
-    def act(self):
+    def act(self) -> Json:
         return {"changed": self.set_note(self.args["name"], self.args["state"] == "present")}

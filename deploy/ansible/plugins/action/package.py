@@ -1,31 +1,36 @@
+from __future__ import annotations
+
 import os
 import re
 import shlex
 
 from ..plugin_utils.node import Failed, NodeAction
-from ..plugin_utils.systems import INBOX, identify, ordinal
+from ..plugin_utils.shapes import Json
+from ..plugin_utils.systems import INBOX, System, Systemd, identify, ordinal
 
 
 class ActionModule(NodeAction):
-    ARGUMENTS = {name: {"type": "str", "default": ""} for name in ("directory", "repository", "key", "version")}
-    ARGUMENTS["upgrade"] = {"type": "bool", "default": False}
+    ARGUMENTS = {
+        **{name: {"type": "str", "default": ""} for name in ("directory", "repository", "key", "version")},
+        "upgrade": {"type": "bool", "default": False},
+    }
 
-    def act(self):
+    def act(self) -> Json:
         system, installed = identify(self)
         wanted = self.args["version"]
         if installed and wanted and ordinal(wanted) < ordinal(installed):
             raise Failed(f"version {installed} is installed, which is newer than {wanted}. Going back is work by hand; see upgrade.md")
-        due = not installed or bool(wanted) and wanted != installed
+        due = not installed or (bool(wanted) and wanted != installed)
         files = self.files(system) if due and self.args["directory"] else []
         changed = self.configure_repository(system)
-        if not due or installed and not self.args["upgrade"]:
+        if not due or (installed and not self.args["upgrade"]):
             return {"changed": changed, "outdated": due}
         command = system.install_files(bool(installed)) if files else system.install_named(wanted, bool(self.args["repository"]))
         if not self.dry:
             self.install(files, command)
         return {"changed": True, "outdated": False, "diff": {"before": f"holdfast {installed}\n" if installed else "", "after": f"holdfast {wanted}\n"}}
 
-    def files(self, system):
+    def files(self, system: System) -> list[str]:
         """The packages for this machine in the directory: those of the wanted version, or else the newest."""
         directory = self._find_needle("files", os.path.expanduser(self.args["directory"]))
         if not os.path.isdir(directory):
@@ -38,8 +43,8 @@ class ActionModule(NodeAction):
             raise Failed(f"{directory} lacks {' or '.join(system.PACKAGES)} {version} for {system.name} on {system.processor}")
         return [os.path.join(directory, versions[version]) for versions in found]
 
-    def configure_repository(self, system):
-        if not self.args["repository"] or not system.SOURCE:
+    def configure_repository(self, system: System) -> bool:
+        if not self.args["repository"] or not isinstance(system, Systemd):
             return False
         if not self.args["key"]:
             raise Failed("a repository needs its key. Set holdfast_repository_key to the file signing-key.asc")
@@ -50,14 +55,14 @@ class ActionModule(NodeAction):
         source = system.source(self.args["repository"].rstrip("/")).encode()
         return any([self.put(system.KEY, key), self.put(system.SOURCE, source)])
 
-    def put(self, path, content):
+    def put(self, path: str, content: bytes) -> bool:
         if self.sh(f"cmp -s - {path} || {{ cat >/dev/null; exit 1; }}", content).status == 0:
             return False
         if not self.dry:
             self.must("write " + path, f"umask 022; mkdir -p {os.path.dirname(path)} && cat >{path}.tmp~ && mv {path}.tmp~ {path}", content)
         return True
 
-    def install(self, files, command):
+    def install(self, files: list[str], command: str) -> None:
         self.must("make room for the packages", f"umask 022; rm -rf {INBOX} && mkdir -p {INBOX}")
         try:
             for path in files:

@@ -1,23 +1,30 @@
 """The decisions of the roles. They depend only on their arguments."""
 
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
 from ansible.errors import AnsibleFilterError
 
 from ..plugin_utils import clusterfile
 from ..plugin_utils.node import Failed
+from ..plugin_utils.shapes import Facts, Json, Outline, Seen
 from ..plugin_utils.values import names, pairs
+
+Hosts = Mapping[str, Seen]
 
 # A node in one of these states has a daemon that the cluster hears.
 HEARD = ("NORMAL", "UNMANAGED", "JOINING", "LEAVING", "ISOLATED")
 
 
-def outline(cluster):
+def outline(cluster: object) -> Outline | Json:
     try:
         return clusterfile.outline(cluster)
     except Failed as failure:
         return {"error": str(failure)}
 
 
-def survey(hosts, file, may_format):
+def survey(hosts: Hosts, file: Outline, may_format: object) -> Json:
     """Decides what the role does next.
 
     hosts maps each host that is still in the play to its node's name and its facts. The result names the host to ask, or
@@ -36,8 +43,8 @@ def survey(hosts, file, may_format):
         return {"error": str(failure)}
 
 
-def check_names(hosts, file):
-    taken = {}
+def check_names(hosts: Hosts, file: Outline) -> None:
+    taken: dict[str, str] = {}
     for host, seen in hosts.items():
         node, own = seen["node"], seen["facts"]["node"]
         if node not in file["nodes"] + file["witnesses"]:
@@ -50,7 +57,7 @@ def check_names(hosts, file):
         taken[node] = host
 
 
-def founder(hosts, file, may_format):
+def founder(hosts: Hosts, file: Outline, may_format: object) -> str:
     """A machine that was not asked may have the cluster, so all must have said that they have none."""
     by_node = {seen["node"]: host for host, seen in hosts.items()}
     unheard = [node for node in file["nodes"] + file["witnesses"] if node not in by_node]
@@ -64,7 +71,7 @@ def founder(hosts, file, may_format):
     return by_node[file["nodes"][0]]
 
 
-def check_one_cluster(members, file):
+def check_one_cluster(members: Hosts, file: Outline) -> None:
     clusters = {host: seen["facts"]["status"]["cluster"] for host, seen in members.items() if seen["facts"]["answers"]}
     for host, cluster in clusters.items():
         if cluster["name"] != file["name"]:
@@ -74,7 +81,7 @@ def check_one_cluster(members, file):
         raise Failed(f"there are several clusters called {file['name']}: {said}. Remove the wrong one with clmgr delete cluster")
 
 
-def spokesman(members, file):
+def spokesman(members: Hosts, file: Outline) -> str:
     for host, seen in members.items():
         if seen["node"] in file["nodes"] and seen["facts"]["answers"] and seen["facts"]["status"]["cluster"]["leader"]:
             return host
@@ -82,7 +89,7 @@ def spokesman(members, file):
                  "nodes and their daemons. If they are lost, see recovery.md")
 
 
-def check_no_twin(hosts, status):
+def check_no_twin(hosts: Hosts, status: Json) -> None:
     """A machine that joins takes the place of the one that had its name."""
     states = {node["name"]: node["state"] for node in status["nodes"] if node["incarnation"]}
     for host, seen in hosts.items():
@@ -95,13 +102,13 @@ def check_no_twin(hosts, status):
                          f"help, make sure that it is off, and run: clmgr confirm node_down {node}")
 
 
-def unstarted(hosts, file):
+def unstarted(hosts: Hosts, file: Outline) -> list[str]:
     """The nodes that this run or an earlier one has made members, and whose cluster services it has yet to start."""
     return [seen["node"] for seen in hosts.values()
             if seen["node"] in file["nodes"] and (not seen["facts"]["member"] or "unstarted" in seen["facts"]["notes"])]
 
 
-def to_start(hosts, file):
+def to_start(hosts: Hosts, file: Outline) -> list[str]:
     """The unstarted nodes, unless somebody has stopped the whole cluster: its first node would start all groups again."""
     new = unstarted(hosts, file)
     others = [node["state"] for seen in hosts.values() for node in seen["facts"]["status"].get("nodes") or []
@@ -109,7 +116,7 @@ def to_start(hosts, file):
     return new if not others or "NORMAL" in others else []
 
 
-def upgrades(hosts, outdated, file):
+def upgrades(hosts: Hosts, outdated: list[str], file: Outline) -> dict[str, list[str]]:
     """Splits the outdated hosts into those to upgrade first, and those to upgrade last.
 
     A member is upgraded only while the cluster is well, and it is not while a machine has yet to join or start.
@@ -119,21 +126,21 @@ def upgrades(hosts, outdated, file):
     return {"first": first, "last": [host for host in outdated if host not in first]}
 
 
-def to_format(volumes, may_format):
+def to_format(volumes: list[Json], may_format: object) -> list[str]:
     """The names of the repositories that are not formatted, and whose very device is allowed."""
     return [volume["NAME"] for volume in volumes if not volume["UUID"] and volume["DEVICE"] in names(may_format)]
 
 
-def first_starts(status, first_data):
+def first_starts(status: Json, first_data: object) -> list[list[str]]:
     """The commands that name the source of replicated data for which the cluster knows no copy."""
     sources = pairs(first_data)
     return [["online", "resource_group", group["name"], "NODE=" + sources[group["name"]]]
             for group in status.get("groups") or [] if group.get("copies", {}).get("new") and group["name"] in sources]
 
 
-def patch_order(hosts):
+def patch_order(hosts: Mapping[str, Facts]) -> list[str]:
     """A node whose patching broke off goes first, because the cluster is not well until it is back. Idle nodes follow."""
-    def rank(host):
+    def rank(host: str) -> tuple[bool, int]:
         facts = hosts[host]
         if not facts["member"]:
             raise AnsibleFilterError(f"{host} belongs to no cluster. If it is a witness, set holdfast_witness_of to its cluster's name")
@@ -143,5 +150,6 @@ def patch_order(hosts):
 
 
 class FilterModule:
-    def filters(self):
-        return {f.__name__: f for f in (outline, survey, to_start, upgrades, to_format, first_starts, patch_order)}
+    def filters(self) -> dict[str, Callable[..., object]]:
+        offered: list[Callable[..., object]] = [outline, survey, to_start, upgrades, to_format, first_starts, patch_order]
+        return {f.__name__: f for f in offered}

@@ -24,6 +24,10 @@ options:
     description: "For how many seconds the groups must be healthy on the other nodes."
     type: int
     default: 10
+  take_turn:
+    description: "First ask the cluster for the turn, which C(holdfast.ha.turn) must end. The run fails unless the machine is back by its end."
+    type: bool
+    default: false
 """
 
 EXAMPLES = """

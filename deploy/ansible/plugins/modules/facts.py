@@ -3,7 +3,7 @@
 DOCUMENTATION = """
 module: facts
 short_description: Reads the state of Holdfast on a machine
-description: "Sets the fact C(holdfast). It also works where Holdfast is not installed."
+description: "Sets C(ansible_facts.holdfast). It also works where Holdfast is not installed."
 author: Holdfast developers
 extends_documentation_fragment: holdfast.ha.witness
 """
@@ -14,7 +14,7 @@ EXAMPLES = """
 
 - name: Say where the database runs
   ansible.builtin.debug:
-    var: holdfast.groups.db
+    var: ansible_facts.holdfast.groups.db
 """
 
 RETURN = """

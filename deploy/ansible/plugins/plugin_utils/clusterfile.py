@@ -1,5 +1,7 @@
 """Passes the cluster file on, and reads from it only who belongs to the cluster. clmgr judges everything else."""
 
+from __future__ import annotations
+
 import json
 from collections.abc import Mapping
 
@@ -7,11 +9,12 @@ import yaml
 from ansible.parsing.ajson import AnsibleJSONEncoder
 
 from .node import Failed
+from .shapes import Outline
 
 YES = ("yes", "true", "enabled", "enable", "on", "y")
 
 
-def text_of(cluster):
+def text_of(cluster: object) -> str:
     """The file's text. A mapping becomes JSON, which is a cluster file too."""
     if isinstance(cluster, Mapping):
         return json.dumps(cluster, cls=AnsibleJSONEncoder, vault_to_text=True, indent=1, ensure_ascii=False)
@@ -20,7 +23,7 @@ def text_of(cluster):
     return str(cluster)
 
 
-def outline(cluster):
+def outline(cluster: object) -> Outline:
     """The cluster's name, nodes, witnesses and repository devices."""
     try:
         # This loader keeps every value as text, so a node called 01 or no keeps its name.

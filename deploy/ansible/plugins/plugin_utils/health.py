@@ -1,15 +1,18 @@
 """Says what is wrong with a cluster, as lists of sentences."""
 
-from .node import documents
+from __future__ import annotations
+
+from .node import NodeAction, documents
+from .shapes import Json
 
 FAILING = ("ONLINE MONITOR FAILED", "ONLINE FAILED")
 
 
-def sentence(problem):
+def sentence(problem: Json) -> str:
     return f"{problem['what']} ({problem['code']})" + (f": {problem['why']}" if problem.get("why") else "")
 
 
-def problems(action, accept):
+def problems(action: NodeAction, accept: list[str]) -> list[str]:
     """What clmgr check objects to, apart from the accepted codes."""
     ran = action.sh(action.clmgr_line(["check"]))
     checked = (documents(ran.out) or [{"status": 3, "text": ran.err.strip(), "problems": []}])[-1]
@@ -21,8 +24,11 @@ def problems(action, accept):
     return [sentence(problem) for problem in alarms if problem["code"] not in accept]
 
 
-def indispensable(status):
-    """Why the cluster could not do without the node that gave this status. No code of a problem excuses these."""
+def indispensable(status: Json | None) -> list[str]:
+    """Why the cluster could not do without the node that gave this status. No code of a problem excuses these.
+
+    The cluster judges that again when it grants a turn, but older daemons know no turns.
+    """
     if not status or not status["cluster"].get("leader"):
         return ["its daemon does not answer, or knows no leader"]
     own, quorum = status["cluster"]["local_node"], status["cluster"]["quorum"]
@@ -35,7 +41,7 @@ def indispensable(status):
     return found
 
 
-def unserved(status, groups):
+def unserved(status: Json | None, groups: list[str]) -> list[str]:
     """Which of these groups are not online and healthy, with the cluster's reasons."""
     if not status:
         return ["the daemon does not answer"]

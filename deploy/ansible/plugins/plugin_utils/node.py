@@ -3,24 +3,36 @@
 All logic stays on the controller, so a node needs no Python, which AIX 7.2 lacks.
 """
 
+from __future__ import annotations
+
 import json
 import shlex
 import time
-from collections import namedtuple
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, NamedTuple, TypeVar
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
+from . import unfinished
+from .shapes import Json
+
 # Notes of work that a run has begun, so that the next run can complete it.
 NOTES = "/var/lib/holdfast-ansible"
 
-Ran = namedtuple("Ran", "status out err")
+Lack = TypeVar("Lack")
+
+
+class Ran(NamedTuple):
+    status: int
+    out: str
+    err: str
 
 
 class Failed(Exception):
     """A task cannot go on. details become keys of its result."""
 
-    def __init__(self, message, **details):
+    def __init__(self, message: str, **details: Any) -> None:
         super().__init__(message)
         self.details = details
 
@@ -28,17 +40,17 @@ class Failed(Exception):
 class ClmgrFailed(Failed):
     """clmgr has failed, with the code of its error."""
 
-    def __init__(self, message, code, status):
+    def __init__(self, message: str, code: str, status: int) -> None:
         super().__init__(message, code=code, rc=status)
         self.code = code
 
 
-def witness_instance(cluster):
+def witness_instance(cluster: str) -> str:
     """The instance of holdfast-witness@ for a cluster."""
     return cluster.replace(".", "_")[:27]
 
 
-def documents(text):
+def documents(text: str) -> list[Any]:
     """The JSON documents in a text. Each starts a line; other lines are skipped."""
     found, at = [], 0
     while at < len(text):
@@ -52,7 +64,7 @@ def documents(text):
     return found
 
 
-def patiently(seconds, missing):
+def patiently(seconds: int, missing: Callable[[], Lack]) -> Lack:
     """Calls missing until it returns nothing or the time is up, and returns its last result."""
     deadline = time.monotonic() + seconds
     while (lack := missing()) and time.monotonic() < deadline:
@@ -63,27 +75,29 @@ def patiently(seconds, missing):
 class NodeAction(ActionBase):
     """An action whose subclass declares ARGUMENTS and implements act."""
 
-    ARGUMENTS = {}
+    ARGUMENTS: Mapping[str, Json] = {}
     TRANSFERS_FILES = False
 
-    def run(self, tmp=None, task_vars=None):
-        result = super().run(tmp, task_vars)
+    def run(self, tmp: None = None, task_vars: Json | None = None) -> Json:
+        result: Json = super().run(tmp, task_vars)
         spec = dict(self.ARGUMENTS, witness_of={"type": "str", "default": ""})
         _, self.args = self.validate_argument_spec(argument_spec=spec)
-        self.dry = self._task.check_mode
-        self.warnings = []
+        self.dry: bool = self._task.check_mode
+        self.warnings: list[str] = []
         try:
             result.update(self.act())
         except Failed as failure:
             result.update(failure.details, failed=True, msg=str(failure))
+        if any(not machine.busy for machine in unfinished.machines()) and (status := self.status()):
+            unfinished.forget_returned(status)  # a rescue may have brought it back
         if self.warnings:
             result["warnings"] = self.warnings
         return result
 
-    def act(self):
+    def act(self) -> Json:
         raise AnsibleActionFail("this action does nothing")
 
-    def sh(self, script, stdin=b""):
+    def sh(self, script: str, stdin: bytes = b"") -> Ran:
         """Runs a script. Secrets belong in stdin, because Ansible logs the script and others can see it in ps."""
         environment = self._compute_environment_string().strip()
         prefix = f"export {environment}; " if environment else ""
@@ -91,7 +105,7 @@ class NodeAction(ActionBase):
         ran = self._low_level_execute_command(f"{prefix}export PATH=$PATH:/usr/sbin:/sbin; {script}", in_data=stdin or b"\n")
         return Ran(ran["rc"], ran["stdout"], ran["stderr"])
 
-    def must(self, what, script, stdin=b""):
+    def must(self, what: str, script: str, stdin: bytes = b"") -> str:
         """Like sh, but a failure ends the task. It returns the output."""
         ran = self.sh(script, stdin)
         if ran.status != 0:
@@ -99,13 +113,13 @@ class NodeAction(ActionBase):
             raise Failed(f"could not {what}:\n{said}", rc=ran.status)
         return ran.out
 
-    def clmgr_line(self, words):
+    def clmgr_line(self, words: Iterable[object]) -> str:
         line = ["clmgr", "-o", "json/1"]
         if self.args["witness_of"]:
             line += ["--socket", f"/run/holdfast-witness/{witness_instance(self.args['witness_of'])}/clstrmgrd.sock"]
         return shlex.join(line + [str(word) for word in words])
 
-    def clmgr(self, *words, stdin="", quiet=False):
+    def clmgr(self, *words: object, stdin: str = "", quiet: bool = False) -> Any:
         """Runs clmgr, and returns its last JSON document. With quiet the output never leaves the node."""
         ran = self.sh(self.clmgr_line(words) + (" >/dev/null" if quiet else ""), stdin.encode())
         self.warnings += [line[len("WARNING: "):] for line in ran.err.splitlines() if line.startswith("WARNING: ")]
@@ -117,19 +131,20 @@ class NodeAction(ActionBase):
         failure.details["result"] = answer
         raise failure
 
-    def status(self):
+    def status(self) -> Json | None:
         """The answer of clmgr query status, or None if no daemon answers."""
         ran = self.sh(self.clmgr_line(["--timeout", "10", "query", "status"]))
         if ran.status == 0:
-            return documents(ran.out)[-1]
+            status: Json = documents(ran.out)[-1]
+            return status
         if (documents(ran.err) or [{}])[-1].get("code") == "not_configured":
             return {"cluster": {"state": "NOT_CONFIGURED"}}
         return None
 
-    def has_note(self, name):
+    def has_note(self, name: str) -> bool:
         return self.sh(f"[ -e {NOTES}/{name} ]").status == 0
 
-    def set_note(self, name, wanted):
+    def set_note(self, name: str, wanted: bool) -> bool:
         """Makes or removes a note, and reports whether that is a change."""
         changed = self.has_note(name) != wanted
         if changed and not self.dry:

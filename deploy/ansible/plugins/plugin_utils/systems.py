@@ -1,9 +1,12 @@
 """The shell commands that differ between Debian's family, Red Hat's family and AIX."""
 
+from __future__ import annotations
+
 import re
 import shlex
+from abc import ABC, abstractmethod
 
-from .node import NOTES, Failed, witness_instance
+from .node import NOTES, Failed, NodeAction, witness_instance
 
 # Prints the system, the processor and the installed version, one on each line.
 IDENTIFY = r"""
@@ -25,35 +28,64 @@ fi
 INBOX = NOTES + "/packages"
 
 
-def identify(action):
-    """The node's system, its processor, and the installed version or ""."""
+def identify(action: NodeAction) -> tuple[System, str]:
+    """The node's system, and the installed version or ""."""
     out = action.must("find out which system this is", "echo holdfast-system; " + IDENTIFY)
-    name, processor, version = (out.split("holdfast-system")[-1].split() + [""])[:3]
+    name, processor, version = ([*out.split("holdfast-system")[-1].split(), ""])[:3]
     if name not in SYSTEMS:
         raise Failed("this machine runs no AIX, and has neither apt-get nor dnf")
     return SYSTEMS[name](processor), version
 
 
-def ordinal(version):
+def ordinal(version: str) -> list[int]:
     return [int(number) for number in re.findall(r"\d+", version)]
 
 
-class Systemd:
+class System(ABC):
+    """Each method but pattern returns a shell command."""
+
+    name: str
+    PACKAGES: tuple[str, ...]
+
+    def __init__(self, processor: str) -> None:
+        self.processor = processor
+
+    @abstractmethod
+    def pattern(self, package: str) -> str:
+        """Matches the file name of a package. The group is its version."""
+
+    @abstractmethod
+    def install_files(self, upgrade: bool) -> str: ...
+
+    @abstractmethod
+    def install_named(self, version: str, own_source: bool) -> str: ...
+
+    @abstractmethod
+    def running(self, witness_of: str) -> str: ...
+
+    @abstractmethod
+    def start(self, witness_of: str) -> str: ...
+
+
+class Systemd(System):
     """What the Linux systems share."""
 
     PACKAGES = ("holdfast-client", "holdfast")
+    KEY: str
+    SOURCE: str
 
-    def __init__(self, processor):
-        self.processor = processor
+    @abstractmethod
+    def source(self, url: str) -> str:
+        """The text of the file SOURCE."""
 
     @staticmethod
-    def units(witness_of):
+    def units(witness_of: str) -> str:
         return shlex.quote("holdfast-witness@" + witness_instance(witness_of)) if witness_of else "holdfast-deadman holdfast"
 
-    def running(self, witness_of):
+    def running(self, witness_of: str) -> str:
         return f"for unit in {self.units(witness_of)}; do systemctl is-enabled -q $unit && systemctl is-active -q $unit || exit 1; done"
 
-    def start(self, witness_of):
+    def start(self, witness_of: str) -> str:
         units = self.units(witness_of)
         return f"systemctl enable --now {units} || {{ for unit in {units}; do journalctl -q -n 4 -o cat -u $unit; done >&2; exit 1; }}"
 
@@ -64,16 +96,16 @@ class Apt(Systemd):
     # An administrator's /etc/default/holdfast stays as it is.
     INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold"
 
-    def pattern(self, package):
+    def pattern(self, package: str) -> str:
         return rf"{package}_(\d[\w.+~]*)_{self.processor}\.deb"
 
-    def source(self, url):
+    def source(self, url: str) -> str:
         return f"deb [signed-by={self.KEY}] {url}/apt stable main\n"
 
-    def install_files(self, _upgrade):
+    def install_files(self, upgrade: bool) -> str:
         return f"{self.INSTALL} {INBOX}/*.deb"
 
-    def install_named(self, version, own_source):
+    def install_named(self, version: str, own_source: bool) -> str:
         # With our own source, another source that is broken must not fail the run.
         only = f"-o Dir::Etc::SourceList={self.SOURCE} -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0 -o APT::Update::Error-Mode=any"
         names = shlex.join(f"{name}={version}" if version else name for name in self.PACKAGES)
@@ -84,46 +116,42 @@ class Dnf(Systemd):
     name = "dnf"
     KEY, SOURCE = "/etc/pki/rpm-gpg/holdfast.asc", "/etc/yum.repos.d/holdfast.repo"
 
-    def pattern(self, package):
+    def pattern(self, package: str) -> str:
         return rf"{package}-(\d[\w.+~]*)-1\.{self.processor}\.rpm"
 
-    def source(self, url):
+    def source(self, url: str) -> str:
         return f"[holdfast]\nname=Holdfast\nbaseurl={url}/dnf\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=file://{self.KEY}\n"
 
-    def install_files(self, _upgrade):
+    def install_files(self, upgrade: bool) -> str:
         return f"dnf install -y {INBOX}/*.rpm"
 
-    def install_named(self, version, _own_source):
+    def install_named(self, version: str, own_source: bool) -> str:
         return "dnf install -y --refresh " + shlex.join(f"{name}-{version}" if version else name for name in self.PACKAGES)
 
 
-class Aix:
+class Aix(System):
     name = "aix"
     PACKAGES = ("holdfast",)
-    KEY = SOURCE = None
     # Beside an installed PowerHA the subsystem is called holdfast; otherwise that is a synonym of clstrmgrES.
     DAEMON = "daemon=clstrmgrES; lssrc -S -s clstrmgrES | grep -q /clstrmgrd: || daemon=holdfast; "
 
-    def __init__(self, processor):
-        self.processor = processor
-
-    def pattern(self, package):
+    def pattern(self, package: str) -> str:
         return rf"{package}-(\d[\w.+~]*)\.aix\.ppc64\.tar\.gz"
 
-    def install_files(self, upgrade):
+    def install_files(self, upgrade: bool) -> str:
         restart = f" && {{ {self.DAEMON} ! lssrc -s $daemon | grep -q active || ./install.sh restart; }}" if upgrade else ""
         return f"cd {INBOX} && gzip -dc holdfast-*.tar.gz | tar -xf - && cd $(dirname holdfast-*/install.sh) && ./install.sh install{restart}"
 
-    def install_named(self, _version, _own_source):
+    def install_named(self, version: str, own_source: bool) -> str:
         raise Failed("AIX has no repository of Holdfast. Set holdfast_packages to the directory that has the archive for AIX")
 
-    def running(self, witness_of):
+    def running(self, witness_of: str) -> str:
         if witness_of:
             raise Failed("a witness must run Linux")
         return self.DAEMON + "for name in hfdeadman $daemon; do lssrc -s $name | grep -q active || exit 1; done"
 
-    def start(self, _witness_of):
+    def start(self, witness_of: str) -> str:
         return self.DAEMON + "for name in hfdeadman $daemon; do lssrc -s $name | grep -q active || startsrc -s $name || exit 1; done"
 
 
-SYSTEMS = {system.name: system for system in (Apt, Dnf, Aix)}
+SYSTEMS: dict[str, type[System]] = {Apt.name: Apt, Dnf.name: Dnf, Aix.name: Aix}

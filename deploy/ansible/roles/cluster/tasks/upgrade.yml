@@ -7,6 +7,13 @@
     holdfast_check:
       witness_of: "{{ holdfast_file.name if holdfast_of_turn.node in holdfast_file.witnesses else '' }}"
   block:
+    - name: Wait until no other machine is in maintenance, before the upgrade of {{ holdfast_turn }}
+      holdfast.ha.turn:
+        witness_of: "{{ holdfast_check.witness_of }}"
+        work: upgrade
+        wait: "{{ holdfast_wait }}"
+      when: holdfast_of_turn.facts.member and holdfast_of_turn.facts.answers
+
     - name: Wait until the cluster is well, before the upgrade of {{ holdfast_turn }}
       holdfast.ha.check:
         witness_of: "{{ holdfast_check.witness_of }}"
@@ -28,3 +35,10 @@
         accept: "{{ holdfast_accepted_problems }}"
         wait: "{{ holdfast_wait }}"
       when: holdfast_of_turn.facts.member
+  always:
+    - name: End the turn of {{ holdfast_turn }}
+      holdfast.ha.turn:
+        witness_of: "{{ holdfast_check.witness_of }}"
+        work: upgrade
+        state: absent
+      when: holdfast_of_turn.facts.member and holdfast_of_turn.facts.answers

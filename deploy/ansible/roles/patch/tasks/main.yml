@@ -15,7 +15,6 @@
 - name: Choose the order
   ansible.builtin.set_fact:
     holdfast_patch_order: "{{ holdfast_patch_seen_on | holdfast.ha.patch_order }}"
-  run_once: true
 
 - name: Patch one node after another
   ansible.builtin.include_tasks: turn.yml

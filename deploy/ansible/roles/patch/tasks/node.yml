@@ -1,35 +1,23 @@
 ---
-- name: Empty this machine, if the cluster can do without it
-  holdfast.ha.evacuate:
-    witness_of: "{{ holdfast_witness_of }}"
-    accept: "{{ holdfast_accepted_problems }}"
-    may_stop: "{{ holdfast_may_stop }}"
-    wait: "{{ holdfast_wait }}"
-    soak: "{{ holdfast_patch_soak }}"
+- name: Work on this machine while no other is out
+  block:
+    - name: Empty this machine, if the cluster can do without it
+      holdfast.ha.evacuate:
+        witness_of: "{{ holdfast_witness_of }}"
+        accept: "{{ holdfast_accepted_problems }}"
+        may_stop: "{{ holdfast_may_stop }}"
+        wait: "{{ holdfast_wait }}"
+        soak: "{{ holdfast_patch_soak }}"
+        take_turn: true
+      register: holdfast_emptied
 
-- name: Run your tasks
-  ansible.builtin.include_tasks: "{{ holdfast_patch_file }}"
-
-- name: Run their handlers while the node is empty
-  ansible.builtin.meta: flush_handlers
-
-- name: Start cluster services again
-  holdfast.ha.clmgr:
-    command: [online, node, "{{ holdfast_patch_seen.node }}"]
-  register: holdfast_started
-  # After a reboot, ssh may answer before the daemon does.
-  until: holdfast_started.code | default('') not in ['unreachable', 'unavailable']
-  retries: "{{ holdfast_wait | int // 2 + 1 }}"
-  delay: 2
-  when: not holdfast_witness_of
-
-- name: Note that this node is back
-  holdfast.ha.note:
-    name: patching
-    state: absent
-
-- name: Wait until the cluster is well again
-  holdfast.ha.check:
-    witness_of: "{{ holdfast_witness_of }}"
-    accept: "{{ holdfast_accepted_problems }}"
-    wait: "{{ holdfast_wait }}"
+    - name: Patch it and bring it back
+      ansible.builtin.include_tasks: work.yml
+      when: holdfast_emptied.node is defined # also if the play ignores errors
+  always:
+    # A node that has failed stays out, and that keeps the next run from all others.
+    - name: End its turn
+      holdfast.ha.turn:
+        witness_of: "{{ holdfast_witness_of }}"
+        work: patch
+        state: absent

@@ -1,7 +1,7 @@
 ---
 - name: Touch no other node after a failure
   ansible.builtin.fail:
-    msg: "{{ holdfast_turn }} was not patched, because {{ holdfast_patch_order | difference(ansible_play_batch) | join(', ') }} has failed"
+    msg: "{{ holdfast_turn }} was not patched, because {{ holdfast_patch_order | difference(ansible_play_batch) | join(', ') }} has failed or was ended"
   when: holdfast_patch_order | difference(ansible_play_batch) | length > 0
   run_once: true
 
