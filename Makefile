@@ -11,6 +11,10 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 LDFLAGS := -s -w -X main.version=$(VERSION)
 GOLANGCI_VERSION := v2.15.0
 GOLANGCI := $(CACHE)/golangci-lint-$(GOLANGCI_VERSION)
+RUFF_VERSION := 0.16.9
+MYPY_VERSION := 2.3.0
+# Where ruff and mypy are. It is empty if both are installed.
+PYTHON_TOOLS := $(shell { command -v ruff && command -v mypy; } >/dev/null || echo $(CACHE)/python-$(RUFF_VERSION)-$(MYPY_VERSION)/bin/)
 PLATFORMS := linux/amd64 linux/ppc64le linux/ppc64 aix/ppc64
 LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp clverify clsnapshot lscluster clcmd cl_nodecmd clsmit \
   clfindres cllsclstr cllsnode cllsnw cllscf cllsserv cllsfs cllsvg cllsgrp cllsres halevel
@@ -130,7 +134,15 @@ docs: ## write the pages, manuals and completion files that are made from the ta
 pictures: build ## take the pictures of docs/tasks/console.md anew (root, chromium)
 	@./test/chromium/pictures.sh
 
-lint: $(GOLANGCI) ## gofmt and the linters, which include all of vet
+lint-python: $(if $(PYTHON_TOOLS),$(PYTHON_TOOLS)ruff) ## ruff on all Python, and mypy on the collection
+	$(PYTHON_TOOLS)ruff check --quiet deploy test
+	cd deploy/ansible && $(PYTHON_TOOLS)mypy --no-error-summary --cache-dir $(CACHE)/mypy --package plugins
+
+$(CACHE)/python-%/bin/ruff:
+	@command -v micromamba >/dev/null || { echo "There is neither ruff with mypy, nor micromamba to get them. Run: pipx install ruff mypy" >&2; exit 1; }
+	micromamba create -y -q -p $(abspath $(@D)/..) -c conda-forge ruff=$(RUFF_VERSION) mypy=$(MYPY_VERSION)
+
+lint: $(GOLANGCI) lint-python ## gofmt, the linters of Go, which include all of vet, and those of Python
 	@out=$$(gofmt -l cmd deploy pkg test); [ -z "$$out" ] || { echo "gofmt would change: $$out"; exit 1; }
 	$(GOLANGCI) run --allow-serial-runners --max-issues-per-linter 0 --max-same-issues 0 ./...
 
@@ -211,4 +223,4 @@ $(NFPM):
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
 
-.PHONY: lint-packages aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim storm locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
+.PHONY: lint-packages lint-python aix-selftest help build packages release vuln nfpm package-built docs pictures demo vm zabbix test test-repeat test-ci test-all soak spoil race lint sim storm locks changes e2e load bench measure compare compare-pacemaker agents-table fuzz mutate cross verify clean
