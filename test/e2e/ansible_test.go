@@ -185,6 +185,7 @@ func TestAnsibleExample(t *testing.T) {
 			s := &recipeCluster{recipe: r, t: t, group: "db", room: c.room, nodes: c.all[:2]}
 			together(s.nodes, func(m *machine) { m.shell(r.fresh) })
 			c.all[0].shell(r.seed)
+			c.edit("inventory.ini", "node1\nnode2\n", "node2\nnode1\n") // the order must not decide whose data is kept
 			c.play("site.yml")
 			s.load = startWriter(t, c.room, r)
 			s.awaitWrites()

@@ -1,5 +1,11 @@
 ---
 # Step 1 of the recipe "PostgreSQL with a standby", for Debian 12. Keep db_password in a vault.
+- name: Make sure that one of the nodes keeps its database
+  ansible.builtin.assert:
+    that: holdfast_first_data.db in groups.nodes + groups.nodes | map('split', '.') | map('first') | list
+    fail_msg: "holdfast_first_data names {{ holdfast_first_data.db }}, which is not in the inventory's group nodes"
+    quiet: true
+
 - name: Install PostgreSQL and its agent
   ansible.builtin.apt:
     name: [postgresql-15, resource-agents]
@@ -31,7 +37,7 @@
     content: "10.78.1.100:5432:*:postgres:{{ db_password }}\n"
   no_log: true
 
-# This happens once, and start.conf tells of it. Every node but the first puts its empty database aside.
+# This happens once, and start.conf tells of it. Every node but that of holdfast_first_data puts its empty database aside.
 - name: Hand the server over to the cluster
   ansible.builtin.shell:
     cmd: |
@@ -42,7 +48,7 @@
       [ ! -d /var/lib/postgresql/15/main ] || { systemctl start postgresql@15-main; printf '%s\n' "$sql" | runuser -u postgres -- psql -v ON_ERROR_STOP=1; }
       systemctl disable --now postgresql
       systemctl stop postgresql@15-main
-      if [ {{ inventory_hostname }} != {{ groups.nodes[0] }} ] && [ -d /var/lib/postgresql/15/main ]; then
+      if {{ 'false' if holdfast_first_data.db in [inventory_hostname, inventory_hostname_short] else 'true' }} && [ -d /var/lib/postgresql/15/main ]; then
         mv -T /var/lib/postgresql/15/main /var/lib/postgresql/15/main.old
       fi
       echo manual >/etc/postgresql/15/main/start.conf

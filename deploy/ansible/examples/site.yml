@@ -3,6 +3,8 @@
   hosts: all
   become: true
   gather_facts: false
+  vars:
+    holdfast_first_data: {db: node1} # the only node whose database is kept
   tasks:
     - name: Prepare PostgreSQL as its recipe says
       ansible.builtin.import_tasks: postgresql.yml
@@ -14,4 +16,3 @@
       vars:
         holdfast_cluster: "{{ lookup('ansible.builtin.file', 'cluster.yaml') }}"
         holdfast_packages: dist
-        holdfast_first_data: {db: node1}
