@@ -173,6 +173,8 @@ echo "# LC_ALL=C" >&4
 
 # The system.
 run uname -a
+run uname -v
+run uname -r
 run oslevel -s
 run getconf KERNEL_BITMODE
 run lslpp -Lqc bos.rte bos.rte.lvm bos.net.tcp.client bos.net.nfs.client rsct.core.rmc rsct.basic.rte bos.cluster.rte cluster.es.server.rte
