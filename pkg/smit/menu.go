@@ -162,7 +162,7 @@ var titles = map[string]string{
 	"unmanage resource_group": "Unmanage Resource Groups", "manage resource_group": "Manage Resource Groups Again", "rotate certificates": "Renew Certificates", "rotate ca": "Replace the Cluster's CA",
 	"import pacemaker": "Import Pacemaker's Configuration", "import keepalived": "Import keepalived's Configuration",
 	"compare resource_group": "Compare the Nodes of a Resource Group", "sync differences": "Copy Files That Differ", "accept differences": "Accept Differences",
-	"restore file": "Undo the Copy of a File",
+	"restore file":       "Undo the Copy of a File",
 	"trigger user_event": "Trigger an Event of Your Own",
 	"rotate gossip_key":  "Renew the Heartbeat Key", "release lock": "Release a Lock", "add token": "Create a Join Token", "sync file_collection": "Synchronise File Collections",
 	"test method": "Test a Notification Method", "check": "Check the Cluster", "qualify cluster": "Acceptance Test of the Cluster", "view report": "Show a Report",
