@@ -236,7 +236,7 @@ func (e *Evidence) consistsOf(ctx context.Context, d *cluster.Definition, g *clu
 				unlearned = append(unlearned, "the files that "+r.Name+" reads while it starts, because no start was watched. "+
 					phrase.If(e.needs.Processes != nil, "The next one will be. ")+nameInConfig(r.Name))
 			case a.Partly:
-				unlearned = append(unlearned, "all files that "+r.Name+" reads, because they are too many. "+nameInConfig(r.Name))
+				unlearned = append(unlearned, "all files that "+r.Name+" reads, because the record of its start may be incomplete. "+nameInConfig(r.Name))
 			}
 		}
 	}

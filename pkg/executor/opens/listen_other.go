@@ -4,6 +4,6 @@ package opens
 
 import "errors"
 
-func listen(func(event)) (stop func(), err error) {
-	return nil, errors.ErrUnsupported
+func listen(func(event), func(bool)) (stop func(), whole bool, err error) {
+	return nil, false, errors.ErrUnsupported
 }

@@ -1,7 +1,8 @@
 // Package opens records which files of the system's own disks an application opens while it starts. A running one has
 // closed most of them: its configuration, its keys, its scripts and their modules.
 //
-// It only listens (fanotify(7) without permission events), so no process ever waits for it. A process may end before its
+// It only listens (fanotify(7) without permission events), so no process ever waits for it, or loses a lease by it.
+// A process may end before its
 // first event is read. It then counts for a start only if its number lies between those of two of that start's processes.
 package opens
 
@@ -33,9 +34,37 @@ type Record struct {
 	// Read includes programs and directories. Written are the files that were closed after writing.
 	Read    []string `json:"read,omitempty"`
 	Written []string `json:"written,omitempty"`
-	// Open means that it is still being written. Full means that the start has opened more files than it has.
+	// Open means that it is still being written. Full means that the start may have opened more files than it has.
 	Open bool `json:"open,omitempty"`
 	Full bool `json:"full,omitempty"`
+	// Whole is the last whole record of an earlier start, for as long as this one is not known to be whole.
+	Whole *Record `json:"whole,omitempty"`
+}
+
+// Incomplete reports whether files may be missing for good.
+func (r *Record) Incomplete() bool { return r.Full || r.Open && !r.Growing() }
+
+// Replacing returns the record to keep in place of that of the last start, which may be the zero value.
+func (r Record) Replacing(last Record) Record {
+	if r.Open || r.Full {
+		if r.Whole = last.Whole; !last.Open && !last.Full && !last.Began.IsZero() {
+			r.Whole = &last
+		}
+	}
+	return r
+}
+
+// Files returns what was read and written. The last whole record makes up for an incomplete one.
+func (r *Record) Files() (read, written []string) {
+	if r.Whole == nil || !r.Incomplete() {
+		return r.Read, r.Written
+	}
+	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
+	written = union(r.Written, r.Whole.Written)
+	return slices.DeleteFunc(union(r.Read, r.Whole.Read), func(path string) bool {
+		_, found := slices.BinarySearch(written, path)
+		return found
+	}), written
 }
 
 // Growing reports whether a later record may have more. A daemon may have ended with one open.
@@ -54,12 +83,15 @@ type Watcher struct {
 	stop      func() // nil while it does not listen
 	processes map[int]*seen
 	ofEnded   int
+	// deaf means that events are missed from now on.
+	deaf bool
 }
 
 // seen is what is known of a process.
 type seen struct {
 	start   *start // nil for a stranger, and for one that had ended
 	ended   map[string]bool
+	partly  bool // not all files of an ended one were kept
 	checked time.Time
 	recheck time.Duration
 }
@@ -85,13 +117,20 @@ func (w *Watcher) WatchProcesses(name string, owns func(Process) bool, done func
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stop == nil {
-		if w.stop, err = listen(w.add); err != nil {
-			return nil, err
-		}
 		w.starts, w.processes, w.ofEnded = map[*start]bool{}, map[int]*seen{}, 0
 	}
+	if w.stop == nil || w.deaf {
+		stop, whole, err := listen(w.add, w.miss)
+		if err != nil {
+			return nil, err
+		}
+		if w.stop != nil {
+			go w.stop()
+		}
+		w.stop, w.deaf = stop, !whole
+	}
 	maps.DeleteFunc(w.starts, func(s *start, _ bool) bool { return s.name == name })
-	s, over := &start{name: name, owns: owns, files: map[string]bool{}}, make(chan struct{})
+	s, over := &start{name: name, owns: owns, files: map[string]bool{}, full: w.deaf}, make(chan struct{})
 	w.starts[s] = true
 	go w.record(s, time.Now(), over, done)
 	return sync.OnceFunc(func() { close(over) }), nil
@@ -100,7 +139,10 @@ func (w *Watcher) WatchProcesses(name string, owns func(Process) bool, done func
 func (w *Watcher) record(s *start, began time.Time, over <-chan struct{}, done func(Record)) {
 	select {
 	case <-over:
-	case <-time.After(Longest):
+	case <-time.After(Longest): // the program may not even have begun
+		w.mu.Lock()
+		s.full = true
+		w.mu.Unlock()
 	}
 	for files := -1; ; time.Sleep(quiet) {
 		r, current := w.snapshot(s, began)
@@ -146,6 +188,7 @@ func (w *Watcher) adoptEnded(s *start) {
 			continue
 		}
 		for i := 0; behindOwn && p.start == s && i < len(between); i++ {
+			s.full = s.full || between[i].partly
 			for path, written := range between[i].ended {
 				s.add(path, written)
 			}
@@ -187,6 +230,18 @@ func (w *Watcher) add(e event) {
 		path := e.path()
 		p.ended[path] = p.ended[path] || e.written
 		w.ofEnded++
+	} else if p.ended != nil {
+		p.partly = true
+	}
+}
+
+// miss notes that events were lost, or with forGood that they will be.
+func (w *Watcher) miss(forGood bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.deaf = w.deaf || forGood
+	for s := range w.starts {
+		s.full = true
 	}
 }
 
@@ -209,7 +264,10 @@ func (s *start) add(path string, written bool) {
 	was, known := s.files[path]
 	if packaged := strings.HasPrefix(path, "/usr/"); !known {
 		switch {
-		case path == "", packaged && s.packaged >= maxFiles:
+		case path == "":
+			return
+		case packaged && s.packaged >= maxFiles:
+			s.full = true
 			return
 		case packaged:
 			s.packaged++

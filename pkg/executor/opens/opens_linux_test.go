@@ -93,11 +93,11 @@ func TestNamedPipeIsNotOpened(t *testing.T) {
 		t.Fatal(err)
 	}
 	opened := make(chan string, 10)
-	stop, err := listen(func(e event) {
+	stop, _, err := listen(func(e event) {
 		if name, ours := strings.CutPrefix(e.path(), dir+"/"); ours && len(opened) < cap(opened) {
 			opened <- name
 		}
-	})
+	}, func(bool) {})
 	if err != nil {
 		t.Skip(err)
 	}
