@@ -63,7 +63,7 @@ missing_releases() {
 can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true 2>/dev/null || { [ "$(id -u)" = 0 ] && unshare --mount --net --pid --fork true 2>/dev/null; }; }
 
 # These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
-machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|promotable/postgres|script|systemd)(/.*)?)?|pkg/assistant/shipped|pkg/netboot|test/(runner|takeover))$'
+machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|opens|promotable/postgres|script|systemd)(/.*)?)?|pkg/assistant/shipped|pkg/internal/view|pkg/netboot|test/(runner|takeover))$'
 # These tests take several seconds each, in packages that are quick otherwise.
 slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
 # These go through all agents of this machine, so their result depends on what is installed.

@@ -101,6 +101,9 @@ type Command struct {
 	Trusted bool
 	// Unrecorded skips the action record. It is for commands that change nothing, such as probes and monitors.
 	Unrecorded bool
+	// Looks runs the command in a private view in which its writes go nowhere, if this system has one. It excludes Keep,
+	// Detached and Dir.
+	Looks bool
 	// Once refuses to run the command while an earlier run with the same arguments cannot be killed. It is for queries
 	// that are repeated, and would pile up behind a disk that does not answer.
 	Once bool
@@ -122,6 +125,8 @@ type Outcome struct {
 	Duration time.Duration
 	// Leftovers means that the program exited by itself, and that processes which it had left running were killed.
 	Leftovers bool
+	// Hindered means that a command that Looks has complained of a write which its view could not take.
+	Hindered bool
 	// Spared means that the program still runs; see Command.Spare.
 	Spared bool
 	// Err is nil if the command exited with 0. Otherwise it describes the cause, and may wrap ErrTimeout, ErrStuck,

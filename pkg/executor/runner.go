@@ -200,6 +200,11 @@ func (r *Runner) run(ctx context.Context, c Command) Outcome {
 	if err := r.admit(ctx, c); err != nil {
 		return Outcome{Exit: -1, Err: err}
 	}
+	if c.Looks {
+		if out, hasView := r.runInView(ctx, c); hasView {
+			return out
+		}
+	}
 	a, err := r.begin(ctx, c)
 	if err != nil {
 		return Outcome{Exit: -1, Err: err}

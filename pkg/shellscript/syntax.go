@@ -1,27 +1,22 @@
 package shellscript
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
-	"sync"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/internal/view"
 )
 
 const (
 	parseLimit = 5 * time.Second
 	maxEnds    = 5
-	nobody     = 65534
 )
 
 var (
@@ -74,17 +69,17 @@ func refused(ctx context.Context, shell string, text []byte) (fault string, err 
 	}
 	ctx, cancel := context.WithTimeout(ctx, parseLimit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, shell, args...)
-	cmd.Stdin, cmd.Dir, cmd.Env, cmd.WaitDelay = bytes.NewReader(text), "/", []string{"LC_ALL=C"}, time.Second
-	if os.Geteuid() == 0 && canBeNobody() { // an application's user may have written the text
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-	}
+	cmd := exec.Command(shell, args...) //nolint:noctx // it only collects the words
 	host.DropPriority(cmd)
-	out, err := cmd.CombinedOutput()
-	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || ctx.Err() != nil {
+	p := view.Program{Command: append([]string{cmd.Path}, cmd.Args[1:]...), Environment: []string{"LC_ALL=C"}, Input: text,
+		UID: uint32(os.Geteuid())} //nolint:gosec // it is never negative
+	if p.UID == 0 && view.HasOtherUsers() { // an application's user may have written the text
+		p.UID, p.GID = view.Nobody, view.Nobody
+	}
+	r, err := view.Run(ctx, p)
+	out := []byte(r.Output + r.Errors)
+	if err != nil || r.Status == 0 || !refusal.Match(out) {
 		return "", err
-	} else if !exit.Exited() || !refusal.Match(out) {
-		return "", nil
 	}
 	var line []byte
 	if m := lineOfRefusal.FindSubmatch(refusal.Find(out)); m != nil {
@@ -92,10 +87,3 @@ func refused(ctx context.Context, shell string, text []byte) (fault string, err 
 	}
 	return fmt.Sprintf("has a syntax error%s, which %s -n shows", phrase.If(line != nil, " at line "+string(line)), shell), nil
 }
-
-// canBeNobody is false in a user namespace that has only root, who has no rights outside it.
-var canBeNobody = sync.OnceValue(func() bool {
-	text, _ := os.ReadFile("/proc/self/uid_map") // a system without the file has no such namespaces
-	f := strings.Fields(string(text))
-	return len(f) != 3 || f[2] != "1"
-})

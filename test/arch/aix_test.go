@@ -55,7 +55,7 @@ var speaksOfBoth = map[string]string{
 
 	"pkg/agent/evidence.go":     "processStates is not used on AIX",
 	"pkg/look/confine.go":       "a limit that the system lacks is left out",
-	"pkg/shellscript/syntax.go": "without the file there are no user namespaces",
+	"pkg/internal/view/view.go": "without the file there are no user namespaces",
 
 	"pkg/executor/promotable/postgres/role.go":    "promotable applications are refused on AIX",
 	"pkg/executor/promotable/postgres/listen.go":  "the same",

@@ -111,6 +111,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/internal/proc", ""},
 	{"pkg/internal/installed", "pkg/host"},
 	{"pkg/internal/validity", ""},
+	{"pkg/internal/view", "pkg/host"},
 	{"pkg/host", ""}, // the daemon's operating system services, on AIX and on Linux
 	{"pkg/host/users", "pkg/durable pkg/host"},
 
@@ -124,7 +125,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/gossip", "pkg/cluster pkg/lease pkg/internal/priority"},
 	{"pkg/repository/...", "pkg/cluster pkg/lease pkg/durable pkg/repository/... pkg/host"},
 	{"pkg/deadman/...", "pkg/lease pkg/durable pkg/deadman/... pkg/host"},
-	{"pkg/executor/...", "pkg/cluster pkg/cluster/shellwords pkg/cluster/mirror pkg/state/copies pkg/durable pkg/executor/... pkg/host pkg/scrub pkg/stall"},
+	{"pkg/executor/...", "pkg/cluster pkg/cluster/shellwords pkg/cluster/mirror pkg/state/copies pkg/durable pkg/executor/... pkg/host pkg/internal/view pkg/scrub pkg/stall"},
 	{"pkg/rival", "pkg/cluster"},
 	{"pkg/monitor", "pkg/cluster pkg/cluster/endpoint pkg/monitor/portcheck pkg/host pkg/stall"},
 	{"pkg/monitor/portcheck", "pkg/cluster/endpoint pkg/tcpconn"},
@@ -133,7 +134,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/tcpconn", ""},
 	{"pkg/look", "pkg/executor pkg/host pkg/shellscript"}, // the daemon's side of the child that looks at applications
 	{"pkg/look/drift", "pkg/look"},
-	{"pkg/shellscript", "pkg/host"},
+	{"pkg/shellscript", "pkg/host pkg/internal/view"},
 	{"pkg/identity", "pkg/durable"},
 	{"pkg/loopback", ""},
 	{"pkg/peer/datagram", ""},
@@ -216,7 +217,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
 	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/internal/fileattr pkg/look pkg/secret pkg/shellscript"},
 	{"pkg/firewall", "pkg/host pkg/look"},
-	{"pkg/assistant", "pkg/look pkg/scrub pkg/worker"},
+	{"pkg/assistant", "pkg/internal/view pkg/look pkg/scrub pkg/worker"},
 	{"pkg/assistant/shipped", "pkg/assistant pkg/look"},
 	{"pkg/netboot", ""},
 	{"pkg/nim", "pkg/api pkg/executor pkg/update"}, // works without a daemon: clmgr uses it on a NIM master

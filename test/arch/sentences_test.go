@@ -32,6 +32,7 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/executor/promotable/postgres/session.go", "timeout expired", "libpq"},
 	{"pkg/host/aixsettings.go", "notCritical", "lsvg"},
 	{"pkg/importer/pacemaker/cib/", "", "encoding/xml and pcs"},
+	{"pkg/internal/view/", "EROFS", "the C library, in an application's complaint"},
 	{"pkg/nim/disk.go", "usedMiB", "LVM"},
 	{"pkg/nim/trouble.go", "t.Text", "NIM"},
 	{"pkg/peer/", `"tls: `, "crypto/tls"},

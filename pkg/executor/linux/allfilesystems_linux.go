@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/internal/mountset"
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/stall"
 )
 
@@ -428,7 +429,7 @@ func (x *AllFileSystems) unmountAll(ctx context.Context, r executor.Resource) er
 			return !slices.ContainsFunc(devices, func(d dmDevice) bool { return d.name == m.device.name })
 		})
 		if len(here) == 0 {
-			return x.heldElsewhere(unmounted)
+			return x.heldElsewhere(ctx, unmounted)
 		}
 		newest := here[len(here)-1].Mount
 		leaf := mtab.LeafOf(newest, all)
@@ -471,10 +472,14 @@ func (x *AllFileSystems) unmountOne(ctx context.Context, r executor.Resource, m 
 }
 
 // heldElsewhere looks for the devices in the mount namespaces of other processes, where the kernel would go on writing to them.
-func (x *AllFileSystems) heldElsewhere(devices []dmDevice) error {
+// It waits a little, because the private view of an assistant gives up its copy only after the unmount.
+func (x *AllFileSystems) heldElsewhere(ctx context.Context, devices []dmDevice) error {
+	began := time.Now()
 	for _, d := range devices {
-		if at := d.elsewhere(); len(at) > 0 {
-			return fmt.Errorf("%s and is therefore still in use: %w", at[0], executor.ErrStuck)
+		for at := d.elsewhere(); len(at) > 0; at = d.elsewhere() {
+			if time.Since(began) > lingerLimit || sleep.For(ctx, 50*time.Millisecond) != nil {
+				return fmt.Errorf("%s and is therefore still in use: %w", at[0], executor.ErrStuck)
+			}
 		}
 	}
 	return nil

@@ -95,11 +95,11 @@ func (x *Applications) Validate(ctx context.Context, r executor.Resource) error 
 		return err
 	}
 	defer release()
-	o, err := x.act(ctx, r, a, call{action: "validate-all", unrecorded: true})
+	o, err := x.act(ctx, r, a, call{action: "validate-all", unrecorded: true, looks: true})
 	if err != nil {
 		return err
 	}
-	if o.Exit == exitUnimplemented {
+	if o.Exit == exitUnimplemented || o.Hindered {
 		return nil
 	}
 	if err := explain("validate-all", o); err != nil {
@@ -158,6 +158,7 @@ type call struct {
 	watching   bool // a recurring monitor, not a probe
 	keep       bool
 	unrecorded bool
+	looks      bool // it may run the application's own test, which may write
 	restarting bool // a stop that a start follows on this node
 }
 
@@ -177,7 +178,7 @@ func (x *Applications) command(ctx context.Context, r executor.Resource, a *agen
 	}
 	limit := x.limit(ctx, r, a, c.action, c.depth)
 	return executor.Command{Scope: executor.ScopeOf(r), Op: c.action, Path: path, Args: args,
-		Env: x.environment(r, a, c, limit), Timeout: limit, Keep: c.keep, Unrecorded: c.unrecorded, Redact: r.App.Secrets()}, nil
+		Env: x.environment(r, a, c, limit), Timeout: limit, Keep: c.keep, Unrecorded: c.unrecorded, Looks: c.looks, Redact: r.App.Secrets()}, nil
 }
 
 // environment returns the variables of the resource agent API, plus those that scripts get.

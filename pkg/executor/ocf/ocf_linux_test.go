@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/internal/view"
 )
 
 // head is the common start of every test agent: its meta-data.
@@ -318,6 +319,20 @@ func TestValidate(t *testing.T) {
 	delete(r.App.Params, "dir")
 	if err := w.x.Validate(t.Context(), r); err == nil || !strings.Contains(err.Error(), "the parameter dir is missing") {
 		t.Error(err)
+	}
+}
+
+// The agent for nginx runs "nginx -t" there, which gives directories to another user. The test agent notes each call.
+func TestValidationChangesNothing(t *testing.T) {
+	if _, err := view.RunInView(t.Context(), view.Program{Command: []string{"/bin/true"}}); err != nil {
+		t.Skip(err)
+	}
+	w := newWorld(t, "")
+	if err := w.x.Validate(t.Context(), w.app(t, "app", "count=77")); err == nil || !strings.Contains(err.Error(), "validate-all") {
+		t.Error("it has not run:", err)
+	}
+	if calls, err := os.ReadFile(w.root + "/calls"); !os.IsNotExist(err) {
+		t.Errorf("it has written %q: %v", calls, err)
 	}
 }
 

@@ -1,0 +1,5 @@
+package view
+
+var NamespaceOf = namespaceOf
+
+func UseOldKernel() { oldKernel = true }
