@@ -3,18 +3,16 @@
 package assistant
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/view"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/worker"
 )
@@ -39,13 +37,16 @@ type Order struct {
 	// Server is the oldest process that runs the assistant's program. On a standby it has only that program.
 	Server look.Runner
 	PIDs   []int
+	// CommandLine is that of its unit, for a server that overwrites its own.
+	CommandLine string
 	// Open are the files that its processes have open. MoreOpen means that there may be others.
 	Open     []string
 	MoreOpen bool
 	Deleted  []look.Deleted
-	// Files may be its configuration. On a standby, Config is the holder's main file.
+	// Files may be its configuration. On a standby, Config is the holder's main file, and Options are the holder's.
 	Files       []string
 	Config      string
+	Options     []string
 	MountPoints []string
 	// Addresses are where clients reach it. Without Clients, the assistant must not connect.
 	Addresses []netip.AddrPort
@@ -65,43 +66,40 @@ type Job struct {
 type Answer struct {
 	Status int
 	Output string
+	// Exposed says how and why it has run without a private view. Hindered means that the view has made it fail.
+	Exposed  string
+	Hindered bool
 }
 
-// Run runs an assistant through clworker, and ends it with all that it has started.
+// Run runs an assistant through clworker, in a view in which its writes go nowhere. It ends all that the assistant has started.
 func Run(ctx context.Context, j Job) (Answer, error) {
 	program, err := worker.Path()
-	order, other := json.Marshal(j.Order)
-	if err = cmp.Or(err, other); err != nil {
+	if err != nil {
 		return Answer{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, Limit, fmt.Errorf("it has not ended after %v", Limit))
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program, append([]string{"assist", "--"}, j.Command...)...) //nolint:gosec // our own program
-	if j.Shipped != "" {
-		cmd.Args, cmd.Stdin = []string{program, "assist", j.Shipped}, bytes.NewReader(order)
-	}
-	out := &bounded{}
-	cmd.Dir, cmd.Stdout, cmd.WaitDelay = "/", out, time.Second
-	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME=/", "LC_ALL=C", "GOMAXPROCS=1"}, j.Environment...)
-	if cmd.SysProcAttr = (&syscall.SysProcAttr{Setpgid: true}); int(j.UID) != os.Geteuid() {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: j.UID, Gid: j.GID, Groups: j.Groups}
-	}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	if err = cmd.Run(); errors.Is(err, exec.ErrWaitDelay) { // what it has left behind still has its output open
-		_, err = cmd.Cancel(), nil
-	}
-	if exit, ok := errors.AsType[*exec.ExitError](err); err == nil || ok && exit.Exited() {
-		return Answer{cmd.ProcessState.ExitCode(), out.text.String()}, nil
-	}
-	return Answer{}, cmp.Or(context.Cause(ctx), err)
+	return RunWith(ctx, program, j)
 }
 
-// bounded keeps the beginning of an output.
-type bounded struct{ text bytes.Buffer }
-
-func (b *bounded) Write(p []byte) (int, error) {
-	b.text.Write(p[:min(len(p), maxOutput-b.text.Len())])
-	return len(p), nil
+// RunWith is like Run, with another program in place of clworker.
+func RunWith(ctx context.Context, program string, j Job) (a Answer, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, Limit, fmt.Errorf("it has not ended after %v", Limit))
+	defer cancel()
+	// As nobody, the tools of root's server could not read its configuration, and would call that a fault.
+	p := view.Program{Command: append([]string{program, "assist", "--"}, j.Command...), UID: j.UID, GID: j.GID, Groups: j.Groups, OrNobody: j.Shipped == "",
+		Environment: append([]string{"PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME=/", "LC_ALL=C", "GOMAXPROCS=1"}, j.Environment...)}
+	if j.Shipped != "" {
+		p.Command = []string{program, "assist", j.Shipped}
+		if p.Input, err = json.Marshal(j.Order); err != nil {
+			return a, err
+		}
+	}
+	r, err := view.Run(ctx, p)
+	if a = (Answer{Status: r.Status, Output: r.Output, Hindered: r.Hindered}); r.Demoted {
+		a.Exposed = "what only root may read: it ran as nobody, because " + r.Exposed.Error()
+	} else if r.Exposed != nil {
+		a.Exposed = "that it changes nothing: it ran with its user's rights, because " + r.Exposed.Error()
+	}
+	return a, err
 }
 
 // Exec replaces this process with an assistant that the definition names. It returns only if that fails.

@@ -14,10 +14,11 @@ import (
 
 // The words with which a line may begin, beside the code of a problem.
 const (
-	UsesWord    = "uses"    // uses: PATH
-	ConfigWord  = "config"  // config: PATH
-	ChoiceWord  = "data"    // data: NAME: FILE: VALUE
-	UnknownWord = "unknown" // unknown: TEXT
+	UsesWord    = "uses"          // uses: PATH
+	ConfigWord  = "config"        // config: PATH
+	ChoiceWord  = "data"          // data: NAME: FILE: VALUE
+	OptionWord  = "server_option" // server_option: WORD
+	UnknownWord = "unknown"       // unknown: TEXT
 )
 
 const maxAdvice, maxUses, maxText = 20, 1000, 300
@@ -25,6 +26,7 @@ const maxAdvice, maxUses, maxText = 20, 1000, 300
 // Report reads an answer. digest hides a value, because a report travels to other nodes.
 func (a Answer) Report(digest func(value string) string) (r look.Report) {
 	var first string
+	r.Exposed = shown(a.Exposed)
 	for line := range strings.Lines(a.Output) {
 		word, rest, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		code, topic, _ := strings.Cut(word, "/")
@@ -35,6 +37,8 @@ func (a Answer) Report(digest func(value string) string) (r look.Report) {
 			r.Config = rest
 		case word == ChoiceWord && len(f) == 3 && len(r.Choices) < maxAdvice:
 			r.Choices = append(r.Choices, look.Choice{Name: f[0], File: f[1], Digest: digest(f[2])})
+		case word == OptionWord && len(r.Options) < maxAdvice:
+			r.Options = append(r.Options, rest)
 		case word == UnknownWord:
 			r.Unknown = shown(rest)
 		case cause.OfAssistant(code, topic) != nil && rest != "":
@@ -51,6 +55,8 @@ func (a Answer) Report(digest func(value string) string) (r look.Report) {
 	switch first = cmp.Or(first, fmt.Sprintf("it has ended with status %d, and said nothing", a.Status)); {
 	case a.Status == OK:
 		r.Advice = nil
+	case a.Hindered:
+		r.Advice, r.Unknown = nil, "it has to write a file, which its private view cannot take"
 	case a.Status != Warning && a.Status != Critical:
 		r.Advice, r.Unknown = nil, cmp.Or(r.Unknown, first)
 	case len(r.Advice) == 0:

@@ -17,14 +17,17 @@ func TestAnswerIsReadAsThatOfAMonitoringPlugin(t *testing.T) {
 		Answer
 		want look.Report
 	}{
-		"all is well": {Answer{OK, "HTTP OK: 200 | time=1s\nuses: /etc/a/\n"}, look.Report{Uses: []string{"/etc/a"}}},
-		"a plugin":    {Answer{Critical, "HTTP CRITICAL: 503 | time=1s\r\nmore\n"}, look.Report{Advice: []look.Advice{{Text: "HTTP CRITICAL: 503"}}}},
-		"a code": {Answer{Warning, "start_in_doubt/port: /etc/a: is wrong: 0\nclients_refused: it is full\n"}, look.Report{Advice: []look.Advice{
+		"all is well": {Answer{Status: OK, Output: "HTTP OK: 200 | time=1s\nuses: /etc/a/\n"}, look.Report{Uses: []string{"/etc/a"}}},
+		"a plugin":    {Answer{Status: Critical, Output: "HTTP CRITICAL: 503 | time=1s\r\nmore\n"}, look.Report{Advice: []look.Advice{{Text: "HTTP CRITICAL: 503"}}}},
+		"a code": {Answer{Status: Warning, Output: "start_in_doubt/port: /etc/a: is wrong: 0\nclients_refused: it is full\n"}, look.Report{Advice: []look.Advice{
 			{Code: "start_in_doubt", Topic: "port", Subject: "/etc/a", Text: "is wrong: 0"}, {Code: "clients_refused", Text: "it is full"}}}},
-		"a code that is not an assistant's": {Answer{Warning, "disk_silent: /dev/a: hangs"}, look.Report{Advice: []look.Advice{{Text: "disk_silent: /dev/a: hangs"}}}},
-		"it does not know":                  {Answer{Unknown, "start_loses_data: x\nno login"}, look.Report{Unknown: "no login"}},
-		"it is silent":                      {Answer{127, ""}, look.Report{Unknown: "it has ended with status 127, and said nothing"}},
-		"a choice":                          {Answer{OK, "data: dir: /etc/a: /srv"}, look.Report{Choices: []look.Choice{{Name: "dir", File: "/etc/a", Digest: "/SRV"}}}},
+		"a code that is not an assistant's": {Answer{Status: Warning, Output: "disk_silent: /dev/a: hangs"}, look.Report{Advice: []look.Advice{{Text: "disk_silent: /dev/a: hangs"}}}},
+		"it does not know":                  {Answer{Status: Unknown, Output: "start_loses_data: x\nno login"}, look.Report{Unknown: "no login"}},
+		"the view is in its way": {Answer{Status: Critical, Output: "start_loses_data: x", Hindered: true},
+			look.Report{Unknown: "it has to write a file, which its private view cannot take"}},
+		"it has no view": {Answer{Status: Warning, Output: "full", Exposed: "why"}, look.Report{Exposed: "why", Advice: []look.Advice{{Text: "full"}}}},
+		"it is silent":   {Answer{Status: 127, Output: ""}, look.Report{Unknown: "it has ended with status 127, and said nothing"}},
+		"a choice":       {Answer{Status: OK, Output: "data: dir: /etc/a: /srv"}, look.Report{Choices: []look.Choice{{Name: "dir", File: "/etc/a", Digest: "/SRV"}}}},
 	} {
 		if got := c.Report(strings.ToUpper); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
@@ -48,7 +51,7 @@ func TestExampleOfTheManual(t *testing.T) {
 	for instance, subject := range map[string]string{"PROD": "", "OLD": "/gone", "NEW": home + "/table"} {
 		c := exec.Command("ksh", "-c", string(script), "check", instance, home+"/table")
 		out, _ := c.Output()
-		r := Answer{c.ProcessState.ExitCode(), string(out)}.Report(nil)
+		r := Answer{Status: c.ProcessState.ExitCode(), Output: string(out)}.Report(nil)
 		if subject == "" && (len(r.Uses) != 1 || r.Advice != nil) || subject != "" && (len(r.Advice) != 1 || r.Advice[0].Subject != subject) {
 			t.Errorf("%s: %+v", instance, r)
 		}

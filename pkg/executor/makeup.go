@@ -23,11 +23,13 @@ type Makeup struct {
 	Made, Places []string
 	// Variables are those that the commands of its start may get from the service manager.
 	Variables []string
+	// CommandLine is that of its next start, if the service manager has one. Blanks join its words.
+	CommandLine string
 	// Started is when the start began that opened Read and Written. It is zero if no start was watched.
 	Started       time.Time
 	Read, Written []string
-	// Starting means that the start is still being watched, so that these may grow. Partly means that it has
-	// opened more.
+	// Starting means that the start is still being watched, so that these may grow. Partly means that it may
+	// have opened more.
 	Starting, Partly bool
 }
 

@@ -29,7 +29,7 @@ func consult(ctx context.Context, l *Look, q look.Consultation) (reports []look.
 		if q.Like == nil || q.Like.User == "" || shipped.For(q.Like.Program, q.Question) == "" {
 			return nil
 		}
-		order.Server.Program, order.Config = q.Like.Program, q.Like.Config
+		order.Server.Program, order.Config, order.Options = q.Like.Program, q.Like.Config, q.Like.Options
 		return []look.Report{l.assist(ctx, *q.Like, assistant.Job{Shipped: q.Like.Assistant, Order: order}, nil)}
 	}
 	r := &a.Running
@@ -37,6 +37,7 @@ func consult(ctx context.Context, l *Look, q look.Consultation) (reports []look.
 		*r = l.m.Processes.Inspect(a.PIDs)
 	}
 	order.PIDs, order.Open, order.MoreOpen, order.Deleted = a.PIDs, slices.Concat(r.Written, r.Reading), r.MoreOpen, r.Deleted
+	order.CommandLine = a.CommandLine
 	for _, server := range r.Runners { // each runs as the very process whose program it asks, so no user gains a right
 		name := shipped.For(server.Program, q.Question)
 		if name == "" || slices.ContainsFunc(reports, func(x look.Report) bool { return x.Assistant == name }) {

@@ -37,6 +37,8 @@ type Report struct {
 	Program string `json:"program,omitempty"`
 	User    string `json:"user,omitempty"`
 	Config  string `json:"config,omitempty"`
+	// Options are those of the server that change which settings count. A standby needs them to read its own files alike.
+	Options []string `json:"options,omitempty"`
 	// Choices are the settings that choose which data a start loads, unless they have their usual value.
 	Choices []Choice `json:"choices,omitempty"`
 
@@ -44,6 +46,8 @@ type Report struct {
 	Uses   []string `json:"uses,omitempty"`
 	// Unknown says why it could not check everything.
 	Unknown string `json:"unknown,omitempty"`
+	// Exposed says what is not checked because the assistant has run without a private view. Its advice still counts.
+	Exposed string `json:"exposed,omitempty"`
 }
 
 // A Choice is a setting with the digest of its value.

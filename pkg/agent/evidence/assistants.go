@@ -178,6 +178,9 @@ func (f *fact) addReport(r *look.Report, app string, plain *cause.Kind) {
 	if r.Unknown != "" {
 		f.unchecked = append(f.unchecked, "by the assistant "+r.Assistant+": "+r.Unknown)
 	}
+	if note := "for the assistant " + r.Assistant + ", " + r.Exposed; r.Exposed != "" && !slices.Contains(f.unchecked, note) {
+		f.unchecked = append(f.unchecked, note)
+	}
 	for _, a := range r.Advice {
 		x := finding{kind: cause.OfAssistant(a.Code, a.Topic), subject: cmp.Or(a.Subject, app), fault: a.Text, aspect: a.Topic, patience: certainAfter}
 		if x.kind == nil || plain != cause.AssistantWarns {

@@ -21,30 +21,50 @@ var (
 	alert       = regexp.MustCompile(`(?m)^\[ALERT\][^:]*: (?:config : )?(.*)`)
 )
 
-// haproxyFiles returns what the server was given with -f: files or directories.
-func (r *run) haproxyFiles() (paths []string) {
-	words := r.arguments()
-	for i := 1; i < len(words); i++ {
-		if words[i-1] == "-f" && filepath.IsAbs(words[i]) {
-			paths = append(paths, words[i])
+// haproxyOptions returns the server's configuration, as files or directories, and the options that change how it is read.
+// It leaves out those that concern a running process, such as -sf, which would end it.
+func (r *run) haproxyOptions() (paths, options []string) {
+	r.dir = r.Server.Directory
+	for words := r.arguments(); len(words) > 0; words = words[1:] {
+		switch word := words[0]; {
+		case word == "--":
+			paths, words = append(paths, words[1:]...), words[len(words)-1:]
+		case word == "-W", word == "-Ws":
+			options = append(options, "-W")
+		case slices.Contains([]string{"-dr", "-dG", "-dV", "-dW"}, word):
+			options = append(options, word)
+		case len(words) == 1:
+		case word == "-f":
+			paths, words = append(paths, words[1]), words[1:]
+		case word == "-C" && filepath.IsAbs(words[1]):
+			r.dir, words = words[1], words[1:]
+		case slices.Contains([]string{"-L", "-m", "-n", "-N"}, word):
+			options, words = append(options, word, words[1]), words[1:]
 		}
 	}
-	return paths
+	for i, path := range paths {
+		if !filepath.IsAbs(path) {
+			if paths[i] = filepath.Join(r.dir, path); !exists(paths[i]) { // the server may have left that directory
+				return nil, nil
+			}
+		}
+	}
+	return paths, options
 }
 
 func haproxySettings(r *run) {
-	args := []string{"-c"}
-	for _, path := range r.haproxyFiles() {
-		args = append(args, "-f", path)
-		r.say(assistant.UsesWord, path)
-	}
-	if len(args) == 1 {
+	paths, options := r.haproxyOptions()
+	if len(paths) == 0 {
 		r.say(assistant.UnknownWord, "its command line names no configuration by an absolute path")
 		return
 	}
-	// The configuration may use the variables of its unit.
-	for variable := range strings.SplitSeq(string(read(fmt.Sprintf("/proc/%d/environ", r.Server.PID), maxFile)), "\x00") {
-		if name, value, ok := strings.Cut(variable, "="); ok && !strings.HasPrefix(name, "HAPROXY_M") && name != "NOTIFY_SOCKET" && !strings.HasPrefix(name, "LD_") {
+	args := append([]string{"-c"}, options...)
+	for _, path := range paths {
+		args = append(args, "-f", path)
+		r.say(assistant.UsesWord, path)
+	}
+	for name, value := range r.variables() { // the configuration may use those of its unit
+		if !strings.HasPrefix(name, "HAPROXY_M") && name != "NOTIFY_SOCKET" && !strings.HasPrefix(name, "LD_") {
 			_ = os.Setenv(name, value) // it refuses only an empty name
 		}
 	}
@@ -59,7 +79,8 @@ func haproxySettings(r *run) {
 // haproxyService asks the statistics socket, if there is one. A connection to a port might be passed on to a database.
 func haproxyService(r *run) {
 	var socket []string
-	for _, path := range r.haproxyFiles() {
+	paths, _ := r.haproxyOptions()
+	for _, path := range paths {
 		if socket == nil {
 			socket = statsSocket.FindStringSubmatch(string(read(path, maxFile)))
 		}

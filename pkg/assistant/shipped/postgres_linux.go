@@ -58,7 +58,7 @@ func (r *run) setting(name string) (value, complaint string, ok bool) {
 	for words := r.arguments(); len(words) > 0; words = words[1:] {
 		if words[0] == "-D" && len(words) > 1 && !filepath.IsAbs(words[1]) { // the server has left the directory that it began in
 			words = words[1:]
-		} else {
+		} else if dir, attached := strings.CutPrefix(words[0], "-D"); !attached || dir == "" || filepath.IsAbs(dir) {
 			args = append(args, words[0])
 		}
 	}
@@ -197,10 +197,11 @@ func postgresService(r *run) {
 	}
 	most, err := strconv.Atoi(r.value("max_connections"))
 	const usuallyReserved = 20
-	if err != nil || sessions < most-usuallyReserved {
+	if err != nil || sessions < min(most-usuallyReserved, most/2) {
 		return
 	}
-	if reserved, err := strconv.Atoi(r.value("superuser_reserved_connections")); err == nil && sessions >= most-reserved && sessions <= most {
+	forRoles, _ := strconv.Atoi(r.value("reserved_connections")) // it came with version 16
+	if reserved, err := strconv.Atoi(r.value("superuser_reserved_connections")); err == nil && sessions >= most-reserved-forRoles && sessions <= most {
 		r.warn(cause.ClientsRefused, "full", "max_connections", "is reached, so only superusers can still connect")
 	}
 }

@@ -1,6 +1,8 @@
 package shipped
 
 import (
+	"cmp"
+	"os"
 	"strings"
 	"testing"
 
@@ -10,7 +12,7 @@ import (
 const inData = "cd data; export PGDATA=$PWD PGHOST=$DIR PGDATABASE=postgres; "
 
 func withPostgres(t *testing.T) *server {
-	s := newServer(t, "/usr/lib/postgresql/*/bin/postgres")
+	s := newServer(t, cmp.Or(os.Getenv("HOLDFAST_TEST_POSTGRES"), "/usr/lib/postgresql/*/bin/postgres"))
 	s.sh(inData + `initdb -N --wal-segsize=1; printf "listen_addresses=''\nunix_socket_directories='$DIR'\nfsync=off\nmax_connections=6\n" >>postgresql.conf
 		echo 'host all all all md5' >>pg_hba.conf; pg_ctl start -l ../log`)
 	t.Cleanup(func() { s.sh(inData + "pg_ctl stop -m immediate") })
@@ -33,6 +35,7 @@ func TestPostgresRecovers(t *testing.T) {
 
 func TestPostgresSettings(t *testing.T) {
 	s := withPostgres(t)
+	s.unchanged(`printf "external_pid_file='$DIR/new.pid'\nlogging_collector=on\nlog_directory='$DIR/new'\n" >>data/postgresql.conf`)
 	const file = "/data/postgresql.auto.conf: "
 	for _, step := range [][2]string{
 		{"", "commits_unflushed/fsync: /data/postgresql.conf: sets fsync to off\n"},
@@ -57,6 +60,18 @@ func TestPostgresIsFullOrHasLostATable(t *testing.T) {
 	s.expect(inData+`psql -X -c 'create table t as select 1 i' -c 'create table u as select 1 i' -c 'drop table u' -c checkpoint; `+session, look.Service, quiet)
 	s.expect(inData+session+session, look.Service, "clients_refused/full")
 	s.expect(inData+`rm $(psql -XAtc "select pg_relation_filepath('t')")`, look.Service, "start_loses_data/table")
+}
+
+// Before version 16 the file cannot have the setting, and the server has room.
+func TestPostgresCountsConnectionsThatAreReservedForRoles(t *testing.T) {
+	s := withPostgres(t)
+	want := quiet
+	if s.command("/bin/sh", "-c", inData+"postgres -C reserved_connections").Run() == nil {
+		s.sh(inData + "echo reserved_connections=2 >>postgresql.conf; pg_ctl restart -m immediate -l ../log")
+		want = "clients_refused/full"
+	}
+	s.expect(inData+`psql -Xc 'select pg_sleep(600)' >/dev/null 2>&1 &
+		for i in $(seq 600); do psql -XAtc 'select wait_event from pg_stat_activity' | grep -q PgSleep && break; sleep 0.1; done`, look.Service, want)
 }
 
 // pg_archivecleanup removed the WAL of the last checkpoint, and after a crash no node could start.

@@ -34,6 +34,7 @@ type redisStart struct {
 	files    []string // the main one first
 	settings map[string]redisSetting
 	modules  []string
+	options  []string // the settings of the command line, as lines of a file
 }
 
 func (s *redisStart) get(name string) redisSetting {
@@ -46,7 +47,37 @@ func (s *redisStart) read(path string) {
 		return
 	}
 	s.files = append(s.files, path)
-	for _, m := range redisLine.FindAllStringSubmatch(string(read(path, maxFile)), -1) {
+	s.parse(string(read(path, maxFile)), path)
+}
+
+// override adds the settings of a command line, which count more than the files. It keeps none that may be a secret.
+func (s *redisStart) override(options []string) {
+	for _, option := range options {
+		name, _, _ := strings.Cut(strings.ToLower(option), " ")
+		if _, known := usualInRedis[name]; (known || slices.Contains([]string{"slaveof", "include", "loadmodule"}, name)) && !strings.Contains(option, "$") {
+			if !strings.Contains(option, " ") { // its value is empty
+				option += ` ""`
+			}
+			s.options = append(s.options, option)
+			s.parse(option, "its command line")
+		}
+	}
+}
+
+// redisOptions finds them in the command line of the process, which Redis usually overwrites, or else in that of its unit.
+func (r *run) redisOptions() (options []string) {
+	line := " " + strings.Join(r.arguments(), " ")
+	if program, _, _ := strings.Cut(r.CommandLine, " "); !strings.Contains(line, " --") && resolved(program) == r.Server.Program {
+		line = r.CommandLine
+	}
+	for _, option := range strings.Split(line, " --")[1:] {
+		options = append(options, strings.TrimSpace(option))
+	}
+	return options
+}
+
+func (s *redisStart) parse(text, path string) {
+	for _, m := range redisLine.FindAllStringSubmatch(text, -1) {
 		name, value := strings.Replace(strings.ToLower(m[1]), "slaveof", "replicaof", 1), m[2]+m[3]+m[4]
 		switch usual, known := usualInRedis[name]; {
 		case name == "include":
@@ -79,6 +110,7 @@ func (r *run) redisStart() *redisStart {
 	if len(found) != 1 {
 		return nil
 	}
+	found[0].override(r.redisOptions())
 	return found[0]
 }
 
@@ -110,6 +142,9 @@ func redisSettings(r *run) {
 	for _, path := range slices.Concat(s.files, s.modules) {
 		r.say(assistant.UsesWord, path)
 	}
+	for _, option := range s.options {
+		r.say(assistant.OptionWord, option)
+	}
 	if !r.keepsDataOnStorage(s) {
 		return
 	}
@@ -130,6 +165,7 @@ func redisSettings(r *run) {
 func redisData(r *run) {
 	s := &redisStart{settings: map[string]redisSetting{}}
 	s.read(r.Config)
+	s.override(r.Options)
 	r.choices(s)
 }
 

@@ -23,6 +23,8 @@ func TestRedis(t *testing.T) {
 	}
 	s.order.Files, s.order.Addresses[0] = []string{s.dir + "/r.conf"}, netip.AddrPortFrom(s.order.Addresses[0].Addr(), s.port)
 	s.sh(`printf "appendonly yes\nbind 127.0.0.1\nport $PORT\nunixsocket $DIR/s\n" >r.conf; cd data; redis-server ../r.conf >../log 2>&1 &`)
+	s.expect("", look.Service, quiet)
+	s.unchanged(`printf "logfile $DIR/new.log\npidfile $DIR/new.pid\ndbfilename new.rdb\n" >>r.conf`)
 	for _, step := range [][2]string{
 		{"r set a b", quiet},
 		{"r bgrewriteaof", quiet},
@@ -41,7 +43,7 @@ func TestRedis(t *testing.T) {
 
 func TestRedisSettings(t *testing.T) {
 	const safe, log = "appendonly no\ndir DIR/data\nappendonly yes\nappendfsync always\n", "/data/appendonlydir/appendonly.aof"
-	for _, c := range []struct{ text, included, open, want string }{
+	for _, c := range []struct{ text, included, options, open, want string }{
 		{text: safe, open: log + ".1.incr.aof"},
 		{text: safe, open: "/data/appendonly.aof"},
 		{text: safe, want: "start_loses_data/log: " + log},
@@ -53,6 +55,9 @@ func TestRedisSettings(t *testing.T) {
 		{text: "appendonly yes", open: log + ".1", want: "commits_unflushed/appendfsync: /r.conf: leaves appendfsync at everysec\n"},
 		{text: "appendonly no", want: "commits_unflushed/appendonly: /r.conf: does not set appendonly to yes\n"},
 		{text: "appendonly no\nsave \"\""},
+		{text: "appendonly no", options: "--appendonly yes --requirepass x --appendfsync always", open: log + ".1"},
+		{text: "appendonly no", options: "--save  --daemonize no"},
+		{text: safe, options: "--replicaof old 6379", want: "start_loses_data/copy: replicaof in its command line"},
 	} {
 		dir := resolved(t.TempDir())
 		for name, text := range map[string]string{"/r.conf": c.text, "/a.conf": c.included} {
@@ -62,7 +67,8 @@ func TestRedisSettings(t *testing.T) {
 		}
 		var out strings.Builder
 		r := &run{ctx: t.Context(), out: &out, Order: assistant.Order{Files: []string{dir + "/a.conf", dir + "/r.conf"}, Open: []string{dir + c.open},
-			Server: look.Runner{Directory: dir + "/data"}, MountPoints: []string{dir + "/data"}}}
+			Server: look.Runner{Program: "/redis-server", Directory: dir + "/data"}, CommandLine: "/redis-server r.conf " + c.options,
+			MountPoints: []string{dir + "/data"}}}
 		redisSettings(r)
 		redisService(r)
 		if got := strings.ReplaceAll(out.String(), dir, ""); !strings.Contains(got, c.want) || (c.want == "") != (r.status == assistant.OK) {

@@ -68,6 +68,7 @@ type run struct {
 	ctx    context.Context //nolint:containedctx // it lasts for one call of Main
 	out    io.Writer
 	status int
+	dir    string // where the tools run
 }
 
 func (r *run) say(words ...string) {
@@ -84,7 +85,7 @@ func (r *run) warn(k *cause.Kind, topic, subject, text string) {
 func (r *run) tool(program string, args ...string) (output, complaint string, ok bool) {
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(r.ctx, program, args...)
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Stdout, cmd.Stderr, cmd.Dir = &out, &errs, r.dir
 	err := cmd.Run()
 	if cmd.ProcessState == nil || !cmd.ProcessState.Exited() {
 		r.say(assistant.UnknownWord, fmt.Sprintf("%s gave no answer: %v", program, err))
@@ -112,6 +113,17 @@ func (r *run) beside(names ...string) string {
 func (r *run) arguments() []string {
 	words := strings.Split(strings.TrimRight(proc.System.CommandLine(r.Server.PID), "\x00"), "\x00")
 	return words[1:]
+}
+
+// variables returns the server's environment, if it may be read.
+func (r *run) variables() map[string]string {
+	all := map[string]string{}
+	for variable := range strings.SplitSeq(string(read(proc.System.Path(r.Server.PID, "environ"), maxFile)), "\x00") {
+		if name, value, ok := strings.Cut(variable, "="); ok {
+			all[name] = value
+		}
+	}
+	return all
 }
 
 // onStorage reports whether a path leads to the group's own file systems.

@@ -2,8 +2,8 @@ package shipped
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/assistant"
+	"github.com/holdfast-ha/holdfast/pkg/internal/view"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 )
 
@@ -34,8 +35,8 @@ type server struct {
 
 // The test's own program is the assistant, because a database's tools refuse to run as root.
 func TestMain(m *testing.M) {
-	if name := os.Getenv("ASSISTANT"); name != "" {
-		os.Exit(Main(context.Background(), name, os.Stdin, os.Stdout))
+	if len(os.Args) == 3 && os.Args[1] == "assist" {
+		os.Exit(Main(context.Background(), os.Args[2], os.Stdin, os.Stdout))
 	}
 	os.Exit(m.Run())
 }
@@ -126,11 +127,75 @@ func (s *server) ask(q look.Question) string {
 			}
 		}
 	}
-	order, _ := json.Marshal(o)
-	c := s.command(s.dir + "/assistant")
-	c.Env, c.Stdin = append(c.Env, "ASSISTANT="+For(s.program, q)), bytes.NewReader(order)
-	out, _ := c.CombinedOutput()
-	return fmt.Sprintf("%sstatus %d", strings.ReplaceAll(string(out), s.dir, ""), c.ProcessState.ExitCode())
+	j := assistant.Job{Shipped: For(s.program, q), Order: o, UID: uint32(os.Getuid())}
+	if s.as != nil {
+		j.UID, j.GID = s.as.Uid, s.as.Gid
+	}
+	a, err := assistant.RunWith(s.t.Context(), s.dir+"/assistant", j)
+	if err != nil {
+		return fmt.Sprint(assistant.UnknownWord, ": ", err)
+	}
+	return fmt.Sprintf("%sstatus %d", strings.ReplaceAll(a.Output, s.dir, ""), a.Status)
+}
+
+// files lists all with their owners and modes, and with more of find's fields.
+func (s *server) files(more string) string {
+	out, err := exec.Command("find", s.dir, "-printf", "%P %y %U %G %m "+more+"\n").Output()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return strings.Join(slices.Sorted(strings.Lines(string(out))), "")
+}
+
+// unchanged asks all questions, before and after an edit that nobody reloads. The server stands still meanwhile, so that
+// each change would be the assistant's.
+func (s *server) unchanged(edit string) {
+	s.t.Helper()
+	signal := func(sig syscall.Signal) {
+		for _, pid := range s.pids() {
+			_ = syscall.Kill(pid, sig)
+		}
+	}
+	defer signal(syscall.SIGCONT)
+	s.await("its pause", func() bool {
+		signal(syscall.SIGSTOP)
+		return !slices.ContainsFunc(s.pids(), func(pid int) bool {
+			threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid))
+			return slices.ContainsFunc(threads, func(path string) bool { return !bytes.Contains(read(path, maxFile), []byte("State:\tT")) })
+		})
+	})
+	s.order.Clients = false
+	for _, script := range []string{"", edit} {
+		s.sh(script)
+		before := s.files("%s %T@ %C@")
+		for _, q := range []look.Question{look.Settings, look.Service, look.Data} {
+			if For(s.program, q) == "" {
+				continue
+			}
+			if got := s.ask(q); q == look.Settings && !strings.Contains(got, assistant.UsesWord+": ") {
+				s.t.Errorf("after %q it has not read the configuration: %s", script, got)
+			}
+		}
+		if after := s.files("%s %T@ %C@"); after != before {
+			s.t.Errorf("after %q a look has changed\n%s\ninto\n%s", script, before, after)
+		}
+	}
+	s.order.Clients = true
+	if For(s.program, look.Service) != "PostgreSQL" { // that one never connects, and its server makes files by itself
+		before := s.files("")
+		signal(syscall.SIGCONT)
+		if s.ask(look.Service); s.files("") != before {
+			s.t.Errorf("a connection has changed\n%s\ninto\n%s", before, s.files(""))
+		}
+	}
+}
+
+// asRoot runs the server and its assistant as root, as the packages of web servers do.
+func (s *server) asRoot() {
+	if _, err := view.RunInView(s.t.Context(), view.Program{Command: []string{"/bin/true"}}); err != nil || s.as == nil {
+		s.t.Skip("it needs root and a private view: ", err)
+	}
+	s.as = nil
 }
 
 const quiet = "status 0"
@@ -156,10 +221,83 @@ func TestMariaDB(t *testing.T) {
 		cd data; mariadbd --defaults-file=$DIR/my.cnf >../log 2>&1 &`)
 	s.expect("", look.Service, quiet)
 	s.expect("", look.Settings, "data: datadir: /my.cnf: /data\n"+quiet)
+	s.unchanged(`printf "log_error=$DIR/new.log\npid_file=$DIR/new.pid\nuser=daemon\n" >>my.cnf`)
 	s.expect("echo innodb-flush-log-at-trx-commit=2 >>my.cnf", look.Settings, "/my.cnf: sets innodb_flush_log_at_trx_commit to 2\n")
 	s.expect("echo innodb_flush_log_at_trx_commit = 1 >>my.cnf", look.Settings, quiet)
 	s.expect(`cd data; for i in $(seq 10); do mariadb --no-defaults -S ../s -e 'do sleep(600)' >/dev/null 2>&1 & done`, look.Service, "clients_refused/full")
+	s.sh(`cd data; for i in $(seq 100); do mariadb --no-defaults -S ../s -e 'do 1' 2>&1 | grep -q 1040 && break
+		mariadb --no-defaults -S ../s -e 'do sleep(600)' >/dev/null 2>&1 & sleep 0.2; done`)
+	s.expect("", look.Service, "clients_refused/full") // now even its own connection is taken
 	s.expect("echo '[open' >>my.cnf", look.Settings, "start_in_doubt/refused")
+}
+
+// The unit mariadb@NAME starts one of several instances from the same files.
+func TestMariaDBInstance(t *testing.T) {
+	s := newServer(t, "/usr/sbin/mariadbd")
+	s.sh(`printf "[mariadbd]\ndatadir=/other\nsocket=/other/s\nskip-networking\n[mariadbd.shop]\ndatadir=$DIR/data\nsocket=$DIR/s\ninnodb=off\n" >extra.cnf
+		printf "default_storage_engine=Aria\nskip_grant_tables\npid_file=$DIR/pid\nloose_innodb_flush_log_at_trx_commit=2\n" >>extra.cnf
+		cd data; mariadbd --defaults-extra-file=$DIR/extra.cnf --defaults-group-suffix=.shop >../log 2>&1 &`)
+	s.expect("", look.Service, quiet)
+	s.expect("", look.Settings, "uses: /extra.cnf\nserver_option: --defaults-extra-file=/extra.cnf\nserver_option: --defaults-group-suffix=.shop\n")
+	s.expect("", look.Settings, "/extra.cnf: sets innodb_flush_log_at_trx_commit to 2\n")
+	s.order.Options = []string{"--defaults-extra-file=" + s.dir + "/extra.cnf", "--defaults-group-suffix=.shop"} // as a standby gets them
+	s.expect("", look.Data, "data: datadir: /extra.cnf: /data\n")
+}
+
+// HOLDFAST_TEST_MYSQLD names the program of MySQL 8, which Debian does not have. Without it, a script stands in for it.
+func TestMySQLGetsNoLogin(t *testing.T) {
+	program := os.Getenv("HOLDFAST_TEST_MYSQLD")
+	s := newServer(t, cmp.Or(program, "/bin/sh"))
+	if program == "" {
+		s.sh(`printf '#!/bin/sh\necho "$0  Ver 8.0.36 for Linux on x86_64 (Source distribution)"\n' >mysqld; chmod +x mysqld`)
+		s.program = s.dir + "/mysqld"
+	}
+	if got := s.ask(look.Service); got != "unknown: it logs in only to MariaDB, because MySQL has no account for it\n"+quiet {
+		t.Error(got)
+	}
+}
+
+func TestNginxOptions(t *testing.T) {
+	const master = "nginx: master process /usr/sbin/nginx"
+	for line, want := range map[string]string{
+		master + "\x00\x00":                                              "",
+		master + " -g daemon on; master_process on;":                     "-g|daemon on; master_process on;",
+		master + " -g worker_priority -5; env A=x -c; -q -c /a b/n.conf": "-g|worker_priority -5; env A=x -c;|-c|/a b/n.conf",
+		master + " -qp/srv -estderr -gdaemon off;":                       "-p|/srv|-e|stderr|-g|daemon off;",
+		"nginx\x00-g\x00master_process off;\x00-c/n.conf\x00":            "-g|master_process off;|-c|/n.conf",
+		master + " -g daemon on; mast":                                   "cut off",
+	} {
+		if args, ok := nginxOptions(line); ok && strings.Join(args, "|") != want || !ok && want != "cut off" {
+			t.Errorf("%q: %q, %v", line, args, ok)
+		}
+	}
+}
+
+// Its test gave the temporary directories of the running server to another user, and each upload failed.
+func TestNginxOfRootIsLeftAlone(t *testing.T) {
+	s := newServer(t, "/usr/sbin/nginx")
+	s.asRoot()
+	s.sh(`echo "pid pid; events {} http { access_log access; $(for t in client_body proxy fastcgi uwsgi scgi; do
+			echo "${t}_temp_path $t;"; done) server { listen 127.0.0.1:$PORT; listen unix:$DIR/s; } }" >nginx.conf
+		truncate -s 1G access; cd data; nginx -p .. -c nginx.conf -e $DIR/log -g 'user daemon; worker_priority -1;'`)
+	s.expect("", look.Settings, "/nginx.conf\n"+quiet)
+	s.order.Config = s.dir + "/nginx.conf"
+	s.unchanged(`chown bin proxy; chmod 500 scgi; sed -i 's/pid pid/pid new.pid/; s/path uwsgi/path new/; s/log access/log new.log/; s|/s;|/new.s;|' nginx.conf`)
+	s.expect("", look.Settings, quiet)
+	s.expect("sed -i 's|new.log|none/log|' nginx.conf", look.Settings, "No such file or directory")
+	s.expect("echo 'user bin;' >nginx.conf", look.Settings, `"user" directive is duplicate`)
+}
+
+func TestHaproxyOfRootWithItsOptions(t *testing.T) {
+	s := newServer(t, "/usr/sbin/haproxy")
+	s.asRoot()
+	s.sh(`printf "global\n stats socket $DIR/s\n maxconn 20\ndefaults\n timeout connect 1s\n timeout client 1s\n timeout server 1s\n" >data/a.cfg
+		printf ".if !streq(\"\$HAPROXY_LOCALPEER\",shop)\n.alert \"no -L\"\n.endif\nlisten a\n bind 127.0.0.1:$PORT\n server b 127.0.0.1:$PORT\n" >data/b.cfg
+		haproxy -W -C $DIR/data -L shop -p $DIR/pid -f a.cfg -- b.cfg >log 2>&1 &`)
+	s.await("its socket", func() bool { return exists(s.dir + "/s") })
+	s.expect("", look.Service, quiet)
+	s.expect("", look.Settings, "uses: /data/a.cfg\nuses: /data/b.cfg\n"+quiet)
+	s.unchanged(`printf "global\n stats socket $DIR/new.s user daemon\n pidfile $DIR/new.pid\n" >>data/b.cfg`)
 }
 
 func TestNginx(t *testing.T) {

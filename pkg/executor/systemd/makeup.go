@@ -17,7 +17,8 @@ func (x *Units) watchStart(u unit) (started func()) {
 	if x.o.Opens == nil || u.otherRoot {
 		return func() {}
 	}
-	started, err := x.o.Opens.Watch(u.id, func(r opens.Record) { x.starts.Save(u.name, r) })
+	last, _, _ := x.starts.Load(u.name) // one that cannot be read is not whole
+	started, err := x.o.Opens.Watch(u.id, func(r opens.Record) { x.starts.Save(u.name, r.Replacing(last)) })
 	if err != nil { // the evidence says that no start was watched
 		x.log.Debug("the start of a unit cannot be watched", "unit", u.name, "cause", err.Error())
 		return func() {}
@@ -36,7 +37,7 @@ func (x *Units) Describe(ctx context.Context, r executor.Resource) (executor.Mak
 		return executor.Makeup{}, err
 	}
 	u := list[0]
-	m := executor.Makeup{Processes: func() []int { return x.processesOf(u) }, Made: u.made, Variables: u.variables(),
+	m := executor.Makeup{Processes: func() []int { return x.processesOf(u) }, Made: u.made, Variables: u.variables(), CommandLine: u.commandLine,
 		Settings: slices.Concat(u.environment, x.ownFiles(u))}
 	if u.otherRoot {
 		return m, nil

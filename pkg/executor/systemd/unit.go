@@ -40,6 +40,7 @@ type unit struct {
 	oneshot      bool
 	user         string
 	refusesStart bool
+	commandLine  string   // of its main program
 	commands     string   // of its start, as systemd shows them
 	programs     []string // programs that its start needs
 	later        []string // those that follow the main one, which may have made them
@@ -202,6 +203,9 @@ func (u *unit) set(key, value string) {
 		u.refusesStart = value == "yes"
 	case "ExecStartPre", "ExecStart", "ExecStartPost": // one line each: { path=/bin/x ; argv[]=/bin/x -a ; ignore_errors=no ; ... }
 		u.commands += value + "\n"
+		if _, words, _ := strings.Cut(value, " ; argv[]="); key == "ExecStart" {
+			u.commandLine, _, _ = strings.Cut(words, " ; ignore_errors=")
+		}
 		path, _, _ := strings.Cut(strings.TrimPrefix(value, "{ path="), " ; ")
 		switch {
 		case !filepath.IsAbs(path), strings.HasPrefix(path, "/run/"), !strings.Contains(value, " ; ignore_errors=no ; "):
