@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
@@ -76,6 +77,16 @@ func TestAssistantsOfTheDefinition(t *testing.T) {
 		n2.say("", "")
 		r.after(within)
 	})
+}
+
+func TestAssistantWithoutAViewStillWarnsAndIsNotedOnce(t *testing.T) {
+	var f fact
+	for range 2 {
+		f.addReport(&look.Report{Assistant: "check", Exposed: "why", Advice: []look.Advice{{Text: "full"}}}, "app", cause.AssistantWarns)
+	}
+	if len(f.findings) != 1 || strings.Join(f.unchecked, "|") != "for the assistant check, why" {
+		t.Error(f.findings, f.unchecked)
+	}
 }
 
 func TestScriptThatOthersCanChangeIsNotRunBehindAShell(t *testing.T) {

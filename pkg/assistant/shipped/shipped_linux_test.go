@@ -35,6 +35,10 @@ type server struct {
 
 // The test's own program is the assistant, because a database's tools refuse to run as root.
 func TestMain(m *testing.M) {
+	if len(os.Args) > 3 && os.Args[1] == "assist" {
+		fmt.Println(assistant.Exec(os.Args[3:]))
+		os.Exit(assistant.Unknown)
+	}
 	if len(os.Args) == 3 && os.Args[1] == "assist" {
 		os.Exit(Main(context.Background(), os.Args[2], os.Stdin, os.Stdout))
 	}
@@ -212,6 +216,18 @@ func (s *server) expect(script string, q look.Question, want string) {
 		}
 		return strings.Contains(last, want) && !strings.Contains(last, assistant.UnknownWord+":")
 	})
+}
+
+func TestOwnAssistantOfRootChangesNothing(t *testing.T) {
+	s := newServer(t, "/bin/sh")
+	s.asRoot()
+	s.sh("echo old >file")
+	before := s.files("%s %T@ %C@")
+	a, err := assistant.RunWith(t.Context(), s.dir+"/assistant", assistant.Job{Command: []string{"/bin/sh", "-ec",
+		"echo new >$0/file; mkdir $0/new; chown 1 $0/data; chmod 0 $0/data; rm $0/assistant; id -u; exit 1", s.dir}})
+	if after := s.files("%s %T@ %C@"); err != nil || a != (assistant.Answer{Status: assistant.Warning, Output: "0\n"}) || after != before {
+		t.Errorf("%+v, %v\nbefore:\n%safter:\n%s", a, err, before, after)
+	}
 }
 
 func TestMariaDB(t *testing.T) {
