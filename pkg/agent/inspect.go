@@ -29,6 +29,9 @@ func (m *member) openInspection() {
 	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),
 		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: m.dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
 		Fencing: m.fencing, Watchdog: m.watchdog, Board: m.shown, Daemon: m.a, Rings: &m.rings, Log: &m.raft, Links: &m.links}
+	if !m.opt.Node.Witness {
+		needs.PrivateLines = m.evidence.PrivateLines
+	}
 	m.inspection = inspect.New(m.Member, needs)
 }
 

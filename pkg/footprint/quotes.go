@@ -1,7 +1,6 @@
 package footprint
 
 import (
-	"bytes"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -26,6 +25,7 @@ var (
 	// placeInText matches a path with the number of a line.
 	placeInText = regexp.MustCompile(`(` + pathInText.String() + `)["']?(?:[:\[(]|,? (?:at )?line:? )[0-9]+`)
 	wordInText  = regexp.MustCompile("[^\\s\"'`.,;:=()\\[\\]<>{}]+")
+	settingName = regexp.MustCompile(`^[A-Za-z_.-]+\s*[=:]$`)
 	// partOfQuote matches the place of an error, or else a word.
 	partOfQuote = regexp.MustCompile(placeInText.String() + `|\bline:? [0-9]+|` + pathInText.String() + `|` + wordInText.String())
 )
@@ -36,15 +36,7 @@ func (l *Look) withoutPrivateText(q *look.Consultation, reports []look.Report) [
 		if len(r.Advice) == 0 && r.Unknown == "" {
 			continue
 		}
-		l.m.mu.Lock()
-		var used []string
-		for path, c := range l.m.contents {
-			if c.form == formText && !shellscript.OfSystem(path) {
-				used = append(used, path)
-			}
-		}
-		l.m.mu.Unlock()
-		lines := l.privateText(used)
+		lines := l.privateLines()
 		for j := range r.Advice {
 			a := &r.Advice[j]
 			if own, quote, quotes := strings.Cut(a.Text, ": "); q.Command != nil {
@@ -95,13 +87,32 @@ func onlyPlaces(text string) string {
 	return strings.Join(append(placeInText.FindAllString(text, -1), "the message is not shown, because it may quote a private file"), ": ")
 }
 
-func withoutLines(text string, lines []byte) string {
-	for line := range bytes.Lines(lines) {
-		if line = bytes.TrimSpace(line); len(line) >= leastLine && len(line) <= len(text) {
-			text = strings.ReplaceAll(text, string(line), secret.Hidden)
-		}
+func withoutLines(text string, lines []string) string {
+	for _, line := range lines {
+		text = strings.ReplaceAll(text, line, secret.Hidden)
 	}
 	return text
+}
+
+// privateLines lists the lines of the private files that were looked at lately. It leaves out a line that is only a path,
+// because messages name those anyway.
+func (l *Look) privateLines() (lines []string) {
+	var used []string
+	l.m.mu.Lock()
+	for path, c := range l.m.contents {
+		if c.form == formText && !shellscript.OfSystem(path) {
+			used = append(used, path)
+		}
+	}
+	l.m.mu.Unlock()
+	for line := range strings.Lines(string(l.privateText(used))) {
+		line = strings.TrimSpace(line)
+		onlyName := settingName.MatchString(line) // other masks need it, to find its value
+		if len(line) >= leastLine && !onlyName && !strings.HasPrefix(line, "#!") && pathInText.FindString(line) != line {
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }
 
 // privateText joins the files that not every user may read, without their comments.

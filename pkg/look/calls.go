@@ -77,6 +77,7 @@ const (
 	Unsaved      Call[string, bool]                  = "unsaved" // a parameter of the kernel
 	Storage      Call[OnStorage, Stored]             = "storage"
 	Texts        Call[ToRead, map[string]Text]       = "texts"
+	PrivateLines Call[struct{}, []string]            = "private-lines" // of the files that were looked at lately
 	Firewall     Call[Clients, map[uint16]Treatment] = "firewall"
 	Assist       Call[Consultation, []Report]        = "assist"
 )

@@ -41,16 +41,21 @@ func New(secrets []string) *Scrubber {
 // Clean returns the text without secrets. It is cheap on text that has none, because the daemon shares its machine with
 // applications.
 func (s *Scrubber) Clean(b []byte) []byte {
-	text := string(b)
-	if s.known != nil {
-		if t := s.known.Replace(text); t != text {
-			s.Hits += strings.Count(t, Masked)
-			text = t
-		}
-	}
-	text, hits := secret.Mask(text, secret.Output)
+	text, hits := secret.Mask(s.Known(string(b)), secret.Output)
 	s.Hits += hits
 	return []byte(text)
+}
+
+// Known removes only the secrets that the Scrubber was given.
+func (s *Scrubber) Known(text string) string {
+	if s.known == nil {
+		return text
+	}
+	clean := s.known.Replace(text)
+	if clean != text {
+		s.Hits += strings.Count(clean, Masked)
+	}
+	return clean
 }
 
 // Line masks anything that looks like a secret in one line of a program's output, because the line becomes part of a

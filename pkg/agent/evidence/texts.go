@@ -111,6 +111,17 @@ func (e *Evidence) serveTexts(ctx context.Context, _ string, q textsRequest) (ma
 	return texts, s.err
 }
 
+// PrivateLines lists the lines of the groups' files that not every user may read, so that logs can be shown without them.
+func (e *Evidence) PrivateLines(ctx context.Context) ([]string, error) {
+	d := e.View().Definition
+	if e.needs.Looker == nil || d == nil || len(d.ResourceGroups) == 0 {
+		return nil, nil
+	}
+	s := e.sight(ctx, d)
+	lines := see(s, look.PrivateLines, struct{}{})
+	return lines, s.err
+}
+
 // shownCounts is how long a copy is taken to follow from what an administrator was shown.
 const shownCounts = time.Hour
 

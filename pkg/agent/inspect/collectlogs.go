@@ -175,9 +175,11 @@ func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logCollection, id
 type bundle struct {
 	tar   *tar.Writer
 	scrub *scrub.Scrubber
-	left  int64
-	index api.LogsIndex
-	now   time.Time
+	// These hide the lines of applications' private files.
+	inLogs, inJSON *scrub.Scrubber
+	left           int64
+	index          api.LogsIndex
+	now            time.Time
 }
 
 // bundle writes the archive of this node.
@@ -192,13 +194,17 @@ func (h *Host) bundle(ctx context.Context, m *Inspection, w io.Writer) error {
 				"only the ends of long logs are included. Values that look like passwords, tokens and private keys are replaced by ***, but secrets that a " +
 					"program printed in another form may still be there. Check the archive before you give it to others",
 			}}}
+	private, err := m.privateLines(ctx)
+	if b.hideLines(private); err != nil {
+		b.index.LeftOut = append(b.index.LeftOut, "lines that a program has printed from its private files may still be there, because "+err.Error())
+	}
 	if m != nil {
 		b.state(ctx, m)
 	}
 	b.facts(h)
 	b.file("node.yaml", cmp.Or(h.NodeFile, config.NodeFile))
 	b.logs(ctx, h.Node.LogDir)
-	b.index.Masked = b.scrub.Hits
+	b.index.Masked = b.scrub.Hits + b.inLogs.Hits + b.inJSON.Hits
 	text, err := json.MarshalIndent(b.index, "", "  ")
 	if err == nil {
 		err = b.write(logsIndex, text)
@@ -467,7 +473,7 @@ func (b *bundle) json(name string, v any) {
 func (b *bundle) add(name string, text []byte, err error) {
 	e := api.LogsEntry{Name: name}
 	if err == nil {
-		text = b.scrub.Clean(text)
+		text = b.scrub.Clean(b.withoutPrivateLines(name, text))
 		e.Bytes = int64(len(text))
 		b.left -= e.Bytes
 		err = b.write(name, text)

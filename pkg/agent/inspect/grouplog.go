@@ -39,8 +39,9 @@ func (ins *Inspection) GroupLog(ctx context.Context, _ api.Caller, q api.GroupLo
 	return answers[q.Node], nil
 }
 
-func (ins *Inspection) groupLogHere(_ context.Context, _, group string) (api.GroupLog, error) {
-	out, dir, masks := api.GroupLog{Files: []api.LogEnd{}}, ins.host.Node.LogDir, scrub.New(ins.host.secrets(ins))
+func (ins *Inspection) groupLogHere(ctx context.Context, _, group string) (api.GroupLog, error) {
+	private, _ := ins.privateLines(ctx) // an administrator needs the log most when something is broken
+	out, dir, masks := api.GroupLog{Files: []api.LogEnd{}}, ins.host.Node.LogDir, scrub.New(slices.Concat(ins.host.secrets(ins), private))
 	add := func(path string, wanted func(line string) bool) {
 		lines := slices.DeleteFunc(lastLines(path, masks), func(l string) bool { return !wanted(l) })
 		lines = lines[max(0, len(lines)-groupLogLines):]

@@ -68,6 +68,8 @@ type Needs struct {
 	OpenVolume func(repository.Options) (*repository.Volume, error)
 	// Fencer is queried for the power state of nodes, and for device faults if it supports that.
 	Fencer fencing.Fencer
+	// PrivateLines lists the lines of the applications' files that not every user may read. It may be nil.
+	PrivateLines func(context.Context) ([]string, error)
 
 	Fencing  Fencing
 	Watchdog Watchdog
