@@ -92,7 +92,9 @@ func partsFor(target string, list []api.Difference, named []string) (parts []api
 		}
 		p.Rights = closes && (list[open].State != api.DifferenceAccepted || named != nil && !p.Content)
 		switch {
-		case p.Content && !list[content].Copies, named != nil && content < 0 && open < 0:
+		case named != nil && content < 0 && open < 0:
+			return nil, exit.Fail(exit.Failed, "%s cannot be copied, so nothing was done: it %s, and no copy would change that. Repair it by hand", d.Subject, d.Fault)
+		case p.Content && !list[content].Copies:
 			return nil, exit.Fail(exit.Failed, "%s cannot be copied, so nothing was done: the cluster copies only regular files that name no node, "+
 				"in directories that only root can change. Copy it by hand, and name any others with FILES=", d.Subject)
 		case p.Content || p.Rights:
