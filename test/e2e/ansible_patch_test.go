@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -66,11 +67,12 @@ func TestAnsiblePatchRunsTakeTurns(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(*patchSeed, 0))
 	for round := range *patchRounds {
-		from, victim, after := s.awaitWrites(), c.all[random.IntN(3)], time.Duration(random.Int64N(int64(40*time.Second)))
-		killed := c.patchTogether(victim, after)
+		from, after, order := s.awaitWrites(), time.Duration(random.Int64N(int64(40*time.Second))), slices.Clone(c.all)
+		random.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+		killed := c.patchTogether(order, after)
 		s.awaitWrites()
-		t.Logf("round %d: the run for %s was %s after %v, and the writes paused for %v", round, victim.name, killed,
-			after.Round(time.Second), s.load.longestSince(from))
+		t.Logf("round %d: the run for %q was killed after %v, and the writes paused for %v", round, killed, after.Round(time.Second),
+			s.load.longestSince(from))
 		if turn := c.all[0].turn(); turn != nil {
 			t.Fatalf("a turn is left: %+v", turn)
 		}
@@ -89,37 +91,40 @@ func TestAnsiblePatchRunsTakeTurns(t *testing.T) {
 	s.verifyRows()
 }
 
-// patchTogether starts a run for each machine, kills that of the victim after a while, and repeats it. All must succeed.
-func (c *controller) patchTogether(victim *machine, after time.Duration) (fate string) {
+// patchTogether starts a run for each machine. After a while it kills the first that is not over, and repeats it. All must
+// succeed.
+func (c *controller) patchTogether(machines []*machine, after time.Duration) (killed string) {
 	c.t.Helper()
-	var runs sync.WaitGroup
-	fate = "over"
 	round, giveUp := context.WithCancel(c.t.Context())
 	defer giveUp()
-	for _, m := range c.all {
+	var runs sync.WaitGroup
+	var firsts []context.Context
+	var kills []context.CancelFunc
+	for _, m := range machines {
+		first, kill := context.WithCancel(round)
+		firsts, kills = append(firsts, first), append(kills, kill)
 		runs.Go(func() {
+			defer kill()
 			command := []string{"ansible-playbook", "patch.yml", "--limit", m.name, "-e", "holdfast_wait=400 holdfast_patch_soak=1"}
-			if m == victim {
-				ctx, cancel := context.WithTimeout(round, after)
-				defer cancel()
-				out, err := c.runUntil(ctx, command...)
-				if err == nil {
-					return
-				} else if ctx.Err() == nil {
-					c.t.Errorf("the run for %s has failed by itself: %v\n%s", m.name, err, out)
-				}
-				fate = "killed"
+			out, err := c.runUntil(first, command...)
+			if err != nil && first.Err() != nil {
+				out, err = c.runUntil(round, command...)
 			}
-			if out, err := c.runUntil(round, command...); err != nil && round.Err() == nil {
+			if err != nil && round.Err() == nil {
 				c.t.Errorf("the run for %s: %v\n%s", m.name, err, out)
 				giveUp()
 			}
 		})
 	}
+	time.Sleep(after)
+	if i := slices.IndexFunc(firsts, func(ctx context.Context) bool { return ctx.Err() == nil }); i >= 0 {
+		killed = machines[i].name
+		kills[i]()
+	}
 	if runs.Wait(); c.t.Failed() {
 		c.t.FailNow()
 	}
-	return fate
+	return killed
 }
 
 func TestAnsibleGreenRunLeavesAWholeCluster(t *testing.T) {
