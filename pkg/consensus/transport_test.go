@@ -76,7 +76,12 @@ func TestFailedPipelineReleasesItsSender(t *testing.T) {
 			}()
 			p, err := from.AppendEntriesPipeline("b", "b")
 			must(t, err)
-			go func() { <-p.Consumer() }()
+			go func() {
+				select {
+				case <-p.Consumer():
+				case <-stop: // the sender may fail before any answer
+				}
+			}()
 			ended := make(chan error, 1)
 			go func() {
 				var err error
