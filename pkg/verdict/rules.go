@@ -490,12 +490,6 @@ func otherWarnings(j *judge) {
 	j.found = append(j.found, slices.DeleteFunc(slices.Clone(j.findings), isQuorumRisk)...)
 }
 
-func turnTaken(j *judge) {
-	if t := j.st.Cluster.Turn; t != nil {
-		j.add(cause.TurnTaken.New().On(t.Node).With("owner", t.Owner).With("since", stamp(&t.Since)))
-	}
-}
-
 func unsynced(j *judge) {
 	if j.st.Cluster.Unsynced {
 		j.add(j.ofCluster(cause.Unsynced))

@@ -62,8 +62,10 @@ func Judge(st *api.Status) Verdict {
 		}
 	}
 	followOffers(st, j.found)
+	respectTurn(st, j.found)
 	for _, list := range j.also {
 		followOffers(st, list)
+		respectTurn(st, list)
 	}
 	ownGroupsFirst(j)
 	conflictsFirst(st, j.found)

@@ -242,7 +242,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/siteloss", "pkg/api pkg/cause pkg/cluster pkg/consensus/voting pkg/lease pkg/scheduler pkg/scheduler/proof pkg/state"},
 	{"pkg/scenario", "pkg/siteloss pkg/scheduler/nodeplan pkg/state/copies pkg/api pkg/cluster pkg/config pkg/consensus/voting pkg/lease pkg/scheduler pkg/state pkg/detector"},
 	{"pkg/internal/advice", "pkg/api"},
-	{"pkg/verdict", "pkg/api pkg/cluster/shellwords"},
+	{"pkg/verdict", "pkg/api pkg/cluster/shellwords pkg/internal/advice"},
 	{"pkg/verdict/overview", "pkg/api pkg/verdict"},
 	{"pkg/verify", "pkg/siteloss pkg/lvm pkg/cluster/shellwords pkg/api pkg/attribute pkg/cluster pkg/config pkg/lease pkg/zone"},
 	{"pkg/verify/collect", "pkg/executor/promotable/postgres pkg/verify pkg/cluster pkg/executor pkg/durable pkg/host"}, // checks a node by the rules of the code that runs its programs

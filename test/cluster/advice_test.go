@@ -74,6 +74,7 @@ var provocations = []struct {
 		provoke: typing("move resource_group g1 NODE=n1", "move resource_group g2 NODE=n1"), commands: "unset priority g1,g2"},
 	{kind: cause.NodeMigrating, provoke: typing("start migration n2"), commands: "stop migration n2"},
 	{kind: cause.TurnTaken, provoke: typing("start turn n2"), commands: "stop turn n2"},
+	{kind: cause.NodeStopped, provoke: typing("start turn n3", "offline node n3"), commands: "stop turn n3; online node n3"},
 	{kind: cause.DisksUnsupported, provoke: typing("-f modify cluster LOST_SERVER=take_disks"), commands: "modify cluster LOST_SERVER=wait"},
 	{kind: cause.SiteUnset, provoke: typing("add site north NODES=n1", "add site south NODES=n2"), commands: "modify node n3 SITE=NAME"},
 	{kind: cause.SiteAwaited, commands: "online resource_group g2 SITE=north", provoke: func(r *rig) {

@@ -111,3 +111,13 @@ func TestTurnIsRefusedUnlessTheClusterSurvivesIt(t *testing.T) {
 		r.recover(2 * time.Minute)
 	})
 }
+
+func TestStatusShowsTheTurnBesideWarnings(t *testing.T) {
+	inClusterOfAgents(t, "", func(r *rig) {
+		r.run("start turn n3 OWNER=job1", "offline node n3", "suspend resource_group g1")
+		got := strings.Join(strings.Fields(r.typeLine("status").out), " ")
+		if !strings.Contains(got, "WARNING") || !strings.Contains(got, "job1 has had the turn for the maintenance of n3") || strings.Contains(got, "online node") {
+			t.Error(got)
+		}
+	})
+}

@@ -39,7 +39,7 @@ func (s Screen) Lines(st *api.Status, v *verdict.Verdict) []verdict.Line {
 	for _, e := range v.Entries() {
 		if e.Severity != api.SeverityInfo || s.All {
 			alarms = append(alarms, e)
-		} else if notes++; notes <= mostEntries && len(alarms) == 0 { // they come first
+		} else if notes++; notes <= mostEntries && len(alarms) == 0 || e.Root.Code == cause.TurnTaken.Code { // a turn explains alarms
 			out = append(out, s.note(&e.Root)...)
 		}
 	}
