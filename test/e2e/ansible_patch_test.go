@@ -162,7 +162,14 @@ func TestAnsibleGreenRunLeavesAWholeCluster(t *testing.T) {
 	}
 
 	playbook("linear", "{block: ["+role+"], rescue: [holdfast.ha.clmgr: {command: online node node2}]}")
-	c.play("patch.yml", "--limit", "node2")
+	if out := c.play("patch.yml"); strings.Count(out, "Failed as requested") != 1 {
+		t.Errorf("node1 was not spared after the failure:\n%s", out)
+	}
+	whole()
+	playbook("free", "{block: ["+role+"], rescue: [holdfast.ha.clmgr: {command: 'online node {{ inventory_hostname }}'}]}")
+	if out := c.play("patch.yml"); strings.Count(out, "Failed as requested") != 1 {
+		t.Errorf("the tasks should fail on one node, and not run on the other:\n%s", out)
+	}
 	whole()
 
 	// A turn of another controller is never taken over, and no error that is ignored lets the tasks run without one.

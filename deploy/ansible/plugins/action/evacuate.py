@@ -30,7 +30,7 @@ class ActionModule(NodeAction):
             raise Failed("its daemon does not answer")
         node = status["cluster"]["local_node"]
         if self.args["take_turn"] and not self.dry:
-            unfinished.begin(status, bool(self.args["witness_of"]))
+            unfinished.begin(status, self.host, bool(self.args["witness_of"]))
             if not status["cluster"].get("knows_turns"):
                 self.warnings.append("nothing keeps a second run from taking another machine out, until Holdfast is upgraded on all of them")
         if self.args["witness_of"] or self.left_empty(status):
@@ -43,6 +43,8 @@ class ActionModule(NodeAction):
     def admit(self, turn: turns.Turn) -> list[str]:
         """Takes the turn, or says what is in the way."""
         status = self.status()
+        if status and (failed := unfinished.failed_beside(status)):  # a rescue or the strategy free lets the other hosts go on
+            raise Failed(f"the patch of {', '.join(failed)} has failed")
         if found := turn.others(status) or self.obstacles(status):
             return found
         if not status or not self.args["take_turn"]:

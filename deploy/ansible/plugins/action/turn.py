@@ -12,6 +12,7 @@ class ActionModule(NodeAction):
     ARGUMENTS = {
         "work": {"type": "str", "required": True, "choices": ["patch", "upgrade"]},
         "state": {"type": "str", "default": "present", "choices": ["present", "absent"]},
+        "succeeded": {"type": "bool", "default": False},
         "wait": {"type": "int", "default": 120},
     }
 
@@ -35,6 +36,5 @@ class ActionModule(NodeAction):
         status = self.status()
         if not status:
             return ["its daemon does not answer"]
-        if not (refusal := turn.end(status)):
-            unfinished.end(status)
-        return refusal
+        unfinished.end(status, self.host, self.args["succeeded"])  # first, because another host may be waiting for the turn
+        return turn.end(status)

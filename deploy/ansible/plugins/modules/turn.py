@@ -17,6 +17,10 @@ options:
     type: str
     default: present
     choices: [present, absent]
+  succeeded:
+    description: "With C(absent): the patch is complete. Otherwise this run touches no other machine of the cluster."
+    type: bool
+    default: false
   wait:
     description: "How many seconds to wait for it."
     type: int

@@ -83,13 +83,14 @@ class NodeAction(ActionBase):
         spec = dict(self.ARGUMENTS, witness_of={"type": "str", "default": ""})
         _, self.args = self.validate_argument_spec(argument_spec=spec)
         self.dry: bool = self._task.check_mode
+        self.host = str((task_vars or {}).get("inventory_hostname", ""))
         self.warnings: list[str] = []
         try:
             result.update(self.act())
         except Failed as failure:
             result.update(failure.details, failed=True, msg=str(failure))
-        if any(not machine.busy for machine in unfinished.machines()) and (status := self.status()):
-            unfinished.forget_returned(status)  # a rescue may have brought it back
+        if any(machine.stage == unfinished.Stage.OUT for machine in unfinished.machines()) and (status := self.status()):
+            unfinished.note_returns(status)  # a rescue may have brought it back
         if self.warnings:
             result["warnings"] = self.warnings
         return result

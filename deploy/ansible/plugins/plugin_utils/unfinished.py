@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import sys
+from enum import Enum
 from pathlib import Path
 from typing import NamedTuple, NoReturn
 
@@ -20,17 +21,24 @@ from .shapes import Json
 HOSTS_FAILED = 2  # Ansible's exit status
 
 
+class Stage(str, Enum):
+    BUSY = "busy"  # its turn has not ended, so it may go down even if it is up now
+    OUT = "out"  # its patch has failed
+    BACK = "back"  # its patch has failed, but it takes part again
+
+
 class Machine(NamedTuple):
     cluster: str  # its UUID
     node: str
+    host: str  # in the inventory
     witness: bool
-    busy: bool  # its turn has not ended, so it may go down even if it is up now
+    stage: Stage
 
     def path(self) -> Path:
         return Path(constants.DEFAULT_LOCAL_TMP, f"holdfast-{self.cluster}-{self.node}.json")
 
     def save(self) -> None:
-        draft = self.path().with_suffix(".new")  # another worker may be reading
+        draft = self.path().with_suffix(f".{os.getpid()}")  # another worker may be reading
         draft.write_text(json.dumps(self), encoding="utf-8")
         draft.replace(self.path())
 
@@ -40,40 +48,51 @@ class Machine(NamedTuple):
         return any(node["name"] == self.node and node["state"] == "NORMAL" for node in status["nodes"])
 
     def sentence(self) -> str:
-        start = "start its daemon" if self.witness else f"run: clmgr online node {self.node}"
-        if self.busy:
-            return (f"{self.node} is left out of the cluster, because the patch role did not reach its end there. Your tasks must not use "
-                    f"end_host or end_play. Run the playbook again. To give up, run clmgr stop turn {self.node}, and {start}")
-        return f"{self.node} is left out of the cluster, because its patch has failed. Run the playbook again. To give up, {start}"
+        why, steps = "has failed", "start its daemon" if self.witness else f"run: clmgr online node {self.node}"
+        if self.stage == Stage.BUSY:
+            why = "broke off: the machine did not answer, or a task ended the host or the play"
+            steps = f"run clmgr stop turn {self.node}, and {steps}"
+        return f"{self.node} is left out of the cluster, because its patch {why}. Run the playbook again with --limit {self.host}. To give up, {steps}"
 
 
 def machines() -> list[Machine]:
     found = []
     for path in sorted(Path(constants.DEFAULT_LOCAL_TMP).glob("holdfast-*.json")):
         try:
-            found.append(Machine(*json.loads(path.read_text(encoding="utf-8"))))
+            cluster, node, host, witness, stage = json.loads(path.read_text(encoding="utf-8"))
         except FileNotFoundError:
-            continue  # another worker has seen it return
+            continue  # another worker has finished it
+        found.append(Machine(cluster, node, host, witness, Stage(stage)))
     return found
 
 
-def begin(status: Json, witness: bool) -> None:
+def begin(status: Json, host: str, witness: bool) -> None:
     """Notes that the machine which gave this status is about to be taken out."""
-    Machine(status["cluster"]["uuid"], status["cluster"]["local_node"], witness, busy=True).save()
+    Machine(status["cluster"]["uuid"], status["cluster"]["local_node"], host, witness, Stage.BUSY).save()
 
 
-def end(status: Json) -> None:
-    """Notes that the work on the machine which gave this status is over. It may still be out."""
+def end(status: Json, host: str, succeeded: bool) -> None:
+    """Notes that the work on a host is over. It may still be out."""
     for machine in machines():
-        if (machine.cluster, machine.node) == (status["cluster"].get("uuid"), status["cluster"].get("local_node")):
-            machine._replace(busy=False).save()
-    forget_returned(status)
+        if machine.host != host or machine.stage != Stage.BUSY:
+            continue
+        if succeeded and machine.takes_part(status):
+            machine.path().unlink()
+        else:
+            machine._replace(stage=Stage.OUT).save()
+    note_returns(status)
 
 
-def forget_returned(status: Json) -> None:
+def note_returns(status: Json) -> None:
     for machine in machines():
-        if not machine.busy and machine.takes_part(status):
-            machine.path().unlink(missing_ok=True)
+        if machine.stage == Stage.OUT and machine.takes_part(status):
+            machine._replace(stage=Stage.BACK).save()
+
+
+def failed_beside(status: Json) -> list[str]:
+    """The other members of this machine's cluster whose patch has failed in this run."""
+    own = status["cluster"]
+    return [m.node for m in machines() if m.cluster == own.get("uuid") and m.node != own.get("local_node") and m.stage != Stage.BUSY]
 
 
 def guard_exit() -> None:
@@ -81,7 +100,7 @@ def guard_exit() -> None:
     process, plain_exit = os.getpid(), sys.exit
 
     def guarded_exit(status: str | int | None = None) -> NoReturn:
-        left = machines() if os.getpid() == process else []
+        left = [machine for machine in machines() if machine.stage != Stage.BACK] if os.getpid() == process else []
         for machine in left:
             Display().error(machine.sentence(), wrap_text=False)
         plain_exit(status or (HOSTS_FAILED if left else status))

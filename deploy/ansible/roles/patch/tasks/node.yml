@@ -1,6 +1,10 @@
 ---
 - name: Work on this machine while no other is out
   block:
+    - name: Note that its patch is not complete
+      ansible.builtin.set_fact:
+        holdfast_patch_done: false
+
     - name: Empty this machine, if the cluster can do without it
       holdfast.ha.evacuate:
         witness_of: "{{ holdfast_witness_of }}"
@@ -21,3 +25,4 @@
         witness_of: "{{ holdfast_witness_of }}"
         work: patch
         state: absent
+        succeeded: "{{ holdfast_patch_done }}"

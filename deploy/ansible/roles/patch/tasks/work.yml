@@ -25,3 +25,7 @@
     witness_of: "{{ holdfast_witness_of }}"
     accept: "{{ holdfast_accepted_problems }}"
     wait: "{{ holdfast_wait }}"
+
+- name: Note that its patch is complete
+  ansible.builtin.set_fact:
+    holdfast_patch_done: true
