@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -98,5 +99,22 @@ func TestScriptThatOthersCanChangeIsNotRunBehindAShell(t *testing.T) {
 		a.Assistant, a.AssistantArgs = "/bin/sh", []string{n1.root + "/check"}
 		r.show()
 		r.after(within, "n1 assistant_warns")
+	})
+}
+
+// "Not checked" stayed for an hour, although the server had been mended and started anew.
+func TestNewServerEndsTheRestAfterARefusedLogin(t *testing.T) {
+	inRig(t, withRedis, func(r *rig, n1, _ *machine) {
+		rests := func() bool { return strings.Contains(fmt.Sprint(n1.Facts()), "refuses its clients") }
+		n1.say(look.Service, "unknown: it cannot log in")
+		r.after(2 * within)
+		n1.say(look.Service, "")
+		if r.after(2 * within); !rests() {
+			t.Fatal("it has tried the same server again")
+		}
+		n1.change(func() { n1.running.Oldest = pid + 100 })
+		if r.after(inspectEvery + within); rests() {
+			t.Error(n1.Facts())
+		}
 	})
 }

@@ -82,6 +82,7 @@ type holding struct {
 	// Only the goroutine that looks at the storage uses these.
 	memory    look.Memory
 	consulted map[string]*consulted // by application
+	answerers map[string]int        // the oldest process of each when it was last consulted
 	recovers  bool
 
 	// These belong to the turn.
@@ -153,11 +154,24 @@ func (e *Evidence) holdings(view *state.State) map[string]*holding {
 			continue
 		}
 		if held[name] = e.holder.groups[name]; held[name] == nil || held[name].generation != generation {
-			held[name] = &holding{group: name, generation: generation, since: time.Now(), consulted: map[string]*consulted{}}
+			held[name] = &holding{group: name, generation: generation, since: time.Now(), consulted: map[string]*consulted{}, answerers: map[string]int{}}
 		}
 	}
 	e.holder.groups = held
 	return held
+}
+
+// forgetEnded drops the answers of servers that have been started anew since. That also ends the rest after a refused
+// login, which the new server may accept.
+func (h *holding) forgetEnded(uses *look.Group) {
+	for i := range uses.Applications {
+		if a := &uses.Applications[i]; a.Running.Oldest != 0 && h.answerers[a.Name] != a.Running.Oldest {
+			h.answerers[a.Name] = a.Running.Oldest
+			if c := h.consulted[a.Name]; c != nil {
+				c.service, c.shyUntil = answerOf{}, time.Time{}
+			}
+		}
+	}
 }
 
 // starting reports whether the start of an application was still being watched at the last look.

@@ -209,7 +209,7 @@ func (m *machine) assist(_ context.Context, j assistant.Job) (a assistant.Answer
 	if j.Order.Question == look.Service && len(j.Order.Deleted) > 0 {
 		a.Output = "start_loses_data: " + j.Order.Deleted[0].Path + ": is deleted"
 	}
-	if a.Output == "" || strings.HasPrefix(a.Output, assistant.ChoiceWord+":") {
+	if a.Output == "" || strings.HasPrefix(a.Output, assistant.ChoiceWord+":") || strings.HasPrefix(a.Output, assistant.UnknownWord+":") {
 		a.Status = assistant.OK
 	}
 	return a, nil

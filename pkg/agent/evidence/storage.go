@@ -109,6 +109,7 @@ func (s *sight) lookAtGroup(view *state.State, g *cluster.ResourceGroup, h *hold
 	for i := range a.Running[:min(len(a.Running), len(q.Group.Applications))] {
 		q.Group.Applications[i].Running = a.Running[i]
 	}
+	h.forgetEnded(&q.Group)
 	now.named, now.reports = a.Named, own.advise(&f, d, g, h, &q.Group, a.Changed)
 	if own.err = cmp.Or(own.err, context.Cause(own.ctx)); own.failed(k) { // it has seen only a part
 		return true
