@@ -39,6 +39,8 @@ type Order struct {
 	PIDs   []int
 	// CommandLine is that of its unit, for a server that overwrites its own.
 	CommandLine string
+	// Mentioned are the names of the long options in the scripts and other files that take part in such a server's start.
+	Mentioned []string
 	// Open are the files that its processes have open. MoreOpen means that there may be others.
 	Open     []string
 	MoreOpen bool

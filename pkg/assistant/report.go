@@ -19,6 +19,8 @@ const (
 	ChoiceWord  = "data"          // data: NAME: FILE: VALUE
 	OptionWord  = "server_option" // server_option: WORD
 	UnknownWord = "unknown"       // unknown: TEXT
+	// SkippedWord is for what could not be reached. Unlike after UnknownWord, the daemon does not rest before it asks again.
+	SkippedWord = "skipped" // skipped: WHAT
 )
 
 const maxAdvice, maxUses, maxText = 20, 1000, 300
@@ -41,6 +43,8 @@ func (a Answer) Report(digest func(value string) string) (r look.Report) {
 			r.Options = append(r.Options, rest)
 		case word == UnknownWord:
 			r.Unknown = shown(rest)
+		case word == SkippedWord:
+			r.Exposed = shown(strings.TrimSuffix(rest+"; "+a.Exposed, "; "))
 		case cause.OfAssistant(code, topic) != nil && rest != "":
 			subject, text, both := strings.Cut(rest, ": ")
 			if !both {

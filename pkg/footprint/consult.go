@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/host/users"
 	"github.com/holdfast-ha/holdfast/pkg/look"
+	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
 
 // consult runs the assistant that the definition names, or else the shipped ones for an application's programs.
@@ -46,6 +49,9 @@ func consult(ctx context.Context, l *Look, q look.Consultation) (reports []look.
 		if order.Server, order.Files = server, l.candidates(a); q.Like != nil && q.Like.Assistant == name {
 			order.Config = q.Like.Config
 		}
+		if shipped.HidesOptions(name) {
+			order.Mentioned = l.mentionedOptions(a)
+		}
 		report := look.Report{Assistant: name, Program: server.Program}
 		if server.UID != 0 {
 			report.User = l.m.Directory.Name(server.UID, false)
@@ -57,7 +63,37 @@ func consult(ctx context.Context, l *Look, q look.Consultation) (reports []look.
 		}
 		reports = append(reports, l.assist(ctx, report, assistant.Job{Shipped: name, Order: order}, &server))
 	}
+	for _, program := range r.Apart {
+		name := shipped.For(program, q.Question)
+		if name != "" && q.Question == look.Settings && !slices.ContainsFunc(reports, func(x look.Report) bool { return x.Assistant == name }) {
+			reports = append(reports, look.Report{Assistant: name, Unknown: "the server has another root directory than this machine"})
+		}
+	}
 	return reports
+}
+
+var longOption, commentLine = regexp.MustCompile(`--([A-Za-z][\w-]*)`), regexp.MustCompile(`(?m)^[ \t]*#.*`)
+
+// mentionedOptions lists the names of the long options in all that may add to an application's command line.
+func (l *Look) mentionedOptions(a *Application) (names []string) {
+	texts, roots := append([]string{a.CommandLine}, a.Hints...), slices.Concat(a.Settings, a.Declared, a.Read)
+	l.walkScripts(slices.Concat(a.Scripts, a.Programs), func(path, _ string, _ *shellscript.Script) { roots = append(roots, path) })
+	for _, root := range roots {
+		if l.at(root).place != onSystem {
+			continue
+		}
+		files, _ := l.tree(root) // of too many, the first are enough
+		for _, path := range files {
+			if e := l.at(path); e.is(unix.S_IFREG) && e.size <= maxText && l.content(e).form == formText {
+				text, _ := l.text(e) // one that has just gone gives no options
+				texts = append(texts, commentLine.ReplaceAllString(string(text), ""))
+			}
+		}
+	}
+	for _, m := range longOption.FindAllStringSubmatch(strings.Join(texts, "\n"), -1) {
+		names = append(names, m[1])
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 // assist runs a job as a process does, or else as the report's user.

@@ -34,6 +34,7 @@ func (Proc) Inspect(pids []int) Running {
 		r.Oldest = cmp.Or(r.Oldest, pid)
 		open := descriptors(pid, func(inode uint32) { r.Sockets[inode] = append(r.Sockets[inode], pid) })
 		if !sharesRoot(pid) { // a container has its own files and users
+			r.Apart = append(r.Apart, target(pid, "exe"))
 			continue
 		}
 		r.Rewritten, r.Reading = append(r.Rewritten, open.Rewritten...), append(r.Reading, open.Reading...)

@@ -46,7 +46,8 @@ type Report struct {
 	Uses   []string `json:"uses,omitempty"`
 	// Unknown says why it could not check everything.
 	Unknown string `json:"unknown,omitempty"`
-	// Exposed says what is not checked because the assistant has run without a private view. Its advice still counts.
+	// Exposed says what is not checked because the assistant has skipped it, or has run without a private view. Its
+	// advice still counts.
 	Exposed string `json:"exposed,omitempty"`
 }
 

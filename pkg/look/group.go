@@ -23,6 +23,8 @@ type Running struct {
 	MoreOpen bool
 	// Runners are the processes that were read.
 	Runners []Runner
+	// Apart are the programs of those that have another root directory.
+	Apart []string
 	// Sockets has the processes that hold each inode.
 	Sockets map[uint32][]int
 }

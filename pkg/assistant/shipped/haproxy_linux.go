@@ -90,7 +90,7 @@ func haproxyService(r *run) {
 	}
 	c, err := (&net.Dialer{Timeout: time.Second}).DialContext(r.ctx, "unix", socket[1])
 	if err != nil {
-		r.say(assistant.UnknownWord, err.Error())
+		r.say(assistant.SkippedWord, "its statistics", err.Error()) // the file may name a socket that only the next reload makes
 		return
 	}
 	defer c.Close()

@@ -22,6 +22,9 @@ const noFiles, ownFile, extraFile, groupSuffix = "--no-defaults", "--defaults-fi
 // tooMany matches the error of a full server. Newer clients quote it inside another.
 var tooMany = regexp.MustCompile(`\b1040 (\(|- )`)
 
+// noSocket matches the error of a client that has not reached the server (ENOENT, ECONNREFUSED), which so has logged nothing.
+var noSocket = regexp.MustCompile(`^ERROR 2002 .*\((2|111)\)`)
+
 // learnOptionFiles sets Config and Options as the server has them. It fails if a file cannot be found.
 func (r *run) learnOptionFiles() bool {
 	variables := r.variables()
@@ -173,6 +176,8 @@ func mariaService(r *run) {
 	switch full, complaint, _ := r.tool(r.beside("mariadb", "mysql"), args...); {
 	case strings.TrimSpace(full) == "1", tooMany.MatchString(complaint):
 		r.warn(cause.ClientsRefused, "full", "max_connections", "is reached, so only administrators can still connect")
+	case noSocket.MatchString(complaint):
+		r.say(assistant.SkippedWord, "its connections", firstLine(complaint))
 	case complaint != "":
 		r.say(assistant.UnknownWord, "it cannot log in as "+self.Name+": "+firstLine(complaint))
 	}

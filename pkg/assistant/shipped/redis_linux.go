@@ -35,6 +35,7 @@ type redisStart struct {
 	settings map[string]redisSetting
 	modules  []string
 	options  []string // the settings of the command line, as lines of a file
+	partial  bool     // its command line may have more
 }
 
 func (s *redisStart) get(name string) redisSetting {
@@ -53,8 +54,7 @@ func (s *redisStart) read(path string) {
 // override adds the settings of a command line, which count more than the files. It keeps none that may be a secret.
 func (s *redisStart) override(options []string) {
 	for _, option := range options {
-		name, _, _ := strings.Cut(strings.ToLower(option), " ")
-		if _, known := usualInRedis[name]; (known || slices.Contains([]string{"slaveof", "include", "loadmodule"}, name)) && !strings.Contains(option, "$") {
+		if name, _, _ := strings.Cut(option, " "); countsInRedis(name) && !strings.Contains(option, "$") {
 			if !strings.Contains(option, " ") { // its value is empty
 				option += ` ""`
 			}
@@ -65,15 +65,35 @@ func (s *redisStart) override(options []string) {
 }
 
 // redisOptions finds them in the command line of the process, which Redis usually overwrites, or else in that of its unit.
-func (r *run) redisOptions() (options []string) {
-	line := " " + strings.Join(r.arguments(), " ")
-	if program, _, _ := strings.Cut(r.CommandLine, " "); !strings.Contains(line, " --") && resolved(program) == r.Server.Program {
-		line = r.CommandLine
+// known is false if a variable or a script may add one that counts.
+func (r *run) redisOptions() (options []string, known bool) {
+	line := strings.Join(r.arguments(), " ")
+	if known = strings.Contains(line, "--") || strings.Contains(line, ".conf"); !known {
+		if program, _, _ := strings.Cut(r.CommandLine, " "); resolved(program) == r.Server.Program {
+			line = r.CommandLine
+			known = !strings.Contains(variableValue.ReplaceAllStringFunc(line, func(option string) string {
+				if name, _, _ := strings.Cut(option[len(" --"):], " "); countsInRedis(name) {
+					return option
+				}
+				return ""
+			}), "$")
+		} else {
+			known = !slices.ContainsFunc(r.Mentioned, countsInRedis)
+		}
 	}
-	for _, option := range strings.Split(line, " --")[1:] {
+	for _, option := range strings.Split(" "+line, " --")[1:] {
 		options = append(options, strings.TrimSpace(option))
 	}
-	return options
+	return options, known
+}
+
+// variableValue matches an option whose value is a unit's variable in braces, which always gives exactly one word.
+var variableValue = regexp.MustCompile(` --[\w-]+ [^\s$]*\$\{\w+\}`)
+
+func countsInRedis(name string) bool {
+	name = strings.ToLower(name)
+	_, known := usualInRedis[name]
+	return known || slices.Contains([]string{"slaveof", "include", "loadmodule"}, name)
 }
 
 func (s *redisStart) parse(text, path string) {
@@ -110,7 +130,9 @@ func (r *run) redisStart() *redisStart {
 	if len(found) != 1 {
 		return nil
 	}
-	found[0].override(r.redisOptions())
+	options, known := r.redisOptions()
+	found[0].override(options)
+	found[0].partial = !known
 	return found[0]
 }
 
@@ -141,6 +163,10 @@ func redisSettings(r *run) {
 	r.say(assistant.ConfigWord, s.files[0])
 	for _, path := range slices.Concat(s.files, s.modules) {
 		r.say(assistant.UsesWord, path)
+	}
+	if s.partial {
+		r.say(assistant.UnknownWord, "a variable or a script may give the server options, which it hides. With \"set-proc-title no\" it shows them")
+		return
 	}
 	for _, option := range s.options {
 		r.say(assistant.OptionWord, option)
@@ -190,6 +216,19 @@ func redisService(r *run) {
 	if s == nil {
 		return
 	}
+	if !s.partial {
+		r.nextLoad(s)
+	}
+	for _, at := range r.Addresses {
+		if r.Clients && fmt.Sprint(at.Port()) != s.get("tls-port").value && at.Port() < clusterBus {
+			r.ping(at)
+			return
+		}
+	}
+}
+
+// nextLoad warns if a start would not load the data that the server has now.
+func (r *run) nextLoad(s *redisStart) {
 	if r.keepsDataOnStorage(s) {
 		log, open := r.logOf(s)
 		if x := s.get("replicaof"); x.value != "no" {
@@ -199,12 +238,6 @@ func redisService(r *run) {
 		}
 	} else if dump := s.get("dbfilename").value; len(r.MountPoints) > 0 && exists(filepath.Join(r.Server.Directory, dump)) {
 		r.warn(cause.DataOutside, "", r.Server.Directory, "is where the application saves "+dump) // a start loads it, however old it is
-	}
-	for _, at := range r.Addresses {
-		if r.Clients && fmt.Sprint(at.Port()) != s.get("tls-port").value && at.Port() < clusterBus {
-			r.ping(at)
-			return
-		}
 	}
 }
 

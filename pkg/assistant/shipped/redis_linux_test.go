@@ -76,3 +76,33 @@ func TestRedisSettings(t *testing.T) {
 		}
 	}
 }
+
+// A unit's variable set appendfsync to always, and the warning quoted the file.
+func TestRedisWithHiddenOptionsIsNotJudgedByItsFile(t *testing.T) {
+	dir := resolved(t.TempDir())
+	if err := os.WriteFile(dir+"/r.conf", []byte("appendonly yes\nappendfsync no\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		line, mentioned string
+		known           bool
+	}{
+		{line: "/redis-server r.conf $ROPT"},
+		{line: "/redis-server r.conf --daemonize no $ROPT"},
+		{line: "/redis-server r.conf --appendfsync ${HOW}"},
+		{line: "/redis-server r.conf --${NAME} always"},
+		{line: "/redis-server r.conf --requirepass ${WORD}", known: true},
+		{line: "/opt/wrapper", mentioned: "appendfsync"},
+		{mentioned: "appendonly"},
+		{mentioned: "daemonize", known: true},
+	} {
+		var out strings.Builder
+		r := &run{ctx: t.Context(), out: &out, Order: assistant.Order{Files: []string{dir + "/r.conf"}, CommandLine: c.line, Mentioned: []string{c.mentioned},
+			Server: look.Runner{Program: "/redis-server", Directory: dir}, MountPoints: []string{dir}}}
+		redisSettings(r)
+		redisService(r)
+		if (r.status == assistant.Warning) != c.known || strings.Contains(out.String(), assistant.UnknownWord+": ") == c.known {
+			t.Errorf("%+v: %s", c, &out)
+		}
+	}
+}

@@ -12,11 +12,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/assistant"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
 	"github.com/holdfast-ha/holdfast/pkg/look"
 )
@@ -48,6 +50,9 @@ func For(program string, q look.Question) string {
 	return ""
 }
 
+// HidesOptions reports whether the server of this assistant overwrites its command line.
+func HidesOptions(name string) bool { return name == "Redis" }
+
 // Main is the assistant with this name. It returns its exit status.
 func Main(ctx context.Context, name string, in io.Reader, out io.Writer) int {
 	ctx, cancel := context.WithTimeout(ctx, assistant.Limit)
@@ -58,8 +63,42 @@ func Main(ctx context.Context, name string, in io.Reader, out io.Writer) int {
 		fmt.Fprintln(out, "only clstrmgrd starts this command, with an order on its standard input")
 		return assistant.Unknown
 	}
-	helpers[at].answers[r.Question](r)
-	return r.status
+	if r.Server.PID == 0 { // a standby has no server
+		helpers[at].answers[r.Question](r)
+		return r.status
+	}
+	machine, err := mtab.Read("self")
+	server, other := mtab.Read(strconv.Itoa(r.Server.PID))
+	if err = cmp.Or(err, other); err != nil {
+		return r.decline("it cannot tell which files the server sees: " + err.Error())
+	}
+	return r.answerIfAlike(helpers[at].answers[r.Question], mountTables{machine, server})
+}
+
+// answerIfAlike gives an answer only if it rests on the files that the server sees.
+func (r *run) answerIfAlike(answer func(*run), t mountTables) int {
+	place := t.rearranged()
+	if place == "" {
+		var text strings.Builder
+		trial := *r
+		trial.out = &text
+		answer(&trial)
+		if place = t.differ(r.reliedOn(text.String())...); place == "" {
+			fmt.Fprint(r.out, text.String())
+			return trial.status
+		}
+	}
+	return r.decline("the server sees other files in " + place + " than this machine does")
+}
+
+// decline says why nothing is checked. Each server is asked about its settings, so that answer alone has the reason.
+func (r *run) decline(why string) int {
+	if r.Question == look.Settings {
+		r.say(assistant.UnknownWord, why)
+	} else {
+		r.say(assistant.SkippedWord, "the running server")
+	}
+	return assistant.OK
 }
 
 // A run answers one order.

@@ -214,7 +214,8 @@ func (s *server) expect(script string, q look.Question, want string) {
 			last = got
 			s.t.Log(got)
 		}
-		return strings.Contains(last, want) && !strings.Contains(last, assistant.UnknownWord+":")
+		return strings.Contains(last, want) && !strings.Contains(last, assistant.UnknownWord+":") &&
+			strings.Contains(last, assistant.SkippedWord+":") == strings.Contains(want, assistant.SkippedWord+":")
 	})
 }
 
@@ -339,5 +340,6 @@ func TestHaproxy(t *testing.T) {
 	s.await("its end", func() bool { return len(s.pids()) == 0 })
 	s.expect(`echo ' default-server disabled' | cat head - >h.cfg; printf "listen a\n bind 127.0.0.1:$PORT\n server b 127.0.0.1:$PORT\n" >>h.cfg
 		cd data; haproxy -f $DIR/h.cfg >../log 2>&1 &`, look.Service, "clients_refused/backends")
+	s.expect("sed -i 's|/s$|/new.s|' h.cfg", look.Service, "skipped: its statistics: ") // "unknown" would make the daemon rest
 	s.expect("echo ' sever c' >>h.cfg", look.Settings, "unknown keyword 'sever'")
 }

@@ -15,3 +15,6 @@ func For(string, look.Question) string { return "" }
 
 // Main knows nothing on this system.
 func Main(context.Context, string, io.Reader, io.Writer) int { return assistant.Unknown }
+
+// HidesOptions reports whether the server of this assistant overwrites its command line.
+func HidesOptions(string) bool { return false }
