@@ -33,6 +33,7 @@ func (m *member) openEvidence(again bool) {
 		context.AfterFunc(m.Context(), child.Close)
 	}
 	m.evidence = evidence.New(m.Member, needs)
+	m.opt.Runner.SetCensor(m.evidence.LastWords)
 }
 
 type processStates struct{}

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -132,21 +133,26 @@ type Outcome struct {
 	// Err is nil if the command exited with 0. Otherwise it describes the cause, and may wrap ErrTimeout, ErrStuck,
 	// ErrUnsafe or the context's error.
 	Err error
+
+	censored string // in place of the last line, if a Censor has changed it
 }
 
 // pointer matches a line that only refers to further information. mount, systemctl and many others end their errors
 // with such a line.
 var pointer = regexp.MustCompile(`^\s*(dmesg\(1\) may have more|See "?(systemctl|journalctl|system logs)|Try '.*' for more information)`)
 
-// LastLine returns the last informative line of the output, shortened. It is the best available guess at the cause.
-func (o Outcome) LastLine() string {
+func (o Outcome) wholeLastLine() string {
 	lines := strings.Split(strings.TrimSpace(o.Output), "\n")
 	for len(lines) > 1 && (pointer.MatchString(lines[len(lines)-1]) || strings.TrimSpace(lines[len(lines)-1]) == "") {
 		lines = lines[:len(lines)-1]
 	}
-	last := strings.TrimSpace(lines[len(lines)-1])
+	return strings.TrimSpace(lines[len(lines)-1])
+}
+
+// LastLine returns the last informative line of the output, shortened. It is the best available guess at the cause.
+func (o Outcome) LastLine() string {
 	// The line ends up in a message that anyone can read, and that is sent by email.
-	last = shorten.Middle(scrub.Line(last), 250) // scrub first: a cut could separate a secret from its keyword
+	last := shorten.Middle(scrub.Line(cmp.Or(o.censored, o.wholeLastLine())), 250) // scrub first: a cut could separate a secret from its keyword
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '

@@ -79,6 +79,7 @@ type Runner struct {
 
 	warnAfter atomic.Int64 // a time.Duration; if 0, the option applies
 	node      atomic.Pointer[string]
+	censor    atomic.Pointer[Censor]
 	held      atomic.Pointer[context.Context] // see HoldUntil
 
 	mu      sync.Mutex
@@ -479,6 +480,11 @@ func (r *Runner) outcome(a *action, p *process, cause, waitErr error) Outcome {
 	case out.Signal != "":
 		out.Err = fmt.Errorf("%s was ended by a signal (%s)", a.c.subject(), out.Signal)
 	case out.Exit >= 0:
+		if last := out.wholeLastLine(); !a.c.Trusted { // before the line is shortened, because half a line is not recognised
+			if clean := r.Censored(last, !a.c.Unrecorded); clean != last {
+				out.censored = clean
+			}
+		}
 		out.Err = fmt.Errorf("%s ended with exit status %d%s", a.c.subject(), out.Exit, quoteLast(out))
 	default:
 		out.Err = fmt.Errorf("wait for %s: %w", a.c.Path, waitErr)

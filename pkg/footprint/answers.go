@@ -84,6 +84,7 @@ func init() {
 	serveLook(look.Unsaved, func(_ context.Context, l *Look, parameter string) bool { return l.Unsaved(parameter) })
 	serveLook(look.Texts, func(_ context.Context, l *Look, q look.ToRead) map[string]look.Text { return l.texts(q) })
 	serveLook(look.PrivateLines, func(_ context.Context, l *Look, _ struct{}) []string { return l.privateLines() })
+	serveLook(look.LastWords, func(_ context.Context, l *Look, text string) string { return l.lastWords(text) })
 	serveLook(look.Assist, func(ctx context.Context, l *Look, q look.Consultation) []look.Report {
 		return l.withoutPrivateText(&q, consult(ctx, l, q))
 	})

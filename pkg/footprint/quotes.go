@@ -6,7 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-ha/holdfast/pkg/look"
+	"github.com/holdfast-ha/holdfast/pkg/scrub"
 	"github.com/holdfast-ha/holdfast/pkg/secret"
 	"github.com/holdfast-ha/holdfast/pkg/shellscript"
 )
@@ -21,11 +24,12 @@ const (
 )
 
 var (
-	pathInText = regexp.MustCompile(`/[\w@+.-]+(?:/[\w@+.-]*[\w@+-])+`)
-	// placeInText matches a path with the number of a line.
-	placeInText = regexp.MustCompile(`(` + pathInText.String() + `)["']?(?:[:\[(]|,? (?:at )?line:? )[0-9]+`)
+	pathInText, placeInText = look.PathInText, look.PlaceInText
+
 	wordInText  = regexp.MustCompile("[^\\s\"'`.,;:=()\\[\\]<>{}]+")
 	settingName = regexp.MustCompile(`^[A-Za-z_.-]+\s*[=:]$`)
+	nameOfValue = regexp.MustCompile(`^["']?[\w.-]+["']?[ \t]*[ \t=:]`)
+	valueInText = regexp.MustCompile(`[^\s"';]+`)
 	// partOfQuote matches the place of an error, or else a word.
 	partOfQuote = regexp.MustCompile(placeInText.String() + `|\bline:? [0-9]+|` + pathInText.String() + `|` + wordInText.String())
 )
@@ -36,7 +40,7 @@ func (l *Look) withoutPrivateText(q *look.Consultation, reports []look.Report) [
 		if len(r.Advice) == 0 && r.Unknown == "" {
 			continue
 		}
-		lines := l.privateLines()
+		lines, values := l.privateLines(), l.privateValues(q.Command)
 		for j := range r.Advice {
 			a := &r.Advice[j]
 			if own, quote, quotes := strings.Cut(a.Text, ": "); q.Command != nil {
@@ -44,11 +48,54 @@ func (l *Look) withoutPrivateText(q *look.Consultation, reports []look.Report) [
 			} else if quotes && a.Topic == "refused" {
 				a.Text = own + ": " + l.withoutSettings(quote, r, &q.Application)
 			}
-			a.Subject, a.Text = withoutLines(a.Subject, lines), withoutLines(a.Text, lines)
+			a.Subject, a.Text = l.withoutValues(withoutLines(a.Subject, lines), values), l.withoutValues(withoutLines(a.Text, lines), values)
 		}
-		r.Unknown = withoutLines(l.withoutWords(r.Unknown), lines)
+		r.Unknown = l.withoutValues(withoutLines(l.withoutWords(r.Unknown), lines), values)
 	}
 	return reports
+}
+
+// lastWords cleans what a program has said when it failed. Single words go only if it names a line of a file, because a
+// private script also has the words of its own messages.
+func (l *Look) lastWords(text string) string {
+	if placeInText.MatchString(text) {
+		text = l.withoutWords(text)
+	}
+	return withoutLines(text, l.privateLines())
+}
+
+// privateValues returns what an administrator's assistant may have read, and need not say from where: all but the first
+// word of each line of the private files. The assistant's own words are left out, or nothing would remain of its messages.
+func (l *Look) privateValues(command []string) *scrub.Scrubber {
+	if command == nil {
+		return scrub.New(nil)
+	}
+	own := l.at(command[0])
+	paths := slices.Concat(l.usedTexts(), command[1:])
+	if own.is(unix.S_IFREG) && own.size <= maxText {
+		paths = append(paths, l.content(own).mentions...)
+	}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return !filepath.IsAbs(path) || l.at(path).real == own.real })
+	var values []string
+	for line := range strings.Lines(string(l.privateText(paths))) {
+		if name := nameOfValue.FindString(line); name != "" && wordInText.MatchString(strings.TrimSpace(line[len(name):])) {
+			line = line[len(name):]
+		}
+		values = append(append(values, strings.Trim(line, " \t\r\n\"';")), wordInText.FindAllString(line, -1)...)
+		values = append(values, valueInText.FindAllString(line, -1)...)
+	}
+	return scrub.New(values)
+}
+
+// withoutValues leaves the paths of this node's files whole.
+func (l *Look) withoutValues(text string, values *scrub.Scrubber) (clean string) {
+	done := 0
+	for _, at := range pathInText.FindAllStringIndex(text, -1) {
+		if path := text[at[0]:at[1]]; l.at(path).exists {
+			clean, done = clean+values.Known(text[done:at[0]])+path, at[1]
+		}
+	}
+	return clean + values.Known(text[done:])
 }
 
 // withoutSettings cleans the complaint of a program that has read an application's settings. Unless it names the place,
@@ -58,7 +105,7 @@ func (l *Look) withoutSettings(quote string, r *look.Report, a *Application) str
 		return l.withoutWords(quote)
 	}
 	if filepath.IsAbs(r.Config) && l.at(r.Config).place == away {
-		return onlyPlaces(quote)
+		return look.OnlyPlaces(quote)
 	}
 	return l.withoutWords(quote, slices.Concat([]string{r.Config}, r.Uses, l.candidates(a))...)
 }
@@ -67,7 +114,7 @@ func (l *Look) withoutSettings(quote string, r *look.Report, a *Application) str
 func (l *Look) withoutWords(text string, others ...string) string {
 	for _, m := range placeInText.FindAllStringSubmatch(text, -1) {
 		if l.at(m[1]).place == away { // it is never opened, so its rights are not known
-			return onlyPlaces(text)
+			return look.OnlyPlaces(text)
 		}
 	}
 	named := pathInText.FindAllString(text, -1)
@@ -83,10 +130,6 @@ func (l *Look) withoutWords(text string, others ...string) string {
 	})
 }
 
-func onlyPlaces(text string) string {
-	return strings.Join(append(placeInText.FindAllString(text, -1), "the message is not shown, because it may quote a private file"), ": ")
-}
-
 func withoutLines(text string, lines []string) string {
 	for _, line := range lines {
 		text = strings.ReplaceAll(text, line, secret.Hidden)
@@ -94,18 +137,22 @@ func withoutLines(text string, lines []string) string {
 	return text
 }
 
-// privateLines lists the lines of the private files that were looked at lately. It leaves out a line that is only a path,
-// because messages name those anyway.
-func (l *Look) privateLines() (lines []string) {
-	var used []string
+// usedTexts lists the text files that were looked at lately.
+func (l *Look) usedTexts() (used []string) {
 	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
 	for path, c := range l.m.contents {
 		if c.form == formText && !shellscript.OfSystem(path) {
 			used = append(used, path)
 		}
 	}
-	l.m.mu.Unlock()
-	for line := range strings.Lines(string(l.privateText(used))) {
+	return used
+}
+
+// privateLines lists the lines of those that are private. It leaves out a line that is only a path, because messages name
+// those anyway.
+func (l *Look) privateLines() (lines []string) {
+	for line := range strings.Lines(string(l.privateText(l.usedTexts()))) {
 		line = strings.TrimSpace(line)
 		onlyName := settingName.MatchString(line) // other masks need it, to find its value
 		if len(line) >= leastLine && !onlyName && !strings.HasPrefix(line, "#!") && pathInText.FindString(line) != line {

@@ -78,6 +78,7 @@ const (
 	Storage      Call[OnStorage, Stored]             = "storage"
 	Texts        Call[ToRead, map[string]Text]       = "texts"
 	PrivateLines Call[struct{}, []string]            = "private-lines" // of the files that were looked at lately
+	LastWords    Call[string, string]                = "last-words"    // of a program, without what it has from private files
 	Firewall     Call[Clients, map[uint16]Treatment] = "firewall"
 	Assist       Call[Consultation, []Report]        = "assist"
 )

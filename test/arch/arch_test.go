@@ -215,7 +215,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/archive/listing", ""},
 	{"pkg/archive/answer", "pkg/api pkg/archive/seal pkg/backup pkg/archive/catalog"},
 	{"pkg/archive/stores", "pkg/archive pkg/archive/seal pkg/archive/catalog pkg/archive/wire"},
-	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/internal/fileattr pkg/look pkg/secret pkg/shellscript"},
+	{"pkg/footprint", "pkg/assistant/... pkg/executor pkg/firewall pkg/host pkg/internal/fileattr pkg/look pkg/scrub pkg/secret pkg/shellscript"},
 	{"pkg/firewall", "pkg/host pkg/look"},
 	{"pkg/assistant", "pkg/internal/view pkg/look pkg/scrub pkg/worker"},
 	{"pkg/assistant/shipped", "pkg/assistant pkg/look"},

@@ -100,6 +100,7 @@ type Evidence struct {
 	// stopTurn is held during a look before a stop.
 	stopTurn    chan struct{}
 	wakeStandby chan struct{}
+	lateAnswers atomic.Int32 // see LastWords
 
 	mu       sync.Mutex
 	facts    map[key]*fact

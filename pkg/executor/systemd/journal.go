@@ -18,6 +18,8 @@ const (
 	errorPriority = 3
 	// The first errors name the cause. What a program prints has no priority of its own, and a wrapper may add lines to it.
 	errorsShown, lastShown = 2, 4
+
+	journalSays = "; its journal says: "
 )
 
 // journalCause returns the journal's reason for a failed start, as the end of a sentence, or "" if there is none.
@@ -31,7 +33,8 @@ func (x *Units) journalCause(ctx context.Context, r executor.Resource, name stri
 	if o.Err != nil {
 		return ""
 	}
-	return causeIn(o.Output)
+	cause, found := strings.CutPrefix(causeIn(o.Output), journalSays)
+	return phrase.If(found, journalSays+x.o.Runner.Censored(cause, true))
 }
 
 func isLog(path string) bool { return strings.HasPrefix(path, "/var/log/") }
@@ -84,7 +87,7 @@ func causeIn(journal string) string {
 	if len(shown) == 0 && len(ofSystemd) > ofEveryFailure {
 		shown = ofSystemd[:1]
 	}
-	return phrase.If(len(shown) > 0, "; its journal says: "+strings.Join(shown, "; "))
+	return phrase.If(len(shown) > 0, journalSays+strings.Join(shown, "; "))
 }
 
 // ofEveryFailure is how many warnings systemd writes for any failed start: its result, and that it has failed.
