@@ -51,8 +51,8 @@ var (
 		Command: compareGroup})
 	SecretOpen = StandbyDiffers.variant(Kind{What: "{subject} of {object} is more open on {node} than on {holder}",
 		Advice: "Take those rights away on {node}. To see the difference, and to repair or accept it", Command: compareGroup})
-	SecretOpenOnHolder = StandbyDiffers.variant(Kind{What: "{subject} of {object} is more open on {holder} than it was when the group ran on {node}",
-		Advice:  "Check that {object} serves its clients now, and take those rights away on {holder}. To see the difference, and to repair or accept it",
+	SecretOpenOnHolder = StandbyDiffers.variant(Kind{What: "{subject} of {object} is more open on {holder} than on {node}",
+		Advice:  "Take those rights away on {holder}, unless {object} needs them. To see the difference, and to repair or accept it",
 		Command: compareGroup})
 	StandbyLacks = StandbyDiffers.variant(Kind{What: "{object} would probably not start on {node}, because of {subject}"})
 

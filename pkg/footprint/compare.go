@@ -103,10 +103,7 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 			continue
 		}
 		here := c.describe(want.Path, want.Role)
-		key := c.keys(want)
-		if c.add(key); !key.OpenHere {
-			c.addOpenness(ctx, d, want)
-		}
+		c.addOpenness(ctx, d, want, c.keys(want))
 		switch {
 		case want.Binds && want.Digest == here.Digest:
 			c.add(Difference{Subject: want.Path, Weight: weigh(want), Aspect: "address",

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/internal/validity"
 )
 
@@ -193,7 +194,7 @@ func (c *comparison) keys(want File) Difference {
 	switch own := c.content(e).keys; {
 	case uint8(e.mode&0o066)&want.Hidden != 0:
 		d.Aspect, d.Fault = "mode", fmt.Sprintf("is a private key with the mode %04o, which is wider than on %s", e.mode&0o777, c.holder)
-		d.OpenHere, d.Copies = true, c.closable(want, e)
+		d.OpenHere, d.Copies = true, c.closable(want, e) && fileattr.ListAt(c.m.Root+e.real) == nil // a list sets bits of the mode
 	case want.Key != "" && (own.private == "" || own.private != own.certified) && c.describe(want.Key, Input).Form == formPEM &&
 		c.content(c.at(want.Key)).private != own.certified:
 		d.Aspect, d.Fault = "key", "does not fit the key "+want.Key

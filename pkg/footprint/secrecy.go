@@ -20,7 +20,7 @@ import (
 // A secret is a file that other users may not read, whatever it holds. If another node lets more users at it, that is a
 // leak, and many servers refuse such a file.
 
-const rootUser, allUsers = "user root", "all users"
+const rootUser, rootGroup, allUsers = "user root", "group root", "all users"
 
 type accountID struct {
 	id    uint32
@@ -51,8 +51,8 @@ func (l *Look) secrecy(e *entry) look.Secrecy {
 			s.Behind = dir
 		}
 	}
-	if e.mode&mayRead == 0 {
-		byMode, byList := l.usersOf(e)
+	byMode, byList := l.usersOf(e)
+	if s.Listed = strings.Join(byList, ","); e.mode&mayRead == 0 {
 		s.Users, s.Rights = strings.Join(slices.Concat(byMode, byList), ","), l.rightsOf(e)
 	}
 	return s
@@ -86,7 +86,7 @@ func beyond(open, closed look.Secrecy, accounts []Account) []string {
 	} else if open.Users == look.Everybody {
 		return []string{allUsers}
 	}
-	users, allowed := strings.Split(open.Users, ","), append(strings.Split(closed.Users, ","), rootUser)
+	users, allowed := strings.Split(open.Users, ","), append(strings.Split(closed.Users, ","), rootUser, rootGroup)
 	owned := slices.ContainsFunc(accounts, func(a Account) bool { return subjectOf(a) == users[0] })
 	for _, a := range accounts {
 		if !a.Group || !owned {
@@ -96,28 +96,44 @@ func beyond(open, closed look.Secrecy, accounts []Account) []string {
 	return slices.DeleteFunc(users, func(who string) bool { return slices.Contains(allowed, who) })
 }
 
-// addOpenness finds a secret that is more open on one of the nodes. It has one ID, whichever of them is the holder.
-func (c *comparison) addOpenness(ctx context.Context, d *Description, want File) {
+// copyCloses reports whether the mode and the owner of one version would close the other, and let nobody new at it. A copy
+// leaves an access list alone.
+func copyCloses(open, closed look.Secrecy, accounts []Account) bool {
+	listed := strings.Split(open.Listed, ",")
+	return len(beyond(closed, open, accounts)) == 0 &&
+		!slices.ContainsFunc(beyond(open, closed, accounts), func(who string) bool { return slices.Contains(listed, who) })
+}
+
+// addOpenness finds a secret that is more open on a node, or on each in another way. A finding has one ID, whichever node
+// is the holder. key is what is wrong with the file as a key.
+func (c *comparison) addOpenness(ctx context.Context, d *Description, want File, key Difference) {
 	e := c.at(want.Path)
 	if want.Secrecy.Users == "" || !e.is(unix.S_IFREG) {
+		c.add(key)
 		return
 	}
-	here, there := c.secrecy(e), want.Secrecy
-	x := Difference{Subject: want.Path, Weight: min(weigh(want), Likely)}
-	if more := beyond(here, there, d.Accounts); len(more) > 0 {
-		_, byList := c.usersOf(e)
-		x.OpenHere, x.Aspect = true, "open to "+phrase.And(more)
-		x.Copies = c.closable(want, e) && !slices.ContainsFunc(more, func(who string) bool { return slices.Contains(byList, who) })
-		x.Fault = fmt.Sprintf("is %s (%s), but not on %s (%s)", x.Aspect, c.rightsOf(e), c.holder, there.Rights)
-	} else if more = beyond(there, here, d.Accounts); len(more) > 0 && c.rights(ctx, want).Fault == "" {
-		x.ClosedSince, x.Aspect, x.Copies = max(e.changed, e.linked), "open to "+phrase.And(more), c.closable(want, e)
-		x.Fault = fmt.Sprintf("is %s on %s, but not here (%s)", x.Aspect, c.holder, here.Rights)
-	} else if dir := there.Behind; dir != "" && here.Behind == "" && here.Users == look.Everybody && want.Role == Config && !want.Optional {
-		x.Subject, x.OpenHere, x.Aspect = dir, true, "open to "+allUsers
-		x.Fault = "lets all users read " + want.Path + ", but not on " + c.holder
-		if slices.ContainsFunc(c.found, func(y Difference) bool { return y.Subject == dir && y.OpenHere }) {
-			return
-		}
+	here, there, weight := c.secrecy(e), want.Secrecy, min(weigh(want), Likely)
+	closesHere := c.closable(want, e) && copyCloses(here, there, d.Accounts)
+	key.Copies = key.Copies && closesHere
+	c.add(key)
+	if more := phrase.And(beyond(here, there, d.Accounts)); more != "" && !key.OpenHere {
+		c.add(Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, OpenHere: true, Copies: closesHere,
+			Fault: fmt.Sprintf("is open to %s (%s), but not on %s (%s)", more, c.rightsOf(e), c.holder, there.Rights)})
+	}
+	usable := func() bool { return c.rights(ctx, want).Fault == "" } // or else the holder's rights are needed
+	if more := phrase.And(beyond(there, here, d.Accounts)); more != "" && usable() {
+		c.add(Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, ClosedSince: max(e.changed, e.linked),
+			Copies: c.closable(want, e) && copyCloses(there, here, d.Accounts),
+			Fault:  fmt.Sprintf("is open to %s on %s, but not here (%s)", more, c.holder, here.Rights)})
+	}
+	x := Difference{Subject: cmp.Or(there.Behind, here.Behind), Weight: weight, Aspect: "open to " + allUsers}
+	switch {
+	case want.Role != Config || want.Optional || here.Users != look.Everybody || there.Users != look.Everybody:
+	case slices.ContainsFunc(c.found, func(y Difference) bool { return y.Subject == x.Subject && y.Aspect == x.Aspect }):
+	case there.Behind != "" && here.Behind == "":
+		x.OpenHere, x.Fault = true, "lets all users read "+want.Path+", but not on "+c.holder
+	case here.Behind != "" && there.Behind == "" && usable():
+		x.ClosedSince, x.Fault = c.at(x.Subject).changed, "lets all users read "+want.Path+" on "+c.holder+", but not here"
 	}
 	c.add(x)
 }

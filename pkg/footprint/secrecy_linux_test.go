@@ -27,13 +27,80 @@ func (n *node) list(path string, mode, rights uint32) {
 	}
 }
 
-func TestSecretThatIsMoreOpen(t *testing.T) {
-	mode := func(mode string) func(*node) { return func(n *node) { n.sh("chmod " + mode + " ." + secretFile) } }
+// A named node calls the test's own group by another name, which stands in for chgrp: that needs root.
+type named struct {
+	*node
+	group string
+}
+
+func (n named) look() *Look {
+	l := n.Begin(n.site)
+	l.named[accountID{uint32(os.Getgid()), true}] = n.group
+	return l
+}
+
+func (n named) openness(holder named) []Difference {
 	g := shop()
 	g.Applications[0].Running.Users = []uint32{0}
-	openness := func(list []Difference) []Difference {
-		return slices.DeleteFunc(list, func(d Difference) bool { return !d.OpenHere && d.ClosedSince == 0 })
+	found, _ := n.look().Compare(n.t.Context(), holder.look().Describe(n.t.Context(), g), "node1")
+	return slices.DeleteFunc(found, func(d Difference) bool { return !d.OpenHere && d.ClosedSince == 0 })
+}
+
+func TestCopyIsOfferedOnlyIfItClosesAndOpensNothing(t *testing.T) {
+	key := func(n *node) {
+		own, _ := issue(t, "shop.test")
+		n.write(secretFile, own)
+		n.sh("chmod 600 ." + secretFile)
 	}
+	mode := func(n *node) { n.sh("chmod 640 ." + secretFile) }
+	list := func(n *node) { n.list(secretFile, 0o640, 4) }
+	for name, c := range map[string]struct {
+		group      string
+		both, onB  func(*node)
+		want, back string // whether each finding is open on the standby, and copies
+	}{
+		"group root is like root": {"root", mode, mode, "true true;", "false true;"},
+		"another group on each":   {"audit", mode, mode, "true false;false false;", "true false;false false;"},
+		"a list":                  {"root", mode, list, "true false;", "false false;"},
+		"a key with a list":       {"root", key, list, "true false;", "false false;"},
+	} {
+		x, y := twoNodes(t)
+		c.both(x)
+		c.both(y)
+		c.onB(y)
+		a, b := named{x, c.group}, named{y, "users"}
+		for i, found := range [][]Difference{b.openness(a), a.openness(b)} {
+			got := ""
+			for _, d := range found {
+				got += fmt.Sprint(d.OpenHere, d.Copies) + ";"
+			}
+			if got != []string{c.want, c.back}[i] {
+				t.Errorf("%s, after %d moves: %+v", name, i, found)
+			}
+		}
+	}
+}
+
+func TestFailedProgramsQuoteNoPrivateFile(t *testing.T) {
+	n, _ := twoNodes(t)
+	n.write("/opt/shop/go", "#!/bin/sh\nDBKEY=sesame1 foo ) sesame2\necho the disk is missing\n")
+	n.sh("chmod 700 opt/shop/go")
+	l := n.Begin(n.site)
+	n.contents["/opt/shop/go"] = &content{form: formText}
+	for text, want := range map[string]string{
+		"/opt/shop/go: line 2: `DBKEY=sesame1 foo ) sesame2'": "/opt/shop/go: line 2: `***=*** *** ) ***'",
+		"/opt/shop/go: 2: sesame2: not found":                 "/opt/shop/go: 2: ***: not found",
+		">>> 'DBKEY=sesame1 foo ) sesame2'":                   ">>> '***'",
+		"the disk is missing":                                 "the disk is missing",
+	} {
+		if got := l.lastWords(text); got != want {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+}
+
+func TestSecretThatIsMoreOpen(t *testing.T) {
+	mode := func(mode string) func(*node) { return func(n *node) { n.sh("chmod " + mode + " ." + secretFile) } }
 	for name, c := range map[string]struct {
 		holder, standby func(*node)
 		want            string
@@ -52,11 +119,11 @@ func TestSecretThatIsMoreOpen(t *testing.T) {
 			holder, standby := twoNodes(t)
 			c.holder(holder)
 			c.standby(standby)
-			found := openness(standby.compare(holder, g))
+			found := named{standby, "audit"}.openness(named{holder, "audit"})
 			if c.want == "" && len(found) > 0 || c.want != "" && (len(found) != 1 || !found[0].OpenHere || !strings.HasPrefix(found[0].String(), c.want)) {
 				t.Fatalf("want %q, got %+v", c.want, found)
 			}
-			if back := openness(holder.compare(standby, g)); strings.HasPrefix(c.want, secretFile) && (len(back) != 1 || back[0].OpenHere || back[0].ID != found[0].ID) {
+			if back := (named{holder, "audit"}).openness(named{standby, "audit"}); c.want != "" && (len(back) != 1 || back[0].OpenHere || back[0].ID != found[0].ID) {
 				t.Errorf("after a move: %+v", back)
 			}
 		})
@@ -105,6 +172,8 @@ func TestAssistantsQuoteNoPrivateFile(t *testing.T) {
 		{true, "", "/etc/shop/users[1]: cannot parse carol", "/etc/shop/users[1]: cannot parse ***"},
 		{true, "", "bad line carol Opensesame42;", "bad line ***"},
 		{true, "", "carol has 3 orders", ""},
+		{true, "", "cannot reach Opensesame42", "cannot reach ***"},
+		{true, "", "no answer from redis://:Opensesame42@db", "no answer from redis://:***@db"},
 	} {
 		var q look.Consultation
 		if c.own {

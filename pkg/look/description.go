@@ -99,6 +99,8 @@ type Secrecy struct {
 	// Users is Everybody, or else lists "user NAME" and "group NAME" with commas. Rights then has the mode and the owner, for people.
 	Users  string `json:"users,omitempty"`
 	Rights string `json:"rights,omitempty"`
+	// Listed are the users and groups that its access list lets in.
+	Listed string `json:"listed,omitempty"`
 	// Behind is a directory above it that other users may not enter.
 	Behind string `json:"behind,omitempty"`
 }

@@ -194,6 +194,8 @@ func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	switch {
 	case err != nil:
 		return result(api.FileRefused, err.Error())
+	case !c.content && !c.rights && q.Rights && f.List != nil:
+		return result(api.FileRefused, "its mode and owner are those of the source, and a copy leaves its access list alone. Change that with setfacl")
 	case !c.content && !c.rights:
 		return result(api.FileSame, "")
 	case !q.Write:

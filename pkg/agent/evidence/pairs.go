@@ -99,8 +99,9 @@ func (s *standby) judge(group string, w *watched, c *look.Compared, accepted fun
 			} else if d.Weight == look.Certain {
 				x.patience = certainAfter
 			}
-		case d.ClosedSince != 0: // only a start here shows that the application can do with these rights
-			if x.kind, x.openOn = cause.SecretOpenOnHolder, w.holder; d.Weight == look.Note || d.ClosedSince >= ran {
+		case d.ClosedSince != 0:
+			x.copies = x.copies && d.ClosedSince < ran // only a start here shows that the application can do with these rights
+			if x.kind, x.openOn = cause.SecretOpenOnHolder, w.holder; d.Weight == look.Note {
 				x.kind = nil
 			}
 		case recorded && r.State == drift.Unreviewed && home && d.Written > ran:

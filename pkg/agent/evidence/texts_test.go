@@ -84,6 +84,13 @@ func TestOpenSecretWarnsUntilItIsClosed(t *testing.T) {
 	})
 }
 
+func TestSecretThatIsOpenOnTheHolderWarnsToo(t *testing.T) {
+	inRig(t, nil, func(r *rig, _, n2 *machine) {
+		n2.chmod(0o600)
+		r.after(within, "n2 standby_differs")
+	})
+}
+
 func TestAcceptedLinesStayProtectedUntilTheFilesAreEqual(t *testing.T) {
 	inRig(t, nil, func(r *rig, n1, n2 *machine) {
 		protected := func() string {

@@ -79,7 +79,11 @@ func partsFor(target string, list []api.Difference, named []string) (parts []api
 			continue
 		}
 		content := slices.IndexFunc(list, func(x api.Difference) bool { return x.Subject == d.Subject && x.File })
-		open := slices.IndexFunc(list, func(x api.Difference) bool { return x.Subject == d.Subject && x.OpenOn != "" })
+		open := slices.IndexFunc(list, func(x api.Difference) bool { return x.Subject == d.Subject && x.OpenOn == target })
+		staysOpen := open >= 0 && !list[open].Copies && list[open].State == api.DifferenceWarns
+		if open < 0 {
+			open = slices.IndexFunc(list, func(x api.Difference) bool { return x.Subject == d.Subject && x.OpenOn != "" })
+		}
 		closes := open >= 0 && list[open].OpenOn == target && list[open].Copies
 		p := api.CopyPart{Node: target, Path: d.Subject}
 		switch {
@@ -87,7 +91,7 @@ func partsFor(target string, list []api.Difference, named []string) (parts []api
 		case named == nil:
 			p.Content = list[content].State == api.DifferenceWarns
 		default: // the command that closes a secret must not replace a node's own key, or lines that were accepted
-			p.Content = !closes || list[open].State == api.DifferenceAccepted ||
+			p.Content = !closes && !staysOpen || list[open].State == api.DifferenceAccepted ||
 				list[content].State == api.DifferenceWarns && list[content].Copies && !list[content].PartlyAccepted
 		}
 		p.Rights = closes && (list[open].State != api.DifferenceAccepted || named != nil && !p.Content)
@@ -99,11 +103,12 @@ func partsFor(target string, list []api.Difference, named []string) (parts []api
 				"in directories that only root can change. Copy it by hand, and name any others with FILES=", d.Subject)
 		case p.Content || p.Rights:
 			parts = append(parts, p)
-		case named != nil && list[open].OpenOn != target:
+		case named != nil && list[open].OpenOn != target && list[open].Copies:
 			return nil, exit.Fail(exit.Failed, "%s is more open on %s, and a copy never opens a secret further, so nothing was done. To close it, use SOURCE=%s",
 				d.Subject, list[open].OpenOn, target)
 		case named != nil:
-			return nil, exit.Fail(exit.Failed, "the cluster cannot change the rights of %s, so nothing was done. Change them on %s with chmod, chown or setfacl", d.Subject, target)
+			return nil, exit.Fail(exit.Failed, "a copy cannot safely close %s, so nothing was done. Take the rights away on %s, with chmod, chown or setfacl",
+				d.Subject, list[open].OpenOn)
 		}
 	}
 	return parts, nil

@@ -16,6 +16,7 @@ func TestEachNodeTakesOnlyWhatDiffersThere(t *testing.T) {
 		return api.Difference{Subject: "/f", State: state, OpenOn: "b", Copies: true}
 	}
 	const warns, accepted = api.DifferenceWarns, api.DifferenceAccepted
+	listed := api.Difference{Subject: "/f", State: warns, OpenOn: "b"}
 	other, named := api.Difference{Subject: "/g", State: warns, File: true, Copies: true}, []string{"/f"}
 	for name, c := range map[string]struct {
 		source string
@@ -28,6 +29,8 @@ func TestEachNodeTakesOnlyWhatDiffersThere(t *testing.T) {
 		"content and rights":         {"a", nil, []api.Difference{open(warns), content(warns)}, nil, "[{b /f true true}]"},
 		"accepted rights stay":       {"a", named, []api.Difference{open(accepted), content(warns)}, nil, "[b a] []"},
 		"a node's own key is closed": {"a", named, []api.Difference{open(warns), content(api.DifferenceNote)}, nil, "[{b /f false true}]"},
+		"a key with a list":          {"a", named, []api.Difference{listed, content(api.DifferenceNote)}, nil, "Take the rights away on b"},
+		"open on each":               {"b", named, []api.Difference{listed, {Subject: "/f", State: warns, OpenOn: "a"}}, nil, "Take the rights away on a"},
 		"from the open node":         {"b", named, []api.Difference{open(warns)}, nil, "use SOURCE=a"},
 		"from it, without a name":    {"b", nil, []api.Difference{open(warns)}, nil, "no file of shop"},
 	} {
