@@ -115,6 +115,19 @@ class Decisions(unittest.TestCase):
             status = {"cluster": {"local_node": "a", "turn": {"node": of, "owner": str(owner)}}}
             self.assertEqual(turns.inheritance(status), str(owner) if replaced else "", (owner, of))
 
+    def test_only_a_run_that_was_never_seen_alive_is_replaced(self):
+        def status(owner):
+            return {"cluster": {"leader": "b", "local_node": "a", "turn": owner and {"node": "a", "owner": str(owner)}}}
+
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
+            other = turns.Owner.this_run(turns.PATCH)._replace(process=process.pid)
+            waiting, later = turns.Turn(None, turns.PATCH), turns.Turn(None, turns.PATCH)
+            self.assertTrue(waiting.others(status(other)))
+        self.assertTrue(waiting.others(status(other)))
+        for old in [None, "an earlier job"]:  # its daemon has not caught up with the log
+            later.others(status(old))
+        self.assertEqual(later.others(status(other)), [])
+
     def test_output_among_other_lines(self):
         self.assertEqual(node.documents('[motd]\n{\n "a": [\n1]\n}\nWARNING: x\n[]'), [{"a": [1]}, []])
 

@@ -82,7 +82,8 @@ class Turn:
     def __init__(self, action: NodeAction, work: str) -> None:
         self.action = action
         self.owner = str(Owner.this_run(work))
-        self.replaces: str | None = None
+        self.seen: set[str] = set()  # the owners of other turns
+        self.replaces = ""
 
     def is_held(self, status: Json) -> bool:
         turn = status["cluster"].get("turn") or {}
@@ -92,9 +93,12 @@ class Turn:
         """Says whose turn is in the way."""
         if not status or not status["cluster"].get("leader"):
             return []
-        if self.replaces is None:  # only at the first look: a run that dies while this one waits needs a person
-            self.replaces = inheritance(status)
         turn = status["cluster"].get("turn")
+        # Only at an owner's first sight, because a run that dies while this one waits needs a person. A daemon that has just
+        # started shows old turns first.
+        if turn and turn["owner"] not in self.seen:
+            self.seen.add(turn["owner"])
+            self.replaces = inheritance(status)
         if not turn or self.is_held(status) or turn["owner"] == self.replaces:
             return []
         return [f"{turn['owner']} has the turn for the maintenance of {turn['node']}. To wait longer, raise holdfast_wait. "
