@@ -36,6 +36,7 @@ var gate = []struct {
 	check func(*inquiry, context.Context) answer
 }{
 	{toSend | toAdvise, (*inquiry).disksAnswer},
+	{toSend, (*inquiry).daemonsKnowIt},
 	{toAct | toAdvise, (*inquiry).followersKeepRunning}, // a plan shows what -f would do to them
 	{toJudge, (*inquiry).stopCanHelp},
 	{toAct, (*inquiry).resumeStopsNothing},
@@ -121,6 +122,17 @@ func (q *inquiry) disksAnswer(context.Context) answer {
 	}
 	if why := q.o.needs.Board.Stalled(target); why != "" {
 		return answer{refused: why, err: api.NotNow(why)}
+	}
+	return answer{}
+}
+
+// daemonsKnowIt answers in place of an older leader, which could only say that the request is unknown.
+func (q *inquiry) daemonsKnowIt(context.Context) answer {
+	if q.Op != api.OpStartTurn && q.Op != api.OpStopTurn || q.view.Turn != nil {
+		return answer{}
+	}
+	if why := q.view.TooOldForTurns(); why != "" {
+		return failure(api.Errorf(api.CodeRefused, "%s", why))
 	}
 	return answer{}
 }

@@ -52,7 +52,7 @@ func (u *Updates) StartTurn(ctx context.Context, who api.Caller, r api.Request) 
 	if granted.Already = view.Turn.Is(take.Node, take.Owner); granted.Already {
 		return granted, nil
 	}
-	why := cmp.Or(tooOld(view), view.RefusesTurn(take), u.updating())
+	why := cmp.Or(view.TooOldForTurns(), view.RefusesTurn(take), u.updating())
 	if why == "" && !r.Force {
 		if why, err = u.indispensable(ctx, who, r.Node, r.Groups); err != nil {
 			return api.Reply{}, err
@@ -104,13 +104,6 @@ func namesExist(view *state.State, r api.Request) error {
 		}
 	}
 	return nil
-}
-
-func tooOld(view *state.State) string {
-	if behind := view.BehindFormat(state.TurnFormat); len(behind) > 0 {
-		return "the daemon of " + strings.Join(behind, ", ") + " is too old for turns: upgrade it first"
-	}
-	return ""
 }
 
 // updating returns why a rolling update leaves no room for a turn, or "".
