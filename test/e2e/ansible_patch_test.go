@@ -118,12 +118,17 @@ func (c *controller) patchTogether(machines []*machine, after time.Duration) (ki
 			}
 		})
 	}
-	time.Sleep(after)
+	over := make(chan struct{})
+	go func() { runs.Wait(); close(over) }()
+	select {
+	case <-over:
+	case <-time.After(after): // the random moment of the fault
+	}
 	if i := slices.IndexFunc(firsts, func(ctx context.Context) bool { return ctx.Err() == nil }); i >= 0 {
 		killed = machines[i].name
 		kills[i]()
 	}
-	if runs.Wait(); c.t.Failed() {
+	if <-over; c.t.Failed() {
 		c.t.FailNow()
 	}
 	return killed
