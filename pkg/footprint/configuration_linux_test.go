@@ -63,6 +63,19 @@ func TestInputCountsWhereverItLies(t *testing.T) {
 	}
 }
 
+// A hard link stands in for a second mount.
+func TestLogIsNoInputUnderAnotherPath(t *testing.T) {
+	holder, standby := twoNodes(t)
+	holder.write("/srv/disk/journal", "x")
+	holder.sh("mkdir -p opt/bound && ln srv/disk/journal opt/bound")
+	g := shop()
+	a := &g.Applications[0]
+	a.Read, a.Running.Written = append(a.Read, "/srv/disk/journal"), append(a.Running.Written, "/opt/bound/journal")
+	if got := standby.faults(holder, g); strings.Contains(got, "/srv/disk/journal") {
+		t.Errorf("it counts, although the application writes it: %s", got)
+	}
+}
+
 func TestAccountThatSuCannotBecome(t *testing.T) {
 	holder, standby := twoNodes(t)
 	g := shop()

@@ -23,7 +23,7 @@ type describer struct {
 	trees    map[string]bool
 	accounts map[string]Account
 	usedBy   map[string]int  // the first application that uses each file
-	written  map[string]bool // without links
+	written  map[string]bool // by identity
 	sourced  map[string]bool // by a script
 	lists    map[string]bool // the directories whose entries count
 	inListed map[string]bool // the files of the directories that the configuration names
@@ -38,7 +38,7 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 		written: map[string]bool{}, sourced: map[string]bool{}, lists: map[string]bool{}, inListed: map[string]bool{}, outside: g.Outside}
 	for i := range g.Applications {
 		for _, path := range slices.Concat(g.Applications[i].Written, g.Applications[i].Running.Written) {
-			d.written[path] = true
+			d.written[d.identity(d.at(path))] = true
 		}
 	}
 	owners := d.disks(g)
@@ -102,6 +102,15 @@ func (l *Look) ChangedSince(ctx context.Context, g Group, t time.Time) bool {
 	return slices.ContainsFunc(d.Files, func(f File) bool {
 		return (f.Role == Config && !f.Own || slices.Contains(d.Lists, f.Path)) && l.at(f.Path).changed > t.UnixNano()
 	})
+}
+
+// identity names a file whatever mount leads to it. A log that is known by two paths would pass for a configuration that
+// always changes, and be read again in every look.
+func (*describer) identity(e *entry) string {
+	if !e.exists {
+		return e.real
+	}
+	return fmt.Sprint(e.inode, "/", filepath.Base(e.real))
 }
 
 func (d *describer) unchecked(what string) { d.out.Unchecked = append(d.out.Unchecked, what) }

@@ -71,7 +71,7 @@ func (d *describer) inputs(ctx context.Context, a *Application, user string) {
 }
 
 func (d *describer) comparable(e *entry) bool {
-	return e.place == onSystem && e.is(unix.S_IFREG) && !ofNoApplication.MatchString(e.real) && !d.written[e.real]
+	return e.place == onSystem && e.is(unix.S_IFREG) && !ofNoApplication.MatchString(e.real) && !d.written[d.identity(e)]
 }
 
 // input adds one file. The packages below /usr may have another version on each node, and so may programs and keys.
