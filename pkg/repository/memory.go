@@ -54,6 +54,7 @@ type memory struct {
 	mu      sync.Mutex
 	m       marks
 	changed bool
+	urgent  bool // more than heartbeats has changed
 	saved   time.Time
 	saving  bool
 	saveErr error // of the last save in the background
@@ -163,7 +164,8 @@ func (y *memory) see(writer int, seen, floor mark) error {
 	grow("the host heartbeat's sequence", &next.Host, seen.Host, floor.Host)
 	if next != old {
 		y.m.Writers[writer] = next
-		y.changed = true
+		old.Beat, old.Host = next.Beat, next.Host
+		y.changed, y.urgent = true, y.urgent || next != old
 	}
 	return err
 }
@@ -182,7 +184,7 @@ func (y *memory) seeGeneration(g uint64) error {
 		return fmt.Errorf("%w (the header's generation is %d, but was %d)", ErrFailed, g, y.m.Generation)
 	}
 	if g > y.m.Generation {
-		y.m.Generation, y.changed = g, true
+		y.m.Generation, y.changed, y.urgent = g, true, true
 	}
 	return nil
 }
@@ -211,7 +213,7 @@ func (y *memory) noteTail(index int, h hostBeat) {
 	}
 	if next != old {
 		y.m.Writers[index] = next
-		y.changed = true
+		y.changed, y.urgent = true, true
 	}
 }
 
@@ -228,14 +230,16 @@ func (y *memory) tailOf(ballot uint64) uint32 {
 	return tail
 }
 
-// saveEvery is the maximum age on the local disk of marks that are not saved explicitly.
-const saveEvery = time.Second
+// saveEvery is the maximum age on the local disk of marks that are not saved explicitly. A heartbeat's sequence grows all
+// the time, and promises nothing: a copy of the volume that lacks only heartbeats has every ballot, term, record and mail.
+// So such a change alone waits for beatsSavedEvery.
+const saveEvery, beatsSavedEvery = time.Second, 5 * time.Minute
 
 // saveSoon saves in another goroutine, at most once per saveEvery, so that a hung local disk delays nobody.
 func (y *memory) saveSoon() {
 	y.mu.Lock()
 	defer y.mu.Unlock()
-	if !y.changed || y.saving || time.Since(y.saved) < saveEvery {
+	if !y.changed || y.saving || time.Since(y.saved) < saveEvery || !y.urgent && time.Since(y.saved) < beatsSavedEvery {
 		return
 	}
 	y.saving, y.saved = true, time.Now()
@@ -244,7 +248,6 @@ func (y *memory) saveSoon() {
 		y.mu.Lock()
 		defer y.mu.Unlock()
 		y.saving, y.saveErr = false, err
-		y.changed = y.changed || err != nil
 	}()
 }
 
@@ -255,7 +258,7 @@ func (y *memory) save() error {
 	y.mu.Lock()
 	changed := y.changed
 	text, err := json.Marshal(y.m)
-	y.changed = false
+	y.changed, y.urgent = false, false
 	y.mu.Unlock()
 	if !changed {
 		return nil
@@ -265,7 +268,7 @@ func (y *memory) save() error {
 	}
 	if err != nil {
 		y.mu.Lock()
-		y.changed = true
+		y.changed, y.urgent = true, true
 		y.mu.Unlock()
 		return fmt.Errorf("write the marks of the volume: %w", err)
 	}
