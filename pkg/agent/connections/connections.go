@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
@@ -90,7 +91,7 @@ func (c *Connections) watch(ctx context.Context) {
 		if held := c.held(view); len(held) > 0 {
 			news = nil // the next scan picks up any changes
 			took := c.took(func() { c.scanAndReport(view, held) })
-			timer.Reset(min(max(scanEvery, cpuDivisor*took), scanSeldom))
+			timer.Reset(min(cpuDivisor*took, scanSeldom-scanEvery).Truncate(scanEvery) + sleep.UntilTick(scanEvery))
 		}
 		select {
 		case <-ctx.Done():

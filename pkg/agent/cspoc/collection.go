@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
 // File collections. The operator chooses whose copy wins. Each file is read once from that node, offered to the other
@@ -297,14 +298,12 @@ func settleFiles(r *api.RemoteResult) {
 // KeepCollections lets the leader synchronise the automatic collections. It is harmless if two leaders briefly do so at
 // once, because each node writes one file at a time, and all files come from the same source.
 func (ops *Operations) KeepCollections(ctx context.Context) {
-	tick := time.NewTicker(5 * time.Second)
-	defer tick.Stop()
 	last := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-sleep.Tick(5 * time.Second):
 		}
 		view, led := ops.View(), ops.Term()
 		if view.Definition == nil || led == nil || !led.Ready() || time.Since(last) < view.Definition.Settings.ComparesEvery() {

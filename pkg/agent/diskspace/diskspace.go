@@ -191,8 +191,6 @@ func (k *Keeper) Keep(ctx context.Context) {
 	var told, tried lease.Instant
 	var note *state.Note // not yet recorded in the history
 	had := false         // whether there has ever been a reserve
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
 	for {
 		r, err := kept.measureRoom(dir)
 		if k.needs.Full != nil && k.needs.Full() {
@@ -232,7 +230,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-sleep.Tick(lookEvery):
 		}
 	}
 }

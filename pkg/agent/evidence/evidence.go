@@ -154,7 +154,7 @@ func (e *Evidence) Start() {
 		go e.repeat(e.Context(), e.lanes[i], round) // a daemon that stops does not wait for a disk that hangs
 	}
 	e.Go(func(ctx context.Context) {
-		for sleep.For(ctx, oldAfter/4) == nil {
+		for sleep.For(ctx, sleep.UntilTick(oldAfter/4)) == nil {
 			e.raise()
 		}
 	})

@@ -39,7 +39,7 @@ func (fe *Fencing) watchDisks(ctx context.Context) {
 		due     time.Time
 		faults  []concern.Concern
 	)
-	for sleep.For(ctx, disksGlance) == nil {
+	for sleep.For(ctx, sleep.UntilTick(disksGlance)) == nil {
 		view := fe.View()
 		now, untried := fe.holdings(view)
 		if !slices.Equal(now, last) || version != view.DefinitionVersion || time.Now().After(due) {

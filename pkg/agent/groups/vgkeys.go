@@ -19,7 +19,7 @@ const keysEvery = time.Second
 // The loser never does this to the new holder: it has no lease, and no log says that the holder's disks were taken.
 func (gs *Groups) keepKeys(ctx context.Context, x executor.KeyKeeper, r executor.Resource, generation uint64) {
 	failing := false
-	for sleep.For(ctx, keysEvery) == nil {
+	for sleep.For(ctx, sleep.UntilTick(keysEvery)) == nil {
 		loser := gs.View().DisksTakenFrom(r.Group)
 		if loser == "" || loser == gs.Name() || !gs.mayChangeDisks(ctx, r, generation) {
 			continue

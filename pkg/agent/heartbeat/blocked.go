@@ -37,7 +37,7 @@ type blockWatch struct {
 
 func (r *Rings) watchBlocks(ctx context.Context) {
 	w := blockWatch{own: r.Name(), port: r.needs.Port}
-	for sleep.For(ctx, blockedEvery) == nil {
+	for sleep.For(ctx, sleep.UntilTick(blockedEvery)) == nil {
 		var all []gossip.Status
 		if g := r.Gossip(); g != nil && r.Leader() != "" { // without a leader the log may be wrong about who is alive
 			all = g.Status()

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/logfile"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
@@ -27,8 +28,6 @@ const (
 
 // KeepVerifying checks for drift while this node leads, until the context is cancelled.
 func (ins *Inspection) KeepVerifying(ctx context.Context) {
-	tick := time.NewTicker(5 * time.Second)
-	defer tick.Stop()
 	var last time.Time
 	var lastDay string
 	var term *member.Term
@@ -36,7 +35,7 @@ func (ins *Inspection) KeepVerifying(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-sleep.Tick(5 * time.Second):
 		}
 		view, led, now := ins.View(), ins.Term(), ins.Wall()
 		if view.Definition == nil || led == nil || !led.Ready() {

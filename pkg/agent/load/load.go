@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -40,13 +41,11 @@ func (lo *Load) Start() { lo.Go(lo.keep) }
 func (lo *Load) keep(ctx context.Context) {
 	var reader monitor.LoadReader
 	told, silent := map[string]float64{}, map[string]string{}
-	tick := time.NewTicker(measureEvery)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-sleep.Tick(measureEvery):
 		}
 		view := lo.View()
 		inc := lo.Incarnation(view)

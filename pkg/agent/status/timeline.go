@@ -46,8 +46,6 @@ type recorder struct {
 // keepTimeline records the groups until the daemon ends.
 func (bd *Board) keepTimeline(ctx context.Context) {
 	bd.loadTimeline()
-	tick := time.NewTicker(sampleEvery)
-	defer tick.Stop()
 	var seen *state.State
 	var groups map[string]api.Span
 	var filled time.Time // the start of the period whose preceding gap was filled last
@@ -77,7 +75,7 @@ func (bd *Board) keepTimeline(ctx context.Context) {
 		_ = sleep.For(ctx, min(restFactor*took, sampleEvery))
 		select {
 		case <-changes:
-		case <-tick.C:
+		case <-sleep.Tick(sampleEvery):
 		case <-nextSave:
 			bd.Save("timeline", bd.saveTimeline)
 			unsaved, nextSave = false, time.After(saveEvery)

@@ -20,7 +20,7 @@ type Hearsay struct {
 
 // Follow keeps asking the leader, until ctx is done. A witness runs it instead of Volume.Start.
 func (h *Hearsay) Follow(ctx context.Context) {
-	for sleep.For(ctx, Rest) == nil {
+	for sleep.For(ctx, sleep.UntilTick(Rest)) == nil {
 		if member.RepositoryServer(h.View().Definition) == "" {
 			continue
 		}

@@ -36,7 +36,7 @@ type reachWatch struct {
 
 func (vo *Volume) watchReach(ctx context.Context) {
 	w := reachWatch{Volume: vo}
-	for sleep.For(ctx, Rest) == nil {
+	for sleep.For(ctx, sleep.UntilTick(Rest)) == nil {
 		view := vo.View()
 		var voting *cluster.Repository
 		if d := view.Definition; d != nil && member.Votes(vo.Servers(), member.RepositoryServer(d)) {

@@ -119,7 +119,7 @@ func renewAfter(d *cluster.Definition) time.Duration { return d.Settings.Reposit
 func (vo *Volume) watchOlder(ctx context.Context) {
 	var asked time.Time
 	obstacle := ""
-	for sleep.For(ctx, Rest) == nil {
+	for sleep.For(ctx, sleep.UntilTick(Rest)) == nil {
 		d := vo.View().Definition
 		f, ok := vo.foundOlder(d)
 		if !ok {
