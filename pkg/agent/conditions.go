@@ -8,5 +8,5 @@ import (
 // openConditions wires up package conditions.
 func (m *member) openConditions() {
 	m.conditions = conditions.New(m.Member, conditions.Checker{Node: m.Name(), Runner: m.opt.Runner,
-		Processes: m.opt.Processes, Pinger: m.nics, Asker: portcheck.Checker{}})
+		Processes: m.opt.Processes, Pinger: m.prober, Asker: portcheck.Checker{}})
 }

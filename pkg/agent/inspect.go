@@ -8,10 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
-	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/executor/echo"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
 )
@@ -27,29 +24,13 @@ func (a *Agent) auditLog() *slog.Logger { return a.host.AuditLog() }
 func (m *member) openInspection() {
 	m.Concerns.Raise("node_file", append(inspect.NodeFileConcerns(m.opt.Node, m.Name()), inspect.RefusedNodeFile(m.opt.NodeFileRefusal, m.Name())...))
 	needs := inspect.Needs{Host: m.a.host, Identity: m.id, Executors: m.opt.Executors, Epoch: m.recovery.Epoch(),
-		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: m.dialTCP, OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
+		Run: m.opt.Runner.Run, Look: m.lookWithTargets, Dial: func(ctx context.Context, address string) (net.Conn, error) { return m.links.DialTCP(ctx, address) },
+		OpenVolume: m.opt.OpenVolume, Fencer: m.opt.Fencer,
 		Fencing: m.fencing, Watchdog: m.watchdog, Board: m.shown, Daemon: m.a, Rings: &m.rings, Log: &m.raft, Links: &m.links}
 	if !m.opt.Node.Witness {
 		needs.PrivateLines = m.evidence.PrivateLines
 	}
 	m.inspection = inspect.New(m.Member, needs)
-}
-
-// dialTCP tries the way to another node. It dials as the daemon's links do, because a firewall may treat a service
-// address differently.
-func (m *member) dialTCP(ctx context.Context, address string) (net.Conn, error) {
-	if n := m.opt.Network; n != nil && n.Dial != nil {
-		return n.Dial(ctx, address)
-	}
-	return peer.Dialer(m.ownSource)(ctx, address)
-}
-
-// meter returns nil unless the members talk over the system's own network. A witness has no right to send pings.
-func (m *member) meter() paths.Meter {
-	if m.opt.Network != nil || m.opt.Node.Witness {
-		return nil
-	}
-	return echo.Meter{}
 }
 
 func (m *member) ownSource(address string) netip.Addr {

@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/groups"
 	"github.com/holdfast-ha/holdfast/pkg/agent/heartbeat"
 	"github.com/holdfast-ha/holdfast/pkg/agent/inspect"
+	"github.com/holdfast-ha/holdfast/pkg/agent/internal/prober"
 	"github.com/holdfast-ha/holdfast/pkg/agent/introduction"
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
@@ -114,6 +115,7 @@ type member struct {
 	conditions  *conditions.Conditions
 	standbys    *standby.Standbys
 	scripts     *scripts.Scripts
+	prober      *prober.Prober
 	nics        *nics.NICs
 	networks    *nics.Networks
 	loss        *loss.Watch
@@ -183,6 +185,7 @@ func (m *member) openParts(again bool) (err error) {
 	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
 	m.openGrants()
 	m.openWatchdog()
+	m.openProber()
 	m.openNICs()
 	m.openVolume()
 	m.openFencing()
@@ -240,10 +243,10 @@ func (m *member) openBase(name string, log *slog.Logger) {
 	var mu sync.Mutex
 	det := detector.New(detector.ParamsFor(m.timings.Params()), m.opt.Clock.Now())
 	m.Member = base.New(base.Config{Name: name, Logger: log, Clock: m.opt.Clock, Wall: m.opt.Wall, Machine: m.fsm, Params: m.timings.Params, BootKey: func() string { return m.life.Key() },
-		Detector:  func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
-		RoundTrip: func(node string) time.Duration { return m.links.RoundTrip(node) },
-		Lossy:     func(node string) bool { return m.links.Lossy(node) },
-		OnLoop:    m.mail.post, Detour: func(ctx context.Context, c *state.Command) (state.Result, bool, error) {
+		Detector:   func(f func(*detector.Detector)) { mu.Lock(); defer mu.Unlock(); f(det) },
+		RoundTrip:  func(node string) time.Duration { return m.links.RoundTrip(node) },
+		ByDatagram: func(node string) bool { return m.links.ByDatagram(node) },
+		OnLoop:     m.mail.post, Detour: func(ctx context.Context, c *state.Command) (state.Result, bool, error) {
 			return m.volume.Detour(ctx, c)
 		}})
 }
@@ -252,7 +255,7 @@ func (m *member) openLinks() error {
 	cfg := peer.Config{Identity: m.id, ListenAddrs: m.addresses.Listen(), Members: m.addresses.Of, Floor: m.keys.CertFloor, Client: m.keys.GoodClient, Logger: m.Log(),
 		OnHeard: func(node string) { m.Heard(node, detector.PathPeer) }, Join: m.serveNewcomer, Image: m.features.ServeImage,
 		Epoch: m.recovery.Epoch(), OnNewerEpoch: m.recovery.HeardNewerEpoch, Limits: m.timings.Limits,
-		Source: m.ownSource, Datagrams: datagrams{m.loss, m.rings.Rings},
+		Source: m.ownSource, Ways: ways{m.prober, m.rings.Rings},
 		MoveAfter: m.Params().Silence / 5} // so that a lost network is not mistaken for a lost node
 	if n := m.opt.Network; n != nil {
 		cfg.Dial, cfg.Listen = n.Dial, n.Listen
@@ -280,17 +283,19 @@ func (m *member) openLog(again bool) error {
 			}
 			return m.links.Dial(ctx, base.NodeOf(server), peer.ProtoRaft)
 		},
-		Call: func(ctx context.Context, server string, message []byte) ([]byte, error) {
-			if err := m.recovery.MayTalk(base.NodeOf(server)); err != nil {
-				return nil, err
+		Detour: func(server string) consensus.Call {
+			node := base.NodeOf(server)
+			if !m.links.ByDatagram(node) || m.recovery.MayTalk(node) != nil {
+				return nil
 			}
-			return m.links.Call(ctx, base.NodeOf(server), methodLog, message)
+			return func(ctx context.Context, message []byte) ([]byte, error) {
+				return m.links.Call(ctx, node, methodLog, message)
+			}
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
 		EraClock: func() time.Time { return base.EraClock(m.View(), m.Wall()) },
 		Exit:     m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
-		Lossy:  func(server string) bool { return m.links.Lossy(base.NodeOf(server)) },
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}
 	if m.opt.salvaging != nil {
@@ -329,7 +334,8 @@ func (m *member) start(ctx context.Context) {
 		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
 	}
 	m.Go(m.inspection.KeepVerifying)
-	m.Go((&paths.Watch{Member: m.Member, Port: m.opt.Node.Port, Dial: m.dialTCP, Meter: m.meter()}).Keep)
+	m.Go(m.prober.Keep)
+	m.Go(func(ctx context.Context) { paths.Keep(ctx, m.Member, m.prober, m.opt.Node.Port) })
 	m.features.Start(m.links.Peer)
 	m.locks.Start(ctx)
 	go func() {

@@ -3,16 +3,15 @@ package agent
 import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/nics"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
 // openNICs wires up package nics.
 func (m *member) openNICs() {
 	m.networks = nics.NewNetworks(m.Member, nics.NetworkNeeds{Groups: &m.groups, Volume: &m.volume})
 	_, moves := m.opt.Executors[executor.KindServiceIP].(executor.Mover)
-	m.nics = nics.New(m.Member, nics.Needs{WatchLinks: m.opt.WatchLinks, AskNeighbours: m.opt.AskNeighbours,
+	m.nics = nics.New(m.Member, nics.Needs{WatchLinks: m.opt.WatchLinks,
 		SteerRoutes: m.opt.SteerRoutes, KeepSources: m.opt.KeepSources, Gateways: m.opt.Gateways, Moves: moves,
-		Echo: m.opt.Echo, ByPing: host.OnAIX(), Listener: nicListener{m}})
+		Prober: m.prober, Listener: nicListener{m}})
 }
 
 // nicListener implements nics.Listener.

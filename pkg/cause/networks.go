@@ -21,9 +21,14 @@ var (
 	PathLossy = declare(Kind{Code: "path_lossy", Severity: Warning, Class: "node",
 		Meaning: "At least every tenth round trip between two members has failed for half a minute or more, and it is unknown on which side.",
 		What:    "many packets between {node} and {object} are lost",
-		Why:     "about {percent} % of the pings from {node} to {address} (network {network}) got no answer, and connections are late",
+		Why:     "about {percent} % of the probes from {node} to {address} (network {network}) got no answer",
 		Advice: "It is unknown which side loses them, so nothing moves. A probe target or a third member can tell. Check the cables, adapters " +
 			"and switch ports. To see the errors, run on both", Command: "netstat -i"})
+	SitesLossy = PathLossy.variant(Kind{
+		What:    "the link between the sites {sites} loses packets",
+		Why:     "about {percent} % of the probes from {node} to {object} (network {network}) got no answer, but the link of {node} itself is clean",
+		Advice:  "Nothing moves, because no node is better off. Check that link, its switches, and the traffic on it. To measure all paths",
+		Command: "clmgr verify cluster"})
 
 	LinkLossy = declare(Kind{Code: "link_lossy", Severity: Warning, Class: "network",
 		Meaning: "A node loses packets to all that it asks on a network, while another node has a clean link there.",

@@ -94,9 +94,6 @@ const (
 // IsFoundOff reports whether a fencer's proof says that the node was off before.
 func IsFoundOff(proof string) bool { return strings.HasSuffix(proof, ReleasedFoundOff) }
 
-// IsStoreStall recognises the refusal of a server whose store stalls. The Raft library carries only its text.
-func IsStoreStall(err error) bool { return err.Error() == ReleasedStoreStalls }
-
 // IsRecipientRemoved reports whether a stored notification was dropped because nobody was left to get it.
 func IsRecipientRemoved(detail string) bool {
 	return detail == ReleasedMethodRemoved || detail == ReleasedContactRemoved

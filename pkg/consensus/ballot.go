@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
@@ -17,9 +18,10 @@ import (
 // admittedVotes is how long a candidate gets to win with admitted voters, before it is sent to a new era.
 const admittedVotes = 100 * time.Millisecond
 
-// lags reports whether a log that ends there is behind that of a member which still answers.
-func (n *Node) lags(term, index uint64) bool {
-	return era.Position{Term: term, Index: index}.Before(n.cfg.Ahead())
+// barred reports whether no vote here may count for a log that ends there: it is behind that of a member which still
+// answers, or this server has parted.
+func (n *Node) barred(term, index uint64) bool {
+	return n.parted.Load() || era.Position{Term: term, Index: index}.Before(n.cfg.Ahead())
 }
 
 // mayVote reports whether this server may vote in a candidate's term. The repository voter is a new process after each
@@ -30,7 +32,7 @@ func (n *Node) mayVote(other string, req *raft.RequestVoteRequest) bool {
 
 // screenPreVote answers a pre-vote that raft must not grant, and reports whether it did.
 func (n *Node) screenPreVote(rpc raft.RPC, req *raft.RequestPreVoteRequest) bool {
-	if !n.parted.Load() && !n.lags(req.LastLogTerm, req.LastLogIndex) {
+	if !n.barred(req.LastLogTerm, req.LastLogIndex) {
 		return false
 	}
 	rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: n.header(), Term: req.Term}, nil)
@@ -42,7 +44,7 @@ func (n *Node) screenPreVote(rpc raft.RPC, req *raft.RequestPreVoteRequest) bool
 func (n *Node) screenVote(rpc raft.RPC, req *raft.RequestVoteRequest) bool {
 	answer := func(term uint64) { rpc.Respond(&raft.RequestVoteResponse{RPCHeader: n.header(), Term: term}, nil) }
 	switch {
-	case n.parted.Load(), n.lags(req.LastLogTerm, req.LastLogIndex):
+	case n.barred(req.LastLogTerm, req.LastLogIndex):
 		answer(req.Term)
 	case n.mayVote(string(req.ID), req):
 		return false
@@ -74,7 +76,7 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *ra
 	}
 	*resp = raft.RequestVoteResponse{Term: req.Term}
 	switch {
-	case n.parted.Load(), n.lags(req.LastLogTerm, req.LastLogIndex):
+	case n.barred(req.LastLogTerm, req.LastLogIndex):
 		return nil
 	case !n.mayVote(string(id), req):
 		if n.gate == nil || sleep.For(n.ctx, admittedVotes) == nil { // its host's vote may be enough
@@ -94,18 +96,13 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *ra
 
 // openEra stands for election in a new era, if this server is still in the term and follows nobody.
 func (n *Node) openEra(term uint64) {
-	r := n.raft.Load()
-	if r == nil || r.CurrentTerm() != term || n.leftTerm.Swap(term+1) == term+1 {
-		return
-	}
-	if _, leader := r.LeaderWithID(); leader != "" && string(leader) != n.cfg.ID {
+	if r := n.raft.Load(); r == nil || r.CurrentTerm() != term || n.leftTerm.Swap(term+1) == term+1 {
 		return
 	}
 	next := era.NextAt(term, n.cfg.EraClock(), rand.Uint64())
-	n.log.Info("the voters that were there before are no majority; standing for election in a new era", "term", next)
 	n.spawn(func() {
-		if n.trans.raiseTerm(next - 1) {
-			_ = n.trans.hurry(enqueueTimeout) // otherwise raft's own timer starts the election
+		if n.stand(voting.EraNeeded, term, next-1) == nil {
+			n.log.Info("the voters that were there before are no majority; standing for election in a new era", "term", next)
 		}
 	})
 }
@@ -128,15 +125,13 @@ func (t *transport) followEra(own, answered uint64) {
 // leadIntoEra does for a leader of an older release what followEra does for ours. That one takes a term only from a
 // candidate, so this server stands once it has heard leaders of two terms from an era before its own.
 func (n *Node) leadIntoEra(heard uint64) {
-	if era.Of(heard) >= era.Of(n.terms.highest()) {
+	r := n.raft.Load()
+	if r == nil || era.Of(heard) >= era.Of(n.terms.highest()) {
 		return
 	}
 	if before := n.heardBehind.Swap(heard); before != heard && before != 0 && era.Of(before) == era.Of(heard) {
-		n.spawn(func() {
-			if err := n.Hurry(); err != nil {
-				n.log.Debug("hurry the election", "error", err)
-			}
-		})
+		term := r.CurrentTerm()
+		n.standSoon(voting.LeaderLags, term, term+1) // a candidate ignores the order to stand, and a new term makes it a follower
 	}
 }
 

@@ -68,11 +68,7 @@ func (c Config) electionTrip(all []string, role raft.RaftState, least time.Durat
 		all = here
 	}
 	for _, id := range all {
-		trip := c.RoundTrip(id)
-		if c.byCall(id) {
-			trip = min(trip, callTrip)
-		}
-		least = max(least, trip)
+		least = max(least, c.RoundTrip(id))
 	}
 	return least
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // When the repository voter's host dies, the survivor may stand for election a moment before the voter runs on it. Raft
-// asks each voter once, and a candidate ignores Hurry, so a whole election timeout would pass. Therefore the question to
-// that voter stays open, and Hurry repeats it. To the voter that is a message which the network has delayed or
+// asks each voter once, and a candidate ignores the order to stand, so a whole election timeout would pass. Therefore the question to
+// that voter stays open, and that order repeats it. To the voter that is a message which the network has delayed or
 // duplicated, which raft bears. No rule of the election changes.
 
 // canvass asks a server for its vote or pre-vote.
@@ -70,7 +70,7 @@ func askPastDeadStreams[R any](resp *R, ask func(*R) error) error {
 	}
 }
 
-// nextHurry returns a channel that the next Hurry closes.
+// nextHurry returns a channel that the next hurry closes.
 func (t *transport) nextHurry() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/test/fake"
@@ -405,19 +406,26 @@ func TestLeaderTermsAreUniqueAndOrdered(t *testing.T) {
 	})
 }
 
-func TestIdleLeaderKeepsCommitting(t *testing.T) {
+func TestIdleLeaderWritesSeldomAndStampsEachCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		defer c.close()
 		lead := c.form("a", "b", "c")
-		for range 100 {
+		c.propose(lead, "x")
+		time.Sleep(checkEvery + 50*time.Millisecond)
+		b := c.server("b").node
+		if b.disk.stamped() < b.AppliedIndex() {
+			t.Errorf("the stamp is %d, and the command %d", b.disk.stamped(), b.AppliedIndex())
+		}
+		before := b.Stats().LastIndex
+		for range 1000 {
 			time.Sleep(137 * time.Millisecond)
 			if idle := (timeClock{}).Now().Sub(lead.LastCommit()); idle > 1100*time.Millisecond {
-				t.Fatalf("nothing was committed for %v", idle)
+				t.Fatalf("the leader has not made sure of its log for %v", idle)
 			}
 		}
-		if lead.Ctx.Err() != nil {
-			t.Error("the lead ended")
+		if written := b.Stats().LastIndex - before; written != uint64(137*time.Second/writeEvery) || lead.Ctx.Err() != nil {
+			t.Errorf("%d entries in 137 s; the lead: %v", written, lead.Ctx.Err())
 		}
 	})
 }
@@ -565,14 +573,14 @@ func TestHurrySpeedsUpElection(t *testing.T) {
 			defer c.close()
 			c.form("a", "b", "c")
 			time.Sleep(2 * time.Second)
-			if err := c.server("a").node.Hurry(); err == nil {
+			if err := c.server("a").node.Stand(voting.LeaderSilent); err == nil {
 				t.Error("the leader hurried")
 			}
 			c.lan.Isolate("a")
 			start := time.Now()
 			if hurry {
 				time.Sleep(250 * time.Millisecond)
-				must(t, c.server("b").node.Hurry())
+				must(t, c.server("b").node.Stand(voting.LeaderSilent))
 			}
 			c.anyLead(10*time.Second, "b", "c")
 			took = time.Since(start)
@@ -597,7 +605,7 @@ func TestHurryIsRefusedOnNonVoter(t *testing.T) {
 		d := c.start("d")
 		must(t, c.server("a").node.AddNonvoter(c.timeout(time.Minute), "d"))
 		time.Sleep(time.Second)
-		if err := d.node.Hurry(); err == nil {
+		if err := d.node.Stand(voting.LeaderSilent); err == nil {
 			t.Error("a non-voter stood for election")
 		}
 		// Nor at another server's request, which raft itself would obey.
@@ -722,11 +730,11 @@ func TestHurryAsksAVoterThatHasJustStarted(t *testing.T) {
 		_ = sleep.For(t.Context(), 2*time.Second)
 		c.lan.Isolate("a")
 		c.lan.Cut("b", "c")
-		must(t, c.server("b").node.Hurry())
+		must(t, c.server("b").node.Stand(voting.LeaderSilent))
 		_ = sleep.For(t.Context(), 100*time.Millisecond)
 		c.lan.Heal()
 		c.lan.Isolate("a")
-		must(t, c.server("b").node.Hurry())
+		must(t, c.server("b").node.Stand(voting.LeaderSilent))
 		c.nextLead("b", 50*time.Millisecond)
 	})
 }

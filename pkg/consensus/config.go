@@ -55,14 +55,10 @@ type Config struct {
 	// Hosts reports whether a costly server runs on this machine; by default none does. It must not block.
 	Hosts func(serverID string) bool
 	// HoldsBack reports whether this server should leave elections to the others for the moment; by default it never
-	// does. It changes no rule of votes, and Hurry ignores it. It must not block.
+	// does. It becomes voting.Yields. It must not block.
 	HoldsBack func() bool
-	// Lossy, if set, reports whether the way to a server works, but loses packets. It must not block. Large
-	// messages then get more time, and small ones travel by Call.
-	Lossy func(serverID string) bool
-	// Call, if set, passes a message to the server's Receive once or more often, and returns an answer to it. It must
-	// check the server as Dial does, and return when its context is done.
-	Call func(ctx context.Context, serverID string, message []byte) ([]byte, error)
+	// Detour, if set, returns the Call that replaces the streams to a server for the moment, or nil. It must not block.
+	Detour func(serverID string) Call
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
 	Witness bool
 	// IsWitness reports whether a server is known to be a witness; by default none is.
@@ -106,11 +102,8 @@ type Config struct {
 	// BeforeStoreCall is a test hook. It runs in every store call and can block the call to simulate a stalled disk.
 	BeforeStoreCall func()
 	// CommitTimeout is how long (up to twice this value) a follower that missed a commit notification waits for the
-	// next. The default is 1 s, which the entries written for Progress compensate for. A small value costs CPU
-	// constantly.
+	// next. The default is 1 s. A small value costs CPU constantly.
 	CommitTimeout time.Duration
-	// Progress is the time between the empty entries that a leader writes. Default 1 s.
-	Progress time.Duration
 	// SnapshotThreshold is the number of entries after which a snapshot is taken. TrailingLogs is the number of older
 	// entries kept after a snapshot. Both default to 2048, and to less on a witness.
 	SnapshotThreshold uint64
@@ -133,7 +126,7 @@ const (
 
 const (
 	transportTimeout = time.Second // per RPC, plus round trips; a pooled connection to a black hole costs this once
-	transportPool    = 3           // connections kept per peer: heartbeat, pipeline, commit notifications
+	transportPool    = 3           // connections kept per peer: heartbeat, votes, commit notifications
 	cachedEntries    = 64          // newest entries kept in memory, for followers that keep up
 	keptSnapshots    = 2
 )
@@ -215,7 +208,6 @@ func (c Config) withDefaults() (Config, error) {
 		unset.Default(&c.SnapshotInterval, 10*time.Second)
 	}
 	unset.Default(&c.CommitTimeout, time.Second)
-	unset.Default(&c.Progress, time.Second)
 	unset.Default(&c.SnapshotThreshold, 2048)
 	unset.Default(&c.TrailingLogs, 2048)
 	unset.Default(&c.SnapshotInterval, time.Minute)

@@ -62,9 +62,8 @@ const (
 	roundOverlap = 50 * time.Millisecond
 	// maxRounds is enough for the requests of one slow round trip.
 	maxRounds = 256
-	// costlyPause is how long a round holds off asking the voters whose answers are expensive, as long as the other
-	// voters suffice.
-	costlyPause = 20 * time.Millisecond
+	// sparePause is how long a round holds off asking the voters that it can spare.
+	sparePause = 20 * time.Millisecond
 )
 
 // Confirm runs a round of term confirmation, or joins the next round to start. A round never serves a request that
@@ -198,8 +197,7 @@ func majority(voters []string) int { return len(voters)/2 + 1 }
 
 // collect gathers answers until a majority of the asked voters confirms the term, or no longer can.
 //
-// All voters are asked at once, except the costly ones: as long as the other recently heard voters form a majority,
-// costly voters are asked only if one of those refuses or stays silent. A voter that is not asked is treated like one
+// A majority is asked at once, and the others only if one of those refuses or stays silent. A voter that is not asked is treated like one
 // whose answer was lost: it is not counted, and the required majority stays the same. So the rounds of an older and a
 // newer leader still have a voter in common, and that voter knows when it last confirmed the older term (Answer.Age).
 //
@@ -220,15 +218,13 @@ func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 	collected, wanted := make(chan struct{}), make(chan struct{})
 	defer close(collected)
 	wantAll := sync.OnceFunc(func() { close(wanted) })
-	if !l.canSpare(asked) {
-		wantAll()
-	}
+	spared := l.spare(asked, number)
 	var left sync.WaitGroup
 	for _, voter := range asked {
 		left.Add(1)
 		n.spawn(func() {
 			defer left.Done()
-			if l.spares(voter) && !await(wanted, costlyPause, collected) {
+			if slices.Contains(spared, voter) && !await(wanted, sparePause, collected) {
 				return
 			}
 			a, err := l.ask(ctx, voter, req)
@@ -275,10 +271,32 @@ func (l *Lead) collect(number uint64, asked []string) ([]Answer, error) {
 		l.Term, ErrNoMajority, len(answers), len(asked), strings.Join(refusals, "; "))
 }
 
-// spares reports whether a round may leave the voter out. A costly one is asked until it is admitted.
-func (l *Lead) spares(voter string) bool {
-	o := l.node.trans.office.Load()
-	return l.node.cfg.Costly(voter) && o != nil && o.isAdmitted(voter)
+// spare returns the voters that a round leaves out at first: all beyond a majority that has just been heard and is not costly.
+// They take turns. A voter is asked until it is admitted, and so is one that is slow or silent, for which the request may
+// stand in for a heartbeat.
+func (l *Lead) spare(voters []string, round uint64) (spared []string) {
+	n, o := l.node, l.node.trans.office.Load()
+	surplus := 1 - majority(voters) // this server is one
+	var costly, others []string
+	for i := range voters {
+		id := voters[(uint64(i)+round)%uint64(len(voters))]
+		at := n.trans.follower(id).Contact
+		switch silent, admitted := n.now().Sub(at), o != nil && o.isAdmitted(id); {
+		case id == n.cfg.ID:
+		case n.cfg.Costly(id):
+			if admitted {
+				costly = append(costly, id)
+			}
+		case at != 0 && silent < n.cfg.Params.RaftHeartbeat:
+			if surplus++; admitted && silent < n.cfg.Params.RaftHeartbeat/2 && n.cfg.RoundTrip(id) == 0 {
+				others = append(others, id)
+			}
+		}
+	}
+	if surplus < 0 {
+		return nil
+	}
+	return append(costly, others[:min(surplus, len(others))]...)
 }
 
 // patience returns how long the voters that have not answered a round may take. Those that were silent before get no
@@ -292,21 +310,6 @@ func (l *Lead) patience(missing []string) (longest time.Duration) {
 		}
 	}
 	return longest
-}
-
-// canSpare reports whether the recently heard voters that are not costly form a majority.
-func (l *Lead) canSpare(voters []string) bool {
-	n := l.node
-	followers := n.trans.followers()
-	cheap := 0
-	for _, id := range voters {
-		f := followers[id]
-		fresh := id == n.cfg.ID || f.Contact != 0 && n.now().Sub(f.Contact) < n.cfg.Params.RaftHeartbeat
-		if fresh && !n.cfg.Costly(id) {
-			cheap++
-		}
-	}
-	return cheap >= majority(voters)
 }
 
 // await returns true when wanted is closed or d has elapsed, and false if done is closed first.

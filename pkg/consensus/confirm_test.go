@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 )
 
 func TestConfirmCountsAMajority(t *testing.T) {
@@ -112,7 +114,7 @@ func TestConfirmSparesTheCostlyVoter(t *testing.T) {
 		}
 		round("all is well", 0, 0)
 		silent.Store(true)
-		round("b keeps silent", costlyPause, 1)
+		round("b keeps silent", sparePause, 1)
 		silent.Store(false)
 		refuses.Store(true)
 		round("b refuses", 0, 1)
@@ -135,7 +137,7 @@ func TestA11DeposedLeaderIsNotConfirmed(t *testing.T) {
 			return ask() // the peer links work; raft's streams do not
 		}
 		c.lan.Isolate("a")
-		must(t, c.server("b").node.Hurry())
+		must(t, c.server("b").node.Stand(voting.LeaderSilent))
 		lead := c.nextLead("b", 100*time.Millisecond)
 		if c.server("a").node.raft.Load().State() != raft.Leader || old.Ctx.Err() != nil {
 			t.Fatal("a learnt too early that it is deposed")
@@ -299,7 +301,7 @@ func TestA11LeaderReadsItsOwnTermLast(t *testing.T) {
 		open := h.hold(1)
 		end := confirmLater(c.timeout(10*time.Second), lead)
 		time.Sleep(time.Millisecond)
-		must(t, c.server("b").node.Hurry())
+		must(t, c.server("b").node.Stand(voting.LeaderSilent))
 		time.Sleep(50 * time.Millisecond)
 		open()
 		if e := <-end; !errors.Is(e.err, ErrNotLeader) {

@@ -21,10 +21,10 @@
 // restored from snapshots are handled by ballot.go and parted.go, with package era.
 //
 // Close ends all of its goroutines. One drains raft's leadership notifications; one forwards messages to raft; one
-// probes the others while the store stalls, and one makes a test write when asked. While this server leads, one
-// delivers the Lead, one sends heartbeats, one writes when nothing else is committed, one hands over when nothing can
-// be committed although the others answer, one per follower announces commits, and one per round and voter asks for a
-// confirmation. A proposal and a heartbeat each have one while they wait. A store call has a timer.
+// checks an idle store; one probes the others while the store stalls, and one makes a test write when asked. While this
+// server leads, one delivers the Lead, one sends heartbeats, one hands over when nothing can be committed although the
+// others answer, one per follower announces commits, and one per round and voter asks for a confirmation.
+// A proposal and a heartbeat each have one while they wait. A store call has a timer.
 //
 // Everything exported is safe for concurrent use, unless documented otherwise.
 package consensus

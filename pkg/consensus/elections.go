@@ -2,43 +2,79 @@ package consensus
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-ha/holdfast/pkg/era"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 )
 
-// A machine that gets little processor time must still elect a leader before its lease ends. This file changes when
-// elections begin and how long they may take, and none of their rules. So it cannot give a term two leaders.
+// Every election begins here, if voting.Stand agrees. This file changes when elections begin and how long they may take,
+// and none of their rules. So it cannot give a term two leaders.
 
-// standIfElectable stands for election at once if a majority would vote for this server. Raft asks the same question,
-// but only when its timer is due, and a starved machine may be standing still again by then. A voter that follows
-// another leader says no, so nobody is deposed.
-func (n *Node) standIfElectable() { standPast(n, 0) }
+// hurryTimeout is how long raft may take to accept the order to stand.
+const hurryTimeout = 250 * time.Millisecond
 
-// standPast is like standIfElectable, and skips the terms up to one in which a voter has voted already.
-func standPast(n *Node, spent uint64) {
+// Holds returns what this server knows against an election. It does not block.
+func (n *Node) Holds() voting.Holds {
+	r := n.raft.Load()
+	if r == nil {
+		return voting.NoVote
+	}
+	leader, _ := n.Leader()
+	// An heir's first answer ends this lead before its term arrives, which looks like the end of a pause.
+	asked := n.trans.heirAsked.Load()
+	return voting.NoVote.If(!n.Voter()) | voting.Leads.If(r.State() == raft.Leader) | voting.HasLeader.If(leader != "" && leader != n.cfg.ID) |
+		voting.StoreBusy.If(n.guard.open.Longest() >= hurryTimeout) | voting.Witness.If(n.cfg.Witness) |
+		voting.NodesFirst.If(n.bystander != nil && !n.bystander.due(time.Now(), r.LastContact(), r.ReloadableConfig().ElectionTimeout)) |
+		voting.Yields.If(n.cfg.HoldsBack != nil && n.cfg.HoldsBack()) | voting.HasHeir.If(asked != nil && time.Since(*asked) < n.cfg.Params.RaftElection)
+}
+
+// Stand starts an election without waiting for raft's timer (attack C5), or says what holds it back. It is safe at any time.
+func (n *Node) Stand(o voting.Occasion) error {
 	term := n.raft.Load().CurrentTerm()
-	if era.Of(spent) != era.Of(term) { // ballot.go decides about eras
-		spent = term
+	return n.stand(o, term, term)
+}
+
+// stand is like Stand for an occasion in a term. It skips the terms up to past.
+func (n *Node) stand(o voting.Occasion, term, past uint64) error {
+	decide := func() (voting.Step, voting.Holds) {
+		return voting.Stand(o, n.Holds()|voting.HasLeader.If(n.raft.Load().CurrentTerm() != term))
 	}
-	if !n.wouldWin(max(term, spent) + 1) {
-		return
+	step, why := decide()
+	if step == voting.AskFirst {
+		if !n.wouldWin(past + 1) {
+			return errors.New("stand for election: no majority would vote for this server")
+		}
+		step, why = decide()
 	}
-	if leader, now := n.Leader(); leader != "" || now != term || spent > term && !n.trans.raiseTerm(spent) {
-		return
+	switch {
+	case step == voting.Wait:
+		return fmt.Errorf("stand for election: %v", why)
+	case past == term:
+		return n.trans.hurry(hurryTimeout)
+	case !n.trans.raiseTerm(past):
+		return ErrClosed
 	}
-	if err := n.Hurry(); err != nil {
-		n.log.Debug("hurry the election", "error", err)
-	}
+	return n.trans.hurry(enqueueTimeout) // raft writes the term first
+}
+
+// standSoon is like stand, in the background. If it fails, raft's own timer is left.
+func (n *Node) standSoon(o voting.Occasion, term, past uint64) {
+	n.spawn(func() {
+		if err := n.stand(o, term, past); err != nil {
+			n.log.Debug("no early election", "occasion", o, "error", err)
+		}
+	})
 }
 
 // wouldWin runs a pre-vote for the term.
 func (n *Node) wouldWin(term uint64) bool {
 	lastIndex, lastTerm, err := n.LastEntry()
-	if err != nil || !n.Voter() {
+	if err != nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.Params.RaftElection) // then raft's own timer takes over

@@ -1,8 +1,10 @@
 package consensus
 
 import (
+	"errors"
 	"net"
 	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -124,7 +127,7 @@ func TestFormerLeaderDeposesNobody(t *testing.T) {
 		s, lead := c.anyLead(10*time.Second, "b", "c")
 		time.Sleep(5 * time.Second)
 		c.lan.Heal()
-		c.server("a").node.standIfElectable()
+		_ = c.server("a").node.Stand(voting.SteppedDown)
 		time.Sleep(5 * time.Second)
 		if lead.Ctx.Err() != nil {
 			t.Errorf("%s has lost the lead", s.id)
@@ -220,21 +223,34 @@ func TestOwnPauseDoesNotBreakStream(t *testing.T) {
 	}
 }
 
-func TestStreamWaitsForRepetitionsOnlyOnLossyWay(t *testing.T) {
-	for _, c := range []struct {
-		lossy  bool
-		delay  time.Duration
-		breaks bool
+// A snapshot takes no detour, so its stream must wait for TCP's repetitions. Other messages are better sent anew.
+func TestOnlyASnapshotWaitsForRepetitions(t *testing.T) {
+	for _, tc := range []struct {
+		snapshot bool
+		delay    time.Duration
+		breaks   bool
 	}{{false, 4 * time.Second, true}, {true, 4 * time.Second, false}, {true, 10 * time.Second, true}} {
 		synctest.Test(t, func(t *testing.T) {
-			near, far := net.Pipe()
-			defer time.AfterFunc(c.delay, func() { _, _ = far.Write([]byte{1}) }).Stop()
-			s := &stream{Conn: near, of: &streams{overdue: func(string) bool { return false }, lossy: func(string) bool { return c.lossy },
-				allow: func(limit time.Duration, _ int, _ string) time.Duration { return limit }}}
-			must(t, s.SetReadDeadline(time.Now().Add(transportTimeout)))
-			if _, err := s.Read(make([]byte, 1)); (err != nil) != c.breaks {
-				t.Errorf("%+v: %v", c, err)
+			c, steady := newCluster(t), func(uint64) bool { return true }
+			a, err := c.config("a"), error(nil)
+			a.RoundTrip = func(string) time.Duration { return 0 }
+			from, to := newTransport(a, steady, unheld, nil), newTransport(c.config("b"), steady, unheld, nil)
+			to.start()
+			go func() {
+				rpc := <-to.Consumer()
+				time.Sleep(tc.delay)
+				rpc.Respond(&raft.InstallSnapshotResponse{}, nil)
+			}()
+			if tc.snapshot {
+				err = from.InstallSnapshot("b", "b", &raft.InstallSnapshotRequest{}, &raft.InstallSnapshotResponse{}, strings.NewReader(""))
+			} else {
+				err = from.send("b", "b", &raft.AppendEntriesRequest{PrevLogEntry: 1}, &raft.AppendEntriesResponse{})
 			}
+			if (err != nil) != tc.breaks {
+				t.Errorf("%+v: %v", tc, err)
+			}
+			must(t, errors.Join(from.Close(), to.Close()))
+			time.Sleep(time.Minute)
 		})
 	}
 }

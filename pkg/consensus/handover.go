@@ -3,7 +3,6 @@ package consensus
 import (
 	"errors"
 	"sync"
-	"time"
 )
 
 // For a transfer of the leadership, raft v1.8.0 queues a request to the goroutine that sends entries to the follower, and
@@ -42,11 +41,4 @@ func (n *Node) transfer(followers []string, attempt func() error) error {
 		}
 	}
 	return err
-}
-
-// hasHeir reports whether a server that was asked to take the leadership may still be collecting its votes. Its first
-// answer ends this lead before its term arrives, which looks like the end of a pause. To stand then would depose it.
-func (n *Node) hasHeir() bool {
-	asked := n.trans.heirAsked.Load()
-	return asked != nil && time.Since(*asked) < n.cfg.Params.RaftElection
 }

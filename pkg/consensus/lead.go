@@ -6,8 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
@@ -27,15 +26,15 @@ type Lead struct {
 	lastCommit atomic.Int64
 	rounds     rounds
 	notices    notices
+	stamp      stampEntry
 }
 
 // Leads delivers each Lead in order, after the first commit of its term. A Lead is dropped if leadership is lost before
 // it is received. The channel is never closed.
 func (n *Node) Leads() <-chan *Lead { return n.leads }
 
-// LastCommit returns when an entry of this term was last seen committed and applied here. While the cluster works it is
-// never older than Config.Progress and a commit's time: the leader writes an empty entry that often. A
-// leader whose LastCommit is old decides nothing, but still grants.
+// LastCommit returns when this leader last saw an entry committed, or found nothing to commit and nothing that would hinder
+// it (idle.go). While the cluster works, that is about a second ago at most. A leader that commits nothing still grants.
 func (l *Lead) LastCommit() lease.Instant { return lease.Instant(l.lastCommit.Load()) }
 
 // watchLeadership drains raft's leadership notifications, which would otherwise block raft.
@@ -44,21 +43,18 @@ func (n *Node) watchLeadership() {
 	defer func() { cancel(ErrClosed) }()
 	factor := time.Duration(1)
 	var won uint64 // the term of this node's last lead
-	adjust := time.NewTicker(time.Second)
-	defer adjust.Stop()
 	for {
 		n.backoff.observe(n)
 		n.setTimeouts(factor)
 		select {
-		case <-adjust.C:
+		case <-sleep.Tick(time.Second):
 		case up := <-n.notify:
 			cancel(ErrLost)
 			n.trans.forget()
 			if !up {
 				// Raft steps down after every pause of this machine, because it takes that for the others' silence.
-				if n.raft.Load().CurrentTerm() == won && !n.hasHeir() {
-					n.spawn(n.standIfElectable)
-				}
+				// A starved machine may be standing still again when raft's timer is due.
+				n.standSoon(voting.SteppedDown, won, won)
 				factor = 1
 				n.trans.office.Store(nil)
 				continue
@@ -110,7 +106,6 @@ func (n *Node) lead(ctx context.Context, cancel context.CancelCauseFunc) {
 	n.current.Store(l)
 	n.log.Info("leads", "term", l.Term, "first_index", opened.index)
 	l.notices.signal(opened.index)
-	n.spawn(l.keepCommitting)
 	n.spawn(l.standDown)
 	select {
 	case n.leads <- l:
@@ -128,52 +123,6 @@ func (n *Node) applied(index, term uint64) {
 		l.lastCommit.Store(int64(n.now()))
 		l.notices.signal(index)
 	}
-}
-
-// keepCommitting writes an empty entry every Config.Progress. Commands do not replace it, because it carries the stamp.
-func (l *Lead) keepCommitting() {
-	for last := l.LastCommit(); ; {
-		if wait := l.node.cfg.Progress - l.node.now().Sub(last); wait > 0 {
-			if sleep.For(l.Ctx, wait) != nil {
-				return
-			}
-			continue
-		}
-		if l.commitNothing() == nil {
-			last = l.node.now()
-		} else if sleep.For(l.Ctx, openingPause) != nil {
-			return
-		}
-	}
-}
-
-// commitNothing commits an empty entry (a raft barrier, which the FSM never sees).
-func (l *Lead) commitNothing() error {
-	n := l.node
-	_, err := n.await(l.Ctx, func() raft.Future { return n.raft.Load().Barrier(n.cfg.Progress) })
-	if err != nil {
-		return err
-	}
-	// Terms only increase, so if the term is unchanged, the entry belongs to this term.
-	if n.terms.highest() == l.Term {
-		l.lastCommit.Store(int64(n.now()))
-	}
-	return nil
-}
-
-// sendAgain proposes an empty entry to make raft resend entries lost in a broken pipeline. On its own, raft v1.8.0
-// resends only with the next entry or after CommitTimeout. That can take up to two seconds, during which nothing
-// commits unless the other followers suffice.
-func (n *Node) sendAgain() {
-	n.spawn(func() {
-		r := n.raft.Load()
-		if n.ctx.Err() != nil || r.State() != raft.Leader || r.LastIndex() <= r.CommitIndex() {
-			return
-		}
-		ctx, cancel := context.WithTimeout(n.ctx, n.cfg.Progress)
-		defer cancel()
-		_, _ = n.await(ctx, func() raft.Future { return r.Barrier(n.cfg.Progress) })
-	})
 }
 
 // Propose is like Node.Propose, but does nothing once this lead is lost. Result.Term reveals the rare case in which the

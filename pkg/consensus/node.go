@@ -35,6 +35,8 @@ type Node struct {
 	booted  bool
 	backoff *backoff
 
+	bystander *bystander // nil on a node
+
 	endAtOpen   uint64        // the log's last index
 	stampAtOpen uint64        // how far the log was known to be committed
 	agreed      atomic.Uint64 // a term whose leader has everything that is committed here
@@ -98,17 +100,14 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	mark := loadBookmark(cfg)
 	n.booted = mark.Index == 0
 	committed, all := n.disk.commandsUpTo(mark) // before raft can change the log
-	n.trans = newTransport(cfg, n.steady, n.Voter, n.gate)
+	n.trans = newTransport(cfg, n.steady, n.Holds, n.gate)
 	n.trans.node = n
-	n.trans.leads, n.trans.broken = n.leadsIn, n.sendAgain
+	n.trans.leads = n.leadsIn
 	if volume == nil {
 		n.trans.instead = n.answerForRaft
 	}
 	if cfg.Witness || volume != nil {
-		b := &bystander{node: n, counted: time.Now()}
-		n.trans.mayStand, n.trans.asked = b.mayStand, b.asked
-	} else if cfg.HoldsBack != nil {
-		n.trans.mayStand = func() bool { return !cfg.HoldsBack() }
+		n.bystander = &bystander{node: n, counted: time.Now()}
 	}
 	n.stalls = n.newWatch()
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
@@ -134,6 +133,7 @@ func open(cfg Config, volume VoterStore) (*Node, error) {
 	n.wg.Go(n.watchLeadership)
 	if volume == nil {
 		n.wg.Go(n.bearStalls)
+		n.wg.Go(n.keepChecking)
 	}
 	return n, nil
 }
@@ -169,7 +169,7 @@ func (n *Node) Close() error {
 	n.settle(time.Second)
 	down := n.raft.Load().Shutdown()
 	close(n.guard.released)
-	n.trans.end()
+	n.trans.forget()
 	err := down.Error() // waits, and closes the transport too
 	close(n.fsm.advanced)
 	n.wg.Wait()
@@ -227,7 +227,7 @@ func (n *Node) leadsIn(term uint64) bool {
 // steady reports whether this server is a follower in the term, so that a heartbeat in that term changes nothing.
 func (n *Node) steady(term uint64) bool {
 	r := n.raft.Load()
-	return r != nil && r.State() == raft.Follower && n.disk.stable.begun.Load() == term
+	return r != nil && r.State() == raft.Follower && r.CurrentTerm() == term && n.disk.stable.begun.Load() == term
 }
 
 // Identity returns the record of the store, in which the caller notes this start (Propose, Accept).
@@ -310,27 +310,6 @@ func (n *Node) TakeSnapshot(ctx context.Context) error {
 	_, err := n.await(ctx, func() raft.Future { return n.raft.Load().Snapshot() })
 	return err
 }
-
-// Hurry makes this voter start an election immediately, without waiting for the leader to time out and without a
-// pre-vote. It is for callers with other evidence that the leader is gone (attack C5). It is safe at any time, but it
-// deposes a live leader.
-func (n *Node) Hurry() error {
-	r := n.raft.Load()
-	switch {
-	case r.State() == raft.Leader:
-		return errors.New("stand for election: this server leads")
-	case !n.Voter():
-		return errors.New("stand for election: this server does not vote")
-	case n.guard.open.Longest() >= hurryTimeout:
-		return fmt.Errorf("stand for election: %w", errStalled)
-	}
-	if err := n.trans.hurry(hurryTimeout); err != nil {
-		return fmt.Errorf("stand for election: %w", err)
-	}
-	return nil
-}
-
-const hurryTimeout = 250 * time.Millisecond
 
 // Stats describes the server for metrics and status.
 type Stats struct {

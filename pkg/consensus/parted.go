@@ -22,7 +22,7 @@ import (
 // and casts no vote, until its owner has closed and renewed it.
 
 // stamp notes in each empty entry how far the log is committed, because raft forgets that at every start. Those entries
-// follow each command within Config.Progress, and cost no write of their own. Older daemons ignore the note.
+// follow each command within a second (idle.go). Older daemons ignore the note.
 func (n *Node) stamp(logs []*raft.Log) {
 	r := n.raft.Load()
 	for _, l := range logs {

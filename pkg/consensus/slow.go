@@ -77,7 +77,7 @@ func (o *office) silence(id string) (streams, all time.Duration) {
 // overdue reports whether the server has been silent for longer than its round trip explains.
 func (o *office) overdue(id string) bool {
 	_, silent := o.silence(id)
-	return silent > o.node.cfg.allow(o.node.cfg.Params.RaftLease, 1, id)
+	return silent > o.node.cfg.Params.RaftLease && silent > o.node.cfg.allow(o.node.cfg.Params.RaftLease, 1, id)
 }
 
 // expects reports whether the server's answer may still be on its way.
@@ -90,9 +90,6 @@ func (o *office) expects(id string) bool {
 		}
 	}
 	streams, all := o.silence(id)
-	if cfg.Lossy != nil && cfg.Lossy(id) {
-		streams -= lease.LossPatience
-	}
 	trips := 1
 	o.mu.Lock()
 	if o.confirmed[id] == 0 { // a term begins with new connections

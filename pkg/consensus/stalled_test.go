@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/consensus/stall"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 )
 
 // disks can stall the stores of servers a, b and c in a cluster.
@@ -114,12 +115,24 @@ func TestStalledLeaderFollowsSuccessor(t *testing.T) {
 	})
 }
 
+// No entry comes that would show it.
+func TestStallOfAnIdleFollowerIsKnownWithinTwoSeconds(t *testing.T) {
+	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
+		time.Sleep(5 * time.Second)
+		d.stall("c")
+		time.Sleep(2*time.Second + 50*time.Millisecond)
+		if got := lead.node.Stalls(); len(got.Stores) != 1 || got.Stores[0].Server != "c" || got.Uncommitted != 0 {
+			t.Errorf("the leader knows %+v", got)
+		}
+	})
+}
+
 // An election that starts during a stall makes no progress and does not affect the leader.
 func TestElectionDuringStallDoesNotDeposeLeader(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
 		d.stall("a", "b", "c")
-		must(t, d.server("b").node.Hurry())
-		must(t, d.server("c").node.Hurry())
+		must(t, d.server("b").node.Stand(voting.LeaderSilent))
+		must(t, d.server("c").node.Stand(voting.LeaderSilent))
 		d.confirms(lead, time.Minute)
 	})
 }

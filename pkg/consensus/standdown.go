@@ -22,7 +22,7 @@ import (
 
 // commitLimit returns the time without a commit that a slow disk or path no longer explains.
 func (n *Node) commitLimit() time.Duration {
-	return lease.Allow(n.cfg.Progress+slowAfter(n.cfg.Params)*3/4, 2, slowestVoter(n))
+	return lease.Allow(checkEvery+slowAfter(n.cfg.Params)*3/4, 2, slowestVoter(n))
 }
 
 // uncommitted returns how long this server has led without a commit if that exceeds the limit, and 0 otherwise.

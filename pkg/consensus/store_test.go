@@ -24,9 +24,10 @@ import (
 // badLogs is a log store that hangs or fails on demand.
 type badLogs struct {
 	raft.LogStore
-	hang atomic.Pointer[chan struct{}]
-	err  atomic.Pointer[error]
-	slow atomic.Int64 // nanoseconds
+	hang  atomic.Pointer[chan struct{}]
+	reads atomic.Bool // it answers them while it hangs
+	err   atomic.Pointer[error]
+	slow  atomic.Int64 // nanoseconds
 }
 
 func (b *badLogs) StoreLogs(logs []*raft.Log) error {
@@ -48,6 +49,11 @@ func withBadLogs(c *cluster) map[string]*badLogs {
 	c.tune = func(cfg *Config) {
 		b := &badLogs{}
 		bad[cfg.ID] = b
+		cfg.BeforeStoreCall = func() {
+			if gate := b.hang.Load(); gate != nil && !b.reads.Load() {
+				<-*gate
+			}
+		}
 		cfg.logs = func(inner raft.LogStore) raft.LogStore { b.LogStore = inner; return b }
 	}
 	return bad
@@ -55,8 +61,12 @@ func withBadLogs(c *cluster) map[string]*badLogs {
 
 // A store that hangs beyond the limit terminates the process, on a leader as on a follower. The other servers carry on.
 func TestB6HungStoreTerminatesProcess(t *testing.T) {
-	for _, victim := range []string{"a", "b"} {
-		t.Run(victim, func(t *testing.T) {
+	for _, name := range []string{"a", "b", "a, which still reads", "b, which still reads"} {
+		victim, late := name[:1], 4*time.Second
+		if name != victim {
+			late += writeEvery
+		}
+		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				defer c.close()
@@ -66,11 +76,12 @@ func TestB6HungStoreTerminatesProcess(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				gate := make(chan struct{})
 				defer close(gate)
+				bad[victim].reads.Store(name != victim)
 				bad[victim].hang.Store(&gate)
 				start := time.Now()
 				select {
 				case reason := <-c.server(victim).exits:
-					if took := time.Since(start); took < stall.Limit || took > stall.Limit+4*time.Second {
+					if took := time.Since(start); took < stall.Limit || took > stall.Limit+late {
 						t.Errorf("the process ended after %v", took)
 					}
 					if !strings.Contains(reason, "hangs") || !strings.Contains(reason, filepath.Join(c.dir, victim)) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -27,7 +27,6 @@ type streams struct {
 	allow func(limit time.Duration, trips int, serverID string) time.Duration
 	// overdue reports whether the server answers on no connection, but is still expected to.
 	overdue func(serverID string) bool
-	lossy   func(serverID string) bool // may be nil
 
 	mu     sync.Mutex
 	open   map[*stream]struct{}
@@ -55,9 +54,6 @@ var errDial = errors.New("connect to server")
 func (s *streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.allow(timeout, lease.DialTrips, string(address)))
 	defer cancel()
-	if !s.isLossy(string(address)) {
-		go s.cancelOnLoss(ctx, string(address), cancel)
-	}
 	c, err := s.dial(ctx, string(address))
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", errDial, address, err)
@@ -94,20 +90,16 @@ func (s *streams) Close() error {
 
 type stream struct {
 	net.Conn
-	of       *streams
-	to       string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
-	readBy   time.Time // the deadline that raft has set; only the reading goroutine uses it
-	wakeAt   time.Time // the deadline of the connection itself; likewise
-	wasLossy bool      // when raft set it; likewise
+	of     *streams
+	to     string    // the server that was dialled; raft sets no deadlines on the streams that it accepts
+	readBy time.Time // the deadline that raft has set; only the reading goroutine uses it
+	wakeAt time.Time // the deadline of the connection itself; likewise
 }
 
 // later moves one of raft's deadlines, which all come from one fixed timeout. A large message takes several round trips.
 func (s *stream) later(t time.Time) time.Time {
 	if t.IsZero() {
 		return t
-	}
-	if s.of.isLossy(s.to) {
-		t = t.Add(lease.LossPatience)
 	}
 	return t.Add(s.of.allow(0, 4, s.to))
 }
@@ -117,7 +109,7 @@ func (s *stream) SetDeadline(t time.Time) error {
 }
 
 func (s *stream) SetReadDeadline(t time.Time) error {
-	s.readBy, s.wakeAt, s.wasLossy = t, t, s.of.isLossy(s.to)
+	s.readBy, s.wakeAt = t, t
 	return s.Conn.SetReadDeadline(t)
 }
 
@@ -133,9 +125,6 @@ func (s *stream) Read(b []byte) (int, error) {
 		n, err := s.Conn.Read(b)
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
-		}
-		if !s.wasLossy && s.of.isLossy(s.to) { // a call is quicker now
-			return 0, err
 		}
 		now := time.Now()
 		if s.wakeAt.IsZero() || now.Before(s.wakeAt) { // not this read's deadline: the connection would repeat it at once
@@ -179,7 +168,7 @@ func (s *stream) Close() error {
 	return s.Conn.Close()
 }
 
-// transport is raft's network transport with five additions: injecting a message into our own raft (Hurry), a narrower
+// transport is raft's network transport with five additions: injecting a message into our own raft (hurry), a narrower
 // fast path for heartbeats, commit notices, a record of the followers' answers, and separate connections for
 // potentially large messages. Raft uses any free connection for any message, but a heartbeat must neither wait behind
 // an entry nor need a new connection because an entry broke the old one.
@@ -188,9 +177,10 @@ func (s *stream) Close() error {
 // silently turn pre-votes off.
 type transport struct {
 	*raft.NetworkTransport                        // for small messages
-	large                  *raft.NetworkTransport // for entries and snapshots; it accepts nothing
+	large                  *raft.NetworkTransport // for entries; it accepts nothing
+	snapshots              *raft.NetworkTransport // likewise. They take no detour, so they must outlast lost packets
 	rpcs                   chan raft.RPC
-	calls                  chan raft.RPC // what has come by Config.Call
+	calls                  chan raft.RPC // what has come by a Call
 	done                   chan struct{}
 	close1                 sync.Once
 	wg                     sync.WaitGroup
@@ -198,30 +188,22 @@ type transport struct {
 	// steady reports whether this server is already a follower in that term, so that a heartbeat of that term changes
 	// nothing.
 	steady func(term uint64) bool
-	voter  func() bool
+	holds  func() voting.Holds
 	gate   *gate // of the repository voter; nil for a node
 	// leads reports whether this server is the leader in that term. It is nil until the server is open.
 	leads func(term uint64) bool
-	// broken is called when a pipeline ends. It is nil until the server is open.
-	broken func()
 	// instead, if not nil, may answer a message that raft has not accepted within offerTime, and reports whether it
 	// did.
 	instead func(raft.RPC) bool
-	// mayStand holds back the elections that raft's timers start, and asked sees each message before raft does. On a
-	// node, the first follows Config.HoldsBack, and the second is nil.
-	mayStand func() bool
-	asked    func(raft.RPC)
-	node     *Node                  // nil in tests of the transport alone
-	office   atomic.Pointer[office] // nil unless this server leads
+	node    *Node                  // nil in tests of the transport alone
+	office  atomic.Pointer[office] // nil unless this server leads
 	// heirAsked is when this server last asked another to stand for election.
 	heirAsked atomic.Pointer[time.Time]
 
 	mu    sync.Mutex
 	peers map[string]Follower
 	away  map[string]chan struct{} // closed when the follower is heard of again
-	pipes map[*pipeline]struct{}
-	stand string // the follower to ask to stand for election; see standDown
-	over  bool   // the server is being closed: no more pipelines
+	stand string                   // the follower to ask to stand for election; see standDown
 
 	hurried chan struct{} // see nextHurry
 }
@@ -232,7 +214,7 @@ var (
 	_ raft.WithClose   = (*transport)(nil)
 )
 
-func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate *gate) *transport {
+func newTransport(cfg Config, steady func(uint64) bool, holds func() voting.Holds, gate *gate) *transport {
 	var t *transport
 	overdue := func(id string) bool {
 		o := t.office.Load()
@@ -245,16 +227,17 @@ func newTransport(cfg Config, steady func(uint64) bool, voter func() bool, gate 
 		}
 		return c, err
 	}
-	over := func(l net.Listener) *raft.NetworkTransport {
+	over := func(l net.Listener, timeout time.Duration) *raft.NetworkTransport {
 		return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  &streams{Listener: l, id: cfg.ID, dial: dial, allow: cfg.allow, overdue: overdue, lossy: cfg.Lossy, open: map[*stream]struct{}{}},
-			MaxPool: transportPool, Timeout: transportTimeout, Logger: newRaftLogger(cfg.Logger),
+			Stream:  &streams{Listener: l, id: cfg.ID, dial: dial, allow: cfg.allow, overdue: overdue, open: map[*stream]struct{}{}},
+			MaxPool: transportPool, Timeout: timeout, Logger: newRaftLogger(cfg.Logger),
 		})
 	}
 	t = &transport{
-		NetworkTransport: over(cfg.Listener), large: over(&silentListener{closed: make(chan struct{})}),
-		rpcs: make(chan raft.RPC), calls: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, voter: voter, gate: gate,
-		peers: map[string]Follower{}, away: map[string]chan struct{}{}, pipes: map[*pipeline]struct{}{},
+		NetworkTransport: over(cfg.Listener, transportTimeout), large: over(&silentListener{closed: make(chan struct{})}, transportTimeout),
+		snapshots: over(&silentListener{closed: make(chan struct{})}, transportTimeout+lease.LossPatience),
+		rpcs:      make(chan raft.RPC), calls: make(chan raft.RPC), done: make(chan struct{}), clock: cfg.Clock, steady: steady, holds: holds, gate: gate,
+		peers: map[string]Follower{}, away: map[string]chan struct{}{},
 	}
 	return t
 }
@@ -265,8 +248,7 @@ func (t *transport) start() { t.wg.Go(t.forward) }
 // Consumer returns the channel from which raft reads its messages.
 func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// forward passes incoming messages on to raft. A non-voter must not be told to stand for election, and raft does not
-// check this.
+// forward passes incoming messages on to raft. Raft would stand for anybody who asks, also without a vote.
 func (t *transport) forward() {
 	for {
 		var rpc raft.RPC
@@ -279,12 +261,14 @@ func (t *transport) forward() {
 		if t.gate != nil {
 			rpc = t.gate.hold(rpc, t.done, &t.wg)
 		}
-		if _, stand := rpc.Command.(*raft.TimeoutNowRequest); stand && !t.voter() {
-			rpc.Respond(&raft.TimeoutNowResponse{}, errors.New("this server does not vote"))
-			continue
+		if _, asked := rpc.Command.(*raft.TimeoutNowRequest); asked {
+			if step, why := voting.Stand(voting.Asked, t.holds()); step == voting.Wait {
+				rpc.Respond(&raft.TimeoutNowResponse{}, errors.New(why.String()))
+				continue
+			}
 		}
-		if t.asked != nil {
-			t.asked(rpc)
+		if t.node != nil && t.node.bystander != nil {
+			t.node.bystander.asked(rpc)
 		}
 		if t.node == nil || !t.node.screen(rpc) {
 			t.offer(rpc)
@@ -355,12 +339,17 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *
 			return err
 		}
 		t.awaitContact(string(id), req.Term)
-		// Raft would count each refusal by a stalled follower as a failure, and send it no entries for 10 s after the
-		// stall.
-		if !cause.IsStoreStall(err) || t.leads == nil || !t.leads(req.Term) {
+		// Raft would try again only with the next entry, and after many failures ever later.
+		if t.leads == nil || !t.leads(req.Term) {
 			return err
 		}
 	}
+}
+
+// AppendEntriesPipeline refuses. Raft then sends a follower all that has come since its last answer, which costs a round trip
+// at most. The pipeline of v1.8.0 can block its sender for good, and could take no detour.
+func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 // send makes a single AppendEntries attempt.
@@ -415,32 +404,18 @@ func (t *transport) awaitContact(id string, term uint64) {
 // InstallSnapshot sends a snapshot.
 func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
 	data io.Reader) error {
-	return t.large.InstallSnapshot(id, to, req, resp, data)
+	return t.snapshots.InstallSnapshot(id, to, req, resp, data)
 }
 
-// end is like forget, but permanent.
-func (t *transport) end() {
-	t.mu.Lock()
-	t.over = true
-	t.mu.Unlock()
-	t.forget()
-}
-
-// forget drops state from older terms, and releases every sender that is waiting for a follower to come back or is
-// stuck in its pipeline. If this also closes a pipeline of the new term, raft reopens it.
+// forget drops state from older terms, and releases every sender that is waiting for a follower to come back.
 func (t *transport) forget() {
 	t.mu.Lock()
-	pipes := t.pipes
-	t.pipes = map[*pipeline]struct{}{}
+	defer t.mu.Unlock()
 	clear(t.peers)
 	t.stand = ""
 	for id, back := range t.away {
 		close(back)
 		delete(t.away, id)
-	}
-	t.mu.Unlock()
-	for p := range pipes {
-		_ = p.shut() // its user will see that it is closed
 	}
 }
 
@@ -458,7 +433,7 @@ func (t *transport) hurry(timeout time.Duration) error {
 }
 
 func (t *transport) Close() error {
-	err := errors.Join(t.NetworkTransport.Close(), t.large.Close())
+	err := errors.Join(t.NetworkTransport.Close(), t.large.Close(), t.snapshots.Close())
 	t.close1.Do(func() { close(t.done) })
 	t.wg.Wait()
 	return err

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 )
 
 // Only a heartbeat that changes nothing may bypass raft's main loop. A heartbeat in a new term must go through it.
@@ -14,9 +16,8 @@ func TestA11NewTermHeartbeatGoesThroughMainLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		var fast, slow atomic.Int32
-		yes := func() bool { return true }
-		from := newTransport(c.config("a"), func(uint64) bool { return true }, yes, nil)
-		to := newTransport(c.config("b"), func(term uint64) bool { return term == 5 }, yes, nil)
+		from := newTransport(c.config("a"), func(uint64) bool { return true }, unheld, nil)
+		to := newTransport(c.config("b"), func(term uint64) bool { return term == 5 }, unheld, nil)
 		to.start()
 		answer := func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) }
 		to.SetHeartbeatHandler(func(rpc raft.RPC) { fast.Add(1); answer(rpc) })
@@ -52,57 +53,4 @@ func TestA11NewTermHeartbeatGoesThroughMainLoop(t *testing.T) {
 	})
 }
 
-// Raft reads no answer after the first failure, but may go on sending. That sender is the follower's only source of
-// entries for the rest of the term.
-func TestFailedPipelineReleasesItsSender(t *testing.T) {
-	for name, answer := range map[string]*raft.AppendEntriesResponse{"refused": {Term: 5}, "deposed": {Term: 6, Success: true}, "silent": nil} {
-		synctest.Test(t, func(t *testing.T) {
-			c, yes := newCluster(t), func() bool { return true }
-			from := newTransport(c.config("a"), func(uint64) bool { return true }, yes, nil)
-			to := newTransport(c.config("b"), func(uint64) bool { return true }, yes, nil)
-			to.start()
-			stop := make(chan struct{})
-			go func() {
-				for {
-					select {
-					case rpc := <-to.Consumer():
-						if answer != nil {
-							rpc.Respond(answer, nil)
-						}
-					case <-stop:
-						return
-					}
-				}
-			}()
-			p, err := from.AppendEntriesPipeline("b", "b")
-			must(t, err)
-			go func() {
-				select {
-				case <-p.Consumer():
-				case <-stop: // the sender may fail before any answer
-				}
-			}()
-			ended := make(chan error, 1)
-			go func() {
-				var err error
-				for sent := 0; sent < 10 && err == nil; sent++ {
-					_, err = p.AppendEntries(&raft.AppendEntriesRequest{Term: 5, PrevLogEntry: 1}, &raft.AppendEntriesResponse{})
-				}
-				ended <- err
-			}()
-			select {
-			case err := <-ended:
-				if err == nil {
-					t.Errorf("%s: the pipeline takes entries after a failure", name)
-				}
-			case <-time.After(time.Minute):
-				t.Errorf("%s: the sender is stuck", name)
-			}
-			must(t, p.Close())
-			must(t, from.Close())
-			must(t, to.Close())
-			close(stop)
-			time.Sleep(time.Minute)
-		})
-	}
-}
+func unheld() voting.Holds { return 0 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
@@ -278,8 +279,8 @@ func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 			err := p.NetworkTransport.AppendEntries(repo, repo, &raft.AppendEntriesRequest{RPCHeader: head("a"), Term: term}, &resp)
 			return err == nil && resp.Success, err
 		}},
-		{"pipeline", func(d *duo, p *transport, term, last, lastTerm uint64) (bool, error) {
-			pipe, err := p.AppendEntriesPipeline(repo, repo)
+		{"an older leader's pipeline", func(d *duo, p *transport, term, last, lastTerm uint64) (bool, error) {
+			pipe, err := p.NetworkTransport.AppendEntriesPipeline(repo, repo)
 			must(d.t, err)
 			defer pipe.Close()
 			entry := command(kindCommand, []byte("x"))
@@ -335,7 +336,7 @@ func TestA13EveryAnswerPassesTheGate(t *testing.T) {
 					lead, h := d.form2()
 					d.propose(lead, "one")
 					time.Sleep(time.Second)
-					peer := newTransport(d.peerConfig("c"), func(uint64) bool { return false }, func() bool { return true }, nil)
+					peer := newTransport(d.peerConfig("c"), func(uint64) bool { return false }, unheld, nil)
 					peer.start()
 					defer peer.Close()
 					d.lan.Cut("a", "b")
@@ -504,12 +505,12 @@ func TestMovedVoterPassesTheLogOnAtOnce(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		d.lan.Cut("a", "b")
 		b := d.server("b")
-		must(t, b.node.Hurry())
+		must(t, b.node.Stand(voting.LeaderSilent))
 		d.propose(old, "b does not have it")
 		time.Sleep(3 * time.Second)
 		d.end(h)
 		d.host("b")
-		must(t, b.node.Hurry())
+		must(t, b.node.Stand(voting.LeaderSilent))
 		next := d.nextLead("b", d.params.RaftElection/2)
 		if got := b.fsm.list(); len(got) != 1 || next.Term <= old.Term {
 			t.Errorf("b leads in term %d after %d, with %q", next.Term, old.Term, got)

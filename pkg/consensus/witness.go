@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
+	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -15,7 +17,7 @@ import (
 // server left that has the newest committed entry. So it stands only when it has to, and then passes the lead on. This
 // changes when elections begin, and none of their rules.
 
-// A bystander decides when a witness or the repository voter stands for election. Otherwise it would compete with the
+// A bystander knows whether a witness or the repository voter must still leave elections to the nodes. Otherwise it would compete with the
 // nodes, and on a machine that pauses, the timers of a node and of its own repository voter are always due together.
 //
 // Longer timeouts would not do: a follower refuses all pre-votes until its own timeout has made it forget its leader.
@@ -36,13 +38,7 @@ const (
 	otherVotes = 30 * time.Millisecond
 )
 
-// mayStand reports whether the others have failed to elect a leader.
-func (b *bystander) mayStand() bool {
-	r := b.node.raft.Load()
-	return r != nil && b.due(time.Now(), r.LastContact(), r.ReloadableConfig().ElectionTimeout)
-}
-
-// due is mayStand for a server that last heard a leader, or gave its vote, at contact.
+// due reports whether the others have failed to elect a leader. This server last heard one, or gave its vote, at contact.
 func (b *bystander) due(now, contact time.Time, timeout time.Duration) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -57,24 +53,27 @@ func (b *bystander) due(now, contact time.Time, timeout time.Duration) bool {
 	return b.refused.After(contact) || b.waited >= standAfter*timeout
 }
 
-// asked notes a candidate, and whether raft will refuse it for its shorter log.
+// asked notes a candidate, and stands in its place if raft will refuse it for its shorter log.
 func (b *bystander) asked(rpc raft.RPC) {
 	n := b.node
 	switch q := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
 		n.spawn(func() {
-			switch {
-			case !b.lacksEntries(q.LastLogIndex, q.LastLogTerm), n.gate == nil:
-			case n.cfg.IsHost(string(q.ID)): // after a move of the voter, all leases wait for this election
-				standPast(n, q.Term-1)
-			case n.raft.Load().State() == raft.Candidate: // its own timeout has passed, so the node need not wait for another
-				n.standIfElectable()
+			if !b.lacksEntries(q.LastLogIndex, q.LastLogTerm) || n.gate == nil {
+				return
+			}
+			r, byHost := n.raft.Load(), n.cfg.IsHost(string(q.ID))
+			switch term := r.CurrentTerm(); {
+			case byHost && era.Of(q.Term-1) == era.Of(term): // after a move of the voter, all leases wait for this election
+				n.standSoon(voting.CandidateLags, term, max(term, q.Term-1)) // the host may have voted in the terms between
+			case byHost, r.State() == raft.Candidate: // its own timeout has passed, so the node need not wait for another
+				n.standSoon(voting.CandidateLags, term, term)
 			}
 		})
 	case *raft.RequestVoteRequest:
 		n.spawn(func() {
-			if b.lacksEntries(q.LastLogIndex, q.LastLogTerm) {
-				b.standAfterFailureOf(q.Term)
+			if b.lacksEntries(q.LastLogIndex, q.LastLogTerm) && sleep.For(n.ctx, otherVotes) == nil && n.stand(voting.CandidateFailed, q.Term, q.Term) == nil {
+				n.log.Info("this server has more of the log than the candidate; standing for election to pass it on")
 			}
 		})
 	}
@@ -99,26 +98,10 @@ func (b *bystander) lacksEntries(index, term uint64) bool {
 	return true
 }
 
-// standAfterFailureOf stands without a pre-vote if the term has no leader. That deposes nobody, because the refused
-// candidate has already ended the term before it.
-func (b *bystander) standAfterFailureOf(term uint64) {
-	n := b.node
-	if sleep.For(n.ctx, otherVotes) != nil {
-		return
-	}
-	if leader, now := n.Leader(); leader != "" || now != term {
-		return
-	}
-	n.log.Info("this server has more of the log than the candidate; standing for election to pass it on")
-	if err := n.Hurry(); err != nil {
-		n.log.Debug("hurry the election", "error", err)
-	}
-}
-
-// RequestPreVote asks a voter whether it would vote for this server. A bystander that need not stand takes no for
-// an answer without asking.
+// RequestPreVote asks a voter whether it would vote for this server. One that is held back takes no for an answer
+// without asking.
 func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if t.mayStand != nil && !t.mayStand() {
+	if step, _ := voting.Stand(voting.Timeout, t.holds()); step == voting.Wait {
 		*resp = raft.RequestPreVoteResponse{Term: req.Term}
 		return nil
 	}
@@ -126,7 +109,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req 
 		return exchange(t, id, message{PreVote: req}, r, func() error { return t.NetworkTransport.RequestPreVote(id, to, req, r) })
 	})
 	// A server that may not stand asks all the same, because that tells a witness with a longer log to stand.
-	resp.Granted = resp.Granted && !t.node.parted.Load() && !t.node.lags(req.LastLogTerm, req.LastLogIndex)
+	resp.Granted = resp.Granted && !t.node.barred(req.LastLogTerm, req.LastLogIndex)
 	return err
 }
 

@@ -12,18 +12,34 @@ import (
 // whether one of them can carry it. An older daemon ignores the message.
 func (g *Gossip) Send(node string, message []byte) (known bool) {
 	for _, r := range *g.running.Load() {
-		to, err := addrPort(g.cfg.Members(r.network)[node])
-		r.mu.Lock()
-		list := r.list
-		r.mu.Unlock()
-		if err == nil && list != nil {
-			if err = list.SendToAddress(memberlist.Address{Addr: to.String(), Name: node}, message); err != nil {
+		if tried, err := r.send(node, message); tried {
+			if err != nil {
 				r.warnOfSend(node, len(message), err)
 			}
 			known = known || !errors.Is(err, syscall.EMSGSIZE) // after other errors, the next try may succeed
 		}
 	}
 	return known
+}
+
+// SendOn is like Send, for one network. A message that cannot be sent is lost.
+func (g *Gossip) SendOn(network, node string, message []byte) {
+	for _, r := range *g.running.Load() {
+		if r.network == network {
+			_, _ = r.send(node, message)
+		}
+	}
+}
+
+func (r *ring) send(node string, message []byte) (tried bool, err error) {
+	to, err := addrPort(r.g.cfg.Members(r.network)[node])
+	r.mu.Lock()
+	list := r.list
+	r.mu.Unlock()
+	if err != nil || list == nil {
+		return false, err
+	}
+	return true, list.SendToAddress(memberlist.Address{Addr: to.String(), Name: node}, message)
 }
 
 // warnOfSend logs at most once a minute, because callers repeat their messages many times a second.

@@ -31,6 +31,11 @@ func (p *Peer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
 	return c, err
 }
 
+// DialTCP tries a way without a handshake. It dials as the links do, because a firewall may treat a service address differently.
+func (p *Peer) DialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return p.cfg.Dial(ctx, address)
+}
+
 // dial is like Dial, but also returns the address or relay used.
 func (p *Peer) dial(ctx context.Context, node, proto string) (net.Conn, string, error) {
 	addresses, ok := p.cfg.Members(node)
@@ -166,10 +171,11 @@ func (p *Peer) connect(ctx context.Context, node, proto, address string) (net.Co
 
 // connectTCP makes one attempt, which lasts as long as the node is known to need.
 func connectTCP(ctx context.Context, p *Peer, node, address string) (net.Conn, error) {
-	attempt, cancel := context.WithTimeout(ctx, p.allow(connectTimeout, 1, node))
+	attempt, cancel := context.WithTimeout(ctx, lease.Allow(connectTimeout, 1, p.RoundTrip(node)))
 	defer cancel()
 	raw, err := p.cfg.Dial(attempt, address)
 	if silence(err) && ctx.Err() == nil {
+		p.cfg.Ways.Doubt(node)
 		timeConnect(p, node, address)
 	}
 	return raw, err

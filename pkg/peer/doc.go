@@ -19,7 +19,7 @@
 //
 // Calls are at most once. ErrUnreachable means that the request never left; every other failure, the context's end included,
 // leaves it unknown whether the other side served it. Nothing is sent twice. There is no flow control beyond fixed bounds, and
-// no order between calls. The one exception: while the network loses packets, quick calls are repeated by
+// no order between calls. The one exception: while a way loses packets, quick calls are repeated by
 // datagram (lossy.go).
 //
 // # Noticing a dead path
@@ -34,5 +34,5 @@
 // # Bearing a slow path
 //
 // The start of a delay looks like a cut. So the connection for quick calls stays in use until a new attempt has overtaken
-// it, or lease.Limits.Answer is over. Its pings measure the round trip, which lengthens the other limits (roundtrip.go).
+// it, or lease.Limits.Answer is over. The measured round trip lengthens the other limits (roundtrip.go).
 package peer

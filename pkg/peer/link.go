@@ -53,12 +53,12 @@ func (p *Peer) Call(ctx context.Context, node, method string, body []byte) ([]by
 	if node == p.node {
 		return p.callSelf(ctx, method, body)
 	}
-	l, err := p.link(node, (*p.quick.Load())[method])
+	l, err := p.link(node, (*p.quick.Load())[method] && (len(body) <= mostInsistent || !p.insists(method)))
 	if err != nil {
 		return nil, fmt.Errorf("call %s of node %s: %w", method, node, err)
 	}
 	call := (*link).call
-	if l.quick && p.needsDatagrams(node, method) {
+	if l.quick && p.needsDatagrams(node) {
 		call = (*link).callBothWays
 	}
 	answer, err := call(l, ctx, method, body)
@@ -90,7 +90,7 @@ func (p *Peer) callSelf(ctx context.Context, method string, body []byte) ([]byte
 }
 
 // SetQuick names the methods whose calls use a separate connection. These are small requests with small answers that
-// other work waits for. With Config.Datagrams, such a call may be served more than once, whatever its error says.
+// other work waits for. With Config.Ways, such a call may be served more than once, whatever its error says.
 func (p *Peer) SetQuick(methods ...string) {
 	quick := map[string]bool{}
 	for _, m := range methods {
@@ -439,9 +439,6 @@ func (c *clientConn) watch() {
 func (c *clientConn) tick() {
 	p := c.l.p
 	stall := p.allow(p.cfg.StallTimeout, 2, c.l.node)
-	if p.Lossy(c.l.node) {
-		stall += lease.LossPatience
-	}
 	limit := stall
 	if c.l.quick {
 		limit = max(stall, p.cfg.Limits().Answer)
@@ -473,6 +470,7 @@ func (c *clientConn) tick() {
 	case silent >= stall:
 		c.l.doubt(c)
 	case ping:
+		p.cfg.Ways.Doubt(c.l.node)
 		c.ping()
 	}
 }
@@ -491,9 +489,6 @@ func (c *clientConn) move() {
 	if addresses, _ := p.cfg.Members(node); len(addresses) < 2 {
 		// A relayed route is longer, and does not help against occasional packet loss.
 		patience = p.allow(max(2*patience, relayAfter), 1, node)
-		if p.Lossy(node) {
-			patience += lease.LossPatience
-		}
 	}
 	if !c.silentFor(patience) {
 		return

@@ -11,26 +11,39 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// While the network loses packets, a quick call that is overdue is also sent by datagram, and the first answer counts.
+// While the way to a node loses packets, a quick call that is overdue is also sent by datagram, and the first answer counts.
 
 const (
 	overdue = 50 * time.Millisecond
-	// lossyFor spans a few lease requests. For that long, a cut may still be taken for loss.
-	lossyFor = 1500 * time.Millisecond
 	// bridgeFor is how long datagrams stand in when no connection brings anything. Such a node gets no large entry
 	// of the log, so it should lose its lease.
 	bridgeFor = time.Minute
+	// mostInsistent bounds the request of an insistent call. A larger one is not quick, because lease requests would wait behind it.
+	mostInsistent = 8 << 10
 )
 
-// Datagrams is a second way to the members. Its methods are called concurrently, and must not block.
-type Datagrams interface {
-	// Lossy reports whether the network loses packets.
-	Lossy() bool
+// Ways knows what single packets have shown of the ways to the members, and carries datagrams. Its methods are called
+// concurrently, and must not block.
+type Ways interface {
+	// Loses reports whether the way to a node loses packets, but is neither cut nor too bad to work on.
+	Loses(node string) bool
+	// RoundTrip returns the round trip to a slow node, and 0 for a quick one.
+	RoundTrip(node string) (took time.Duration, known bool)
+	// Doubt says that an answer of the node is overdue, so that both are measured closely.
+	Doubt(node string)
 	// Send encrypts a packet, sends it to the node's ReceiveDatagram, and reports whether it knew a way there.
 	Send(node string, packet []byte) bool
 }
 
-// ReceiveDatagram takes what another node's Datagrams have sent. It does not block.
+// noWays stands in where only connections are used.
+type noWays struct{}
+
+func (noWays) Loses(string) bool                      { return false }
+func (noWays) RoundTrip(string) (time.Duration, bool) { return 0, false }
+func (noWays) Doubt(string)                           {}
+func (noWays) Send(string, []byte) bool               { return false }
+
+// ReceiveDatagram takes what another node's Ways have sent. It does not block.
 func (p *Peer) ReceiveDatagram(packet []byte) {
 	p.datagramsIn.Add(uint64(len(packet)))
 	if err := p.datagrams.Receive(packet); err != nil {
@@ -43,28 +56,23 @@ func (p *Peer) DatagramTraffic() (received, sent uint64) {
 	return p.datagramsIn.Load(), p.datagramsOut.Load()
 }
 
-// Lossy reports whether the way to a node loses packets, but is not cut: a datagram has just been needed, and has
-// arrived.
-func (p *Peer) Lossy(node string) bool {
+// ByDatagram reports whether insistent calls should replace streams to a node: its way loses packets, and it takes datagrams.
+func (p *Peer) ByDatagram(node string) bool {
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	return time.Since(p.datagramAt[node]) < lossyFor
+	heard := p.datagramAt[node]
+	p.mu.Unlock()
+	return time.Since(heard) < bridgeFor && p.needsDatagrams(node)
 }
 
-func (p *Peer) heardDatagram(node, method string) {
-	if !p.insists(method) { // such calls follow Lossy, and would keep it true for ever
-		p.mu.Lock()
-		p.datagramAt[node] = time.Now()
-		p.mu.Unlock()
-	}
+func (p *Peer) heardDatagram(node string) {
+	p.mu.Lock()
+	p.datagramAt[node] = time.Now()
+	p.mu.Unlock()
 	p.cfg.OnHeard(node)
 }
 
-func (p *Peer) needsDatagrams(node, method string) bool {
-	if p.insists(method) && p.Lossy(node) { // a node that keeps its lease by datagram must get the log too
-		return true
-	}
-	return p.cfg.Datagrams != nil && p.cfg.Datagrams.Lossy() && time.Since(p.began)-time.Duration(p.frameAt.Load()) < bridgeFor
+func (p *Peer) needsDatagrams(node string) bool {
+	return p.cfg.Ways.Loses(node) && time.Since(p.began)-time.Duration(p.frameAt.Load()) < bridgeFor
 }
 
 // SetInsistent names the quick methods whose datagrams are repeated for several seconds. The others soon
@@ -91,7 +99,7 @@ func (l *link) callBothWays(ctx context.Context, method string, body []byte) ([]
 			tries = datagram.ManyTries
 		}
 		if answer, err := l.p.datagrams.Call(ctx, l.node, method, body, tries); err == nil {
-			l.p.heardDatagram(l.node, method)
+			l.p.heardDatagram(l.node)
 			answers <- answer
 			cancel()
 		}
@@ -125,7 +133,7 @@ func (m datagramMember) Verify(node string, certificate, message, signature []by
 }
 
 func (m datagramMember) Send(node string, packet []byte) bool {
-	if m.cfg.Datagrams == nil || !m.cfg.Datagrams.Send(node, packet) {
+	if !m.cfg.Ways.Send(node, packet) {
 		return false
 	}
 	m.datagramsOut.Add(uint64(len(packet)))
@@ -140,7 +148,7 @@ func (m datagramMember) Serve(from, method string, body []byte, answer func([]by
 		return
 	}
 	m.wg.Go(func() {
-		m.heardDatagram(from, method)
+		m.heardDatagram(from)
 		ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Limits().Answer)
 		defer cancel()
 		if b, err := h.serve(ctx, from, body); err == nil {

@@ -16,8 +16,10 @@ import (
 // A carrier takes the datagrams of n1 and n2, whose connections pass nothing any more.
 type carrier struct {
 	*cluster
-	lossy  atomic.Bool
-	served atomic.Int32 // calls of "count"
+	lossy    atomic.Bool
+	served   atomic.Int32 // calls of "count"
+	doubts   atomic.Int32
+	measured atomic.Int64 // the round trip of single packets
 
 	lock  sync.Mutex
 	ends  map[string]*Peer
@@ -25,7 +27,14 @@ type carrier struct {
 	spoil func(to string, packet []byte) []byte
 }
 
-func (c *carrier) Lossy() bool { return c.lossy.Load() }
+func (c *carrier) Loses(string) bool { return c.lossy.Load() }
+
+func (c *carrier) Doubt(string) { c.doubts.Add(1) }
+
+func (c *carrier) RoundTrip(string) (time.Duration, bool) {
+	took := time.Duration(c.measured.Load())
+	return took, took != 0
+}
 
 func (c *carrier) Send(node string, packet []byte) bool {
 	c.lock.Lock()
@@ -49,7 +58,7 @@ func (c *carrier) spoilWith(f func(to string, packet []byte) []byte) map[string]
 func (c *carrier) restart(node string, change func(*Config)) {
 	_ = c.peers[node].Close()
 	p := c.start(node, func(cfg *Config) {
-		if cfg.Datagrams = c; change != nil {
+		if cfg.Ways = c; change != nil {
 			change(cfg)
 		}
 	})
@@ -120,16 +129,30 @@ func TestInsistentCallOutlastsManyLosses(t *testing.T) {
 	})
 }
 
-func TestInsistentCallsOnlyFollowOtherDatagrams(t *testing.T) {
+func TestInsistentCallsUseDatagramsOnlyIfSmallAndNeeded(t *testing.T) {
 	withStalledConnections(t, func(t *testing.T, c *carrier) {
-		c.lossy.Store(false)
 		c.peers["n1"].SetInsistent("count")
-		began := time.Now()
-		for c.count() != "" && time.Since(began) < 10*time.Second {
-			time.Sleep(100 * time.Millisecond)
+		for size, want := range map[int]bool{mostInsistent: true, mostInsistent + 1: false} {
+			if _, err := c.call("n1", "n2", "count", make([]byte, size), time.Second); (err == nil) != want {
+				t.Errorf("a request of %d bytes: %v", size, err)
+			}
 		}
-		if took := time.Since(began); took < lossyFor || took > 2*lossyFor {
-			t.Errorf("datagrams went on for %v", took)
+		if c.lossy.Store(false); c.count() != "" || c.peers["n1"].ByDatagram("n2") {
+			t.Error("datagrams go on after the loss")
+		}
+	})
+}
+
+// A connection's answer that has waited for lost packets made elections take seconds.
+func TestSinglePacketsOverruleAConnectionsRoundTrip(t *testing.T) {
+	withStalledConnections(t, func(t *testing.T, c *carrier) {
+		p := c.peers["n1"]
+		time.Sleep(p.cfg.StallTimeout / 2)
+		if p.trips.record("n2", time.Second); p.RoundTrip("n2") != time.Second || c.doubts.Load() == 0 {
+			t.Errorf("without other figures the round trip is %v, after %d doubts", p.RoundTrip("n2"), c.doubts.Load())
+		}
+		if c.measured.Store(int64(60 * time.Millisecond)); p.RoundTrip("n2") != 60*time.Millisecond {
+			t.Errorf("the round trip is %v", p.RoundTrip("n2"))
 		}
 	})
 }
@@ -137,15 +160,16 @@ func TestInsistentCallsOnlyFollowOtherDatagrams(t *testing.T) {
 // The patience with a lossy way must not keep a node from finding a relay around a cut.
 func TestLossyWayThatIsCutIsLeft(t *testing.T) {
 	withStalledConnections(t, func(t *testing.T, c *carrier) {
-		if p := c.peers["n1"]; !p.Lossy("n2") || p.Lossy("n3") {
-			t.Error("only the way to n2 has needed datagrams")
+		if p := c.peers["n1"]; !p.ByDatagram("n2") || p.ByDatagram("n3") {
+			t.Error("only n2 is known to take datagrams")
 		}
 		c.spoilWith(func(string, []byte) []byte { return nil })
+		c.lossy.Store(false) // as the table says of a cut
 		for _, p := range c.peers {
 			p.SetRelays([]string{"n1", "n2", "n3"})
 		}
 		for began := time.Now(); c.count() == ""; {
-			if time.Since(began) > lossyFor+time.Second {
+			if time.Since(began) > time.Second {
 				t.Fatal("no call goes through n3")
 			}
 		}

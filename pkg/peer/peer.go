@@ -111,8 +111,8 @@ type Config struct {
 	// choose. It must not return an address that moves, because a connection dies when its local address leaves the
 	// machine.
 	Source func(address string) netip.Addr
-	// Datagrams, if set, also carries the quick calls while the network loses packets.
-	Datagrams Datagrams
+	// Ways, if set, measures the ways, and also carries the quick calls while they lose packets.
+	Ways Ways
 	// Dial and Listen, if set, are used instead of TCP.
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	Listen func(address string) (net.Listener, error)
@@ -191,6 +191,9 @@ func New(cfg Config) (*Peer, error) {
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if p.cfg.Floor == nil {
 		p.cfg.Floor = func(string) uint64 { return 0 }
+	}
+	if p.cfg.Ways == nil {
+		p.cfg.Ways = noWays{}
 	}
 	if p.cfg.OnHeard == nil {
 		p.cfg.OnHeard = func(string) {}

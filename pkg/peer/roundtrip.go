@@ -13,8 +13,9 @@ import (
 // slowFrom is the shortest round trip that counts. The limits for a quick network allow for less.
 const slowFrom = 50 * time.Millisecond
 
-// roundTrips remembers how slow the ways to other nodes are. A slow way is measured again at once, so a single pause
-// is forgotten with the next answer. It is safe for concurrent use.
+// roundTrips times connections, for the nodes of which Ways knows nothing: older daemons, the repository voter, and those
+// that no datagram reaches. A slow way is measured again at once, so a single pause is forgotten with the next answer. It is
+// safe for concurrent use.
 type roundTrips struct {
 	mu      sync.Mutex
 	slow    map[string]sample
@@ -57,6 +58,9 @@ func (r *roundTrips) setProbing(node string, on bool) bool {
 // RoundTrip returns the measured round trip to a slow node. It is 0 for a quick node, and for one that has stopped
 // answering.
 func (p *Peer) RoundTrip(node string) time.Duration {
+	if took, known := p.cfg.Ways.RoundTrip(node); known { // a connection's answers may have waited for lost packets
+		return min(took, p.cfg.Limits().Answer)
+	}
 	p.trips.mu.Lock()
 	defer p.trips.mu.Unlock()
 	s, ok := p.trips.slow[node]
@@ -66,8 +70,11 @@ func (p *Peer) RoundTrip(node string) time.Duration {
 	return min(s.took, p.cfg.Limits().Answer)
 }
 
-// allow lengthens a limit for that many round trips to the node.
+// allow lengthens a limit for that many round trips to the node, and for lost packets.
 func (p *Peer) allow(limit time.Duration, trips int, node string) time.Duration {
+	if p.ByDatagram(node) {
+		limit += lease.LossPatience
+	}
 	return lease.Allow(limit, trips, p.RoundTrip(node))
 }
 

@@ -26,6 +26,9 @@ var helpers = []string{"pkg/buildinfo", "pkg/sleep", "pkg/executor/linux/mtab", 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
 const parts = "pkg/internal/gate pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
 
+// probes lists the packages of a part that reads what is known of the network.
+const probes = " pkg/agent/internal/prober pkg/internal/linktable"
+
 // cliBase lists the packages that every clmgr command builds on.
 const cliBase = "pkg/cli/exit pkg/cli/console pkg/cli/goal pkg/cli/session pkg/cli/grammar"
 
@@ -58,6 +61,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/cluster/typo", ""},
 	{"pkg/cluster", "pkg/cluster/shellwords pkg/cluster/typo pkg/cluster/happening pkg/cluster/mirror pkg/secret pkg/lease pkg/backup pkg/cluster/order pkg/cluster/condition pkg/cluster/endpoint pkg/zone"},
 	{"pkg/detector", "pkg/lease"},
+	{"pkg/internal/linktable", "pkg/lease"},
 	{"pkg/attribute", "pkg/cluster/mirror pkg/backup pkg/cluster pkg/cluster/condition pkg/cluster/endpoint pkg/lease pkg/zone"}, // clmgr's classes and attributes: a way to write a definition
 
 	{layer, "Decisions: Who may hold which group, and where it goes next; as pure as the terms"},
@@ -117,7 +121,7 @@ var mayImport = []struct{ pkg, allowed string }{
 
 	{layer, "Adapters: One technology each; they never decide"},
 	{"pkg/powervs", ""},
-	{"pkg/consensus", "pkg/cluster pkg/era pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall"},
+	{"pkg/consensus", "pkg/cluster pkg/era pkg/lease pkg/durable pkg/host pkg/consensus/boltcheck pkg/consensus/stall pkg/consensus/voting"},
 	{"pkg/consensus/stall", ""},
 	{"pkg/consensus/voting", ""},
 	{"pkg/consensus/boltcheck", ""},
@@ -147,11 +151,11 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/resources", parts + " pkg/host pkg/executor/replica pkg/agent/scripts pkg/executor pkg/shellscript pkg/monitor/... pkg/cluster/endpoint pkg/stall"},
 	{"pkg/agent/groups", parts + " pkg/agent/resources pkg/agent/scripts pkg/agent/watchdog pkg/executor pkg/monitor pkg/stall"},
 	{"pkg/agent/grants", parts + " pkg/deadman"},
-	{"pkg/agent/heartbeat", parts + " pkg/gossip pkg/peer"},
+	{"pkg/agent/heartbeat", parts + " pkg/consensus/voting pkg/gossip pkg/peer"},
 	{"pkg/agent/watchdog", parts + " pkg/agent/grants pkg/deadman"},
 	{"pkg/agent/decisions", parts},
 	{"pkg/agent/recovery", parts + " pkg/consensus pkg/durable pkg/era pkg/peer"},
-	{"pkg/agent/volume", parts + " pkg/agent/grants pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
+	{"pkg/agent/volume", parts + " pkg/consensus/voting pkg/agent/grants pkg/agent/voter pkg/config pkg/consensus pkg/durable pkg/identity pkg/peer pkg/repository"}, // it starts the voter's process
 	{"pkg/agent/voters", parts + " pkg/consensus/voting"},
 	{"pkg/agent/introduction", parts},
 	{"pkg/agent/joining", parts + " pkg/config pkg/identity pkg/peer"},
@@ -173,7 +177,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/load", parts + " pkg/executor pkg/monitor"},
 	{"pkg/agent/locks", parts + " pkg/server"},
 	{"pkg/agent/breakglass", parts + " pkg/agent/resources pkg/config pkg/executor pkg/identity pkg/repository"},
-	{"pkg/agent/paths", parts + " pkg/consensus/voting pkg/agent/heartbeat"},
+	{"pkg/agent/paths", parts + probes + " pkg/consensus/voting"},
 	{"pkg/agent/salvage", parts + " pkg/config pkg/executor"},
 	{"pkg/agent/diskspace", parts + " pkg/config pkg/executor pkg/host"},
 	{"pkg/agent/machine", parts + " pkg/agent/breakglass pkg/agent/diskspace pkg/config pkg/deadman pkg/host pkg/repository pkg/server"}, // checks at startup that they work
@@ -186,8 +190,9 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/agent/system", parts + " pkg/config pkg/executor/... pkg/tcpconn"},
 	{"pkg/agent/accounts", parts + " pkg/config pkg/server"},
 	{"pkg/agent/addresses", parts + " pkg/config"},
-	{"pkg/agent/nics", parts + " pkg/executor/linux"},
-	{"pkg/agent/loss", parts + " pkg/agent/nics"},
+	{"pkg/agent/internal/prober", parts + " pkg/gossip pkg/internal/linktable"},
+	{"pkg/agent/nics", parts + probes + " pkg/executor/linux"},
+	{"pkg/agent/loss", parts + probes},
 	{"pkg/agent/cspoc", parts + " pkg/agent/groups pkg/agent/resources pkg/executor pkg/executor/account pkg/internal/fileattr pkg/internal/replace pkg/look pkg/peer pkg/repository"},
 	{"pkg/agent/fencing", parts + " pkg/agent/resources pkg/executor pkg/executor/fence pkg/peer"},
 	{"pkg/agent/status", parts + " pkg/siteloss pkg/cluster/shellwords pkg/agent/paths pkg/agent/fencing pkg/agent/watchdog pkg/deadman pkg/executor pkg/gossip pkg/peer pkg/verdict pkg/attribute pkg/agent/timings"},
@@ -334,7 +339,7 @@ var importers = map[string][]string{
 }
 
 // core lists the packages that make decisions. They use no I/O, clock, randomness, goroutines or logging.
-var core = []string{"pkg/lvm", "pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
+var core = []string{"pkg/lvm", "pkg/attribute", "pkg/backup", "pkg/cluster", "pkg/detector", "pkg/internal/linktable", "pkg/consensus/voting", "pkg/lease", "pkg/state", "pkg/scheduler", "pkg/leader", "pkg/update", "pkg/rebuild",
 	"pkg/shorten", "pkg/internal/phrase", "pkg/internal/shellquote", "pkg/internal/unset", causes, "pkg/secret", "pkg/zone", "pkg/state/ring", "pkg/state/envelope",
 	"pkg/scheduler/backoff", "pkg/scheduler/proof", "pkg/scheduler/record", "pkg/scheduler/rehearsal", "pkg/scheduler/sequence", "pkg/scheduler/votes",
 	"pkg/internal/gate", "pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",

@@ -29,7 +29,7 @@ func partName(pkg string) string {
 	if !ok {
 		return ""
 	}
-	name, _, _ := strings.Cut(rest, "/")
+	name, _, _ := strings.Cut(strings.TrimPrefix(rest, "internal/"), "/")
 	return name
 }
 

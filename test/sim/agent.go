@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/leader"
@@ -345,7 +346,7 @@ func (a *agent) followPass(now lease.Instant) {
 		a.lastLeader = s.leader
 	}
 	ago := now.Sub(s.contact)
-	if s.contact == 0 || s.leader == "" || s.role == leading || a.n.witness || !s.votesHere() || ago < hurryAfter(a.params) {
+	if s.contact == 0 || s.leader == "" || s.role == leading || ago < hurryAfter(a.params) {
 		a.suspectLeader, a.hurried = 0, false
 		return
 	}
@@ -370,10 +371,9 @@ func (a *agent) followPass(now lease.Instant) {
 	if a.w.opt.Quiet && !slices.ContainsFunc(a.w.others(a.n), func(n *node) bool { return a.w.carries(a.n.index, n.index) && a.n.queue+n.queue == 0 }) {
 		return
 	}
-	a.hurried = true
-	s.leader = ""
-	s.campaign(false)
-	s.armElectionAfter(a.w.between(a.params.RaftElection, 2*a.params.RaftElection))
+	if a.hurried = true; s.stand(voting.LeaderSilent) {
+		s.armElectionAfter(a.w.between(a.params.RaftElection, 2*a.params.RaftElection))
+	}
 }
 
 func (a *agent) lookAtSuspects(now lease.Instant) {

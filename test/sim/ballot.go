@@ -3,13 +3,35 @@ package sim
 import (
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/era"
 )
 
 // This file models the rules that withhold votes (pkg/consensus ballot.go). The standing of a process is the product's
-// era.Voter.
+// era.Voter, and whether it stands for election is the product's voting.Stand.
 
-const admittedVotes = 100 * time.Millisecond
+const admittedVotes, otherVotes = 100 * time.Millisecond, 30 * time.Millisecond
+
+// holds models Node.Holds. Links here lose single messages only for moments, so no node is blamed for that. But any node may
+// believe so, and then yields for a while.
+func (s *server) holds() voting.Holds {
+	return voting.NoVote.If(!s.votesHere()) | voting.Leads.If(s.role == leading) | voting.HasLeader.If(s.leader != "" && s.leader != s.a.name) |
+		voting.StoreBusy.If(s.hung) | voting.Witness.If(s.a.n.witness) | voting.NodesFirst.If(!s.mayStand()) |
+		voting.HasHeir.If(s.heirAsked != 0 && s.now().Sub(s.heirAsked) < s.a.params.RaftElection) |
+		(voting.Yields | voting.LinkExplains).If(!s.w.opt.Quiet && !s.w.calm && s.w.chance(0.05))
+}
+
+// stand begins an election if the product's rule says so, and reports whether it does.
+func (s *server) stand(o voting.Occasion) bool {
+	step, _ := voting.Stand(o, s.holds())
+	if step == voting.StandNow {
+		s.leader = ""
+	}
+	if step != voting.Wait {
+		s.campaign(step == voting.AskFirst)
+	}
+	return step != voting.Wait
+}
 
 // lags reports whether a log that ends there is behind that of a member which still answers.
 func (s *server) lags(end era.Position) bool { return end.Before(s.a.ahead()) }
@@ -59,7 +81,7 @@ func (s *server) nextEra(term uint64) uint64 {
 // openEra stands for election in a new era, if this server is still in the term and follows nobody.
 func (s *server) openEra(term uint64) {
 	s.unlessHung(func() {
-		if s.disk.term != term || s.leader != "" && s.leader != s.a.name {
+		if step, _ := voting.Stand(voting.EraNeeded, s.holds()|voting.HasLeader.If(s.disk.term != term)); step == voting.Wait {
 			return
 		}
 		next := s.nextEra(term)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -89,19 +90,20 @@ type server struct {
 	disk *raftDisk
 	role role
 
-	commit  uint64
-	applied *entry // the one at commit
-	view    *state.State
-	voters  []string
-	leader  string        // as far as it knows
-	contact lease.Instant // of the leader
-	began   lease.Instant // of the candidacy
-	started lease.Instant // of the process
-	refused lease.Instant // when a candidate last had a shorter log
-	token   int           // of the election timer
-	votes   map[string]bool
-	pre     bool
-	asked   uint64 // the term in which its leader has asked it to campaign
+	commit    uint64
+	applied   *entry // the one at commit
+	view      *state.State
+	voters    []string
+	leader    string        // as far as it knows
+	contact   lease.Instant // of the leader
+	began     lease.Instant // of the candidacy
+	started   lease.Instant // of the process
+	refused   lease.Instant // when a candidate last had a shorter log
+	heirAsked lease.Instant // when it last asked another to stand
+	token     int           // of the election timer
+	votes     map[string]bool
+	pre       bool
+	asked     uint64 // the term in which its leader has asked it to campaign
 
 	// Leader state.
 	next, match map[string]uint64
@@ -226,7 +228,7 @@ func (s *server) armElection() {
 		if !s.hung {
 			s.leader = ""
 		}
-		s.campaign(true)
+		s.stand(voting.Timeout)
 		s.armElectionAfter(s.w.between(p.RaftElection, 2*p.RaftElection))
 	}
 	s.w.post(s.a.p, limit, "election timer", look)
@@ -244,7 +246,7 @@ func (s *server) armElectionAfter(d time.Duration) {
 
 // campaign asks for votes or, in a pre-vote, whether it would get them.
 func (s *server) campaign(pre bool) {
-	if !s.votesHere() || s.hung || s.a.m.cutOff || pre && !s.mayStand() {
+	if s.hung || s.a.m.cutOff {
 		return
 	}
 	s.role, s.pre, s.votes = candidate, pre, map[string]bool{s.a.name: true}
@@ -288,6 +290,9 @@ func (s *server) votedFor(from *agent, pre bool, term uint64, end era.Position) 
 	complete := !end.Before(s.disk.end())
 	if !complete {
 		s.refused = s.now()
+		if !pre && s.a.n.witness {
+			s.w.post(s.a.p, otherVotes, "stand", func() { _ = s.disk.term == term && s.stand(voting.CandidateFailed) })
+		}
 	}
 	answer := func(ok bool, mine uint64) {
 		s.a.answer(from, from.p.epoch, "vote", func() { from.s.countVote(s.a.name, pre, ok, term, mine) })
@@ -432,13 +437,18 @@ func (s *server) beat(term uint64) {
 	if !s.hung && s.lostMajority() { // raft checks that in its main loop
 		s.w.stats.StoodDown++
 		s.loseLead("no contact with a majority")
+		s.stand(voting.SteppedDown)
 		return
 	}
 	s.replicate("")
 	s.standDown()
-	// lead.go: keepCommitting. The real leader writes its empty entries between commands too, which only adds stamps.
+	// idle.go: keepCommitting. The real leader writes its empty entries between commands too, and a few when idle, which only adds stamps.
 	if l := s.lead; l != nil && s.now().Sub(l.lastCommit) >= time.Second && len(s.waiting) == 0 && !s.hung {
-		s.append(&entry{stamp: s.commit}, func(state.Result, uint64, error) {})
+		if last, _ := s.disk.last(); s.disk.stamped()+1 == last {
+			l.lastCommit = s.now()
+		} else {
+			s.append(&entry{stamp: s.commit}, func(state.Result, uint64, error) {})
+		}
 	}
 	s.w.post(s.a.p, min(beatEvery, s.a.params.RaftHeartbeat/3), "heartbeat", func() { s.beat(term) })
 }
@@ -458,10 +468,11 @@ func (s *server) standDown() {
 }
 
 func (s *server) askToStand(node string) {
+	s.heirAsked = s.now()
 	s.a.send(node, "stand", func(dst *agent) {
 		if dst.s.role != leading && !dst.s.hung {
-			dst.s.leader, dst.s.asked = "", dst.s.disk.term+1
-			dst.s.campaign(false)
+			dst.s.asked = dst.s.disk.term + 1
+			dst.s.stand(voting.Asked)
 		}
 	})
 }

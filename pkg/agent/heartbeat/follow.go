@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
@@ -18,7 +19,7 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	if leader != "" && leader != h.Name() {
 		h.lastLeader.Store(&leader)
 	}
-	if !ok || leader == "" || h.needs.Witness || !h.needs.Log.Voter() || ago < HurryAfter(h.Params()) || h.acrossBadLink(leader) || h.acrossSlowLink(leader, ago) {
+	if !ok || leader == "" || ago < HurryAfter(h.Params()) || h.heldBack(leader, ago) {
 		h.suspectLeader, h.hurried, h.leaderGone = 0, false, false
 		return
 	}
@@ -41,15 +42,21 @@ func (h *Heartbeats) Follow(now lease.Instant) {
 	}
 	h.hurried = true
 	h.Log().Info("the leader is silent on all paths; starting an election early", "leader", leader, "silent", ago)
-	if err := h.needs.Log.Hurry(); err != nil {
+	if err := h.needs.Log.Stand(voting.LeaderSilent); err != nil {
 		h.Log().Debug("hurry the election", "error", err)
 	}
+}
+
+// heldBack reports whether the leader's silence could start no election now, so that nobody need be asked about it.
+func (h *Heartbeats) heldBack(leader string, silent time.Duration) bool {
+	step, _ := voting.Stand(voting.LeaderSilent, h.needs.Log.Holds()|voting.LinkExplains.If(h.acrossBadLink(leader) || h.acrossSlowLink(leader, silent)))
+	return step == voting.Wait
 }
 
 // acrossBadLink reports whether lost packets explain the leader's silence. An early election would then depose a
 // living leader again and again. Raft's own election does not, because its followers refuse.
 func (h *Heartbeats) acrossBadLink(leader string) bool {
-	if h.needs.Links != nil && h.needs.Links.Lossy(leader) {
+	if h.needs.Links != nil && h.needs.Links.ByDatagram(leader) {
 		return true
 	}
 	return h.Shared.YieldsTo.Load() != nil || h.View().Concerns.BlamesLinkOf(leader) && h.RepositoryVotes()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -42,18 +43,16 @@ type Needs struct {
 	Metrics *metrics.Metrics
 	Log     Log
 	Links   Ways // may be nil
-	Witness bool // this node is one
 }
 
-// Ways knows whether the way to a node works, but loses packets.
-type Ways interface{ Lossy(node string) bool }
+// Ways knows whether the way to a node works, but loses so many packets that datagrams must help.
+type Ways interface{ ByDatagram(node string) bool }
 
 // Log is the replicated log.
 type Log interface {
-	// Voter reports whether this node has a vote.
-	Voter() bool
-	// Hurry starts an election now.
-	Hurry() error
+	// Holds returns what speaks against an election, and Stand starts one.
+	Holds() voting.Holds
+	Stand(voting.Occasion) error
 	// Followers returns the leader's view of the other servers.
 	Followers() map[string]consensus.Follower
 }

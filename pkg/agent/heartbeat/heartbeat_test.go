@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
@@ -84,7 +85,7 @@ func TestEarlyElectionBesideRepositoryWaitsForSlowHeartbeats(t *testing.T) {
 
 type lossyWayTo string
 
-func (w lossyWayTo) Lossy(node string) bool { return node == string(w) }
+func (w lossyWayTo) ByDatagram(node string) bool { return node == string(w) }
 
 // With loss on all nodes no link is blamed, and both followers can miss a few heartbeats at once.
 func TestNoEarlyElectionAcrossLossyWay(t *testing.T) {
@@ -100,6 +101,6 @@ type fakeLog struct {
 	hurries *int
 }
 
-func (l fakeLog) Voter() bool                            { return l.voter }
-func (l fakeLog) Hurry() error                           { *l.hurries++; return nil }
+func (l fakeLog) Holds() voting.Holds                    { return voting.NoVote.If(!l.voter) }
+func (l fakeLog) Stand(voting.Occasion) error            { *l.hurries++; return nil }
 func (fakeLog) Followers() map[string]consensus.Follower { return nil }

@@ -31,10 +31,17 @@ type RingNeeds struct {
 	Keys   Keys
 	Groups Groups
 	Links  Links
+	Prober Prober
 }
 
 // Links takes the datagrams of other nodes.
 type Links interface{ ReceiveDatagram(packet []byte) }
+
+// A Prober sends datagrams of its own.
+type Prober interface {
+	UseRings(*gossip.Gossip)
+	Receive(packet []byte) (own bool)
+}
 
 // Keys provides the keys for gossip. Its methods are called only from the loop.
 type Keys interface {
@@ -111,7 +118,11 @@ func (r *Rings) Reconcile(d *cluster.Definition) {
 	}
 	cfg := r.needs.Config
 	cfg.Node, cfg.ClusterUUID, cfg.Rings, cfg.Logger = r.Name(), r.needs.ClusterUUID, rings, r.Log()
-	cfg.Members, cfg.OnMessage = r.members, r.needs.Links.ReceiveDatagram
+	cfg.Members, cfg.OnMessage = r.members, func(packet []byte) {
+		if !r.needs.Prober.Receive(packet) {
+			r.needs.Links.ReceiveDatagram(packet)
+		}
+	}
 	cfg.OnHeard = func(network, node string) { r.Heard(node, detector.GossipOn(network)) }
 	var g *gossip.Gossip
 	keys, err := r.needs.Keys.GossipKeys()
@@ -129,6 +140,7 @@ func (r *Rings) Reconcile(d *cluster.Definition) {
 	}
 	r.profile = r.Params().Profile
 	r.running.Store(g)
+	r.needs.Prober.UseRings(g)
 	r.watch.Do(func() { r.Go(r.watchBlocks) })
 	r.Go(func(context.Context) {
 		for e := range g.Events() {

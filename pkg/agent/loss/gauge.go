@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -20,42 +21,46 @@ const (
 
 // A gauge follows the traffic on one interface.
 type gauge struct {
-	readings   []reading
+	readings   []Reading
+	fullUntil  lease.Instant
 	known      bool
 	rate, peak float64 // bytes a second, in the busier direction
 }
 
-type reading struct {
-	at             lease.Instant
-	received, sent uint64
+// A Reading has the counters of an interface, in bytes.
+type Reading struct {
+	At             lease.Instant
+	Received, Sent uint64
 	// Of those, the cluster's own datagrams. The loss causes them, and not they the loss.
-	ownReceived, ownSent uint64
+	OwnReceived, OwnSent uint64
 }
 
-func (g *gauge) read(r reading) {
-	if n := len(g.readings); n > 0 && (r.received < g.readings[n-1].received || r.sent < g.readings[n-1].sent) {
+func (g *gauge) read(r Reading) {
+	if n := len(g.readings); n > 0 && (r.Received < g.readings[n-1].Received || r.Sent < g.readings[n-1].Sent) {
 		g.readings = nil // the counters were reset
 	}
 	g.readings = append(g.readings, r)
-	for len(g.readings) > 2 && r.at.Sub(g.readings[1].at) >= rateOver {
+	for len(g.readings) > 2 && r.At.Sub(g.readings[1].At) >= rateOver {
 		g.readings = g.readings[1:]
 	}
 	first := g.readings[0]
-	if g.known = r.at.Sub(first.at) >= rateOver; g.known {
-		received := float64(r.received-first.received) - float64(r.ownReceived-first.ownReceived)
-		sent := float64(r.sent-first.sent) - float64(r.ownSent-first.ownSent)
-		g.rate = max(received, sent, 0) / r.at.Sub(first.at).Seconds()
+	if g.known = r.At.Sub(first.At) >= rateOver; g.known {
+		received := float64(r.Received-first.Received) - float64(r.OwnReceived-first.OwnReceived)
+		sent := float64(r.Sent-first.Sent) - float64(r.OwnSent-first.OwnSent)
+		g.rate = max(received, sent, 0) / r.At.Sub(first.At).Seconds()
 		g.peak = max(g.peak, g.rate)
 	}
 }
 
-// full reports whether the link may be full. wait is how much longer than usual the answers took.
-func (g *gauge) full(wait time.Duration) bool {
-	return !g.known || g.rate >= leastFull && (g.rate*peakShare >= g.peak || wait >= queued)
-}
-
-func (g *gauge) String() string {
-	if !g.known {
+// explains describes the traffic if the link may be full, or has lately been. wait is how much longer than usual the answers take.
+func (g *gauge) explains(wait time.Duration, now lease.Instant) string {
+	if !g.known || g.rate >= leastFull && (g.rate*peakShare >= g.peak || wait >= queued) {
+		g.fullUntil = now.Add(linktable.Calm)
+	}
+	switch {
+	case now >= g.fullUntil:
+		return ""
+	case !g.known:
 		return "its traffic is unknown"
 	}
 	return fmt.Sprintf("it carries about %.0f Mbit/s", g.rate*8/1e6)

@@ -1,122 +1,183 @@
 package loss
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/internal/gate"
+	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
+
+// This file has the rules. It has no I/O, clock or goroutine.
 
 const (
 	leastPatience = 5 * time.Second
-	askFrom       = 3           // rounds of loss, so that the other nodes have measured when their answers are needed
-	avoidFor      = time.Minute // an interface, after its loss has ended
+	// A loss counts from leastLoss. The others are asked earlier, so that they have measured when their answers are needed.
+	leastLoss, askFrom = 8 * time.Second, 2 * time.Second
+	avoidFor           = time.Minute // an interface, after its loss has ended
 	// The advice names only a few groups, because a concern's texts are short and each group takes a plan.
 	mostAdvised = 6
 )
 
-// judge draws the conclusions from a link's history, and passes them on.
-func (w *Watch) judge(l *link) {
-	view := w.View()
-	if view.Definition == nil {
-		return
+// The types of the table, for the simulation, which cannot import an internal package.
+type (
+	Table   = linktable.Table
+	Network = linktable.Network
+	Member  = linktable.Member
+	Probe   = linktable.Probe
+	Tally   = linktable.Tally
+)
+
+// The kinds of probes, likewise.
+const Echo, Ping, Neighbour, Connect = linktable.Echo, linktable.Ping, linktable.Neighbour, linktable.Connect
+
+// A Link judges one node's side of one network.
+type Link struct {
+	own, network string
+	nics         map[string]*nic
+	others       map[string]other
+	verdict      verdict
+	trial        trial
+	advice       advice
+}
+
+// A nic is one interface of a link.
+type nic struct {
+	gauge      gauge
+	verdict    verdict
+	avoidUntil lease.Instant
+}
+
+// Findings are what follows from the table at one moment.
+type Findings struct {
+	Causes []cause.Cause
+	Avoid  []string // interfaces
+	// Ask lists the nodes whose Proof is wanted, for that many Seconds.
+	Ask     []string
+	Seconds int
+}
+
+// NewLink returns a Link that has found nothing.
+func NewLink(own, network string) *Link {
+	return &Link{own: own, network: network, nics: map[string]*nic{}, others: map[string]other{}}
+}
+
+func (l *Link) nic(name string) *nic {
+	if l.nics[name] == nil {
+		l.nics[name] = &nic{}
 	}
-	patience := max(gate.Patience(view, w.Name()), leastPatience)
-	var list []concern.Concern
-	for _, c := range slices.Concat(w.judgeInterfaces(view, l, patience), w.judgeLink(view, l, patience)) {
-		list = append(list, concern.Of(c.On(w.Name())))
+	return l.nics[name]
+}
+
+// Count takes the counters of an interface.
+func (l *Link) Count(name string, r Reading) { l.nic(name).gauge.read(r) }
+
+// A Measure is what a Link needs of the table, so that the table is not held while groups are planned.
+type Measure struct {
+	now        lease.Instant
+	lasted     time.Duration
+	all        linktable.Figure
+	interfaces []string
+	each       map[string]linktable.Figure
+	proofs     map[string]Tally
+}
+
+// Read takes the figures of a network's present loss from the table.
+func Read(t *Table, n Network, now lease.Instant) Measure {
+	m := Measure{now: now, interfaces: n.Interfaces, each: map[string]linktable.Figure{}, proofs: map[string]Tally{}}
+	if began := t.Losing(n.Name, ""); began != 0 && len(n.Interfaces) > 0 {
+		m.lasted = min(now.Sub(began), linktable.Window)
+		m.all = t.Best(linktable.Key{Network: n.Name}, now.Add(-m.lasted))
+		for _, name := range n.Interfaces {
+			k := linktable.Key{Network: n.Name, Interface: name}
+			m.each[name], m.proofs[name] = t.Best(k, now.Add(-m.lasted)), proof(t, k, m.lasted, now)
+		}
 	}
-	w.Concerns.Raise(concern.LinkSource(l.Network), concern.Tidy(list))
+	return m
+}
+
+// Judge draws the conclusions. Call it every second.
+func (l *Link) Judge(m Measure, view *state.State, wall time.Time) (f Findings) {
+	patience := max(gate.Patience(view, l.own), leastPatience)
+	l.judgeInterfaces(&f, m, view, patience)
+	l.judgeLink(&f, m, view, patience, wall)
+	return f
 }
 
 // judgeInterfaces compares the interfaces of a link with each other.
-func (w *Watch) judgeInterfaces(view *state.State, l *link, patience time.Duration) (found []cause.Cause) {
-	now, moves := w.Now(), state.LeavesBadLinks(view)
-	var avoid []string
-	for _, name := range l.Interfaces {
-		n := l.nic(name)
-		e := evidence{episode: n.history.episode(), traffic: n.gauge.String()}
-		bad := e.episode.best()
-		e.lossy = len(e.episode) >= leastRounds && bad.lossy()
-		for _, sibling := range l.Interfaces {
-			if sibling != name && l.nic(sibling).history.proof(len(e.episode)).beats(bad) {
-				e.clean = append(e.clean, sibling)
-			}
-		}
-		if n.verdict.update(e, now, patience); n.verdict.due {
-			n.avoidUntil = now.Add(avoidFor)
+func (l *Link) judgeInterfaces(f *Findings, m Measure, view *state.State, patience time.Duration) {
+	moves := state.LeavesBadLinks(view)
+	for _, name := range m.interfaces {
+		n, e := l.nic(name), evidence{Figure: m.each[name]}
+		e.lossy, e.traffic = m.lasted >= leastLoss && e.Sure && e.Lossy(), n.gauge.explains(e.Queue, m.now)
+		e.clean = slices.DeleteFunc(slices.Clone(m.interfaces), func(sibling string) bool { return !m.proofs[sibling].Beats(e.Tally) })
+		if n.verdict.update(e, m.now, patience); n.verdict.due {
+			n.avoidUntil = m.now.Add(avoidFor)
 			for _, sibling := range e.clean {
 				l.nic(sibling).avoidUntil = 0
 			}
 		}
-		if moves && now < n.avoidUntil {
-			avoid = append(avoid, name)
+		if moves && m.now < n.avoidUntil {
+			f.Avoid = append(f.Avoid, name)
 		}
 		kind := cause.InterfaceLossyButStays
 		if moves {
 			kind = cause.InterfaceLossy
 		}
 		if n.verdict.named() {
-			found = append(found, n.verdict.describe(kind, l.Network).With("interface", name))
+			f.Causes = append(f.Causes, n.verdict.describe(kind, l.network).With("interface", name))
 		}
 	}
-	w.needs.NICs.Avoid(l.Network, avoid)
-	return found
 }
 
-// judgeLink compares this node's best interface with the links of other nodes.
-func (w *Watch) judgeLink(view *state.State, l *link, patience time.Duration) (found []cause.Cause) {
-	now, moves := w.Now(), state.LeavesBadLinks(view)
-	e := l.leastLoss()
-	bad := e.episode.best()
+// judgeLink compares this node's best way with those of other nodes. Every probe crosses the node's own link, so a node
+// that reaches any party without loss has a clean one.
+func (l *Link) judgeLink(f *Findings, m Measure, view *state.State, patience time.Duration, wall time.Time) {
+	moves, e := state.LeavesBadLinks(view), evidence{Figure: m.all}
+	for _, name := range m.interfaces {
+		e.traffic = cmp.Or(l.nic(name).gauge.explains(e.Queue, m.now), e.traffic)
+	}
 	// With one party, the loss may be anywhere between the two.
-	suspect := bad.lossy() && len(e.episode.byParty()) > 1
+	suspect := e.Lossy() && e.Parties > 1
 	var groups []string
 	if suspect || l.verdict.named() {
-		groups = groupsOn(view, w.Name(), l.Network)
+		groups = groupsOn(view, l.own, l.network)
 	}
-	if suspect && len(e.episode) >= askFrom {
-		nodes := whomToAsk(view, w.Name(), l.Network, groups)
-		w.ask(l, nodes, len(e.episode))
-		e.clean = l.cleanAmong(nodes, bad, now)
+	if suspect && m.lasted >= askFrom {
+		f.Ask, f.Seconds = whomToAsk(view, l.own, l.network, groups), int(m.lasted/time.Second)
+		e.clean = l.cleanAmong(f.Ask, e.Tally, m.now)
 	}
-	e.lossy = suspect && len(e.episode) >= leastRounds && e.episode.hurtsConnections()
+	e.lossy = suspect && e.Sure && m.lasted >= leastLoss
 	v := &l.verdict
-	v.update(e, now, patience)
-	if l.trial.update(v.bad(), now) && moves {
-		found = append(found, cause.LinkOnTrial.About(l.Network).WithNumber("minutes", int(l.trial.length.Minutes())))
+	v.update(e, m.now, patience)
+	if l.trial.update(v.bad(), m.now) && moves {
+		f.Causes = append(f.Causes, cause.LinkOnTrial.About(l.network).WithNumber("minutes", int(l.trial.length.Minutes())))
 	}
 	if !v.named() {
 		l.advice = advice{}
-		return found
+		return
 	}
-	c := v.describe(cause.LinkLossy, l.Network)
+	c := v.describe(cause.LinkLossy, l.network)
 	if v.bad() {
-		c = w.withMove(c, view, l, groups)
+		c = l.withMove(c, view, groups, wall)
+		if d := view.Definition; d.SiteOf(l.own) != "" && !slices.ContainsFunc(d.NodeNames(), func(n string) bool {
+			return n != l.own && d.SiteOf(n) == d.SiteOf(l.own) && view.Node(n).Alive()
+		}) {
+			c = c.Because(c.Why() + ". No other member runs in its site, so the cause may also be the link between the sites")
+		}
 	}
 	if v.due && moves && len(groups) > 0 {
 		for _, node := range e.clean {
-			found = append(found, cause.LinkBetter.About(node).With("network", l.Network))
+			f.Causes = append(f.Causes, cause.LinkBetter.About(node).With("network", l.network))
 		}
 	}
-	return append(found, c)
-}
-
-// leastLoss returns the episode of the interface that loses least, and so none if one interface loses nothing.
-func (l *link) leastLoss() (least evidence) {
-	first := true
-	for _, name := range l.Interfaces {
-		n := l.nic(name)
-		if e := n.history.episode(); len(n.history) > 0 && (first || e.best().share() < least.episode.best().share()) {
-			least, first = evidence{episode: e, traffic: n.gauge.String()}, false
-		}
-	}
-	return least
+	f.Causes = append(f.Causes, c)
 }
 
 func (v *verdict) describe(kind *cause.Kind, network string) cause.Cause {
@@ -127,11 +188,11 @@ func (v *verdict) describe(kind *cause.Kind, network string) cause.Cause {
 }
 
 // withMove adds the command that moves groups away, if the cluster would accept one.
-func (w *Watch) withMove(c cause.Cause, view *state.State, l *link, groups []string) cause.Cause {
+func (l *Link) withMove(c cause.Cause, view *state.State, groups []string, wall time.Time) cause.Cause {
 	to := l.verdict.other
 	groups = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !slices.Contains(view.Definition.Group(g).Nodes, to) })
 	if l.advice.view != view || l.advice.to != to {
-		l.advice = adviseMove(view, groups[:min(len(groups), mostAdvised)], to, w.Wall())
+		l.advice = adviseMove(view, groups[:min(len(groups), mostAdvised)], to, wall)
 	}
 	if len(l.advice.groups) == 0 {
 		return c

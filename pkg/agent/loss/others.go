@@ -1,83 +1,56 @@
 package loss
 
 import (
-	"context"
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 const (
-	// MethodProof asks a node to measure a network closely, and for its best tally there. An older daemon does not know
-	// it, and so is never taken for clean.
-	MethodProof = "link-proof"
 	// An answer counts for proofLasts from when it was asked for, because it may be slow to cross the bad link.
-	proofLasts, measureFor = 8 * time.Second, 15 * time.Second
-	// Only a few nodes are asked, because they all probe the same target then.
+	proofLasts = 8 * time.Second
+	// Only a few nodes are asked, because they may all probe the same target then.
 	leastAsked, mostAsked = 2, 4
 )
 
-type question struct {
-	Network string `json:"network"`
-	Rounds  int    `json:"rounds"`
-}
-
 // other is what another node has last said of its link.
 type other struct {
-	proof  tally
-	asked  lease.Instant
-	asking bool
+	proof Tally
+	asked lease.Instant
 }
 
-func (w *Watch) serveProof(_ context.Context, _ string, q question) (best tally, _ error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	l := w.links[q.Network]
-	if l == nil {
-		return best, nil
+// Proof answers a node whose link has lost packets for that many seconds, and makes this one measure closely.
+func Proof(t *Table, network string, seconds int, now lease.Instant) Tally {
+	if !slices.ContainsFunc(t.Networks, func(n Network) bool { return n.Name == network && len(n.Interfaces) > 0 }) {
+		return Tally{}
 	}
-	l.askedUntil = w.Now().Add(measureFor)
-	for _, name := range l.Interfaces {
-		if t := l.nic(name).history.proof(q.Rounds); t.clean() && t.Sent > best.Sent {
-			best = t
-		}
-	}
-	return best, nil
+	t.Prove(network, now)
+	return proof(t, linktable.Key{Network: network}, time.Duration(seconds)*time.Second, now)
 }
 
-// ask asks the nodes for their proofs, without waiting for them.
-func (w *Watch) ask(l *link, nodes []string, rounds int) {
-	q, began := question{l.Network, rounds}, w.Now()
-	for _, name := range nodes {
-		if l.others[name] == nil {
-			l.others[name] = &other{}
-		}
-		o := l.others[name]
-		if o.asking {
-			continue
-		}
-		o.asking = true
-		w.Go(func(ctx context.Context) {
-			ctx, cancel := context.WithTimeout(ctx, proofLasts/2)
-			defer cancel()
-			proof, err := member.Ask[tally](ctx, w.Member, name, MethodProof, q)
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			if o.asking = false; err == nil {
-				o.proof, o.asked = proof, began
-			}
-		})
+// proof returns the best tally of that time. It is empty if those ways have begun to lose packets too.
+func proof(t *Table, of linktable.Key, span time.Duration, now lease.Instant) Tally {
+	if t.Best(of, now.Add(-linktable.Calm)).Lossy() {
+		return Tally{}
+	}
+	return t.Best(of, now.Add(-span)).Tally
+}
+
+// Heard takes the Proof of a node that was asked then.
+func (l *Link) Heard(node string, proof Tally, asked lease.Instant) {
+	if asked >= l.others[node].asked {
+		l.others[node] = other{proof, asked}
 	}
 }
 
 // cleanAmong returns the nodes that have just shown a better link than the bad one.
-func (l *link) cleanAmong(nodes []string, bad tally, now lease.Instant) []string {
+func (l *Link) cleanAmong(nodes []string, bad Tally, now lease.Instant) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		o := l.others[name]
-		return o == nil || now.Sub(o.asked) > proofLasts || !o.proof.beats(bad)
+		return now.Sub(o.asked) > proofLasts || !o.proof.Beats(bad)
 	})
 }
 

@@ -61,8 +61,6 @@ func (w *Watch) HoldsBack() bool {
 // yieldsTo returns a node with a clean link if this node's is bad, or "". A node that holds most of the groups is the
 // better leader for them, whatever its link. So is one whose vote the next leader would need, across the same link.
 func (w *Watch) yieldsTo(view *state.State) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	for _, network := range slices.Sorted(maps.Keys(w.links)) {
 		v := &w.links[network].verdict
 		if n := view.Node(v.other); v.bad() && n != nil && n.Dead == nil && !holdsMost(view, w.Name()) && member.OthersAreMajority(w.Member, view) {

@@ -45,8 +45,8 @@ type Config struct {
 	Params func() lease.Params
 	// RoundTrip, if set, returns the measured round trip to a slow node, and 0 for others.
 	RoundTrip func(node string) time.Duration
-	// Lossy, if set, reports whether the way to a node loses packets, and datagrams cross it.
-	Lossy func(node string) bool
+	// ByDatagram, if set, is peer.Peer.ByDatagram.
+	ByDatagram func(node string) bool
 	// BootKey identifies this node's current boot and life.
 	BootKey func() string
 	// Detector calls a function with the detector locked.

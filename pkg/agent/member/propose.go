@@ -129,7 +129,7 @@ func reportDirectly(ctx context.Context, m *Member, c *state.Command) (state.Res
 	if err != nil {
 		return state.Result{}, err
 	}
-	r, err := Ask[ReportReply](ctx, m, node, reportMethod(m, node, b), b)
+	r, err := Ask[ReportReply](ctx, m, node, reportMethod(m, node), b)
 	if err != nil {
 		return state.Result{}, err
 	}

@@ -15,8 +15,6 @@ import (
 const (
 	// MethodQuickReport is known to every daemon that sends datagrams.
 	MethodQuickReport = "quick-report"
-	// mostQuickReport bounds its bytes, because lease requests must not wait behind it.
-	mostQuickReport = 8 << 10
 	// copiesWithin is longer than a silent connection lasts.
 	copiesWithin = 2 * time.Minute
 )
@@ -35,8 +33,8 @@ type quickReport struct {
 }
 
 // reportMethod chooses the way of a report to the leader.
-func reportMethod(m *Member, leader string, body []byte) string {
-	if m.cfg.Lossy != nil && m.cfg.Lossy(leader) && len(body) <= mostQuickReport {
+func reportMethod(m *Member, leader string) string {
+	if m.cfg.ByDatagram != nil && m.cfg.ByDatagram(leader) {
 		return MethodQuickReport
 	}
 	return methodReport

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/internal/prober"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/detector"
@@ -21,9 +22,9 @@ import (
 )
 
 const (
-	askEvery    = time.Second            // between probes of an interface, while all is well
-	askSeldom   = 2 * time.Second        // between probes of a network as a whole, while all is well
-	askWait     = 200 * time.Millisecond // timeout for one probe
+	askEvery    = time.Second     // between probes of an interface, while all is well
+	askSeldom   = 2 * time.Second // between probes of a network as a whole, while all is well
+	askWait     = prober.AskWait
 	askAgain    = 3                      // extra probes after another node reports getting answers
 	othersWait  = 700 * time.Millisecond // timeout for other nodes' answers
 	steerWait   = 100 * time.Millisecond // between attempts to steer routes around a failed interface
@@ -71,15 +72,13 @@ type nicRound struct {
 // Needs lists this package's dependencies on the rest of the daemon. A system function may be nil, in which case that
 // work is skipped.
 type Needs struct {
-	WatchLinks    func(context.Context) (<-chan linux.LinkEvent, error)
-	AskNeighbours func(ctx context.Context, name string, from []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error)
-	SteerRoutes   func(names []string, detours []linux.Detour) error
-	KeepSources   func(networks []linux.SourceNetwork) error
-	Gateways      func() map[string][]netip.Addr // the default gateways, by interface
-	Echo          func(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error)
-	Moves         bool // addresses can be moved between interfaces here
-	ByPing        bool // probes are pings, because the system offers no AskNeighbours
+	WatchLinks  func(context.Context) (<-chan linux.LinkEvent, error)
+	SteerRoutes func(names []string, detours []linux.Detour) error
+	KeepSources func(networks []linux.SourceNetwork) error
+	Gateways    func() map[string][]netip.Addr // the default gateways, by interface
+	Moves       bool                           // addresses can be moved between interfaces here
 
+	Prober   *prober.Prober
 	Listener Listener
 }
 
@@ -104,7 +103,6 @@ type NICs struct {
 	mu      sync.Mutex
 	view    View
 	plugged []netip.Addr        // addresses of the interfaces that are up and have a carrier
-	echoes  map[netip.Addr]bool // the targets that have ever answered a ping
 	lossy   map[string][]string // network -> the interfaces to avoid; see Avoid
 
 	term *member.Term
@@ -113,12 +111,8 @@ type NICs struct {
 
 // New returns a NICs that answers other nodes' queries about this node's interfaces. It knows of none before Start.
 func New(own *member.Member, needs Needs) *NICs {
-	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1), echoes: map[netip.Addr]bool{},
-		lossy: map[string][]string{}}
+	m := &NICs{Member: own, needs: needs, defined: make(chan struct{}, 1), lossy: map[string][]string{}}
 	m.probes.wake, m.probes.news = make(chan struct{}, 1), make(chan struct{}, 1)
-	if needs.ByPing {
-		m.needs.AskNeighbours = m.pingNeighbours
-	}
 	member.Serve(own, rpcNetwork, m.serveNetwork)
 	member.Serve(own, rpcTargets, m.serveTargets)
 	return m
@@ -127,7 +121,7 @@ func New(own *member.Member, needs Needs) *NICs {
 // Start starts watching the interfaces.
 func (ni *NICs) Start() {
 	ni.Go(ni.watch)
-	if ni.needs.AskNeighbours != nil {
+	if ni.needs.Prober.CanAsk() {
 		ni.Go(ni.probe)
 	}
 }
@@ -178,11 +172,9 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 		return 0
 	}
 	now := w.m.Now()
-	var next time.Duration
+	next := gatewaysEvery // the prober needs them
 	sooner := func(t time.Duration) {
-		if t = max(t, time.Millisecond); next == 0 || t < next {
-			next = t
-		}
+		next = min(next, max(t, time.Millisecond))
 	}
 	if w.uplinks.review(w.m.View(), w.table) {
 		sooner(askEvery)
@@ -211,7 +203,7 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 	for name, n := range w.table.networks {
 		// A single interface shares the state of its network, which probes.go tracks. Pings follow the routes, so they
 		// cannot tell one interface from another.
-		if w.m.needs.AskNeighbours != nil && !w.m.needs.ByPing && len(n.nics) > 1 && len(d.Nodes) > 1 {
+		if w.m.needs.Prober.TellsInterfacesApart() && len(n.nics) > 1 && len(d.Nodes) > 1 {
 			sooner(w.startDueProbes(ctx, d.Network(name), n, now))
 		}
 	}
@@ -235,7 +227,7 @@ func (w *netWatcher) startDueProbes(ctx context.Context, network *cluster.Networ
 	}
 	w.asking[name] = true
 	w.m.Go(func(context.Context) {
-		r := nicRound{network: name, answered: w.m.askOn(ctx, v.nics[name], targets)}
+		r := nicRound{network: name, answered: w.m.needs.Prober.AskOn(ctx, v.nics[name], targets)}
 		select {
 		case w.rounds <- r:
 		case <-ctx.Done():
@@ -330,12 +322,12 @@ func addressesIn(list []string) []netip.Addr {
 
 // publish exposes the failed interfaces to the work on groups, and the list of interfaces to other nodes' queries.
 func (w *netWatcher) publish(d *cluster.Definition) {
-	v, moving := View{nics: map[string][]string{}, senders: map[string][]netip.Prefix{}}, movable(d)
+	v, moving := View{nics: map[string]prober.Senders{}}, movable(d)
 	for name, n := range w.table.networks {
+		v.nics[name] = prober.Senders{}
 		for _, x := range n.nics {
 			if x.link == "" {
-				v.nics[name] = append(v.nics[name], x.name)
-				v.senders[x.name] = w.table.senders(n, x, moving)
+				v.nics[name][x.name] = w.table.senders(n, x, moving)
 			}
 			if x.failed != "" {
 				v.Failed = append(v.Failed, x.name)
@@ -345,6 +337,27 @@ func (w *netWatcher) publish(d *cluster.Definition) {
 	slices.Sort(v.Failed)
 	v.definition = d
 	w.m.set(v)
+	sides := map[string]prober.Side{}
+	for i := range d.Networks {
+		sides[d.Networks[i].Name] = prober.Side{Senders: v.nics[d.Networks[i].Name], Targets: w.m.targets(w.m.Get(), &d.Networks[i], false)}
+	}
+	w.m.needs.Prober.SetSides(sides)
+}
+
+// Avoid names the interfaces of a network that lose packets. They count as failed while another one works.
+func (ni *NICs) Avoid(network string, names []string) {
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
+	if !slices.Equal(ni.lossy[network], names) {
+		ni.lossy[network] = names
+		wakeup.Send(ni.probes.news)
+	}
+}
+
+func (ni *NICs) avoided(network string) []string {
+	ni.mu.Lock()
+	defer ni.mu.Unlock()
+	return ni.lossy[network]
 }
 
 // report posts the changes: first the interfaces, then the networks.
@@ -394,14 +407,16 @@ type View struct {
 	Failed []string // interfaces
 
 	definition *cluster.Definition
-	nics       map[string][]string       // network -> interfaces that the system reports as healthy
-	senders    map[string][]netip.Prefix // interface -> the addresses from which it may probe
+	nics       map[string]prober.Senders // network -> interfaces that the system reports as healthy
 }
 
 func (ni *NICs) set(v View) {
 	ni.mu.Lock()
 	defer ni.mu.Unlock()
-	if v.definition != ni.view.definition || !maps.EqualFunc(v.nics, ni.view.nics, slices.Equal) {
+	same := func(a, b prober.Senders) bool {
+		return maps.EqualFunc(a, b, func(_, _ []netip.Prefix) bool { return true })
+	}
+	if v.definition != ni.view.definition || !maps.EqualFunc(v.nics, ni.view.nics, same) {
 		defer ni.probes.changed()
 	}
 	ni.view = v
@@ -448,27 +463,6 @@ func (ni *NICs) hears(v View, network string, now lease.Instant) (yes bool) {
 		}
 	})
 	return yes
-}
-
-// askOn probes the targets on all the interfaces concurrently. An interface that cannot send a probe is left out.
-func (ni *NICs) askOn(ctx context.Context, names []string, targets []netip.Addr) map[string]bool {
-	out := map[string]bool{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, name := range names {
-		wg.Go(func() {
-			yes, err := ni.needs.AskNeighbours(ctx, name, ni.Get().senders[name], targets, askWait)
-			if err != nil {
-				ni.Log().Debug("cannot send probes to the neighbours of an interface", "interface", name, "error", err)
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			out[name] = yes
-		})
-	}
-	wg.Wait()
-	return out
 }
 
 // Lead records in the history when a network is lost on all nodes, or comes back. This is PowerHA's network_down

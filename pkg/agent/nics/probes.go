@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/internal/prober"
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
@@ -162,7 +163,7 @@ func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r 
 	if apart || len(v.nics[w.Name]) == 0 { // no node can be asked, or the system already reports the fault
 		r.behind = 0
 		if targets := ni.targets(v, w, false); len(targets) > 0 {
-			ni.probeTargets(ctx, v, w.Name, targets, r)
+			ni.needs.Prober.AskTargets(ctx, w.Name, v.nics[w.Name], targets, r.read)
 		}
 		return
 	}
@@ -210,12 +211,8 @@ func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *rea
 	if named || ni.gatewayMayDecide(d) {
 		targets = ni.targets(v, w, r.misses == 1)
 	}
-	if len(targets) > 0 {
-		if ni.probeTargets(ctx, v, w.Name, targets, r); r.misses == 0 {
-			return lacksNothing
-		}
-	} else {
-		r.answered, r.misses, r.lapses = 0, 0, 0
+	if ni.needs.Prober.AskTargets(ctx, w.Name, v.nics[w.Name], targets, r.read); len(targets) > 0 && r.misses == 0 {
+		return lacksNothing
 	}
 	// With a single network, no other node could be asked about a silence.
 	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(v, w.Name, ni.Now())) {
@@ -243,36 +240,16 @@ func (ni *NICs) gatewayMayDecide(d *cluster.Definition) bool {
 	return len(left) <= 2 || member.Votes(ni.Servers(), member.RepositoryServer(d))
 }
 
-// ask probes the targets on each interface of the network. If no probe can be sent at all, none answers. Only pings
-// can leave the result unknown.
-func (ni *NICs) ask(ctx context.Context, v View, network string, targets []netip.Addr) (answered, known bool) {
-	if len(targets) == 0 || len(v.nics[network]) == 0 {
-		return false, true
-	}
-	results := ni.askOn(ctx, v.nics[network], targets)
-	return anyTrue(results), len(results) > 0 || !ni.needs.ByPing
-}
-
 // answers reports whether one of the targets answers.
 func (ni *NICs) answers(ctx context.Context, v View, network string, targets []netip.Addr) bool {
-	answered, _ := ni.ask(ctx, v, network, targets)
+	answered, _ := ni.needs.Prober.Ask(ctx, v.nics[network], targets)
 	return answered
 }
 
 // silent reports whether it is known that none of the targets answers.
 func (ni *NICs) silent(ctx context.Context, v View, network string, targets []netip.Addr) bool {
-	answered, known := ni.ask(ctx, v, network, targets)
+	answered, known := ni.needs.Prober.Ask(ctx, v.nics[network], targets)
 	return known && !answered
-}
-
-// probeTargets records one probe of the targets. An unknown result counts as if there were none.
-func (ni *NICs) probeTargets(ctx context.Context, v View, network string, targets []netip.Addr, r *reach) {
-	began := ni.Now()
-	if answered, known := ni.ask(ctx, v, network, targets); known {
-		r.probed(began, answered)
-	} else {
-		r.answered, r.misses = 0, 0
-	}
 }
 
 // targets returns the network's probe targets, or else the default gateways behind its interfaces. If fresh is set, it
@@ -296,7 +273,7 @@ func (ni *NICs) targets(v View, w *cluster.Network, fresh bool) []netip.Addr {
 		if len(v.nics[network.Name]) == 0 { // the routes may have gone with the link
 			found[network.Name] = known[network.Name]
 		}
-		for _, name := range v.nics[network.Name] {
+		for _, name := range slices.Sorted(maps.Keys(v.nics[network.Name])) {
 			found[network.Name] = append(found[network.Name], byInterface[name]...)
 		}
 	}
@@ -329,14 +306,10 @@ func (ni *NICs) neighbours(v View, w *cluster.Network, without string) []netip.A
 // otherwise the zero Addr. Such a witness answers no probe, and its heartbeats may come over any interface.
 func (v View) routedWitness(n *cluster.Node, network string) netip.Addr {
 	a, err := netip.ParseAddr(member.PlainAddress(n.Addresses[network]))
-	if err != nil || !n.Witness || slices.ContainsFunc(v.nics[network], func(name string) bool { return onLink(v.senders[name], a) }) {
+	if err != nil || !n.Witness || prober.OnLink(slices.Concat(slices.Collect(maps.Values(v.nics[network]))...), a) {
 		return netip.Addr{}
 	}
 	return a
-}
-
-func onLink(own []netip.Prefix, a netip.Addr) bool {
-	return slices.ContainsFunc(own, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
 // worksElsewhere asks the other nodes, over whatever network reaches them, and reports whether one says yes. Witnesses
@@ -367,7 +340,7 @@ func (ni *NICs) worksElsewhere(ctx context.Context, d *cluster.Definition, netwo
 
 // network returns the named network of the definition if this node can probe it, and nil otherwise.
 func (ni *NICs) network(v View, name string) *cluster.Network {
-	if v.definition == nil || ni.needs.AskNeighbours == nil {
+	if v.definition == nil || !ni.needs.Prober.CanAsk() {
 		return nil
 	}
 	return v.definition.Network(name)
@@ -407,7 +380,7 @@ func (ni *NICs) checkTargets(ctx context.Context, v View, w *cluster.Network) st
 		return "probes cannot be sent on this system"
 	}
 	targets := ni.targets(v, w, true)
-	if len(targets) == 0 && ni.needs.ByPing {
+	if len(targets) == 0 && !ni.needs.Prober.TellsInterfacesApart() {
 		return "there is no probe target"
 	}
 	if len(targets) == 0 {

@@ -3,6 +3,7 @@ package nics
 import (
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -17,8 +18,6 @@ const (
 	// stillReached is how long an answer stays valid once a target has answered after a cut, because a router may
 	// rate-limit its answers.
 	stillReached = 2500 * time.Millisecond
-	// steadyAnswers in a row are unlikely on a link that loses most packets.
-	steadyAnswers = 3
 )
 
 // A Reach is the state of a network's targets since this node lost contact with the other of two nodes.
@@ -46,7 +45,6 @@ type reach struct {
 	// The targets are the probe targets, or else the default gateways.
 	answered lease.Instant // start of the last answered probe; 0 if none
 	misses   int           // consecutive unanswered probes
-	answers  int           // consecutive answered ones
 	lapses   int           // how often they have fallen silent since they last answered steadily
 
 	behind lease.Instant // since when another node has been better off; 0 if none is
@@ -54,18 +52,9 @@ type reach struct {
 	hits   int           // consecutive rounds without that lack
 }
 
-// probed records one probe of the targets.
-func (r *reach) probed(began lease.Instant, answered bool) {
-	if answered {
-		r.answered, r.misses, r.answers = began, 0, r.answers+1
-	} else {
-		r.misses, r.answers = r.misses+1, 0
-	}
-	if r.misses == missLimit && r.answered != 0 {
-		r.lapses++
-	} else if r.answers == steadyAnswers {
-		r.lapses = 0
-	}
+// read takes the figures of the targets' row.
+func (r *reach) read(row *linktable.Row) {
+	r.answered, r.misses, r.lapses = row.Answered, row.Missed, row.Lapses(missLimit)
 }
 
 // faint reports whether the targets answer only now and then. One lapse is an ordinary outage.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
+	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -38,10 +39,14 @@ func TestTargetsAreFaintOnlyIfTheyKeepFallingSilent(t *testing.T) {
 	for probes, want := range map[string]bool{"+++-+--+-+": false, "+++---------+": false, "------+---": false,
 		"+++---+++---": false, "+++----+---": true, "+---+---++-+": true, "+---+---+++": false} {
 		var r reach
+		var table linktable.Table
 		for i, sign := range probes {
-			r.probed(second(float64(i+1)), sign == '+')
+			at := second(float64(i + 1))
+			if table.Sent(linktable.Key{}, at); sign == '+' {
+				table.Answer(linktable.Key{}, at, at)
+			}
 		}
-		if r.faint() != want {
+		if r.read(table.Row(linktable.Key{})); r.faint() != want {
 			t.Errorf("%s: faint is %v", probes, !want)
 		}
 	}

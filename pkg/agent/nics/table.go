@@ -42,7 +42,7 @@ type nic struct {
 // While no interface gets answers, none falls behind the others, so that when all come back together the first answer
 // proves nothing against the rest.
 func record(nics []*nic, answered map[string]bool) {
-	some := anyTrue(answered)
+	some := slices.Contains(slices.Collect(maps.Values(answered)), true)
 	for _, n := range nics {
 		yes, asked := answered[n.name]
 		switch {
@@ -59,15 +59,6 @@ func record(nics []*nic, answered map[string]bool) {
 			}
 		}
 	}
-}
-
-func anyTrue(m map[string]bool) bool {
-	for _, v := range m {
-		if v {
-			return true
-		}
-	}
-	return false
 }
 
 // markFailed decides which interfaces of a network have failed. A fault that the system reports (no carrier, switched

@@ -15,15 +15,18 @@ import (
 type Broken []concern.Raised
 
 // Separate takes the reports of broken paths out of a cluster's concerns. It drops those that a silent member or
-// one member's own link explains.
+// one member's own link explains, and leaves one for a link between two sites.
 func Separate(view *state.State, all []concern.Raised) (broken Broken, rest []concern.Raised) {
 	for _, r := range all {
 		switch {
-		case r.Source != source:
+		case r.Source != source && r.Source != sitesSource:
 			rest = append(rest, r)
 		case r.Code == cause.PathLossy.Code && (losesOnOwnLink(all, r.Node) || losesOnOwnLink(all, r.Object)):
-		case view.Node(r.Node).Alive() && view.Node(r.Object).Alive():
+		case !view.Node(r.Node).Alive() || !view.Node(r.Object).Alive():
+		case r.Source == source:
 			broken = append(broken, r)
+		case !slices.ContainsFunc(rest, func(o concern.Raised) bool { return o.Source == sitesSource && o.What == r.What }):
+			rest = append(rest, r)
 		}
 	}
 	return broken, rest

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
@@ -298,7 +299,7 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 			}
 			if rep.State == voter.Running && vo.cut.farFromLeader() && vo.Term() == nil {
 				// This node has a majority from now on, and need not wait for the log's next attempt to find it.
-				if err := vo.needs.Log.Hurry(); err != nil {
+				if err := vo.needs.Log.Stand(voting.VoterArrived); err != nil {
 					vo.Log().Debug("hurry the election", "error", err)
 				}
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -78,8 +79,8 @@ type Log interface {
 	Leader() (server string, term uint64)
 	// Followers returns the leader's view of the other servers.
 	Followers() map[string]consensus.Follower
-	// Hurry makes this node stand for election now.
-	Hurry() error
+	// Stand starts an election, unless something holds it back.
+	Stand(voting.Occasion) error
 }
 
 // Links closes the connections to a server.

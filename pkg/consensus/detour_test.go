@@ -53,9 +53,11 @@ func withoutStreams(t *testing.T, test func(t *testing.T, c *byCalls, lead *Lead
 		defer c.close()
 		c.away.Store(new([]string))
 		c.tune = func(cfg *Config) {
-			cfg.Lossy = func(string) bool { return c.lossy.Load() }
-			cfg.Call = func(ctx context.Context, to string, message []byte) ([]byte, error) {
-				return c.call(ctx, cfg.ID, to, message)
+			cfg.Detour = func(to string) Call {
+				if !c.lossy.Load() {
+					return nil
+				}
+				return func(ctx context.Context, message []byte) ([]byte, error) { return c.call(ctx, cfg.ID, to, message) }
 			}
 			cfg.Ahead = func() (end era.Position) {
 				if c.behind.Load() {

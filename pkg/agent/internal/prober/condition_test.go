@@ -1,4 +1,4 @@
-package nics
+package prober
 
 import (
 	"context"
@@ -9,14 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
-
-func onOneSubnet() View {
-	return View{nics: map[string][]string{"net1": {"eth0"}}, senders: map[string][]netip.Prefix{"eth0": {netip.MustParsePrefix("192.0.2.1/24")}}}
-}
 
 func TestPingFallsBackOnARPOnlyForNeighbourThatIgnoresPings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -28,14 +22,14 @@ func TestPingFallsBackOnARPOnlyForNeighbourThatIgnoresPings(t *testing.T) {
 			}
 			return yes, nil
 		}
-		ni := New(membertest.New(t, "a").Member("a"), Needs{
+		p := New(membertest.New(t, "a").Member("a"), Needs{
 			Echo: func(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error) {
 				return answer(ctx, slices.Contains(pings, target.String()), wait)
 			},
 			AskNeighbours: func(ctx context.Context, _ string, _ []netip.Prefix, targets []netip.Addr, wait time.Duration) (bool, error) {
 				return answer(ctx, slices.ContainsFunc(targets, func(a netip.Addr) bool { return slices.Contains(arp, a.String()) }), wait)
 			}})
-		ni.view = onOneSubnet()
+		p.SetSides(map[string]Side{"net1": {Senders: Senders{"eth0": {netip.MustParsePrefix("192.0.2.1/24")}}}})
 		for _, c := range []struct {
 			name                string
 			targets, pings, arp []string
@@ -51,33 +45,12 @@ func TestPingFallsBackOnARPOnlyForNeighbourThatIgnoresPings(t *testing.T) {
 		} {
 			pings, arp = c.pings, c.arp
 			began, got := time.Now(), ""
-			if err := ni.Ping(t.Context(), c.targets, 2*time.Second); err != nil {
+			if err := p.Ping(t.Context(), c.targets, 2*time.Second); err != nil {
 				got = err.Error()
 			}
 			if got != c.want || time.Since(began) > 2*time.Second {
 				t.Errorf("%s: %q after %s of fake time, want %q", c.name, got, time.Since(began), c.want)
 			}
-		}
-	})
-}
-
-func TestWitnessCountsOnlyAsNeighbour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c, d := membertest.New(t, "a", "b", "w"), membertest.Definition("a", "b", "w")
-		d.Node("w").Witness = true
-		ni, v := New(c.Member("a"), Needs{}), onOneSubnet()
-		v.definition = d
-		time.Sleep(time.Minute)
-		ni.Heard("w", detector.GossipOn("net1"))
-		if all := ni.neighbours(v, d.Network("net1"), ""); len(all) != 2 || !ni.hears(v, "net1", ni.Now()) {
-			t.Errorf("a witness in the subnet does not count; the neighbours are %v", all)
-		}
-		d.Node("w").Addresses["net1"] = "198.51.100.3/24"
-		if all := ni.neighbours(v, d.Network("net1"), ""); len(all) != 1 || ni.hears(v, "net1", ni.Now()) {
-			t.Errorf("a routed witness counts; the neighbours are %v", all)
-		}
-		if othersLive(&state.State{Definition: d, Nodes: map[string]*state.Node{"a": {Incarnation: 1}, "w": {Incarnation: 2}}}, "a") {
-			t.Error("the witness counts as a node that could take the groups")
 		}
 	})
 }

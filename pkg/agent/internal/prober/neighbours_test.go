@@ -1,4 +1,4 @@
-package nics
+package prober
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestSilenceOfPingsCountsOnlyAfterAnAnswer(t *testing.T) {
-	ni := &NICs{echoes: map[netip.Addr]bool{}}
+	p := &Prober{echoes: map[netip.Addr]bool{}}
 	from := []netip.Prefix{netip.MustParsePrefix("10.1.1.1/24")}
 	for i, step := range []struct {
 		target      string
@@ -24,8 +24,8 @@ func TestSilenceOfPingsCountsOnlyAfterAnAnswer(t *testing.T) {
 		{"10.1.1.254", false, syscall.EHOSTDOWN, false, true},
 		{"10.1.1.254", false, syscall.EMFILE, false, false},
 	} {
-		ni.needs.Echo = func(context.Context, netip.Addr, time.Duration) (bool, error) { return step.answers, step.unsent }
-		yes, err := ni.pingNeighbours(t.Context(), "en0", from, addressesIn([]string{step.target}), askWait)
+		p.needs.Echo = func(context.Context, netip.Addr, time.Duration) (bool, error) { return step.answers, step.unsent }
+		yes, err := p.pingNeighbours(t.Context(), "en0", from, []netip.Addr{netip.MustParseAddr(step.target)}, AskWait)
 		if yes != step.want || (err == nil) != step.known {
 			t.Errorf("step %d: %v, %v", i, yes, err)
 		}

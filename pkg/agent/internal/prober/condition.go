@@ -1,9 +1,10 @@
-package nics
+package prober
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,13 +15,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// Ping returns nil if one of the targets answers within wait, and otherwise says why none did.
+// Ping serves a condition. It returns nil if one of the targets answers within wait, and otherwise says why none did.
 //
 // Some routers ignore pings, so a neighbour may also answer as a probe target does, by ARP or neighbour discovery. That
 // proves less, because it passes packet filters and a hypervisor may answer in the target's place. So it no longer
 // counts once the target is known to answer pings.
-func (ni *NICs) Ping(ctx context.Context, addresses []string, wait time.Duration) error {
-	targets := addressesIn(addresses)
+func (p *Prober) Ping(ctx context.Context, addresses []string, wait time.Duration) error {
+	var targets []netip.Addr
+	for _, text := range addresses {
+		if a, err := netip.ParseAddr(text); err == nil {
+			targets = append(targets, a.Unmap())
+		}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	answered, unsent := make(chan struct{}, 1), make([]error, len(targets))
 	var pings sync.WaitGroup
@@ -29,19 +35,19 @@ func (ni *NICs) Ping(ctx context.Context, addresses []string, wait time.Duration
 	for i, t := range targets {
 		pings.Go(func() {
 			var yes bool
-			if yes, unsent[i] = ni.echo(ctx, t, wait); yes {
+			if yes, unsent[i] = p.echo(ctx, t, wait); yes {
 				wakeup.Send(answered)
 			}
 		})
 	}
 	// All targets get a moment to show that they answer pings, even if one is enough.
 	end := time.Now().Add(wait)
-	if err := sleep.For(ctx, min(askWait, wait/4)); err != nil {
+	if err := sleep.For(ctx, min(AskWait, wait/4)); err != nil {
 		return err
 	}
 	for len(answered) == 0 && time.Until(end) > 0 {
 		next := time.After(min(wait/3, time.Until(end)))
-		if ni.neighbourAnswers(ctx, targets, min(askWait, time.Until(end))) {
+		if p.neighbourAnswers(ctx, targets, min(AskWait, time.Until(end))) {
 			return nil
 		}
 		select {
@@ -62,34 +68,37 @@ func (ni *NICs) Ping(ctx context.Context, addresses []string, wait time.Duration
 }
 
 // echo pings one target, and remembers that it has answered.
-func (ni *NICs) echo(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error) {
-	if ni.needs.Echo == nil {
+func (p *Prober) echo(ctx context.Context, target netip.Addr, wait time.Duration) (bool, error) {
+	if p.needs.Echo == nil {
 		return false, errors.New("pings cannot be sent on this system")
 	}
-	yes, err := ni.needs.Echo(ctx, target, wait)
+	yes, err := p.needs.Echo(ctx, target, wait)
 	if yes {
-		ni.mu.Lock()
-		defer ni.mu.Unlock()
-		ni.echoes[target] = true
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.echoes[target] = true
 	}
 	return yes, err
 }
 
 // neighbourAnswers probes those targets that are on one of the cluster's networks and have never answered a ping.
-func (ni *NICs) neighbourAnswers(ctx context.Context, targets []netip.Addr, wait time.Duration) bool {
-	if ni.needs.AskNeighbours == nil || ni.needs.ByPing {
+func (p *Prober) neighbourAnswers(ctx context.Context, targets []netip.Addr, wait time.Duration) bool {
+	if !p.TellsInterfacesApart() {
 		return false
 	}
-	ni.mu.Lock()
-	senders := ni.view.senders
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t netip.Addr) bool { return ni.echoes[t] })
-	ni.mu.Unlock()
+	p.mu.Lock()
+	senders := Senders{}
+	for _, side := range p.sides {
+		maps.Copy(senders, side.Senders)
+	}
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t netip.Addr) bool { return p.echoes[t] })
+	p.mu.Unlock()
 	answered := make(chan struct{}, 1)
 	var probes sync.WaitGroup
 	for name, from := range senders {
 		var near []netip.Addr
 		for _, t := range targets {
-			if onLink(from, t) || t.Zone() == name {
+			if OnLink(from, t) || t.Zone() == name {
 				near = append(near, t.WithZone(""))
 			}
 		}
@@ -97,7 +106,7 @@ func (ni *NICs) neighbourAnswers(ctx context.Context, targets []netip.Addr, wait
 			continue
 		}
 		probes.Go(func() {
-			if yes, _ := ni.needs.AskNeighbours(ctx, name, from, near, wait); yes {
+			if yes, _ := p.needs.AskNeighbours(ctx, name, from, near, wait); yes {
 				wakeup.Send(answered)
 			}
 		})

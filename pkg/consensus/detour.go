@@ -10,23 +10,19 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
-// On a way that loses many packets, a stream stands still for seconds, and a new one takes longer than an election. So
-// raft's small messages then travel by Config.Call, which does not back off.
+// The owner may replace the streams to a server by calls (Config.Detour).
 //
 // Why two nodes still cannot hold one group. Such a message joins those of the streams before any of them is screened,
 // and only its real answer counts. It may arrive late or twice, which raft bears.
 
-const (
-	// mostByCall bounds a message, because lease requests must not wait behind it.
-	mostByCall = 8 << 10
-	// Entries of pieceSize bytes fit into two Ethernet frames, with the sender's certificate and signature.
-	pieceSize, entryWrapping = 1800, 80
-	// callTrip is enough for a call with several tries. The measured round trip has TCP's long pauses in it.
-	callTrip = 500 * time.Millisecond
-)
+// A Call passes a message to a server's Receive once or more often, and returns an answer to it. It must check the server
+// as Config.Dial does, and return when its context is done.
+type Call func(ctx context.Context, message []byte) ([]byte, error)
+
+// Entries of pieceSize bytes fit into two Ethernet frames, with the sender's certificate and signature.
+const pieceSize, entryWrapping = 1800, 80
 
 // A message has one of raft's requests.
 type message struct {
@@ -57,37 +53,26 @@ func unpack[T any](b []byte) (value T, err error) {
 	return value, err
 }
 
-// byCall reports whether small messages to the server should avoid the streams.
-func (c Config) byCall(server string) bool { return c.Call != nil && c.Lossy != nil && c.Lossy(server) }
-
-func (t *transport) byCall(server raft.ServerID) bool {
-	return t.node != nil && t.node.cfg.byCall(string(server))
-}
-
-func (s *streams) isLossy(server string) bool { return s.lossy != nil && s.lossy(server) }
-
-// cancelOnLoss ends a dial once a call would be quicker. Lost packets make a way look slow, so its own limit is long.
-func (s *streams) cancelOnLoss(ctx context.Context, server string, cancel func()) {
-	for sleep.For(ctx, transportTimeout/2) == nil {
-		if s.isLossy(server) {
-			cancel()
-		}
+func (t *transport) detour(server raft.ServerID) Call {
+	if t.node == nil || t.node.cfg.Detour == nil {
+		return nil
 	}
+	return t.node.cfg.Detour(string(server))
 }
 
-// exchange sends a message by call while the way loses packets, and otherwise by stream.
+// exchange sends a message by the detour if there is one, and otherwise by stream.
 func exchange[R any](t *transport, server raft.ServerID, m message, resp *R, byStream func() error) error {
-	if !t.byCall(server) {
+	call := t.detour(server)
+	if call == nil {
 		return byStream()
 	}
-	t.closePipelines(server) // entries may be stuck in one
 	body, err := pack(m)
-	if err != nil || len(body) > mostByCall {
-		return byStream()
+	if err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(t.node.ctx, t.node.cfg.allow(lease.LossPatience, 1, string(server)))
 	defer cancel()
-	answer, err := t.node.cfg.Call(ctx, string(server), body)
+	answer, err := call(ctx, body)
 	if err != nil {
 		return err
 	}
@@ -101,7 +86,7 @@ func exchange[R any](t *transport, server raft.ServerID, m message, resp *R, byS
 	return nil
 }
 
-// appendEntries sends entries in pieces while the way loses packets. A backlog would otherwise fill so many packets that
+// appendEntries sends entries in pieces on a detour. A backlog would otherwise fill so many packets that
 // they never all arrive.
 func (t *transport) appendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	by := t.NetworkTransport
@@ -110,7 +95,7 @@ func (t *transport) appendEntries(id raft.ServerID, to raft.ServerAddress, req *
 	}
 	for rest := req; rest != nil; {
 		piece := rest
-		if rest = nil; t.byCall(id) {
+		if rest = nil; t.detour(id) != nil {
 			piece, rest = cutPiece(*piece)
 		}
 		*resp = raft.AppendEntriesResponse{}
@@ -148,7 +133,7 @@ func (t *transport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, req *raf
 	return exchange(t, id, m, resp, func() error { return t.NetworkTransport.TimeoutNow(id, to, req, resp) })
 }
 
-// Receive answers what another server has passed to its Config.Call. The caller must have checked the sender as
+// Receive answers what another server has passed to its Call. The caller must have checked the sender as
 // Config.Listener does.
 func (n *Node) Receive(ctx context.Context, body []byte) ([]byte, error) {
 	m, err := unpack[message](body)
