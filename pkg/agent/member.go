@@ -283,6 +283,7 @@ func (m *member) openLog(again bool) error {
 			}
 			return m.links.Dial(ctx, base.NodeOf(server), peer.ProtoRaft)
 		},
+		WritesOften: func() bool { return len(m.View().BehindFormat(13)) > 0 },
 		Detour: func(server string) consensus.Call {
 			node := base.NodeOf(server)
 			if !m.links.ByDatagram(node) || m.recovery.MayTalk(node) != nil {

@@ -424,7 +424,7 @@ func TestIdleLeaderWritesSeldomAndStampsEachCommand(t *testing.T) {
 				t.Fatalf("the leader has not made sure of its log for %v", idle)
 			}
 		}
-		if written := b.Stats().LastIndex - before; written != uint64(137*time.Second/writeEvery) || lead.Ctx.Err() != nil {
+		if written := b.Stats().LastIndex - before; written != uint64(137*time.Second/writeEvery) || b.Aged() != b.Stats().LastIndex-1 || lead.Ctx.Err() != nil {
 			t.Errorf("%d entries in 137 s; the lead: %v", written, lead.Ctx.Err())
 		}
 	})

@@ -70,6 +70,9 @@ func (v *Voter) LastEntry() (index, term uint64, err error) { return v.n.LastEnt
 // Tail calls Node.Tail.
 func (v *Voter) Tail(f func(index, term uint64, data []byte)) error { return v.n.Tail(f) }
 
+// Aged calls Node.Aged.
+func (v *Voter) Aged() uint64 { return v.n.Aged() }
+
 // Committed calls Node.Committed.
 func (v *Voter) Committed() uint64 { return v.n.Committed() }
 

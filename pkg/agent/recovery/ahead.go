@@ -28,6 +28,8 @@ type logEnd struct {
 	Votes bool `json:"votes,omitempty"`
 	// Present means that the asker was neither silent nor dead when that log ended.
 	Present bool `json:"present,omitempty"`
+	// Aged is an entry that was written many seconds before the last. An idle log has too few entries to count them.
+	Aged uint64 `json:"aged,omitempty"`
 }
 
 // A lead is the end of a longer log, and the time of the last answer about it.
@@ -118,9 +120,9 @@ func (rec *Recovery) follow(node string, theirs logEnd) {
 	})
 }
 
-// compareLength notes if this store lacks many entries that were written while its node was present.
+// compareLength notes if this store lacks many or old entries that were written while its node was present.
 func (rec *Recovery) compareLength(node string, theirs logEnd) {
-	if !theirs.Present || rec.endAtStart == 0 || rec.endAtStart+nearly >= theirs.Index {
+	if !theirs.Present || rec.endAtStart == 0 || rec.endAtStart+nearly >= theirs.Index && rec.endAtStart >= theirs.Aged {
 		return
 	}
 	rec.memory.mu.Lock()

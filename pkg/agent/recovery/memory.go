@@ -312,7 +312,7 @@ func AnswerMemory(from string, body []byte, view *state.State, log Entries, lead
 	if log == nil {
 		return json.Marshal(rememberReply{NotYet: true})
 	}
-	r := rememberReply{Leading: leads, Log: &logEnd{Votes: log.Voter(), Present: view.Node(from).Alive()}}
+	r := rememberReply{Leading: leads, Log: &logEnd{Votes: log.Voter(), Present: view.Node(from).Alive(), Aged: log.Aged()}}
 	if n := view.Node(from); n != nil {
 		r.Boot = n.Random
 	}

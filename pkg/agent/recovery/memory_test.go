@@ -43,6 +43,8 @@ type entries struct {
 func (e entries) Voter() bool       { return true }
 func (e entries) Committed() uint64 { return 0 }
 
+func (e entries) Aged() uint64 { return 0 }
+
 func (e entries) LastEntry() (index, term uint64, err error) { return uint64(len(e.list)), 1, nil }
 
 func (e entries) Tail(f func(index, term uint64, data []byte)) error {

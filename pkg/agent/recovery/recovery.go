@@ -51,6 +51,7 @@ type Log interface {
 type Entries interface {
 	Voter() bool
 	Committed() uint64
+	Aged() uint64
 	LastEntry() (index, term uint64, err error)
 	Tail(f func(index, term uint64, data []byte)) error
 }
