@@ -122,7 +122,7 @@ race() {
   all=$($GO list ./pkg/... ./test/sim)
   # A race costs a node only in what the daemons link.
   [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |
-    grep -Ev "$sequential|/pkg/(agent/(backup|cspoc|evidence|inspect|rebuild|update)|executor/(aix|drbd|linux|ocf|promotable(/.*)?|systemd))$")
+    grep -Ev "$sequential|/pkg/(agent/(backup|cspoc|evidence|inspect|rebuild|update)|executor/(aix|linux|ocf))$")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
   tests race-bubbles -race -short -timeout 40m -skip "$skip" -cpu 1 $bubbles || failed=yes
   tests race -race -short -timeout 20m -skip "$skip" $(grep -vxF "$bubbles" <<<"$all") || failed=yes

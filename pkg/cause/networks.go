@@ -26,7 +26,7 @@ var (
 			"and switch ports. To see the errors, run on both", Command: "netstat -i"})
 	SitesLossy = PathLossy.variant(Kind{
 		What:    "the link between the sites {sites} loses packets",
-		Why:     "about {percent} % of the probes from {node} to {object} (network {network}) got no answer, but the link of {node} itself is clean",
+		Why:     "about {percent} % of the probes from {node} to {object} (network {network}) got no answer, but {node}'s own link is clean",
 		Advice:  "Nothing moves, because no node is better off. Check that link, its switches, and the traffic on it. To measure all paths",
 		Command: "clmgr verify cluster"})
 

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 
 var (
 	lossPercent = flag.Int("loss-percent", 30, "the tests of a bad link: the share of frames that it loses in each direction")
+	lossOnAll   = flag.Int("loss-on-all", 20, "the same, where all links are bad")
 	lossFor     = flag.Duration("loss", 20*time.Second, "the tests of a bad link: how long the application must live on")
 )
 
@@ -39,12 +41,17 @@ func (w *world) filterAtSwitch(command string) {
 	}
 }
 
-// behindBadLink runs a test in each kind of cluster in which the holder's leases must cross its own link.
-func behindBadLink(t *testing.T, settings string, percent int, test func(w *world, holder string)) {
+func needNftables(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("nft"); err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and nftables")
 	}
+}
+
+// behindBadLink runs a test in each kind of cluster in which the holder's leases must cross its own link.
+func behindBadLink(t *testing.T, settings string, percent int, test func(w *world, holder string)) {
+	t.Helper()
+	needNftables(t)
 	follower := func(w *world) string { return w.other(w.leader()) }
 	for _, c := range []struct {
 		name   string
@@ -94,13 +101,35 @@ func TestGroupLeavesBadLink(t *testing.T) {
 	})
 }
 
-// No node is better off, so the application lives on.
+// The link between two sites loses packets. No cable is to blame, and the group is no better off in the other site.
+func TestLossBetweenSitesMovesNothing(t *testing.T) {
+	t.Parallel()
+	needNftables(t)
+	w := begin(t, setup{nodes: 4, witness: true, rooms: true, profile: "default"})
+	w.place("node2")
+	pid, rules := w.appPID("node2"), ""
+	for from, to := range map[string][2]string{"p1n1, p2n1": {"node3", "node4"}, "p3n1, p4n1": {"node1", "node2"}} {
+		rules += fmt.Sprintf("iifname { %s } ip daddr { %s, %s } numgen random mod 100 < 20 drop; ", from, w.nodeAddress(to[0]), w.nodeAddress(to[1]))
+	}
+	w.filterAtSwitch("table bridge loss { chain between { type filter hook prerouting priority 0; " + rules + "}; }")
+	w.await("the link between the sites is named", func() string {
+		out := w.run("node1", "clmgr", "check", "-v").Stdout
+		if strings.Contains(out, "the link of node") || w.appPID("node2") != pid {
+			t.Fatalf("a clean link is blamed, or the group was stopped:\n%s", out)
+		}
+		_ = sleep.For(t.Context(), time.Second)
+		return lacks(strings.Contains(out, "the link between the sites a and b loses packets"), out)
+	})
+	w.livesOn("node2", *lossFor/2)
+}
+
+// No node is better off, so the application lives on. A fifth on each link is the most that the manual promises for.
 func TestGroupStaysWhenAllLinksAreBad(t *testing.T) {
 	t.Parallel()
-	behindBadLink(t, "", *lossPercent, func(w *world, holder string) {
+	behindBadLink(t, "", *lossOnAll, func(w *world, holder string) {
 		for _, n := range w.nodes {
 			if n != holder {
-				w.spoilLink(n, *lossPercent)
+				w.spoilLink(n, *lossOnAll)
 			}
 		}
 		w.livesOn(holder, 2**lossFor)

@@ -263,39 +263,50 @@ func BenchmarkColdStart(b *testing.B) {
 
 // usage is the resource usage of the product's processes on a node.
 type usage struct {
-	cpu         time.Duration
-	pss, locked int64 // KiB
-	procs       []string
+	cpu              time.Duration
+	pss, locked      int64 // KiB
+	written, packets int64 // bytes to disks, and packets that the whole machine has sent
+	procs            []string
 }
 
-// use sums the usage of the product's processes on one node: daemon, deadman, and holder of the watchdog.
+// use sums the usage of the product's processes on one node.
 func (w *world) use(node string) usage {
 	w.t.Helper()
-	ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", w.lookAt(node).PID))
-	check(w.t, err)
+	return useIn(w.t, w.lookAt(node).PID, "clstrmgrd", "cldeadman", "clworker")
+}
+
+// useIn sums the usage of the programs whose names begin like that, on the machine that has this process. It includes their
+// children that have ended.
+func useIn(t testing.TB, pid int, programs ...string) usage {
+	t.Helper()
+	ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid))
+	check(t, err)
 	var u usage
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range dirs {
 		if own, err := os.Readlink(dir + "/ns/pid"); err != nil || own != ns {
 			continue
 		}
-		comm, _ := os.ReadFile(dir + "/comm")
-		name := strings.TrimSpace(string(comm))
-		if name != "clstrmgrd" && name != "cldeadman" {
-			continue
-		}
+		line, _ := os.ReadFile(dir + "/cmdline")
+		first, _, _ := strings.Cut(string(line), "\x00")
+		name := filepath.Base(first)
 		stat, err := os.ReadFile(dir + "/stat")
-		if err != nil {
+		if err != nil || !slices.ContainsFunc(programs, func(p string) bool { return strings.HasPrefix(name, p) }) {
 			continue
 		}
-		f := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+2:]))
-		utime, _ := strconv.ParseInt(f[11], 10, 64)
-		stime, _ := strconv.ParseInt(f[12], 10, 64)
-		u.cpu += time.Duration(utime+stime) * 10 * time.Millisecond
+		for _, ticks := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+2:]))[11:15] {
+			n, _ := strconv.ParseInt(ticks, 10, 64)
+			u.cpu += time.Duration(n) * 10 * time.Millisecond
+		}
 		pss := field(dir+"/smaps_rollup", "Pss:")
 		u.pss += pss
 		u.locked += field(dir+"/status", "VmLck:")
+		u.written += field(dir+"/io", "write_bytes:")
 		u.procs = append(u.procs, fmt.Sprintf("%s %.1f MiB", name, float64(pss)/1024))
+	}
+	devices, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", pid))
+	if _, counters, ok := strings.Cut(string(devices), "eth0:"); ok {
+		u.packets, _ = strconv.ParseInt(strings.Fields(counters)[9], 10, 64)
 	}
 	return u
 }

@@ -47,7 +47,12 @@ func (q *quickReports) once(key reportKey, now lease.Instant, serve func() ([]by
 	r, again := q.seen[key]
 	if !again {
 		maps.DeleteFunc(q.seen, func(_ reportKey, old quickReport) bool { return now.Sub(old.at) > copiesWithin })
-		r = quickReport{now, sync.OnceValues(serve)}
+		turn, first := make(chan struct{}, 1), sync.OnceValues(serve)
+		r = quickReport{now, func() ([]byte, error) {
+			turn <- struct{}{} // fake time advances while a copy waits for a channel, but not while it waits for a mutex
+			defer func() { <-turn }()
+			return first()
+		}}
 		q.seen[key] = r
 	}
 	return r.answer
