@@ -30,8 +30,6 @@ func (p probes) Reach(cut lease.Instant) map[string]repository.Reach {
 	return out
 }
 
-func (p probes) Faint() []string { return p.m.nics.Faint() }
-
 func (p probes) Unanswered() []string { return p.m.nics.Unanswered() }
 
 func (p probes) Plugged() bool {

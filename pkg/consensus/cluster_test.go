@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -172,7 +173,7 @@ func (c *cluster) all() []*server {
 	for _, s := range c.servers {
 		out = append(out, s)
 	}
-	slices.SortFunc(out, func(a, b *server) int { return compare(a.id, b.id) })
+	slices.SortFunc(out, func(a, b *server) int { return strings.Compare(a.id, b.id) })
 	return out
 }
 

@@ -18,7 +18,7 @@ import (
 const (
 	checkEvery = time.Second
 	// writeEvery also bounds the time for which a disk goes unnoticed if it answers reads, but takes no writes.
-	writeEvery = 10 * time.Second
+	writeEvery = 12 * time.Second
 	// mostAged bounds the search of Aged.
 	mostAged = 32
 )

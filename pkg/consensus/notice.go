@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -122,18 +123,8 @@ func (n *Node) Configuration() []Server {
 	for _, s := range c.Servers {
 		out = append(out, Server{ID: string(s.ID), Voter: s.Suffrage == raft.Voter})
 	}
-	slices.SortFunc(out, func(a, b Server) int { return compare(a.ID, b.ID) })
+	slices.SortFunc(out, func(a, b Server) int { return strings.Compare(a.ID, b.ID) })
 	return out
-}
-
-func compare(a, b string) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 // voters returns the ids of the voting servers.

@@ -68,17 +68,13 @@ func (ni *NICs) ReachSince(cut lease.Instant) map[string]Reach {
 	return out
 }
 
-// Faint lists the networks whose targets answer only now and then.
-func (ni *NICs) Faint() []string { return ni.probes.where((*reach).faint) }
-
 // Unanswered lists the networks whose targets have never answered this daemon.
-func (ni *NICs) Unanswered() []string { return ni.probes.where((*reach).unanswered) }
-
-func (p *probes) where(is func(*reach) bool) (networks []string) {
+func (ni *NICs) Unanswered() (networks []string) {
+	p := &ni.probes
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for name, r := range p.networks {
-		if is(&r) {
+		if r.answered == 0 && r.misses >= missLimit {
 			networks = append(networks, name)
 		}
 	}

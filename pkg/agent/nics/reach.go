@@ -45,7 +45,6 @@ type reach struct {
 	// The targets are the probe targets, or else the default gateways.
 	answered lease.Instant // start of the last answered probe; 0 if none
 	misses   int           // consecutive unanswered probes
-	lapses   int           // how often they have fallen silent since they last answered steadily
 
 	behind lease.Instant // since when another node has been better off; 0 if none is
 	lost   lack          // why the network counts as lost
@@ -53,15 +52,7 @@ type reach struct {
 }
 
 // read takes the figures of the targets' row.
-func (r *reach) read(row *linktable.Row) {
-	r.answered, r.misses, r.lapses = row.Answered, row.Missed, row.Lapses(missLimit)
-}
-
-// faint reports whether the targets answer only now and then. One lapse is an ordinary outage.
-func (r *reach) faint() bool { return r.lapses > 1 }
-
-// unanswered reports whether the targets were asked, and have never answered this daemon.
-func (r *reach) unanswered() bool { return r.answered == 0 && r.misses >= missLimit }
+func (r *reach) read(row *linktable.Row) { r.answered, r.misses = row.Answered, row.Missed }
 
 // since returns how the targets have responded since the cut.
 func (r *reach) since(cut, now lease.Instant) Reach {

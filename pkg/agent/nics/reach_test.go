@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
-	"github.com/holdfast-ha/holdfast/pkg/internal/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
@@ -31,23 +30,6 @@ func TestTargetCountsOnlyIfItAnsweredJustBeforeOutage(t *testing.T) {
 	} {
 		if got := c.r.since(second(100), second(105)); got != c.want {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
-		}
-	}
-}
-
-func TestTargetsAreFaintOnlyIfTheyKeepFallingSilent(t *testing.T) {
-	for probes, want := range map[string]bool{"+++-+--+-+": false, "+++---------+": false, "------+---": false,
-		"+++---+++---": false, "+++----+---": true, "+---+---++-+": true, "+---+---+++": false} {
-		var r reach
-		var table linktable.Table
-		for i, sign := range probes {
-			at := second(float64(i + 1))
-			if table.Sent(linktable.Key{}, at); sign == '+' {
-				table.Answer(linktable.Key{}, at, at)
-			}
-		}
-		if r.read(table.Row(linktable.Key{})); r.faint() != want {
-			t.Errorf("%s: faint is %v", probes, !want)
 		}
 	}
 }

@@ -49,7 +49,6 @@ type cut struct {
 	ruledAt  lease.Instant // when ruled.vote last changed
 	gaveAt   lease.Instant
 	keptAt   lease.Instant // see renewsFirst
-	flicker  flicker
 	hurried  bool
 	outvoted bool // see side
 
@@ -133,11 +132,6 @@ func (c *cut) notice(other string, beats bool, says *repository.Beat, now lease.
 		}
 	}
 	apart := silent > c.Params().Silence || other != "" && c.starves(now)
-	var faint []string
-	if c.flicker.observe(silent > c.Params().Silence/2, apart, now) && other != "" {
-		faint = c.needs.Probes.Faint()
-	}
-	apart = apart || len(faint) > 0
 	c.apart.Store(apart)
 	switch {
 	case !apart && (!beats || !says.Apart):
@@ -152,13 +146,11 @@ func (c *cut) notice(other string, beats bool, says *repository.Beat, now lease.
 	}
 	if c.since != 0 {
 		c.reach = c.needs.Probes.Reach(c.since)
-		missed := faint
 		if !heard && beats {
 			// A daemon that started in the cut knows nothing of the time before. The other node shows that targets answer.
-			missed = append(missed, sideOf(*says).reachedOf(c.needs.Probes.Unanswered())...)
-		}
-		for _, network := range missed {
-			c.reach[network] = repository.Missed
+			for _, network := range sideOf(*says).reachedOf(c.needs.Probes.Unanswered()) {
+				c.reach[network] = repository.Missed
+			}
 		}
 	}
 }

@@ -517,7 +517,6 @@ func (n benchNode) Own() Own           { return n.b.own }
 func (n benchNode) MayRun() bool       { return n.b.runs }
 func (n benchNode) Reset(string)       { n.b.resets++ }
 func (benchNode) Apart(bool)           {}
-func (benchNode) Faint() []string      { return nil }
 func (benchNode) Unanswered() []string { return nil }
 
 func (benchNode) Reach(lease.Instant) map[string]repository.Reach { return nil }

@@ -97,8 +97,6 @@ type Probes interface {
 	Apart(bool)
 	// Reach tells for each network whether its probe targets have answered since the cut.
 	Reach(cut lease.Instant) map[string]repository.Reach
-	// Faint lists the networks whose targets answer only now and then.
-	Faint() []string
 	// Unanswered lists the networks whose targets have never answered this daemon.
 	Unanswered() []string
 	// Plugged reports whether an interface with one of this node's addresses has a carrier. It needs no definition.

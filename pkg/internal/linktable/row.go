@@ -121,24 +121,6 @@ func (r *Row) Tally(since lease.Instant) (t Tally) {
 	return t
 }
 
-// Lapses counts how often that many probes in a row were lost after an answer, since as many in a row were answered.
-func (r *Row) Lapses(length int) (lapses int) {
-	missed, answers := 0, 0
-	for _, p := range slices.Backward(r.probes) {
-		if !p.answered {
-			missed, answers = missed+1, 0
-			continue
-		}
-		if missed >= length {
-			lapses++
-		}
-		if missed, answers = 0, answers+1; answers == length {
-			break
-		}
-	}
-	return lapses
-}
-
 // review notes when a loss begins and ends. A probe that is overdue is a reason to look closely.
 func (r *Row) review(now lease.Instant) {
 	if r.Missed == 1 && r.Answered != 0 && now.Sub(r.sent) >= lease.Allow(Closely*9/10, 1, r.RoundTrip()) {
