@@ -19,7 +19,7 @@ var (
 		Advice: "Add the route on {holder}, or move the group to {node}. If no client needs it, accept it", Command: "{waiver}"})
 
 	PathLossy = declare(Kind{Code: "path_lossy", Severity: Warning, Class: "node",
-		Meaning: "At least every tenth round trip between two members has failed for half a minute or more, and it is unknown on which side.",
+		Meaning: "At least every tenth round trip between two members has failed for half a minute or more, between two sites or on an unknown side.",
 		What:    "many packets between {node} and {object} are lost",
 		Why:     "about {percent} % of the probes from {node} to {address} (network {network}) got no answer",
 		Advice: "It is unknown which side loses them, so nothing moves. A probe target or a third member can tell. Check the cables, adapters " +
