@@ -94,7 +94,7 @@ var exceptions = []exception{
 			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) })
 		}},
 	{key: "last-votes-lose-packets", questions: []question{notServed, falseForecast}, // a fault of ours
-		page: "tested.md", sentence: "A fifth can be enough while a vote is missing",
+		page: "tested.md", sentence: "While a vote is missing, a link that loses a fifth of its packets can cost a lease",
 		applies: func(s *storm, _ finding) bool {
 			return slices.ContainsFunc(s.names, func(n string) bool {
 				defer s.facts.hold(staysOff, n)()

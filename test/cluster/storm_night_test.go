@@ -139,7 +139,7 @@ func (w *shift) advised(sc *screen) *api.Problem {
 }
 
 var (
-	onlyShows = regexp.MustCompile(`^clmgr (-v )?(status|check|explain|query|view|verify|compare|help)\b`)
+	onlyShows = regexp.MustCompile(`^(netstat|clmgr (-v )?(status|check|explain|query|view|verify|compare|help))\b`)
 	nodeName  = regexp.MustCompile(`\bn\d\b`)
 	joinToken = regexp.MustCompile(`TOKEN=holdfast\S+`)
 )
