@@ -74,7 +74,7 @@ type contact struct {
 	at     time.Time
 }
 
-// errStalled refuses a message. The sender recognises it by its text.
+// errStalled refuses a message. An older sender recognises it by its text.
 var errStalled = errors.New(cause.ReleasedStoreStalls)
 
 // answerForRaft answers a message that the main loop has not accepted because it is waiting for the store, and reports

@@ -25,7 +25,7 @@ const (
 	mostAdvised = 6
 )
 
-// The types of the table, for the simulation, which cannot import an internal package.
+// Table and its other types are named here for the simulation, which cannot import an internal package.
 type (
 	Table   = linktable.Table
 	Network = linktable.Network
