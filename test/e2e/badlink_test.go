@@ -24,9 +24,12 @@ var (
 
 // spoilLink drops frames in both directions at the node's port of the bridge. A filter on the node itself would tell
 // its TCP about each frame that it drops.
-func (w *world) spoilLink(node string, percent int) {
+func (w *world) spoilLink(node string, percent int) { w.spoilLinkOf(node, "", percent) }
+
+// spoilLinkOf drops only frames that match.
+func (w *world) spoilLinkOf(node, match string, percent int) {
 	w.t.Helper()
-	drop := fmt.Sprintf("p%dn1 numgen random mod 100 < %d drop", slices.Index(w.nodes, node)+1, percent)
+	drop := fmt.Sprintf("p%dn1 %s numgen random mod 100 < %d drop", slices.Index(w.nodes, node)+1, match, percent)
 	w.filterAtSwitch("table bridge loss { " +
 		"chain from { type filter hook prerouting priority 0; iifname " + drop + "; }; " +
 		"chain towards { type filter hook postrouting priority 0; oifname " + drop + "; }; }")
@@ -140,6 +143,15 @@ func TestGroupStaysWhenAllLinksAreBad(t *testing.T) {
 func TestGroupStaysBehindBadLink(t *testing.T) {
 	t.Parallel()
 	behindBadLink(t, "bad_link: advise", *lossPercent, func(w *world, holder string) { w.livesOn(holder, *lossFor) })
+}
+
+// A filter drops only TCP. Datagrams keep the lease, and no link is to blame.
+func TestGroupStaysWhenOnlyTCPIsLost(t *testing.T) {
+	t.Parallel()
+	behindBadLink(t, "", 0, func(w *world, holder string) {
+		w.spoilLinkOf(holder, "meta l4proto tcp", 40)
+		w.livesOn(holder, 3**lossFor)
+	})
 }
 
 // Many networks lose a packet now and then. -loss 1h makes this a measurement.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -126,6 +127,44 @@ func TestOnlyBearableLossCallsForDatagrams(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A filter that dropped only TCP cost the holder its lease, while the status said that all was well.
+func TestLossOfTCPAloneIsBridgedAndShown(t *testing.T) {
+	onSwitch(t, layout{nodes: three}, 5, func(w *switchboard) {
+		w.ports["n1"].tcpLoss = 0.64
+		holder, seconds := &w.stations[0].table, 0
+		for range 300 {
+			if !holder.Loses("n2", w.now) {
+				holder.Doubt("n2", w.now) // as an overdue lease request does
+			} else {
+				seconds++
+			}
+			if got := w.during(time.Second); got != "" && got != "path_lossy" {
+				t.Fatalf("the status shows %q", got)
+			}
+		}
+		if w.expect(time.Second, "path_lossy"); seconds < 285 {
+			t.Errorf("datagrams are sent in %d of 300 s", seconds)
+		}
+	})
+}
+
+func TestBlameEndsWhenNoLinkIsCleanAnyMore(t *testing.T) {
+	onSwitch(t, layout{nodes: three}, 5, func(w *switchboard) {
+		w.lose(0.1, "n1")
+		w.await("n1:link_lossy", time.Minute)
+		w.lose(0.4, "n1")
+		w.during(time.Minute)
+		var percent int
+		if _, err := fmt.Sscanf(w.shown()["n1:link_lossy"].Why, "about %d", &percent); err != nil || percent < 40 {
+			t.Errorf("of 64 %%, %d are shown (%v)", percent, err)
+		}
+		w.lose(0.2, "n2", "n3")
+		if w.during(30 * time.Second); strings.Contains(w.during(time.Minute), "link_lossy") {
+			t.Error("a lossy link is still called clean")
+		}
+	})
 }
 
 func TestCutEndsTheDatagrams(t *testing.T) {

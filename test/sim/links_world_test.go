@@ -29,14 +29,14 @@ var routerAddress = netip.MustParseAddr("192.0.2.254")
 
 // A port is a port of the switch, with what is plugged into it.
 type port struct {
-	loss              float64       // of the frames in each direction
-	pingLoss, udpLoss float64       // of those round trips alone
-	largest           int           // frame that passes; 0: any
-	shut              bool          // the members' TCP port
-	delay             time.Duration // of each round trip
-	rate              float64       // bytes a second
-	ours              bool          // that traffic is the cluster's datagrams
-	gap, pingGap      time.Duration // the least time between two answers, and between two to pings
+	loss                       float64       // of the frames in each direction
+	pingLoss, udpLoss, tcpLoss float64       // of those round trips alone
+	largest                    int           // frame that passes; 0: any
+	shut                       bool          // the members' TCP port
+	delay                      time.Duration // of each round trip
+	rate                       float64       // bytes a second
+	ours                       bool          // that traffic is the cluster's datagrams
+	gap, pingGap               time.Duration // the least time between two answers, and between two to pings
 	// The daemon runs for 0.2 s between pauses of that length.
 	pause time.Duration
 
@@ -169,12 +169,14 @@ func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answere
 	if here != "" && there != "" && here != there {
 		way = append(way, w.ports["trunk"])
 	}
-	passes, took, wait, gap := 1.0, 200*time.Microsecond, 1500*time.Millisecond, far.gap
+	passes, took, wait, gap := 1.0, 200*time.Microsecond, 5*time.Second, far.gap
 	for _, x := range way {
 		passes, took = passes*(1-x.loss)*(1-x.loss), took+x.delay
 		switch {
 		case x.largest > 0 && p.Size > x.largest, p.Kind == loss.Connect && x.shut:
 			passes = 0
+		case p.Kind == loss.Connect:
+			passes *= 1 - x.tcpLoss
 		case p.Kind == loss.Echo:
 			passes *= 1 - x.udpLoss
 		case p.Kind == loss.Ping || p.Size > 0:
@@ -190,8 +192,8 @@ func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answere
 		if wait = linkStep; w.noARP {
 			passes = 0
 		}
-	case loss.Connect: // the kernel repeats the first packet once
-		passes, wait = 1-(1-passes)*(1-passes), wait+2*took
+	case loss.Connect:
+		wait = lease.Allow(900*time.Millisecond, 1, p.Delay)
 	default:
 	}
 	if answered = w.random.Float64() < passes && took < wait && w.now.Sub(far.answered) >= gap; answered {

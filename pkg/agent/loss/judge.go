@@ -114,7 +114,7 @@ func (l *Link) Judge(m Measure, view *state.State, wall time.Time) (f Findings) 
 func (l *Link) judgeInterfaces(f *Findings, m Measure, view *state.State, patience time.Duration) {
 	moves := state.LeavesBadLinks(view)
 	for _, name := range m.interfaces {
-		n, e := l.nic(name), evidence{Figure: m.each[name]}
+		n, e := l.nic(name), evidence{Figure: m.each[name], answered: true}
 		e.lossy, e.traffic = m.lasted >= leastLoss && e.Sure && e.Lossy(), n.gauge.explains(e.Queue, m.now)
 		e.clean = slices.DeleteFunc(slices.Clone(m.interfaces), func(sibling string) bool { return !m.proofs[sibling].Beats(e.Tally) })
 		if n.verdict.update(e, m.now, patience); n.verdict.due {
@@ -151,7 +151,7 @@ func (l *Link) judgeLink(f *Findings, m Measure, view *state.State, patience tim
 	}
 	if suspect && m.lasted >= askFrom {
 		f.Ask, f.Seconds = whomToAsk(view, l.own, l.network, groups), int(m.lasted/time.Second)
-		e.clean = l.cleanAmong(f.Ask, e.Tally, m.now)
+		e.clean, e.answered = l.cleanAmong(f.Ask, e.Tally, m.now), m.now.Sub(l.others[l.verdict.other].asked) <= proofLasts
 	}
 	e.lossy = suspect && e.Sure && m.lasted >= leastLoss
 	v := &l.verdict

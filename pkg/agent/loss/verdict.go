@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -19,8 +18,7 @@ const (
 	firstTrial, longestTrial, relapse = 10 * time.Minute, 640 * time.Minute, 24 * time.Hour
 )
 
-// A verdict says that a link or an interface loses packets. Its figures stay as they were found, because each change is
-// written to the log.
+// A verdict says that a link or an interface loses packets.
 type verdict struct {
 	percent int    // 0 if there is no verdict
 	other   string // a node or an interface that is clean
@@ -39,21 +37,22 @@ func (v *verdict) bad() bool { return v.named() && v.traffic == "" }
 // evidence is what a loss shows at one moment.
 type evidence struct {
 	linktable.Figure
-	lossy   bool     // the loss is long and bad enough
-	clean   []string // the nodes or interfaces that are better off
-	traffic string   // describes it, if it may explain the loss
+	lossy    bool     // the loss is long and bad enough
+	clean    []string // the nodes or interfaces that are better off
+	answered bool     // the others' figures are known, so none is clean if clean is empty
+	traffic  string   // describes it, if it may explain the loss
 }
 
 // update takes new evidence, and puts it to the gate.
 func (v *verdict) update(e evidence, now lease.Instant, patience time.Duration) {
 	holds, full := e.lossy && now.Sub(e.Last) < linktable.Calm, e.traffic != ""
 	switch known := v.named() && full == !v.bad(); {
-	case holds && known:
-		if v.until = now.Add(namedFor); len(e.clean) > 0 && !slices.Contains(e.clean, v.other) {
+	case holds && known && (len(e.clean) > 0 || !e.answered):
+		if v.percent, v.until = e.Percent(v.percent), now.Add(namedFor); len(e.clean) > 0 && !slices.Contains(e.clean, v.other) {
 			v.other = e.clean[0]
 		}
 	case holds && len(e.clean) > 0:
-		v.percent, v.other, v.traffic, v.until = 5*int(math.Round(20*e.Share())), e.clean[0], e.traffic, now.Add(namedFor)
+		v.percent, v.other, v.traffic, v.until = e.Percent(0), e.clean[0], e.traffic, now.Add(namedFor)
 	case now >= v.until:
 		v.percent = 0
 	}

@@ -82,12 +82,11 @@ func (r *Rules) Judge(t *linktable.Table, now lease.Instant, at Moment) Findings
 			p.judgeDelay(t.Delay(n.Name, m.Name, now), at.MaxAge, now)
 			p.judgeLoss(t, k, now, func() bool { return r.isBetweenSites(t, n, m.Name, at.View, now) })
 			where := fmt.Sprintf("%s (network %s)", m.Address, n.Name)
-			// Each try counts for a second, so that a pause of this node accuses nobody. Lost packets fail many in a row.
 			limit := lease.Allow(patience, 2, at.Slowest)
-			if t.Losing(n.Name, m.Name) != 0 {
+			if t.Losing(n.Name, m.Name) != 0 { // lost packets fail many tries in a row
 				limit += lossLasts
 			}
-			if time.Duration(port.Missed)*linktable.Usually > limit {
+			if port.Silence(now) > limit {
 				w.broken = append(w.broken, where)
 			} else if port.Missed > 1 {
 				w.awaited = true
@@ -140,11 +139,14 @@ func (p *path) judgeDelay(took, maxAge time.Duration, now lease.Instant) {
 func (p *path) judgeLoss(t *linktable.Table, k linktable.Key, now lease.Instant, betweenSites func() bool) {
 	began := t.Losing(k.Network, k.Party)
 	if began != 0 && (p.percent > 0 || now.Sub(began) >= lossLasts) {
-		if best := t.Best(k, max(began, now.Add(-lossLasts))); best.Sure && best.Lossy() {
-			if p.lossyAt = now; p.percent == 0 {
-				p.percent = int(100 * best.Share())
-			}
-			p.betweenSites = betweenSites()
+		since := max(began, now.Add(-lossLasts))
+		best := t.Best(k, since)
+		if k.Kind = linktable.Connect; !best.Lossy() { // a filter may hit TCP alone
+			best.Tally = t.Row(k).Tally(since)
+			best.Sure = best.Gaps >= linktable.LeastGaps
+		}
+		if best.Sure && best.Lossy() {
+			p.lossyAt, p.percent, p.betweenSites = now, best.Percent(p.percent), betweenSites()
 		}
 	}
 	if now.Sub(p.lossyAt) > patience {

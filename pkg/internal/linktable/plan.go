@@ -25,20 +25,24 @@ const (
 )
 
 // closePause is the pause between the probes of a close look.
-var closePause = map[Kind]time.Duration{Echo: Closely, Ping: 2 * Closely, Neighbour: 3 * Closely}
+var closePause = map[Kind]time.Duration{Echo: Closely, Ping: 2 * Closely, Neighbour: 3 * Closely, Connect: 2 * Closely}
 
 // A Probe is a packet to send.
 type Probe struct {
 	Key
 	To   netip.Addr
 	Size int
+	// Delay is the party's known round trip.
+	Delay time.Duration
 }
 
 // Doubt starts a close look at a member, because an answer of it is overdue. It reports whether none was going on.
 func (t *Table) Doubt(node string, now lease.Instant) (news bool) {
 	for _, n := range t.Networks {
-		if r := t.way(n.Name, node); r.Answered != 0 && r.Missed < silentAfter {
-			news, r.closeUntil = news || now >= r.closeUntil, now.Add(glance)
+		for _, r := range []*Row{t.way(n.Name, node), t.Row(Key{Network: n.Name, Party: node, Kind: Connect})} {
+			if r.Answered != 0 && r.Missed < silentAfter {
+				news, r.closeUntil = news || now >= r.closeUntil, now.Add(glance)
+			}
 		}
 	}
 	return news
@@ -93,7 +97,7 @@ func (p *plan) network(n Network) {
 	for _, m := range n.Members {
 		way := p.way(n.Name, m.Name)
 		closely, loses := p.review(way)
-		troubled[Key{Party: m.Name}], search = closely, search || loses
+		troubled[Key{Party: m.Name}], search = closely || p.Row(Key{n.Name, m.Name, "", Connect}).Losing != 0, search || loses
 		if sum := way.Tally(p.now.Add(-Calm)); alibi == "" && sum.Sent >= enoughForClean && sum.Clean() && way.answers(p.now, lately) {
 			alibi = m.Name
 		}
@@ -150,7 +154,9 @@ func (p *plan) member(network string, m Member, quiet time.Duration, closely boo
 		p.want(large, max(quiet, portPause), false)
 	}
 	if m.Expected {
-		p.want(port, max(quiet, portPause), false)
+		doubted, _ := p.review(p.Row(port.Key))
+		port.Delay = p.Delay(network, m.Name, p.now)
+		p.want(port, max(quiet, portPause), doubted && way.answers(p.now, lately))
 	} else {
 		p.Forget(port.Key)
 	}

@@ -38,6 +38,15 @@ type Tally struct {
 // Share returns the part that was lost.
 func (t Tally) Share() float64 { return float64(t.Lost) / float64(max(t.Sent, 1)) }
 
+// Percent returns the share for a text. It keeps to the figure that was shown while that is about right, because each change
+// is written to the log.
+func (t Tally) Percent(shown int) int {
+	if now := 100 * t.Share(); shown == 0 || math.Abs(now-float64(shown)) > 15 {
+		return 5 * int(math.Round(now/5))
+	}
+	return shown
+}
+
 // Lossy reports whether so much was lost that clients suffer.
 func (t Tally) Lossy() bool { return t.Sent > 0 && 100*t.Lost >= lossyPercent*t.Sent }
 
@@ -95,6 +104,15 @@ func (r *Row) answer(sent, now lease.Instant) {
 
 // RoundTrip is the shorter of the last two, so that a single pause is forgotten.
 func (r *Row) RoundTrip() time.Duration { return min(r.took[0], r.took[1]) }
+
+// Silence returns how long no probe has been answered. Each counts for a second at most, so that a pause of this node
+// accuses nobody.
+func (r *Row) Silence(now lease.Instant) time.Duration {
+	if r.Missed == 0 {
+		return 0
+	}
+	return min(now.Sub(r.probes[max(len(r.probes)-r.Missed, 0)].sent), time.Duration(r.Missed)*Usually)
+}
 
 // answers reports whether an answer has come within about that time.
 func (r *Row) answers(now lease.Instant, within time.Duration) bool {

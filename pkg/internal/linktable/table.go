@@ -22,7 +22,7 @@ const (
 	Ping                  // the other kernel answers it, but a firewall may drop or ration it
 	Neighbour             // ARP or a neighbour solicitation, which bypasses the routes and so tells interfaces apart
 	Large                 // a ping of the interface's full size
-	Connect               // a connection to the members' port. It shows only that this is open
+	Connect               // a connection to the members' port, in too short a time for a second try. It has no round trip
 	AnyTarget             // one question to all targets, on all interfaces, when package nics wants it
 )
 
@@ -123,8 +123,10 @@ func (t *Table) Delay(network, node string, now lease.Instant) time.Duration {
 // Loses reports whether a way to the member loses packets, but is neither cut nor too bad to work on.
 func (t *Table) Loses(node string, now lease.Instant) bool {
 	for _, n := range t.Networks {
-		if r := t.way(n.Name, node); r.Losing != 0 && r.answers(now, lately) {
-			if sum := r.Tally(now.Add(-Window / 2)); sum.Sent < enoughForTooBad || sum.Share() <= tooBad {
+		way := t.way(n.Name, node)
+		loses := way.Losing != 0 || t.Row(Key{Network: n.Name, Party: node, Kind: Connect}).Losing != 0 // a filter may hit TCP alone
+		if loses && way.answers(now, lately) {
+			if sum := way.Tally(now.Add(-Window / 2)); sum.Sent < enoughForTooBad || sum.Share() <= tooBad {
 				return true
 			}
 		}
@@ -153,8 +155,8 @@ type Figure struct {
 	Queue time.Duration
 }
 
-// leastProbes must be in a tally before it acquits, and leastGaps before it accuses.
-const leastProbes, leastGaps = 8, 8
+// leastProbes must be in a tally before it acquits, and LeastGaps before it accuses.
+const leastProbes, LeastGaps = 8, 8
 
 // Best compares the rows of a network that measure loss. An empty Party or Interface in the key stands for all.
 func (t *Table) Best(of Key, since lease.Instant) (f Figure) {
@@ -173,7 +175,7 @@ func (t *Table) Best(of Key, since lease.Instant) (f Figure) {
 		if f.Sent == 0 || sum.better(f.Tally) {
 			f.Tally = sum
 		}
-		parties[k.Party], f.Sure = true, f.Sure || k.Kind != Ping && sum.Gaps >= leastGaps
+		parties[k.Party], f.Sure = true, f.Sure || k.Kind != Ping && sum.Gaps >= LeastGaps
 	}
 	f.Parties = len(parties)
 	return f

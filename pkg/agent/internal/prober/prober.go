@@ -22,7 +22,9 @@ import (
 )
 
 const (
-	answerWait = 1500 * time.Millisecond // for a ping or a connection, on a quick network
+	pingWait = 5 * time.Second
+	// connectWait ends before the kernel repeats a lost packet, unless the way is slow.
+	connectWait = 900 * time.Millisecond
 	// neighbourWait is short, because the answer to another request would count too.
 	neighbourWait = 100 * time.Millisecond
 )
@@ -132,7 +134,7 @@ func (p *Prober) Keep(ctx context.Context) {
 		}
 		var sides map[string]Side
 		p.Table(func(*linktable.Table, lease.Instant) { sides = p.sides })
-		networks, wait := p.networks(sides), lease.Allow(answerWait, 1, p.SlowestRoundTrip())
+		networks := p.networks(sides)
 		var due []linktable.Probe
 		var sent lease.Instant
 		var closely bool
@@ -146,7 +148,7 @@ func (p *Prober) Keep(ctx context.Context) {
 				continue
 			}
 			p.Go(func(ctx context.Context) {
-				if p.exchange(ctx, probe, sides[probe.Network].Senders, wait) {
+				if p.exchange(ctx, probe, sides[probe.Network].Senders) {
 					p.Table(func(t *linktable.Table, now lease.Instant) { t.Answer(probe.Key, sent, now) })
 				}
 			})
@@ -158,17 +160,17 @@ func (p *Prober) Keep(ctx context.Context) {
 }
 
 // exchange sends a probe that the other kernel answers. One that cannot be sent is not answered.
-func (p *Prober) exchange(ctx context.Context, probe linktable.Probe, from Senders, wait time.Duration) (answered bool) {
+func (p *Prober) exchange(ctx context.Context, probe linktable.Probe, from Senders) (answered bool) {
 	switch {
 	case probe.Kind == linktable.Connect:
-		ctx, cancel := context.WithTimeout(ctx, wait)
+		ctx, cancel := context.WithTimeout(ctx, lease.Allow(connectWait, 1, max(probe.Delay, p.Member.RoundTrip(probe.Party))))
 		defer cancel()
 		c, err := p.needs.Links.DialTCP(ctx, net.JoinHostPort(probe.To.String(), strconv.Itoa(p.needs.Port)))
 		if answered = err == nil; answered {
 			_ = c.Close()
 		}
 	case probe.Kind != linktable.Neighbour && p.needs.Meter != nil:
-		answered, _ = p.needs.Meter.Ping(ctx, probe.To, probe.Size, wait)
+		answered, _ = p.needs.Meter.Ping(ctx, probe.To, probe.Size, pingWait)
 	case probe.Kind == linktable.Neighbour && p.TellsInterfacesApart():
 		answered, _ = p.needs.AskNeighbours(ctx, probe.Interface, from[probe.Interface], []netip.Addr{probe.To}, neighbourWait)
 	}
