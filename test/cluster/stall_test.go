@@ -116,6 +116,9 @@ func TestAllDisksStall(t *testing.T) {
 					}
 					time.Sleep(2 * time.Minute)
 					r.showsEverywhere("log_stalled")
+					if says := r.machines[first].agent().Status().Cluster.Quorum.Sentence; strings.Contains(says, "one more failure") {
+						r.fatal("nothing can be stored, but the leader says that %s", says)
+					}
 					r.refusesMove("n2")
 					r.explains(first, "g1", "the cluster cannot decide anything now, because the disk with")
 					for _, f := range slices.Backward(resume) {

@@ -63,7 +63,10 @@ func (bd *Board) Status() api.Status {
 	} else {
 		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
 	}
-	s.Concerns = withStalls(stallProblems(bd.stalls(), bd.Name(), now), s.Concerns)
+	stalls := bd.stalls()
+	if s.Concerns = withStalls(stallProblems(stalls, bd.Name(), now), s.Concerns); stalls.Uncommitted > 0 && s.Cluster.Quorum.Have {
+		s.Cluster.Quorum.Sentence = noFurtherFailure // the votes answer, but no takeover could be stored
+	}
 	s.Cluster.State = clusterState(&s)
 	awaited := awaitReports(&s)
 	awaited = awaitStandbys(&s) || awaited
@@ -140,6 +143,8 @@ func addWarning(c *api.Cluster, text string) {
 	c.Findings, c.Warnings = append(c.Findings, verdict.WarningOf(c, text)), append(c.Warnings, text)
 }
 
+const noFurtherFailure = "no further failure is survived"
+
 func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	q := api.Quorum{Have: c.Leader != "" && !c.Stale(), Unheard: bd.unheard()}
 	for _, s := range bd.Servers() {
@@ -167,7 +172,7 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 	case !q.Have:
 		q.Sentence = "no quorum is known from here: nothing can be decided"
 	case spare <= 0:
-		q.Sentence = "no further failure is survived"
+		q.Sentence = noFurtherFailure
 	case waitsAfterServerLoss(view):
 		q.Sentence = "the loss of a whole server may wait for you, because a takeover needs a fence device's answer"
 	case spare == 1:
