@@ -91,7 +91,7 @@ func (c *Connections) watch(ctx context.Context) {
 		if held := c.held(view); len(held) > 0 {
 			news = nil // the next scan picks up any changes
 			took := c.took(func() { c.scanAndReport(view, held) })
-			timer.Reset(min(cpuDivisor*took, scanSeldom-scanEvery).Truncate(scanEvery) + sleep.UntilTick(scanEvery))
+			timer.Reset((min(cpuDivisor*took, scanSeldom) - 1).Truncate(scanEvery) + sleep.UntilTick(scanEvery))
 		}
 		select {
 		case <-ctx.Done():
