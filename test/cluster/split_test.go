@@ -40,6 +40,7 @@ func inEachRole(t *testing.T, o options, test func(r *rig, holder, standby strin
 func (r *rig) arrange(hosts, leads bool) string {
 	r.t.Helper()
 	r.await(time.Minute, "all vote", r.allVote)
+	time.Sleep(2 * time.Second) // the vote then moves at a moment at which that used to start an election
 	holder := r.awaitLeader(time.Minute)
 	if !leads {
 		holder = r.others(holder)[0]

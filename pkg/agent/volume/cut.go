@@ -36,6 +36,7 @@ type cut struct {
 	*Volume
 
 	apart    atomic.Bool // this node does not hear the other voting node
+	parted   atomic.Bool // since is set
 	misses   atomic.Bool // it has not for half as long, or the nodes are apart
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
@@ -139,6 +140,7 @@ func (c *cut) notice(other string, beats bool, says *repository.Beat, now lease.
 	case c.since == 0:
 		c.since = now.Add(-max(silent, c.Params().Silence))
 	}
+	c.parted.Store(c.since != 0)
 	c.misses.Store(c.since != 0 || silent > c.Params().Silence/2)
 	if live := c.since != 0 && beats; live != c.live {
 		c.live = live
@@ -159,7 +161,9 @@ func (c *cut) notice(other string, beats bool, says *repository.Beat, now lease.
 // way twice. It is safe for concurrent use.
 func (c *cut) farFromLeader() bool {
 	leader := c.Leader()
-	return c.misses.Load() || c.View().Concerns.BlamesLinkOf(leader) || c.RoundTrip(leader) > c.Params().MaxAge
+	ago, heard := c.LastContact() // the detector learns of heartbeats only with the loop's next pass
+	misses := c.parted.Load() || c.misses.Load() && (!heard || leader == "" || ago > c.Params().Silence/2)
+	return misses || c.View().Concerns.BlamesLinkOf(leader) || c.RoundTrip(leader) > c.Params().MaxAge
 }
 
 // starves reports whether this node holds groups and gets no grants, which counts as a cut even if the other node is
