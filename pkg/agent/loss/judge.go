@@ -25,13 +25,18 @@ const (
 	mostAdvised = 6
 )
 
-// Table and its other types are named here for the simulation, which cannot import an internal package.
+// The simulation cannot import an internal package, so the table's types have names here.
 type (
-	Table   = linktable.Table
+	// Table is linktable.Table.
+	Table = linktable.Table
+	// Network is linktable.Network.
 	Network = linktable.Network
-	Member  = linktable.Member
-	Probe   = linktable.Probe
-	Tally   = linktable.Tally
+	// Member is linktable.Member.
+	Member = linktable.Member
+	// Probe is linktable.Probe.
+	Probe = linktable.Probe
+	// Tally is linktable.Tally.
+	Tally = linktable.Tally
 )
 
 // The kinds of probes, likewise.
