@@ -15,8 +15,8 @@ type diskCheck struct {
 }
 
 // readsDirectly lists the file systems on which a direct read reaches the disk, if there is one. ZFS and Btrfs may
-// answer it from memory.
-var readsDirectly = []uint32{unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.OVERLAYFS_SUPER_MAGIC, unix.TMPFS_MAGIC}
+// answer it from memory, and an overlay may lie on either.
+var readsDirectly = []uint32{unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.TMPFS_MAGIC}
 
 func openDiskCheck(dir string) *diskCheck {
 	var fs unix.Statfs_t
