@@ -36,8 +36,8 @@ type cut struct {
 	*Volume
 
 	apart    atomic.Bool // this node does not hear the other voting node
-	parted   atomic.Bool // since is set
 	misses   atomic.Bool // it has not for half as long, or the nodes are apart
+	parted   atomic.Bool // since is set
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
 
