@@ -7,11 +7,11 @@ import (
 	"os"
 	"strings"
 	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive/listing"
+	"github.com/holdfast-ha/holdfast/pkg/internal/directio"
 )
 
 // enlarge increases a pipe's capacity, so that both sides wake up less often.
@@ -46,14 +46,10 @@ func lockFile(path string, exclusive bool) (unlock func(), used bool) {
 	return func() { f.Close() }, false // some shares have no locks
 }
 
-// directAlign is the alignment of offsets, lengths and memory that O_DIRECT needs on all common file systems and
-// shares.
-const directAlign = 4096
-
 // An uncached file is read without the page cache. Over NFS, this machine would otherwise read back only its own cached
 // writes.
 type uncached struct {
-	f     *os.File
+	f     directio.File
 	buf   []byte
 	rest  []byte
 	plain bool // the file system does not support direct reads
@@ -69,9 +65,7 @@ func openUncached(path string) (io.ReadCloser, error) {
 		f.Close()
 		f = direct
 	}
-	b := make([]byte, 1<<20+directAlign)
-	at := int(-uintptr(unsafe.Pointer(&b[0])) & (directAlign - 1))
-	return &uncached{f: f, buf: b[at : at+1<<20]}, nil
+	return &uncached{f: directio.File{File: f}, buf: make([]byte, 1<<20)}, nil
 }
 
 func (u *uncached) Read(p []byte) (int, error) {
@@ -79,7 +73,7 @@ func (u *uncached) Read(p []byte) (int, error) {
 		n, err := u.f.Read(u.buf)
 		if errors.Is(err, unix.EINVAL) && !u.plain {
 			u.plain = true
-			if err = setPlain(u.f); err == nil {
+			if err = setPlain(u.f.File); err == nil {
 				n, err = u.f.Read(u.buf)
 			}
 		}

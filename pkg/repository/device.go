@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/internal/directio"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 )
 
@@ -168,7 +169,7 @@ func OpenDevice(path string, writable, lab bool) (Device, int64, error) {
 	if writable {
 		keepPrivate(f, onNetwork(f))
 	}
-	return f, size, nil
+	return directio.File{File: f}, size, nil
 }
 
 // keepPrivate removes other users' access to a volume's file, which was probably created with the usual umask. Files of
@@ -186,7 +187,7 @@ func othersMayUse(info os.FileInfo) bool {
 
 // publicFile returns a warning if other users can access the volume's file, and "" otherwise.
 func publicFile(d Device, path string) string {
-	f, ok := d.(*os.File)
+	f, ok := d.(directio.File)
 	if !ok {
 		return ""
 	}
@@ -200,8 +201,8 @@ func publicFile(d Device, path string) string {
 
 // refusePublic refuses a file that is still accessible to other users after OpenDevice has tried to restrict it.
 func refusePublic(d Device, path string) error {
-	f, ok := d.(*os.File)
-	if !ok || onNetwork(f) {
+	f, ok := d.(directio.File)
+	if !ok || onNetwork(f.File) {
 		return nil
 	}
 	info, err := f.Stat()

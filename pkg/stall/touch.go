@@ -7,8 +7,7 @@ import (
 	"syscall"
 )
 
-// blockSize is a multiple of every disk's sector size. Go aligns a buffer of this size on a multiple of it, as direct
-// I/O requires.
+// blockSize is a multiple of every disk's sector size.
 const blockSize = 4096
 
 // TouchNode tests a node's own disks: the operating system's disks and those that hold the directories.

@@ -21,7 +21,7 @@ var leaves = []string{"pkg/lvm", "pkg/shorten", "pkg/internal/phrase", "pkg/inte
 
 // helpers may be imported by every package outside the core, so that none needs its own copy.
 var helpers = []string{"pkg/buildinfo", "pkg/sleep", "pkg/executor/linux/mtab", "pkg/internal/safepath", "pkg/internal/ondisk", "pkg/internal/proc", "pkg/internal/wakeup",
-	"pkg/internal/together", "pkg/internal/installed", "pkg/internal/validity", "pkg/internal/selinux", "pkg/interrupt", "pkg/host/users"}
+	"pkg/internal/directio", "pkg/internal/together", "pkg/internal/installed", "pkg/internal/validity", "pkg/internal/selinux", "pkg/interrupt", "pkg/host/users"}
 
 // parts lists the packages that each part of the daemon may import, besides the adapters that it owns.
 const parts = "pkg/internal/gate pkg/agent/member pkg/agent/text pkg/api pkg/cluster pkg/lease pkg/detector pkg/state pkg/state/concern pkg/state/copies pkg/scheduler/... pkg/leader pkg/consensus pkg/metrics pkg/durable pkg/logfile pkg/scrub"
@@ -111,6 +111,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/internal/safepath", ""},
 	{"pkg/internal/fileattr", ""},
 	{"pkg/internal/replace", "pkg/durable pkg/internal/fileattr"},
+	{"pkg/internal/directio", ""},
 	{"pkg/internal/ondisk", ""},
 	{"pkg/internal/selinux", ""},
 	{"pkg/internal/proc", ""},

@@ -18,9 +18,16 @@ serves() {
 }
 
 ./vm disk repo 64M && ./vm disk data 600M || exit 1
-EXTRA=guest/fence servers repo,data
+GOARCH=ppc64le CGO_ENABLED=0 ${GO:-go} test -c -o "$VMLAB/repository.test" ../../pkg/repository || exit 1
+EXTRA="guest/fence $VMLAB/repository.test" servers repo,data
 ./vm switch on
 is "$(on 1 'echo $(uname -m) $(getconf PAGESIZE)')" "ppc64le 65536" "they are POWER machines with pages of 64 KiB"
+# On a disk that takes 10 ms, most forks meet a read.
+step 1 'modprobe brd rd_nr=1 rd_size=32768 && modprobe dm-delay && mkfs.ext4 -q -b 4096 /dev/ram0 && mkdir /slow &&
+  dmsetup create slow --table "0 65536 delay /dev/ram0 0 10" && mount /dev/mapper/slow /slow'
+step 1 'TMPDIR=/slow /prog/repository.test -test.v -test.run "^TestReadsSurviveForks$" | tee /dev/stderr | grep -q "^--- PASS"'
+step 1 'umount /slow && dmsetup remove slow'
+ok "direct reads survive forks"
 step each "echo 'global { system_id_source=\"uname\" }' >/etc/lvm/lvmlocal.conf"
 install_holdfast no
 step each 'install -m 755 /prog/fence /root/fence && systemctl enable --now holdfast-softdog && systemctl enable --now holdfast-deadman holdfast'

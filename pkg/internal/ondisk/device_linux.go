@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/internal/directio"
 )
 
 // DevicePath resolves any form of a device's name to its file.
@@ -28,12 +30,8 @@ func Peek(path string) (Content, error) {
 		return Content{}, err
 	}
 	defer f.Close()
-	head, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON) // for the alignment
-	if err != nil {
-		return Content{}, err
-	}
-	defer unix.Munmap(head) //nolint:errcheck // it was mapped
-	n, err := f.ReadAt(head, 0)
+	head := make([]byte, size)
+	n, err := directio.File{File: f}.ReadAt(head, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return Content{}, err
 	}

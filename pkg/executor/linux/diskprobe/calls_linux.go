@@ -21,8 +21,8 @@ func performOnDisk(op operation, path string) error {
 		return nil
 	case opRead:
 		return withDevice(path, unix.O_DIRECT, func(fd int) error {
-			// Direct I/O needs an aligned buffer, and one from make may lie anywhere on the stack.
-			block, err := unix.Mmap(-1, 0, blockSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+			// Direct I/O needs memory that is aligned, and that no fork copies (pkg/internal/directio).
+			block, err := unix.Mmap(-1, 0, blockSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_ANONYMOUS)
 			if err != nil {
 				return err
 			}
