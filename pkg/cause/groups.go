@@ -7,6 +7,9 @@ var (
 		What:    "{object} is in ERROR on {node}",
 		Advice:  "Repair the cause, then let the cluster try again", Command: "clmgr clear resource_group {object}"})
 	GroupErrorButServes = GroupError.variant(Kind{Severity: Warning})
+	GroupStuck          = GroupError.variant(Kind{
+		Advice:  "Repair the cause. {node} repeats the stop by itself, unless the group is suspended. To repeat it now",
+		Command: GroupError.Command})
 
 	GroupUnknown = declare(Kind{Code: "group_unknown", Severity: Error, Class: "resource_group", Risky: true,
 		Meaning: "The node of a group is silent, and may still run it. It is only a warning while the cluster expects a proof by itself.",

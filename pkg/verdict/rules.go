@@ -106,7 +106,8 @@ func clusterStopped(j *judge) {
 			off = append(off, n.Name)
 		}
 	}
-	// An operator stops the services of all nodes on purpose. When the last node that served has failed, it is an outage.
+	// An operator stops the services of all nodes on purpose. When the last node that served has failed, it is an
+	// outage.
 	if len(dead) > 0 && len(off) > 0 && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Wanted != api.GroupOffline }) {
 		c = c.OfKind(cause.LastNodeFailed).With("dead", join(dead)+are(dead)).With("nodes", join(off)).With("list", strings.Join(off, ","))
 		groupLacksData(j) // its remedy comes first
@@ -137,6 +138,8 @@ func groupError(j *judge) {
 		kind := cause.GroupError
 		if serves(g) {
 			kind = cause.GroupErrorButServes
+		} else if in.Stuck {
+			kind = cause.GroupStuck
 		}
 		p := j.add(kind.About(g.Name).On(in.Node).Because(cmp.Or(in.Reason, g.Sentence)))
 		p.Since = in.Since

@@ -234,6 +234,19 @@ func silent(st *api.Status) {
 	st.Cluster.Quorum.Alive = 2
 }
 
+// After a failed stop, the operator need only repair the cause.
+func TestAdviceTellsThatAFailedStopIsRepeated(t *testing.T) {
+	for _, stuck := range []bool{true, false} {
+		st := well()
+		offline(&st.Groups[0])
+		st.Groups[0].Instances[1] = api.Instance{Node: "node2", State: api.GroupError, Reason: "it is busy", Stuck: stuck}
+		p := Judge(st).Problems[0]
+		if strings.Contains(p.Advice, "node2 repeats the stop by itself") != stuck || p.Command != "clmgr clear resource_group app_rg" {
+			t.Errorf("stuck %v: %s: %s", stuck, p.Advice, p.Command)
+		}
+	}
+}
+
 func moves(st *api.Status, ago time.Duration) {
 	since := noon.Add(-ago)
 	offline(&st.Groups[0])
