@@ -6,23 +6,23 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/host"
 )
 
-// On AIX the only mark of an application's processes is in their environment, and `su -` clears that. A daemon that has
-// appeared during a start and uses the group's file systems is presumed to be the application's. It may as well be
-// somebody's backup. So it is never killed, and neither its life nor its death says anything about the application.
-// It only describes the application for comparisons with a standby.
+// On AIX the only marker of an application's processes is in their environment, and `su -` clears that. A daemon that
+// has appeared during a start and uses the group's file systems is presumed to be the application's. It may as well be
+// somebody's backup. So it is never killed, and neither its life nor its death says anything about the application. It
+// only describes the application for comparisons with a standby.
 
 // maxHeirs keeps a record small. A database's first processes are the ones that last.
 const maxHeirs = 256
 
-// An Heir is a process that has presumably lost its marks on the way from a start script.
+// An Heir is a process that has presumably lost its markers on the way from a start script.
 type Heir struct {
 	PID     int    `json:"pid"`
 	Started uint64 `json:"started"` // in Ticks
 	Program string `json:"program"` // its fingerprint
 }
 
-// Heirs lists the daemons without an owner that were started since then, and are among the disks' users. Root's are left
-// out, because a script needs no su for them. It calls users only if there are candidates.
+// Heirs lists the daemons without an owner that were started since then, and are among the disks' users. Root's are
+// left out, because a script needs no su for them. It calls users only if there are candidates.
 func (r *Runner) Heirs(since uint64, users func() []int) (heirs []Heir) {
 	if !host.OnAIX() {
 		return nil

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// An application that somebody has started by hand has none of our marks. It is recognised by fingerprints of the user,
-// program and arguments of the processes that our own start left. They are not plain text, because an argument may be a
-// password.
+// An application that somebody has started by hand has none of our markers. It is recognised by fingerprints of the
+// user, program and arguments of the processes that our own start left. They are not plain text, because an argument
+// may be a password.
 
 // maxPrograms caps the programs recorded for one start. An application with more processes has many of each kind.
 const maxPrograms = 16
@@ -126,9 +126,10 @@ func (r *Runner) Reclaim(s Scope, programs []string, since uint64) (pids []int) 
 }
 
 // Twins lists the daemons, started since then, that run one of the programs beside a process of the scope that runs it
-// too. Workers are not among them, because they inherit the scope's marks. Nor is what ran beside the instance before.
+// too. Workers are not among them, because they inherit the scope's markers. Nor is what ran beside the instance
+// before.
 func (r *Runner) Twins(s Scope, programs []string, since uint64) []int {
-	if len(programs) == 0 || len(r.adopted.of(scopePath(s))) > 0 { // these have no mark to hand down
+	if len(programs) == 0 || len(r.adopted.of(scopePath(s))) > 0 { // these have no marker to hand down
 		return nil
 	}
 	table, _ := on().table(nil)

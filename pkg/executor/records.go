@@ -21,7 +21,7 @@ type AppRecord struct {
 	Began     uint64   `json:"began,omitempty"`     // Ticks before the start, which cannot own older processes; 0 if unknown
 	Ended     uint64   `json:"ended,omitempty"`     // Ticks by which the start has handed over whatever it hands to a supervisor
 	Programs  []string `json:"programs,omitempty"`  // fingerprints of the processes that the start left running
-	Heirs     []Heir   `json:"heirs,omitempty"`     // the processes that it has presumably left without marks
+	Heirs     []Heir   `json:"heirs,omitempty"`     // the processes that it has presumably left without markers
 	Instance  string   `json:"instance,omitempty"`  // for an agent's application: a key that identical instances share
 	Boot      string   `json:"boot"`                // set by Save
 }

@@ -131,7 +131,7 @@ func (r *Runner) followed(marker search) ([]int, error) {
 	return r.census.withSlack(marker, slack)
 }
 
-// An Owner classifies a process by the marks that this product's daemons give to the processes they start.
+// An Owner classifies a process by the markers that this product's daemons give to the processes they start.
 type Owner int
 
 // The owners.

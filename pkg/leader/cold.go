@@ -12,7 +12,7 @@ import (
 // For the others the leader finds that nothing can run there, without relying on what the log says of them. It switches
 // no node off before the longest lease that it knows has passed, because after most cold starts nothing was forgotten.
 
-// absences proposes the end of each mark whose node can run nothing any more, and asks the switches of the others.
+// absences ends the wait for each unaccounted node that can run nothing any more, and asks the others' switches.
 func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 	for _, name := range l.View.NodeNames() {
 		n := l.View.Node(name)
@@ -28,7 +28,7 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 			f.since = l.Now
 		}
 		switch t0 := d.grantor.T0OfNode(name); {
-		case d.fencesFirst(l, n): // the proof of that ends the mark
+		case d.fencesFirst(l, n): // the proof of that ends the wait
 		case t0 != 0 && l.Now.Sub(t0) >= longest:
 			absent(fmt.Sprintf("it has had no lease for %.1f s, so whatever ran there has stopped", longest.Seconds()))
 		case f.saidOff > 0:
@@ -43,7 +43,7 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 	return out, shots
 }
 
-// fencesFirst reports whether a marked node is switched off now that its wait is over, because the log may have
+// fencesFirst reports whether an unaccounted node is switched off now that its wait is over, because the log may have
 // forgotten a longer lease too. That needs a switch which has just said "on". One round of failures, or a second lease,
 // ends the attempt, so a broken switch holds up no recovery.
 //

@@ -116,7 +116,7 @@ func (f *fencing) questions(s lease.Subject, levels [][]*cluster.FenceDevice, no
 type Question struct {
 	level   int
 	silence uint64
-	absence bool // it is about a node's mark, and not about an incarnation
+	absence bool // it is about an unaccounted node, and not about an incarnation
 }
 
 // Told records the answer to a status query. off means that all its devices reported the node off.

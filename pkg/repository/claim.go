@@ -119,7 +119,7 @@ func (v *Volume) hasGoneBack(r *frontRead) error {
 }
 
 // sequenceGap is added to a node's sequence number when the node cannot read its own block. It is more than the node
-// can have written since it last saved its marks, so the other nodes never see the number go back.
+// can have written since it last saved its high-water marks, so the other nodes never see the number go back.
 const sequenceGap = 1 << 20
 
 // sequence returns the sequence number of this node's own block at the given place in the front.

@@ -46,7 +46,8 @@ type volumeRecord struct {
 	Writers    map[int]highWater `json:"writers"`    // by the index of the slot
 }
 
-// A memory holds the marks and the lock that excludes a second writer on this node. It is safe for concurrent use.
+// A memory holds the high-water marks and the lock that excludes a second writer on this node. It is safe for
+// concurrent use.
 type memory struct {
 	lock *os.File
 	path string
@@ -67,7 +68,7 @@ const maxMemory = 64 << 10
 // takeLock takes the role's lock for the volume, until the file is closed.
 func takeLock(dir, role string, volume UUID) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory of the volume's marks: %w", err)
+		return nil, fmt.Errorf("make the directory for this node's record of the volume: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(dir, "volume-"+role+"-"+volume.String()+".lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -80,8 +81,8 @@ func takeLock(dir, role string, volume UUID) (*os.File, error) {
 	return lock, nil
 }
 
-// openMemory takes the role's lock for the volume and loads its saved marks. Each volume has its own files, because a
-// node uses two volumes during a replacement, and a reformatted volume starts afresh.
+// openMemory takes the role's lock for the volume and loads its saved high-water marks. Each volume has its own files,
+// because a node uses two volumes during a replacement, and a reformatted volume starts afresh.
 func openMemory(dir, role string, volume UUID) (*memory, error) {
 	lock, err := takeLock(dir, role, volume)
 	if err != nil {
@@ -103,18 +104,18 @@ func (y *memory) load(volume UUID) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("read the marks of the volume: %w", err)
+		return fmt.Errorf("read this node's record of the volume: %w", err)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxMemory))
 	if err != nil {
-		return fmt.Errorf("read the marks of the volume: %w", err)
+		return fmt.Errorf("read this node's record of the volume: %w", err)
 	}
 	var m volumeRecord
 	if err := readJSON(text, &m); err == nil && m.Format > 1 {
-		return fmt.Errorf("read the marks of the volume in %s: %w; install that version again", y.path, ErrNewer)
+		return fmt.Errorf("read this node's record of the volume in %s: %w; install that version again", y.path, ErrNewer)
 	} else if err != nil || m.Format != 1 || m.Writers == nil {
-		return fmt.Errorf("the marks of the volume in %s are damaged (%v): this node no longer knows what it saw on the volume. If the "+
+		return fmt.Errorf("this node's record of the volume in %s is damaged (%v): this node no longer knows what it saw on the volume. If the "+
 			"volume was not restored from a copy, remove the file", y.path, err)
 	}
 	if m.Volume != fresh.Volume {
@@ -125,7 +126,8 @@ func (y *memory) load(volume UUID) error {
 	return nil
 }
 
-// now returns all marks. Taken before a read, they are the floor for that read; others may see newer values meanwhile.
+// now returns all high-water marks. Taken before a read, they are the floor for that read; others may see newer values
+// meanwhile.
 func (y *memory) now(nodes int) []highWater {
 	out := make([]highWater, nodes)
 	if y == nil {
@@ -230,9 +232,9 @@ func (y *memory) tailOf(ballot uint64) uint32 {
 	return tail
 }
 
-// saveEvery is the maximum age on the local disk of marks that are not saved explicitly. A heartbeat's sequence grows all
-// the time, and promises nothing: a copy of the volume that lacks only heartbeats has every ballot, term, record and mail.
-// So such a change alone waits for beatsSavedEvery.
+// saveEvery is the maximum age on the local disk of marks that are not saved explicitly. A heartbeat's sequence grows
+// all the time, and promises nothing: a copy of the volume that lacks only heartbeats has every ballot, term, record
+// and mail. So such a change alone waits for beatsSavedEvery.
 const saveEvery, beatsSavedEvery = time.Second, 5 * time.Minute
 
 // saveSoon saves in another goroutine, at most once per saveEvery, so that a hung local disk delays nobody.
@@ -270,7 +272,7 @@ func (y *memory) save() error {
 		y.mu.Lock()
 		y.changed, y.urgent = true, true
 		y.mu.Unlock()
-		return fmt.Errorf("write the marks of the volume: %w", err)
+		return fmt.Errorf("write this node's record of the volume: %w", err)
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ type frontRead struct {
 	errs   []error
 	// unknownKey is set if a block that is new in this read names a key that is not in the ring.
 	unknownKey bool
-	// floor are the marks of all nodes from before the read.
+	// floor are the high-water marks of all nodes from before the read.
 	floor []highWater
 }
 

@@ -2,8 +2,8 @@ package repository
 
 import "time"
 
-// A node's marks reveal a restored volume only if the node has seen the volume after the copy was made. One that stood
-// still, or could not read, while the voter ran elsewhere may take over an old state and notice nothing.
+// A node's high-water marks reveal a restored volume only if the node has seen the volume after the copy was made. One
+// that stood still, or could not read, while the voter ran elsewhere may take over an old state and notice nothing.
 
 // A watch follows the voter's host while this process waits for its turn. Only Claim's goroutine uses it.
 type watch struct {
@@ -14,9 +14,9 @@ type watch struct {
 
 	// pace is the time between the host's heartbeats, or 0 if that is not known. It is measured, because older
 	// releases and hosts with a slow disk write fewer.
-	pace     time.Duration
-	marked   Host // where the current measurement began
-	markedAt time.Time
+	pace    time.Duration
+	first   Host // where the current measurement began
+	firstAt time.Time
 }
 
 // see records a read of the claims. After a gap of more than limit, the host must vouch for the volume again.
@@ -44,11 +44,11 @@ func (w *watch) see(h Host, own int, limit time.Duration) {
 const paceBeats = 8
 
 func (w *watch) measure(h Host, now time.Time) {
-	switch beats := h.Beat - w.marked.Beat; {
-	case h.Ballot != w.marked.Ballot || !w.marked.Running || beats > 4*paceBeats: // another host, or this process has missed much
-		w.pace, w.marked, w.markedAt = 0, h, now
+	switch beats := h.Beat - w.first.Beat; {
+	case h.Ballot != w.first.Ballot || !w.first.Running || beats > 4*paceBeats: // another host, or this process has missed much
+		w.pace, w.first, w.firstAt = 0, h, now
 	case beats >= paceBeats:
-		w.pace, w.marked, w.markedAt = now.Sub(w.markedAt)/time.Duration(beats), h, now //nolint:gosec // it is small
+		w.pace, w.first, w.firstAt = now.Sub(w.firstAt)/time.Duration(beats), h, now //nolint:gosec // it is small
 	}
 }
 

@@ -18,7 +18,8 @@ func Apply(s *State, e Entry) (*State, Result) {
 	return next, res
 }
 
-// applyTo is Apply. With inPlace it may change the map of the groups of s. wrote reports whether it has written to such a map.
+// applyTo is Apply. With inPlace it may change the map of the groups of s. wrote reports whether it has written to such
+// a map.
 func applyTo(s *State, e Entry, inPlace bool) (_ *State, _ Result, wrote bool) {
 	if s == nil {
 		s = New()
@@ -263,7 +264,7 @@ func (t *tx) node(name string) *Node {
 	t.ownNodes()
 	c := *n
 	t.s.Nodes[name] = &c
-	mark(&t.ownNode, name)
+	own(&t.ownNode, name)
 	return &c
 }
 
@@ -276,7 +277,7 @@ func (t *tx) group(name string) *Group {
 	t.ownGroups()
 	c := *g
 	t.s.Groups[name] = &c
-	mark(&t.ownGroup, name)
+	own(&t.ownGroup, name)
 	return &c
 }
 
@@ -285,7 +286,7 @@ func (t *tx) instance(group, node string) *Instance {
 	g := t.group(group)
 	if !t.ownInst[group] {
 		g.Instances = copyMap(g.Instances)
-		mark(&t.ownInst, group)
+		own(&t.ownInst, group)
 	}
 	i := Instance{State: Offline}
 	if old := g.Instances[node]; old != nil {
@@ -305,7 +306,7 @@ func (t *tx) marks(group string) map[string]*Mark {
 	g := t.group(group)
 	if !t.ownMarks[group] {
 		g.Marks = copyMap(g.Marks)
-		mark(&t.ownMarks, group)
+		own(&t.ownMarks, group)
 	}
 	return g.Marks
 }
@@ -349,7 +350,7 @@ func copyMap[V any](m map[string]V) map[string]V {
 	return out
 }
 
-func mark(m *map[string]bool, name string) {
+func own(m *map[string]bool, name string) {
 	if *m == nil {
 		*m = map[string]bool{}
 	}

@@ -256,7 +256,7 @@ func (t *tx) retire(name string) {
 	}
 	t.revoke(name)
 	t.caAnew(name)
-	t.mark(name, nil)
+	t.setUnaccounted(name, nil)
 	delete(t.s.Nodes, name)
 }
 

@@ -425,7 +425,7 @@ func (t *tx) proof(c *Proof) {
 		return
 	}
 	if former < 0 && (c.Kind == ProofFenced || c.Kind == ProofOperator) { // the machine is off, whatever it ran
-		t.mark(c.Node, nil)
+		t.setUnaccounted(c.Node, nil)
 	}
 	if c.Kind.endsLocks() && (former >= 0 || n.Dead != nil) {
 		t.endSessions(c.Node, c.Incarnation, "the node is dead: proof "+string(c.Kind))

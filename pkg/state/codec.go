@@ -132,7 +132,7 @@ func (s *State) check() error {
 		}
 		for node, m := range g.Marks {
 			if m == nil {
-				return fmt.Errorf("the mark of group %q on node %q is empty", name, node)
+				return fmt.Errorf("the recorded failure of group %q on node %q is empty", name, node)
 			}
 		}
 	}

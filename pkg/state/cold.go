@@ -14,14 +14,14 @@ import (
 // needed a lease from a majority, so it has ended one lease after the first term of the era began, unless its node is
 // granted again. A node that is granted says itself what it runs.
 
-// EventRestored says that an era has begun with a restored voter, and EventNodeAbsent that a node's mark has ended
-// without its word.
+// EventRestored says that an era has begun with a restored voter, and EventNodeAbsent that the cluster no longer
+// waits for a node's account, because that node can run nothing.
 const (
 	EventRestored   = "state_restored"
 	EventNodeAbsent = "node_absent"
 )
 
-// Unaccounted marks a node that may run groups which the log does not give it.
+// Unaccounted says that a node may run groups which the log does not give it.
 type Unaccounted struct {
 	Since time.Time `json:"since"`
 	// Lease is how long after its last grant it may do so.
@@ -32,7 +32,7 @@ type Unaccounted struct {
 	Restored bool `json:"restored,omitempty"`
 }
 
-// Cold is a leader's first command in a new era. It marks the nodes.
+// Cold is a leader's first command in a new era. It lists the nodes as unaccounted for.
 type Cold struct {
 	Nodes []string `json:"nodes"`
 	// Restored names the voters that have found their own state to be older than it should be. Only such evidence makes
@@ -40,7 +40,7 @@ type Cold struct {
 	Restored []string `json:"restored,omitempty"`
 }
 
-// An Account is a marked node's word on what it may run.
+// An Account is the report of an unaccounted node on what it may run.
 type Account struct {
 	Node string `json:"node"`
 	Era  uint64 `json:"era"`
@@ -55,7 +55,7 @@ type Account struct {
 	Isolated bool `json:"isolated,omitempty"`
 }
 
-// Absent is the leader's finding that a marked node runs nothing: every lease has run out, or its power is off.
+// Absent is the leader's finding that an unaccounted node runs nothing: no lease is left, or its power is off.
 type Absent struct {
 	Node     string `json:"node"`
 	Sentence string `json:"sentence"`
@@ -192,7 +192,7 @@ func (t *tx) account(c *Account) {
 		if groups := t.s.beyond(c); len(groups) > 0 {
 			left = &Unaccounted{Since: u.Since, Lease: u.Lease, Groups: groups}
 		}
-		t.mark(c.Node, left)
+		t.setUnaccounted(c.Node, left)
 	}
 }
 
@@ -206,12 +206,12 @@ func (t *tx) issued(generation uint64) {
 func (t *tx) absent(c *Absent) {
 	if n := t.s.Nodes[c.Node]; n != nil && n.Unaccounted != nil {
 		t.event(EventNodeAbsent, c.Node, "", "starts no longer wait for node %s: %s", c.Node, c.Sentence)
-		t.mark(c.Node, nil)
+		t.setUnaccounted(c.Node, nil)
 	}
 }
 
-// mark replaces a node's mark, and grants the locks that have waited for it.
-func (t *tx) mark(node string, u *Unaccounted) {
+// setUnaccounted replaces a node's entry, and grants the locks that have waited for it.
+func (t *tx) setUnaccounted(node string, u *Unaccounted) {
 	if t.s.Nodes[node].Unaccounted != nil {
 		t.node(node).Unaccounted = u
 		t.grantLocks()

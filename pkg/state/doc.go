@@ -53,10 +53,10 @@
 // # A group that is managed again is not yet under a lease
 //
 // While a group is UNMANAGED, its node may disarm. If the operator manages it again and the node is cut off before
-// hearing so, the group runs without a lease, and neither time nor a missing arming proves anything. So "manage" marks
-// the instance (state.Instance.Outside), and only fencing, a boot proof or the operator frees it. The mark ends when
+// hearing so, the group runs without a lease, and neither time nor a missing arming proves anything. So "manage" flags
+// the instance (state.Instance.Outside), and only fencing, a boot proof or the operator frees it. The flag ends when
 // the node reports the group online from a state in which it is managed. The node does that only after arming,
-// committing Armed and adopting the group under a grant. An earlier report cannot end the mark, because reports name
+// committing Armed and adopting the group under a grant. An earlier report cannot end the flag, because reports name
 // the index of their state.
 //
 // # What a running group loses
@@ -88,12 +88,12 @@
 // what is behind them. Persistent addresses are not covered, but an address that answers is not taken. The log tracks
 // none of this while a node of format 4 takes part.
 //
-// # Marks in a new era
+// # Unaccounted nodes in a new era
 //
-// Before it grants anything, the first leader of an era commits Cold, which marks every node that has a server in the
-// log. While a node is marked, Apply gives no exclusive group and no lock to anybody. Grants tell the nodes not to
-// begin a start that was decided earlier. Running groups go on. What the log says of a node ends no mark, because it
-// may be old. A mark ends when:
+// Before it grants anything, the first leader of an era commits Cold, which lists every node that has a server in the
+// log as unaccounted for. While one is listed, Apply gives no exclusive group and no lock to anybody. Grants tell the
+// nodes not to begin a start that was decided earlier. Running groups go on. What the log says of a node does not
+// count, because it may be old. The wait for a node ends when:
 //
 //   - The node gives its account. It names the groups that it has started or adopted in this boot and not seen stopped
 //     since, and those that the log or a grant lets it start. Those that the log's own proofs do not cover stay blocked

@@ -111,17 +111,17 @@ func (k *Mark) save(stateDir string) error {
 	}
 	dir := glassDir(stateDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("store the mark of the break-glass start: %w", err)
+		return fmt.Errorf("store the record of the break-glass start: %w", err)
 	}
 	if err := errors.Join(durable.Write(glassFile(stateDir, k.Group), b, 0o600), durable.SyncDir(stateDir)); err != nil {
-		return fmt.Errorf("store the mark of the break-glass start: %w", err)
+		return fmt.Errorf("store the record of the break-glass start: %w", err)
 	}
 	return nil
 }
 
 func (k *Mark) remove(stateDir string) error {
 	if err := os.Remove(glassFile(stateDir, k.Group)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove the mark of the break-glass start: %w", err)
+		return fmt.Errorf("remove the record of the break-glass start: %w", err)
 	}
 	return durable.SyncDir(glassDir(stateDir))
 }
@@ -133,7 +133,7 @@ func Marks(stateDir string) ([]*Mark, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the marks of break-glass starts: %w", err)
+		return nil, fmt.Errorf("read the records of break-glass starts: %w", err)
 	}
 	var out []*Mark
 	for _, e := range entries {
@@ -144,7 +144,7 @@ func Marks(stateDir string) ([]*Mark, error) {
 		path := filepath.Join(glassDir(stateDir), e.Name())
 		k := &Mark{}
 		if err := readJSON(path, k); err != nil || k.Format != glassFormat || k.Group != group || k.Definition == nil {
-			return nil, fmt.Errorf("%w: the mark %s cannot be read (%v), so this node does not know what runs. Check by hand that "+
+			return nil, fmt.Errorf("%w: the record %s cannot be read (%v), so this node does not know what runs. Check by hand that "+
 				"nothing of group %s runs here, then remove the file", ErrHeld, path, err, group)
 		}
 		out = append(out, k)

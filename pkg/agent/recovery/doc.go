@@ -56,12 +56,12 @@
 //
 // A restored node's own copy may have gone back by less than those guards can see. So if it is the only restored node,
 // and does not run the group, its account takes its copy out of the current ones. The last current copy stays, and so
-// does that of an asynchronous primary. The leader may have marked the nodes before it heard of the restore. So a
+// does that of an asynchronous primary. The leader may have committed Cold before it heard of the restore. So a
 // restored standby also gives its copy up by itself, before its account.
 //
 // # Beside older daemons
 //
-// The marks and the report need format 12, so the wait of a new era begins when the last daemon is upgraded. Until then
+// Cold and the report need format 12, so the wait of a new era begins when the last daemon is upgraded. Until then
 // the upgraded members still defer and never merge histories, and lost decisions appear only in the history. An older
 // daemon votes and confirms as if it were admitted, and a process that follows an older leader counts as admitted too.
 // If an older daemon knew better, it keeps its forked state without a warning.
@@ -70,9 +70,9 @@
 // a volume. As the leader it does not follow a member into a later era. That member therefore stands for election once
 // it has heard two terms of the earlier era.
 //
-// A daemon of 0.1.2697 has the marks, and each of these rules holds as soon as the member that applies it is upgraded:
+// A daemon of 0.1.2697 knows Cold, and each of these rules holds as soon as the member that applies it is upgraded:
 //
-//   - The account, applied by the marked node. A daemon of 0.1.2697 goes by a probe. So it omits a group whose stop and
+//   - The account, applied by the unaccounted node. A daemon of 0.1.2697 goes by a probe. So it omits a group whose stop and
 //     monitor both fail, and names one whose monitor fails on a standby.
 //   - The era's number, applied by the candidate. A daemon of 0.1.2697 draws the step at random, so the restored
 //     history may lose.

@@ -29,12 +29,12 @@ func openHistory(logDir, node string) (*historyLog, error) {
 	if err := os.MkdirAll(filepath.Join(h.dir, "history"), 0o755); err != nil {
 		return nil, fmt.Errorf("create the directory of histories: %w", err)
 	}
-	h.last = h.mark()
+	h.last = h.lastWritten()
 	return h, nil
 }
 
-// mark reads the newest event id written before, so that a restart does not write events again.
-func (h *historyLog) mark() uint64 {
+// lastWritten reads the newest event id written before, so that a restart does not write events again.
+func (h *historyLog) lastWritten() uint64 {
 	f, err := os.Open(filepath.Join(h.dir, ".last"))
 	if err != nil {
 		return 0

@@ -14,7 +14,8 @@ import (
 // which the same resources belong to other groups. So an account by mail says which resources it means, by a digest,
 // because a mailbox has only one block.
 
-// errOtherEra holds back an account that was asked for by mail once a network is back, because no digest would go with it.
+// errOtherEra holds back an account that was asked for by mail once a network is back, because no digest would go with
+// it.
 var errOtherEra = errors.New("this node gives its account once its log has caught up")
 
 // meaningOf returns a digest of the named groups' resources that only one node may have (cluster.Thing.Holds).
@@ -34,8 +35,8 @@ func meaningOf(d *cluster.Definition, a *state.Account) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-// understood reports whether an account's groups are the same in the leader's definition. If not, the node stays marked
-// until it has stopped them, and sends a new account. Older daemons send no meaning.
+// understood reports whether an account's groups are the same in the leader's definition. If not, the node stays
+// unaccounted for until it has stopped them, and sends a new account. Older daemons send no meaning.
 func understood(view *state.State, a *state.Account, meaning string) bool {
 	return !slices.ContainsFunc(a.Runs, func(g string) bool { return view.Groups[g] == nil }) &&
 		(meaning == "" || meaning == meaningOf(view.Definition, a))

@@ -51,7 +51,7 @@
 //     daemons has started that generation: a daemon starts only what it has applied, and only a daemon whose state was
 //     once as new as a grant returns groups in this way. If a node that has not armed does not do so within one lease,
 //     the leader stops waiting. Apply takes that proof only while no Armed is in the log, and no daemon starts a group
-//     before it is. A log that may have forgotten one keeps the node marked, and then no such proof is proposed.
+//     before it is. A log that may have forgotten one keeps the node unaccounted for, and then no such proof is proposed.
 //   - A deposed leader that still reads mail cannot confirm its term, so it grants nothing. Leads in a heartbeat only
 //     says whom to write to.
 //   - Waiting frees nothing. The leader only refrains from fencing and proving, and cancels an order under way.
@@ -131,9 +131,9 @@
 //
 // # Replacing a volume
 //
-// Two volumes are two servers. During a replacement both vote, each with its own process, lock, marks and area. A
-// voter's certificate names its server id, so a connection to one never carries the other's answers. Otherwise a leader
-// could count as stored on the new disk what only the old one has.
+// Two volumes are two servers. During a replacement both vote, each with its own process, lock, high-water marks and
+// area. A voter's certificate names its server id, so a connection to one never carries the other's answers. Otherwise
+// a leader could count as stored on the new disk what only the old one has.
 //
 // The new volume is formatted, receives the log without a vote, and votes once it has caught up. Only then is the old
 // one removed. Its process runs until that is committed, even across a restart, because each node remembers all
@@ -172,7 +172,7 @@
 //   - The old disk may return. Its server knows at most {A, B, old}, where any majority needs A or B. Both took part in
 //     committing {A, B, old, new}, because with the old volume silent that takes A, B and the new one. So its partner
 //     either has an entry that it lacks, or counts the two of them as two of four.
-//   - Nothing reuses it by accident. An old file, a staged change or a reordered list does not remove the mark Lost;
+//   - Nothing reuses it by accident. An old file, a staged change or a reordered list does not remove the flag Lost;
 //     only "clmgr format repository" or "clmgr replace repository" does. So n volumes allow at most n - 1 automatic
 //     replacements, and none goes back and forth.
 //
@@ -203,19 +203,19 @@
 //  4. It checks that both format blocks still have the id that was found, formats the device, and commits the new id.
 //     repository_renewed says so, and the new voter replaces the old one as a spare would.
 //
-// Why two nodes still cannot hold one group. No mark is ever lowered, so a host still never claims a volume that it
-// knows to be old. The old voter only falls silent for good, like a lost disk. The new one is another server, has
-// promised nothing, and gets its vote by a committed change. A late write under the old id is never believed, because
-// each block names its volume. test/cluster/restoredvolume_test.go checks that a lone node gets no majority from an old
-// volume.
+// Why two nodes still cannot hold one group. No high-water mark is ever lowered, so a host still never claims a volume
+// that it knows to be old. The old voter only falls silent for good, like a lost disk. The new one is another server,
+// has promised nothing, and gets its vote by a committed change. A late write under the old id is never believed,
+// because each block names its volume. test/cluster/restoredvolume_test.go checks that a lone node gets no majority
+// from an old volume.
 //
 // There is no renewal while a node is away or runs a daemon that cannot leave the volume, if REPOSITORY_AUTO_REPLACE is
 // false, or after three renewals within a day, which suggest a disk that loses writes. If both nodes go back to before
 // a renewal and the disk does not, its id is newer than theirs. It may then be the only one to know some decisions, so
 // it is left to the administrator.
 //
-// A node that goes back without the disk needs no renewal: its marks are only lower, and it continues from the numbers
-// on the volume.
+// A node that goes back without the disk needs no renewal: its high-water marks are only lower, and it continues from
+// the numbers on the volume.
 //
 // # Faults that need no operator
 //

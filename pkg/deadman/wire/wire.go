@@ -218,7 +218,7 @@ type Message struct {
 
 // The errors of Decode.
 var (
-	ErrMagic   = errors.New("the frame does not begin with the mark of the deadman protocol")
+	ErrMagic   = errors.New("the frame does not begin with the magic number of the deadman protocol")
 	ErrVersion = errors.New("the frame has another version of the deadman protocol")
 	ErrKind    = errors.New("the frame's kind is unknown")
 	ErrValue   = errors.New("a field of the frame is out of range")

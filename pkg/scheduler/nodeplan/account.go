@@ -8,8 +8,8 @@ import (
 )
 
 // Account returns what the node must tell the log of a new era about itself, or nil if it owes nothing now. asked is
-// Grant.Account of the last grant by mail, or 0; an isolated node has no other way to learn of its mark. Call it only
-// while the deadman's state is known.
+// Grant.Account of the last grant by mail, or 0; an isolated node has no other way to learn that it owes one. Call it
+// only while the deadman's state is known.
 //
 // It rests on what the node has started and not stopped, or is entitled to start. What a probe finds adds no group: no
 // forgotten lease covers foreign resources, and they would not have held up a start on any other day.

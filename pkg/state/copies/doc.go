@@ -3,9 +3,9 @@
 //
 // # Why no confirmed write is lost
 //
-// The claim is that each node in Set.Current has every write that was confirmed since an operator last named the source.
-// Every holder comes from that list, so it has them too. The claim holds when the source is named, and survives each
-// change:
+// The claim is that each node in Set.Current has every write that was confirmed since an operator last named the
+// source. Every holder comes from that list, so it has them too. The claim holds when the source is named, and survives
+// each change:
 //
 //   - A write is confirmed. The holder has one duty: it commits Stale before it confirms a write that a current copy
 //     lacks. Stale counts in every state of the holder, because a primary also writes while it starts and stops. An
@@ -76,14 +76,14 @@
 //
 // # Data that is exchanged behind the log's back
 //
-// The log knows which node had a current copy, not what is on its disk now. So each node also records a mark of its
-// current copy: PostgreSQL's system identifier and last checkpoint, or DRBD's generation. A copy that contradicts its
-// mark is not started. That can only refuse a start, and "clmgr confirm data_loss" overrules it. A node drops its
+// The log knows which node had a current copy, not what is on its disk now. So each node also records the identity of
+// its current copy: PostgreSQL's system identifier and last checkpoint, or DRBD's generation. A copy that contradicts
+// its record is not started. That can only refuse a start, and "clmgr confirm data_loss" overrules it. A node drops its
 // checkpoint or generation while it is not current, because a repair replaces them.
 //
-// The mark has gaps. With synchronous PostgreSQL it misses a copy that lacks only the last ten seconds before a crash;
-// the crashed primary's copy is then kept. With DRBD it needs version 8.4, and sees an older copy only if DRBD has run
-// without its peer since.
+// The record has gaps. With synchronous PostgreSQL it misses a copy that lacks only the last ten seconds before a
+// crash; the crashed primary's copy is then kept. With DRBD it needs version 8.4, and sees an older copy only if DRBD
+// has run without its peer since.
 //
 // # Limits
 //

@@ -28,7 +28,8 @@ func (s *Set) Heard(nodes ...string) *Set {
 }
 
 // Restore notes that a node which does not run the group was restored from a snapshot. Its copy may have gone back too,
-// by too little for its mark to show it. So it is left behind if another one is known to be at least as new.
+// by too little for its recorded identity to show it. So it is left behind if another one is known to be at least as
+// new.
 func (s *Set) Restore(node string, f Facts) Outcome {
 	if s == nil || !s.IsCurrent(node) || len(s.Current) < 2 || f.Resource == nil || !f.Resource.Synchronous && node == s.Primary {
 		return Outcome{Set: s}
