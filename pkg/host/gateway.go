@@ -18,8 +18,9 @@ const maxRouteTable = 1 << 20
 // Gateways lists the next hops of the default routes, by interface. It reads Linux's tables, and finds none on AIX.
 func Gateways() map[string][]netip.Addr {
 	found := map[string][]netip.Addr{}
-	for path, parse := range map[string]routeParser{"/proc/net/route": defaultRoute4, "/proc/net/ipv6_route": defaultRoute6} {
-		if f, err := os.Open(path); err == nil {
+	for table, parse := range map[string]routeParser{"route": defaultRoute4, "ipv6_route": defaultRoute6} {
+		// /proc/net shows the namespace of the main thread, which may have left the caller's.
+		if f, err := os.Open("/proc/thread-self/net/" + table); err == nil {
 			readGateways(io.LimitReader(f, maxRouteTable), parse, found)
 			f.Close()
 		}

@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/internal/together"
 )
 
@@ -113,9 +114,24 @@ func (x *Addresses) Validate(_ context.Context, r executor.Resource) error {
 	}
 	c, err := choose(all, r.IP)
 	if c.on != nil {
-		return nil
+		return checkNoGateway(r.IP)
 	}
 	return err
+}
+
+// checkNoGateway refuses a routed address through which the node reaches other networks. No ARP probe protects a
+// routed address, and each node that took this one would cut itself off.
+func checkNoGateway(a *executor.Address) error {
+	w, err := a.Wanted()
+	if err != nil || !a.Routed {
+		return err
+	}
+	for device, gateways := range host.Gateways() {
+		if slices.Contains(gateways, w.Addr) {
+			return fmt.Errorf("address %s of %s is this node's default gateway on %s: choose another address", w.Addr, a.Label, device)
+		}
+	}
+	return nil
 }
 
 // Probe looks for the address on all interfaces.
@@ -153,6 +169,9 @@ func (x *Addresses) Start(ctx context.Context, r executor.Resource) executor.Res
 	all, err := x.interfacesFor(r.IP)
 	if err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
+	}
+	if err := checkNoGateway(r.IP); err != nil {
+		return x.failed(ctx, r, err)
 	}
 	c, arrived, err := x.reserve(all, r.IP)
 	if err != nil {

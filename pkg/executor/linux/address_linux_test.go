@@ -98,6 +98,25 @@ func TestAddressInUseIsRefused(t *testing.T) {
 	}
 }
 
+func TestRoutedAddressOfTheGatewayIsRefused(t *testing.T) {
+	_, w := newPeer(t)
+	way := &netlink.Route{Gw: netip.MustParseAddr(w.ip("254")).AsSlice(), Priority: 4000}
+	check(t, netlink.RouteAdd(way))
+	t.Cleanup(func() { _ = netlink.RouteDel(way) })
+	x := newIP(t)
+	for host, refused := range map[string]bool{"254": true, "253": false} {
+		r := service(w, host)
+		r.IP.Routed = true
+		if err := x.Validate(t.Context(), r); (err != nil) != refused {
+			t.Errorf("the check of %s: %v", r.IP.Address, err)
+		}
+		res := x.Start(t.Context(), r)
+		if taken := len(carries(t, r.IP.Address)) > 0; taken == refused || strings.Contains(res.Detail, "default gateway") != refused {
+			t.Errorf("%s is taken: %v, after %+v", r.IP.Address, taken, res)
+		}
+	}
+}
+
 // answers waits until the peer answers for one of its addresses. The kernel takes a moment, longer on a busy machine,
 // before it answers solicitations for a new IPv6 address.
 func answers(t *testing.T, w *network, addr string) {
