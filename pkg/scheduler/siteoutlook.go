@@ -59,6 +59,8 @@ type Fate struct {
 	ByDesign bool
 	// LacksCopy means that a copy keeps it from a node.
 	LacksCopy bool
+	// Advice and Command say how to give it a node. They are empty if no single command does.
+	Advice, Command string
 }
 
 // LossOfSite plans as if all nodes of the site were proven dead, and returns the fate of the exclusive groups that would
@@ -90,6 +92,7 @@ func LossOfSite(v *state.State, site string, now time.Time, unfit Unfit) (fates 
 			fate.Placeable = slices.ContainsFunc(g.list, func(k int) bool { o, _ := f.obstacle(end.last, g, k); return o.bar == barNone })
 			gap, _ := f.explain(end.last, g, lost...)
 			fate.Why, fate.ByDesign, fate.LacksCopy = cmp.Or(gap.Why, "it may still run on "+fate.From), gap.ByDesign, gap.Copy != replicas.Fit
+			fate.Advice, fate.Command = gap.Advice, gap.Command
 		}
 		fates = append(fates, fate)
 	}

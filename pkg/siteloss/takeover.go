@@ -1,6 +1,7 @@
 package siteloss
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ func takeover(v *state.State, site string, fates []scheduler.Fate, seconds float
 	}
 	if len(lost) > 0 {
 		a.Is, a.Sentence = api.No, some(lost)+" would run nowhere: "+strings.TrimSuffix(first.Why, ".")
-		a.Advice, a.Command = "To see what each node lacks", "clmgr explain "+first.Group
+		a.Advice, a.Command = cmp.Or(first.Advice, "To see what each node lacks"), cmp.Or(first.Command, "clmgr explain "+first.Group)
 		switch {
 		case first.ByDesign:
 			a.Severity = api.SeverityInfo

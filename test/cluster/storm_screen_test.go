@@ -52,7 +52,7 @@ var (
 	ofNetwork     = append([]*cause.Kind{cause.CutOff, cause.Stale, cause.NoDirectPath, cause.NodeShutIn, cause.NetworkDown, cause.NetworkSilent}, ofSilence...)
 	ofApplication = []*cause.Kind{cause.GroupError, cause.GroupRecovering, cause.NotReady, cause.StandbyFailed, cause.ApplicationFailed, cause.NotMonitored,
 		cause.ChangeFailed, cause.NoTakeover, cause.GroupNowhere, cause.GroupUnknown, cause.StartTimedOut, cause.ApplicationRestarting, cause.StopUnconfirmed,
-		cause.Stale}
+		cause.Stale, cause.SiteWithoutTakeover}
 )
 
 // leadsTo has the problems that send an administrator to a defect, if they also name its place.

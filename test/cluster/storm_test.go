@@ -73,6 +73,7 @@ var lessons = []string{
 	"rooms:1799043602:standby-monitor-hangs+8.36s,power-cut",
 	"database:1799043163:third-off+8.11s,standby-disk-hangs,daemons-restart",
 	"database:1876:holder-lossy,holder-disk-hangs",
+	"rooms:1799106212:holder-start-fails+200ms,standby-start-fails+2.95s,power-cut",
 }
 
 func TestStorm(t *testing.T) {
