@@ -159,6 +159,8 @@ func groupUnknown(j *judge) {
 		}
 		if n := j.st.Node(in.Node); n != nil && n.LeftOut {
 			c = c.OfKind(cause.GroupOnNodeLeftOut).From(nil)
+		} else if in.Was != "" && in.Node == j.st.Cluster.LocalNode && !j.st.Cluster.Stale() { // it has just booted
+			c = c.OfKind(cause.GroupUnprobed).Because(in.Reason)
 		} else if n != nil && !absent(n) && g.Forecast == "" {
 			c = c.OfKind(cause.GroupOfEarlierBoot).Because(in.Reason)
 			if slices.ContainsFunc(j.st.Offers, func(o api.Offer) bool { return o.Command == c.Command() && o.Refused != "" }) {

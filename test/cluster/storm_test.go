@@ -74,6 +74,7 @@ var lessons = []string{
 	"database:1799043163:third-off+8.11s,standby-disk-hangs,daemons-restart",
 	"database:1876:holder-lossy,holder-disk-hangs",
 	"rooms:1799106212:holder-start-fails+200ms,standby-start-fails+2.95s,power-cut",
+	"cloud:1799105949:third-off+5.59s,others-reverted-off,standby-monitor-hangs",
 }
 
 func TestStorm(t *testing.T) {

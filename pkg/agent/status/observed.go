@@ -35,6 +35,9 @@ func (bd *Board) observed(s *api.Status, view *state.State) {
 	if n := s.Node(bd.Name()); n != nil {
 		joined := bd.Incarnation(view) != 0
 		doubtServices(n, joined && s.Cluster.AgeSeconds != nil)
+		if !joined && !s.Cluster.Stale() && (n.Was == api.NodeNormal || n.Was == api.NodeLeaving) {
+			doubtEarlierBoot(s, n.Name)
+		}
 		if !joined && n.State == api.NodeUnmanaged { // the groups that were left running have ended with that boot
 			n.State, n.RawState, n.Reason = api.NodeOffline, api.RawInit, "cluster services are stopped"
 		}
@@ -51,6 +54,20 @@ func doubtServices(n *api.Node, caughtUp bool) {
 	if !caughtUp && (running && !armed || stopped && armed) {
 		n.Reason, n.Was = "it was "+n.State+" before its daemon started, and has not caught up with the cluster yet", n.State
 		n.State, n.RawState = api.Unknown, api.Unknown
+	}
+}
+
+// doubtEarlierBoot corrects the groups that the log still has online on this node, although its deadman is not armed.
+// They belong to its earlier boot. The log learns of the new one only after the node's probes, which may hang.
+func doubtEarlierBoot(s *api.Status, node string) {
+	for k := range s.Groups {
+		g := &s.Groups[k]
+		i := g.On(node)
+		if i == nil || i.State != api.GroupOnline {
+			continue
+		}
+		i.State, i.Was, i.Reason = api.Unknown, i.State, "it was "+i.State+" before the daemon of "+node+" started"
+		forgetParts(g, func(on string) bool { return on == node })
 	}
 }
 
@@ -130,14 +147,19 @@ func (bd *Board) forgetGroup(g *api.Group, here, when string) {
 			i.Reason, i.Due, i.Was = "it was "+was+" "+when, "", was
 		}
 	}
-	on := slices.IndexFunc(g.Instances, func(i api.Instance) bool { return i.Node == bd.Name() && i.State == api.GroupOnline })
+	online := slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Node == bd.Name() && i.State == api.GroupOnline })
+	forgetParts(g, func(node string) bool { return !online || node != bd.Name() })
+}
+
+// forgetParts shows the group's resources and applications on some nodes as unknown.
+func forgetParts(g *api.Group, on func(node string) bool) {
 	for k := range g.Resources {
-		if r := &g.Resources[k]; on < 0 || r.Node != bd.Name() {
+		if r := &g.Resources[k]; on(r.Node) {
 			r.State, r.Detail = "unknown", ""
 		}
 	}
 	for k := range g.Applications {
-		if a := &g.Applications[k]; on < 0 || a.Node != bd.Name() {
+		if a := &g.Applications[k]; on(a.Node) {
 			a.State, a.Reason = api.Unknown, ""
 		}
 	}

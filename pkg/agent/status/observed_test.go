@@ -90,3 +90,19 @@ func TestOwnStateBeforeCatchingUp(t *testing.T) {
 		}
 	}
 }
+
+// A node that has booted may lead before the log knows of that boot. Its groups of the earlier boot do not run.
+func TestGroupOfEarlierBootIsNotShownOnline(t *testing.T) {
+	for armed, want := range map[bool]string{false: api.Unknown, true: api.GroupOnline} {
+		s := statusOf(0)
+		s.Cluster.LocalNode, s.Nodes[1].Lease.Armed = "node2", armed
+		board(t, "node2").observed(&s, &state.State{})
+		own, other := s.Groups[1], s.Groups[0]
+		if own.On("node2").State != want || (own.Resources[0].State == "running") != armed {
+			t.Errorf("armed %v: %+v", armed, own)
+		}
+		if other.On("node1").State != api.GroupOnline || other.Applications[0].State != api.AppMonitored {
+			t.Errorf("armed %v: the other node's group is %+v", armed, other)
+		}
+	}
+}
