@@ -99,7 +99,7 @@ func oneCopy(j *judge) {
 				remedy = c.OfKind(cause.StandbyCatchesUp).On(node)
 				break
 			}
-			if n := j.st.Node(node); n != nil && n.State == api.NodeOffline && n.Incarnation > 0 {
+			if n := j.st.Node(node); n != nil && lacksServices(n) {
 				remedy = c.OfKind(cause.StandbyWithoutServices).On(node)
 			}
 		}

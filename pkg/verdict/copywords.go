@@ -165,7 +165,7 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 	for _, node := range current {
 		switch n := st.Node(node); {
 		case n == nil:
-		case n.State == api.NodeOffline && n.Incarnation > 0, n.State == api.NodeUnmanaged:
+		case lacksServices(n):
 			p.Advice, p.Command = "Start cluster services on "+node, "clmgr online node "+node
 			return p
 		case n.State == api.NodeQuarantined:

@@ -400,9 +400,19 @@ func (j *judge) deadmanGone(node string) *api.Problem {
 	return nil
 }
 
+// lacksServices reports whether an operator has stopped the cluster services of a node whose daemon runs.
+func lacksServices(n *api.Node) bool {
+	return n.State == api.NodeOffline && n.Incarnation > 0 || n.State == api.NodeUnmanaged
+}
+
+// nodeStopped leaves a node with unmanaged groups to groupUnmanaged, which gives the same advice.
 func nodeStopped(j *judge) {
 	j.eachNode(func(n *api.Node) {
-		if n.State == api.NodeOffline && n.Incarnation > 0 {
+		leftRunning := n.State == api.NodeUnmanaged && slices.ContainsFunc(j.st.Groups, func(g api.Group) bool {
+			in := g.On(n.Name)
+			return in != nil && in.State == api.GroupUnmanaged
+		})
+		if lacksServices(n) && !leftRunning {
 			j.add(cause.NodeStopped.About(n.Name)).Since = n.Since
 		}
 	})

@@ -154,6 +154,8 @@ var scenarios = []scenario{
 		st.Nodes[0].State = api.NodeUnmanaged
 	}, api.SeverityWarning,
 		"group_unmanaged", "runs unmanaged on node1", "clmgr online node node1"},
+	{"unmanaged node without groups", func(st *api.Status) { st.Nodes[1].State = api.NodeUnmanaged }, api.SeverityOK,
+		"node_stopped", "All is well", "clmgr online node node2"},
 	{"unmanaged on a node that is off", func(st *api.Status) {
 		st.Groups[0].Instances[0].State, st.Groups[0].Instances[0].Observed = api.GroupUnmanaged, api.GroupOffline
 		st.Nodes[0].State = api.NodeDead

@@ -75,6 +75,7 @@ var lessons = []string{
 	"database:1876:holder-lossy,holder-disk-hangs",
 	"rooms:1799106212:holder-start-fails+200ms,standby-start-fails+2.95s,power-cut",
 	"cloud:1799105949:third-off+5.59s,others-reverted-off,standby-monitor-hangs",
+	"database:1799106430:holder-stop-fails+640ms,holder-hangs,unmanage",
 }
 
 func TestStorm(t *testing.T) {
