@@ -27,16 +27,18 @@ type database struct {
 	confirmed []int // ascending
 	linkDown  bool  // the replication link, which the daemons do not use
 	lagging   bool  // copies that are behind stay connected, but do not catch up
-	// promises adds PostgreSQL's guard against a copy that has gone back: a primary tells the log how far it has confirmed,
-	// at its promotion, every ten seconds and at a planned stop. No copy is promoted that lacks that row.
+	// promises adds PostgreSQL's guards against a copy that has gone back. A primary tells the log how far it has
+	// confirmed, at its promotion, every ten seconds and at a planned stop. No copy is promoted that lacks that row. It
+	// also notes that on its own disk once a second, and its copy is kept if the next primary lacks that row.
 	promises bool
 	// onLoss, if set, is told of a new primary that lacks a confirmed write, and judges that instead of the ledger.
 	onLoss func(primary string, row int)
 }
 
-// A dbServer is the database on one machine. Only rows survives a boot.
+// A dbServer is the database on one machine. Only rows and noted survive a boot.
 type dbServer struct {
 	rows       []int
+	noted      int // a row that it has confirmed as a primary, or 0
 	boot       int
 	up         bool
 	primary    bool
@@ -52,6 +54,7 @@ type dbServer struct {
 const (
 	databaseTick = 100 * time.Millisecond
 	promiseEvery = 10 * time.Second
+	noteEvery    = time.Second
 	slowBy       = 8 * time.Second
 )
 
@@ -143,6 +146,9 @@ func (db *database) tick() {
 		}
 		if len(db.missing(name)) == 0 {
 			db.confirmed = append(db.confirmed, db.written)
+			if db.promises && db.written-p.noted >= int(noteEvery/databaseTick) {
+				p.noted = db.written
+			}
 		}
 	}
 }
@@ -391,7 +397,10 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 			report(copies.Standby{State: copies.Running})
 			continue
 		}
-		primary, err := x.cluster.Overwrite(ctx, r.Group, false)
+		primary, err := "", x.protect(ctx, r, v)
+		if err == nil {
+			primary, err = x.cluster.Overwrite(ctx, r.Group, false)
+		}
 		if err != nil {
 			report(copies.Standby{State: copies.Failed, Sentence: err.Error()})
 			_ = sleep.For(ctx, 2*time.Second)
@@ -399,6 +408,22 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 		}
 		x.change(func(s *dbServer) { s.rows, s.overwritten = slices.Clone(x.db.servers[primary].rows), s.overwritten+1 })
 	}
+}
+
+// protect follows package promotable: the log keeps a copy with a noted row that the primary lacks, unless the log
+// has kept or overruled it before.
+func (x *replicator) protect(ctx context.Context, r executor.Resource, v replica.View) error {
+	s, primary := x.db.on(x.node), x.db.on(v.Holder)
+	if !s.has(s.noted) || primary.has(s.noted) {
+		return nil
+	}
+	if !v.Copies.IsKept(x.node) && v.Copies.Left[x.node].Cause != copies.Overruled {
+		if err := x.p.door.Keep(ctx, r.Group, fmt.Sprint("the primary lacks its confirmed row ", s.noted)); err != nil {
+			return err
+		}
+	}
+	x.change(func(s *dbServer) { s.noted = 0 })
+	return nil
 }
 
 func (x *replicator) Lead(ctx context.Context, r executor.Resource) {

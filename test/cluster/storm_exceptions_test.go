@@ -73,6 +73,11 @@ var exceptions = []exception{
 	{key: "last-seconds", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
+	{key: "last-second", questions: []question{lostChange},
+		page: "tasks/recovery.md", sentence: "unless it is newer only by the last second before its power failed",
+		applies: func(s *storm, f finding) bool {
+			return f.group == "db" && s.manyRestored && s.facts.anywhere(lastSecondLost)
+		}},
 	{key: "restored-standby", questions: []question{notServed},
 		page: "tasks/recovery.md", sentence: "a standby counts again only once it has followed a primary.",
 		applies: func(s *storm, f finding) bool {
@@ -88,6 +93,12 @@ var exceptions = []exception{
 	{key: "hung-node-cannot-answer", questions: []question{notServed},
 		page: "reference/failure-modes.md", sentence: "meanwhile, no group starts until then, because that node cannot say what it runs",
 		applies: func(s *storm, _ finding) bool { return time.Since(s.startedBesideHang) < hungDiskEnds }},
+	{key: "hang-not-yet-known", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "Other groups avoid it after three seconds",
+		applies: func(s *storm, f finding) bool { // the holder has given the group up in that time
+			after := s.outages[f.group].held.Sub(s.lastHang)
+			return after >= 0 && after < hungDiskShows && time.Since(s.lastHang) < hungDiskEnds && s.decides(s.lastHolder)
+		}},
 	{key: "hung-node-keeps-the-vote", questions: []question{notServed}, // a fault of ours: it should hand the voter over
 		page: "tested.md", sentence: "the groups stop until that node's daemon has ended",
 		applies: func(s *storm, _ finding) bool {

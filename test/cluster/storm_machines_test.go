@@ -50,6 +50,7 @@ func (s *storm) switched(f defect, node string, begin func() (end func())) (repa
 }
 
 func (s *storm) hangStateDisk(node string) (repair func()) {
+	s.lastHang = time.Now()
 	return s.switched(hungDisk, node, s.machines[node].stallStore)
 }
 
@@ -181,6 +182,12 @@ func (s *storm) revert(nodes ...string) {
 	if holder := s.holder(); s.db != nil && slices.Contains(nodes, holder) &&
 		len(s.db.on(holder).rows)-len(s.backups[holder].rows) <= int((promiseEvery+time.Second)/databaseTick) {
 		s.facts.note(primaryWentBack, holder)
+	}
+	if holder := s.holder(); s.db != nil && s.facts.has(holder, staysOff) && slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool {
+		lacks := len(s.db.on(holder).rows) - len(s.backups[n].rows)
+		return n != holder && slices.Contains(nodes, n) && lacks >= 0 && lacks <= int(time.Second/databaseTick)
+	}) {
+		s.facts.note(lastSecondLost, holder)
 	}
 	boot := s.keepOff(nodes...)
 	s.pass(bootTime) // a dead daemon of the rig still saves some files

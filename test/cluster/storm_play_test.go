@@ -34,6 +34,7 @@ type storm struct {
 	addresses    int
 	// startedBesideHang is when a daemon last started while another one ran on a disk that hangs.
 	startedBesideHang time.Time
+	lastHang          time.Time // of a state disk
 
 	changes       int
 	promises      []*promise

@@ -72,7 +72,8 @@ type promise struct {
 	name string
 	// knownBy lists the members that had it, and have not been restored since.
 	knownBy []string
-	// restored means that a restore has come after it, and reported that check has shown a loss since then.
+	// restored means that a restore has come after it. reported means that check has shown a loss since then, or while
+	// the change was missing.
 	restored, reported bool
 }
 
@@ -131,15 +132,22 @@ func (s *storm) noteReports() {
 	for _, n := range s.living() {
 		for _, shown := range s.machines[n].agent().Status().Problems {
 			for _, p := range s.promises {
-				p.reported = p.reported || p.restored && shown.Code == cause.DecisionsLost.Code
+				p.reported = p.reported || shown.Code == cause.DecisionsLost.Code && (p.restored || s.lacks(n, p))
 			}
 			s.rowsReported = s.rowsReported || len(s.rowsGone) > 0 && (shown.Code == cause.DecisionsLost.Code || shown.Code == cause.CopyKept.Code)
 		}
 	}
 }
 
+func (s *storm) lacks(member string, p *promise) bool {
+	d := s.definitionOf(member)
+	return d != nil && d.ApplicationController(p.name) == nil
+}
+
+// lossReported is also true if the operator has ended the warning that came with the loss of a change.
 func (s *storm) lossReported() bool {
-	return slices.ContainsFunc(s.living(), func(n string) bool { return s.problemText(n, cause.DecisionsLost.Code) != "" })
+	return slices.ContainsFunc(s.living(), func(n string) bool { return s.problemText(n, cause.DecisionsLost.Code) != "" }) ||
+		slices.ContainsFunc(s.promises, func(p *promise) bool { return p.reported && !p.restored })
 }
 
 // askPromises is question 2 for changes. It is asked when all members are back. Nobody can report a change that all who
@@ -209,7 +217,7 @@ func (s *storm) askServices() {
 			o.excused = true
 		}
 		if at := s.rig.holder(g); at != "" && s.isRouted(at) {
-			o.down, o.claim = time.Now(), ""
+			o.down, o.held, o.claim = time.Now(), time.Now(), ""
 		} else if time.Since(o.down) > s.noticing() && time.Since(o.looked) >= 2*time.Second {
 			o.looked = time.Now()
 			was := o.claim // a new leader may need a moment to hear of it
@@ -223,6 +231,7 @@ func (s *storm) askServices() {
 // A downtime says since when a group runs nowhere, and since when it is not served although it could be.
 type downtime struct {
 	down, needless time.Time
+	held           time.Time // last; unlike down, the story does not set it anew
 	looked         time.Time // at the headlines
 	claim          string    // what a node said then, if that was false
 	excused        bool      // until it is served again, or the next thing happens

@@ -27,6 +27,7 @@ const (
 	monitorInterval = 10 * time.Second
 	hungActions     = 2*actionTimeout + 4*monitorTimeout // a start or stop that times out, and the clean-up after it
 	fenceCheck      = 15 * time.Second                   // between two checks of the device
+	hungDiskShows   = 3 * time.Second
 	hungDiskEnds    = 65 * time.Second
 	raisedTolerance = 60 * time.Second
 	// An agent that routes an address is asked once a minute. Its group moves on after three failures and two pauses.
