@@ -46,6 +46,9 @@ func (n *Node) newWatch() *stall.Watch {
 			for _, s := range servers {
 				all = append(all, s.ID)
 			}
+			if leader, _ := n.Leader(); len(all) == 0 && leader != "" { // the log is still empty, but its vote may count
+				all = []string{leader}
+			}
 			return all, voters(servers)
 		},
 	})

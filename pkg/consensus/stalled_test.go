@@ -127,6 +127,20 @@ func TestStallOfAnIdleFollowerIsKnownWithinTwoSeconds(t *testing.T) {
 	})
 }
 
+// A server that has yet to receive its first entry knows no configuration, and so nobody to tell but the leader.
+func TestStallOfAnEmptyServerIsKnown(t *testing.T) {
+	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {
+		d.start("d")
+		d.stall("d")
+		defer d.resume("d")
+		must(t, lead.node.AddNonvoter(d.timeout(time.Second), "d"))
+		d.confirms(lead, 2*stall.Limit)
+		if got := lead.node.Stalls(); len(got.Stores) != 1 || got.Stores[0].Server != "d" {
+			t.Errorf("the leader knows %+v", got)
+		}
+	})
+}
+
 // An election that starts during a stall makes no progress and does not affect the leader.
 func TestElectionDuringStallDoesNotDeposeLeader(t *testing.T) {
 	withDisks(t, func(t *testing.T, d *disks, lead *Lead) {

@@ -34,7 +34,7 @@ func (bd *Board) Status() api.Status {
 	s := api.Status{Version: bd.version.Load(), Instance: bd.needs.Instance, Time: now, Nodes: []api.Node{}, Groups: []api.Group{}}
 	s.Cluster = bd.clusterStatus(view, loc, leads, now)
 	if view.Definition == nil {
-		s.Cluster.State = api.Unknown
+		s.Cluster.State, s.Concerns = api.Unknown, stallProblems(bd.stalls(), bd.Name(), now)
 		putVerdict(&s)
 		return s
 	}

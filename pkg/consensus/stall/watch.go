@@ -59,7 +59,7 @@ type Config struct {
 	Log         *slog.Logger
 	// Wait is how long a test write may take.
 	Wait time.Duration
-	// Servers returns the servers of the latest configuration, and the voters among them.
+	// Servers returns the servers to notify, and the voters of the latest configuration.
 	Servers func() (all, voters []string)
 	// Ask sends a probe. It returns nil, nil if the answer came from an older daemon that does not support probes.
 	Ask func(ctx context.Context, server string, p Probe) (*Result, error)
