@@ -22,7 +22,11 @@ func (s *storm) crashApplication() func() {
 }
 
 func (s *storm) fillDisk(node string) (repair func()) {
-	return s.lasting(fullDisk, func(holds bool) { s.machines[node].full.Store(holds) }, node)
+	return s.lasting(fullDisk, func(holds bool) {
+		if s.machines[node].full.Store(holds); !holds {
+			s.diskFreed = time.Now()
+		}
+	}, node)
 }
 
 // lasting holds a fault of a node until its last repair, and tells set whenever that changes.

@@ -35,6 +35,7 @@ type storm struct {
 	// startedBesideHang is when a daemon last started while another one ran on a disk that hangs.
 	startedBesideHang time.Time
 	lastHang          time.Time // of a state disk
+	diskFreed         time.Time // when a full one last got space
 
 	changes       int
 	promises      []*promise

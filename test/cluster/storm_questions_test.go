@@ -308,6 +308,9 @@ func (s *storm) looksTrue(f forecast) bool {
 
 // askForecast is question 5. The status gets its published time to withdraw a forecast, and then the loss happens.
 func (s *storm) askForecast() (repair func()) {
+	if time.Since(s.diskFreed) < spaceCounts { // or that node could become the better choice during the takeover
+		s.pass(spaceCounts - time.Since(s.diskFreed))
+	}
 	living, served := s.living(), slices.DeleteFunc(s.setup.groups(), func(g string) bool { return s.server(g) == "" })
 	if len(living) == 0 || len(served) == 0 {
 		return nil

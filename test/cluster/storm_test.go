@@ -76,6 +76,8 @@ var lessons = []string{
 	"rooms:1799106212:holder-start-fails+200ms,standby-start-fails+2.95s,power-cut",
 	"cloud:1799105949:third-off+5.59s,others-reverted-off,standby-monitor-hangs",
 	"database:1799106430:holder-stop-fails+640ms,holder-hangs,unmanage",
+	"rooms:1799122779:holder-disk-full,link-cut,repair",
+	"cloud:1799122916:others-reverted-off,holder-lossy+8.93s,repair+370ms,standby-disk-hangs",
 	"database:1799120866:replace-standby+2s,others-reverted-off",
 	"fence:1799120474:clock-wrong,others-reverted+9.09s,others-reverted-off+1.64s,fence-away",
 }

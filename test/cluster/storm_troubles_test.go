@@ -27,6 +27,7 @@ const (
 	monitorInterval = 10 * time.Second
 	hungActions     = 2*actionTimeout + 4*monitorTimeout // a start or stop that times out, and the clean-up after it
 	fenceCheck      = 15 * time.Second                   // between two checks of the device
+	spaceCounts     = 32 * time.Second                   // after a full disk has got it
 	hungDiskShows   = 3 * time.Second
 	hungDiskEnds    = 65 * time.Second
 	raisedTolerance = 60 * time.Second
