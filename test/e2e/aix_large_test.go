@@ -191,17 +191,22 @@ func (w *aixWorld) sharedLines(name string) int {
 
 // idlesWithoutListings counts the listings during three scans of the file systems, which include the rare checks. The
 // monitor of a subsystem asks for none. The periodic verification may fall into that time; it lists them once on each
-// node, to find the time service.
+// node, to find the time service. The count begins after a first scan, because the nodes inspect a group some seconds
+// after its move.
 func (w *aixWorld) idlesWithoutListings() {
 	w.t.Helper()
-	before := w.sharedLines("listings")
 	w.precede("lsfs", `case "$(/shared/aix/real/lsvg -o)" in *datavg*) echo >>/shared/scans ;; esac`)
-	w.await("the group's node has scanned its file systems three times", func() string {
-		if n := w.sharedLines("scans"); n < 3*len(largeGroups) {
-			return fmt.Sprint(n, " calls of lsfs")
-		}
-		return ""
-	})
+	awaitScans := func(want int) {
+		w.await(fmt.Sprint("the group's node has ended scan ", want, " of its file systems"), func() string {
+			if n := w.sharedLines("scans"); n < want*len(largeGroups) {
+				return fmt.Sprint(n, " calls of lsfs")
+			}
+			return ""
+		})
+	}
+	awaitScans(1)
+	before := w.sharedLines("listings")
+	awaitScans(4)
 	if n := w.sharedLines("listings") - before; n > len(w.nodes) {
 		all, _ := os.ReadFile(w.SharedPath("listings")) // only for the message
 		w.t.Errorf("the idle nodes have listed all processes %d times; the last of these:\n%s", n, all)
