@@ -61,6 +61,8 @@ type Volume struct {
 
 	cached atomic.Pointer[frontRead]
 
+	headerChecked time.Time // by CheckHeader
+
 	beatTurn chan struct{} // one token, for beats
 	beats    beats
 }
@@ -253,6 +255,31 @@ func (v *Volume) newestHeader() (*header, error) {
 		}
 	}
 	return best, nil
+}
+
+// ErrErased means that something else has overwritten the volume, so the device may be in use for other data.
+var ErrErased = errors.New("the repository volume has been erased or overwritten: it has no header any more")
+
+// CheckHeader returns ErrErased if no header's place begins with a block of ours. Empty heartbeats do not show that,
+// because their nodes write them anew. It reads at most once in headerLook, and leaves errors of the device to the
+// other accesses. Only one goroutine may call it.
+func (v *Volume) CheckHeader() error {
+	if time.Since(v.headerChecked) < headerLook {
+		return nil
+	}
+	v.headerChecked = time.Now()
+	buf := alignedBlocks(1)
+	for i := range v.layout.nodes {
+		for copyNo := range 2 {
+			if v.headerLane.do(v.timings().IO, func() error { return readBlocks(v.dev, buf, v.layout.header(i, copyNo)) }) != nil {
+				return nil
+			}
+			if _, err := parseFrame(buf); !errors.Is(err, errBlank) && !errors.Is(err, errNotOurs) {
+				return nil
+			}
+		}
+	}
+	return ErrErased
 }
 
 // A placedHeader is a valid header with its location.

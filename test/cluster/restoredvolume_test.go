@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 )
@@ -269,4 +270,28 @@ func TestVolumeReportsWhatRestoredNodesHaveLost(t *testing.T) {
 		}
 		r.eachSurvivesTheOther()
 	})
+}
+
+// Somebody takes the disk for other data. The nodes must not go on writing their heartbeats into it.
+func TestErasedVolumeIsLeftAlone(t *testing.T) {
+	for name, filling := range map[string]byte{"zeros": 0, "other data": 0x5a} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, options{nodes: 2}, func(r *rig) {
+				holder, restore := r.holder("g1"), r.copyDisk()
+				other := bytes.Repeat([]byte{filling}, int(r.disk.Size()))
+				r.disk.Set(0, other)
+				time.Sleep(20 * time.Second)
+				r.disk.Set(0, other)
+				time.Sleep(time.Minute)
+				if !bytes.Equal(r.disk.Bytes(0, r.disk.Size()), other) {
+					r.fatal("the nodes still write to the disk")
+				}
+				if r.holder("g1") != holder || r.problemText("n1", cause.QuorumRisk.Code) == "" {
+					r.fatal("g1 was on %s and is on %q, or the lost vote is not shown", holder, r.holder("g1"))
+				}
+				restore()
+				r.recover(time.Minute)
+			})
+		})
+	}
 }

@@ -173,6 +173,11 @@ func (d *disk) doDueIO() error {
 	if tried, err := d.read(p); tried {
 		d.cannotRead = err
 	}
+	if d.cannotWrite == nil && d.cannotRead == nil { // a device that hangs must not cost another wait
+		if err := d.vol.CheckHeader(); err != nil {
+			return err
+		}
+	}
 	return errors.Join(d.cannotWrite, d.cannotRead, d.vol.SaveMarksSoon())
 }
 
@@ -397,7 +402,7 @@ func (vo *Volume) useDisk(ctx context.Context, d *disk, uuid string, note func(e
 	for {
 		vo.cut.follow()
 		err := d.doDueIO()
-		if errors.Is(err, repository.ErrFailed) {
+		if errors.Is(err, repository.ErrFailed) || errors.Is(err, repository.ErrErased) {
 			return err
 		}
 		if ctx.Err() != nil {
