@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -47,6 +48,7 @@ func files(n int) Source {
 		for i := range n {
 			content := fmt.Sprint("content of ", i)
 			h := tar.Header{Name: fmt.Sprintf("./file%d", i), Mode: 0o644, Size: int64(len(content)), ModTime: time.Unix(1.7e9, 5), Format: tar.FormatPAX}
+			h.Uid, h.Gid = os.Getuid(), os.Getgid() // only root could restore another owner
 			if err := t.WriteHeader(&h); err != nil {
 				return Report{}, err
 			}

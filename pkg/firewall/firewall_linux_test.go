@@ -1,6 +1,8 @@
 package firewall
 
 import (
+	"errors"
+	"io/fs"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -55,11 +57,15 @@ func TestRulesOfFirewalld(t *testing.T) {
 }
 
 func TestRulesOfUfwInTheKernel(t *testing.T) {
+	t.Setenv("XTABLES_LOCKFILE", t.TempDir()+"/lock") // the usual one, in /run, belongs to root
 	for _, kind := range []string{"nft", "legacy"} {
 		t.Run(kind, func(t *testing.T) {
 			program := "/usr/sbin/xtables-" + kind + "-multi"
 			rules := loaded(t, sample(t, "ufw-0.36.2.save"), program, "iptables-restore")
 			defer loaded(t, "*filter\n:INPUT ACCEPT\nCOMMIT\n", program, "iptables-restore")
+			if _, err := os.ReadFile("/proc/net/ip_tables_names"); kind == "legacy" && errors.Is(err, fs.ErrPermission) {
+				t.Skip("only root can list the tables of legacy iptables")
+			}
 			expectSamplePorts(t, rules)
 		})
 	}

@@ -47,6 +47,9 @@ func (n named) openness(holder named) []Difference {
 }
 
 func TestCopyIsOfferedOnlyIfItClosesAndOpensNothing(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("a copy is offered only in directories of root")
+	}
 	key := func(n *node) {
 		own, _ := issue(t, "shop.test")
 		n.write(secretFile, own)
