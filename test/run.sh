@@ -78,6 +78,9 @@ sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|
 
 packages() { $GO list ./... | grep -v '/test/e2e$'; }
 
+# These quick packages change the network, so their tests run only in namespaces of their own.
+namespaced='/pkg/(executor/echo|firewall|tcpconn)$'
+
 # chosen FILE: a pattern for the tests that a list names.
 chosen() { echo "^($(awk '/^Test/ {print $1}' "$1" | paste -sd'|'))\$"; }
 
@@ -157,7 +160,12 @@ case "$*" in quick | ci | race) export RAPID_SEED=${RAPID_SEED:-1} ;; esac
 case "${1:-}" in
 quick)
   missing_releases
-  tests quick -short -timeout 20m -skip "$slow" $(packages | grep -Ev "$machine|/test/(cluster|sim)$")
+  omitted="$machine|/test/(cluster|sim)$"
+  if [ "$(uname -s)" = Linux ] && ! can_namespace; then
+    left_out "the tests of firewall rules, connections and echoes: this kernel or user may not make namespaces"
+    omitted+="|$namespaced"
+  fi
+  tests quick -short -timeout 20m -skip "$slow" $(packages | grep -Ev "$omitted")
   tests quick-cluster -short ./test/cluster -run "$(chosen test/cluster/quick.txt)"
   lab quick-lab -run "$failover"
   left_out "the operating system's adapters, long searches and the other lab tests: make test-ci, make test-all"
