@@ -13,7 +13,7 @@ import (
 
 const insideVariable = "HOLDFAST_TEST_NAMESPACE"
 
-// InNamespaces reruns this program in its own network and mount namespaces (and a user namespace for an ordinary user),
+// InNamespaces reruns this program in its own network and mount namespaces (and a user namespace if it may not mount),
 // and returns the exit status, with which the caller should exit. In the second run, inside is true, mounts are
 // private, and each directory has a tmpfs mounted on it. Errors are printed to stderr.
 func InNamespaces(tmpfs ...string) (inside bool, status int) {
@@ -33,12 +33,19 @@ func InNamespaces(tmpfs ...string) (inside bool, status int) {
 	return true, 0
 }
 
+// mayMount reports whether this process has CAP_SYS_ADMIN, which root lacks in many containers.
+func mayMount() bool {
+	var sets [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	return err != nil || sets[0].Effective&(1<<unix.CAP_SYS_ADMIN) != 0
+}
+
 func again() int {
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...) //nolint:gosec // this very program
 	cmd.Env = append(os.Environ(), insideVariable+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
-	if uid := os.Getuid(); uid != 0 {
+	if uid := os.Getuid(); uid != 0 || !mayMount() {
 		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: uid, Size: 1}}
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
