@@ -54,7 +54,7 @@ missing_tools() {
 }
 
 missing_releases() {
-  for commit in 38ff65e c3489eb 2439e28b 4f6b9466 bce3a645; do
+  for commit in 38ff65e c3489eb 2439e28b 4f6b9466 bce3a645 244cac90; do
     git -c safe.directory='*' cat-file -e "$commit" 2>/dev/null ||
       left_out "the comparison with release $commit, and the upgrade from it: this checkout lacks its commit (a shallow clone)"
   done

@@ -18,8 +18,8 @@ import (
 )
 
 // Every later version must read the data stored by released versions without loss. testdata/released was written by the
-// first release in the formats up to 8, by the fourth in format 11, and by the fifth in format 12. Lines are only ever
-// added.
+// first release in the formats up to 8, by the fourth in format 11, by the fifth in format 12, and by the sixth in format
+// 13. Lines are only ever added.
 
 // lines gives the stored values of one file.
 func lines(t *testing.T, name string) []string {

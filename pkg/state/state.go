@@ -32,7 +32,8 @@ import (
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
 //	   nodes that are to be switched on again; the setting for bad links; sites
 //	13 the turn for the maintenance of a machine; the events that complete those of sites
-const Format = 13
+//	14 the data that last served
+const Format = 14
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
 // parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.

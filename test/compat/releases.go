@@ -21,10 +21,11 @@ var (
 	Third  = Release{"2439e28b", "2439e28b85de2117f4998d4018ea15818f0f7a96", 10}
 	Fourth = Release{"4f6b9466", "4f6b9466b9c68db34fd99a502f34ed09fb15086f", 11}
 	Fifth  = Release{"bce3a645", "bce3a645394ed8197af651a8f317c26a156a9907", 12}
+	Sixth  = Release{"244cac90", "244cac90a78a92a9a3786b6cc7025bc2da311f6a", 13}
 )
 
 // Releases lists all releases, oldest first.
-var Releases = []Release{First, Second, Third, Fourth, Fifth}
+var Releases = []Release{First, Second, Third, Fourth, Fifth, Sixth}
 
 // Newest returns the last release.
 func Newest() Release { return Releases[len(Releases)-1] }

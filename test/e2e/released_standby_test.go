@@ -18,6 +18,8 @@ const sampleServer = "/usr/lib/postgresql/15/bin"
 
 func TestReleasedReplicatedGroupOpens(t *testing.T) { openStandbySample(t, compat.Newest()) }
 
+func TestReplicatedGroupOfFifthReleaseOpens(t *testing.T) { openStandbySample(t, compat.Fifth) }
+
 func TestReplicatedGroupOfFourthReleaseOpens(t *testing.T) { openStandbySample(t, compat.Fourth) }
 
 func TestReplicatedGroupOfThirdReleaseOpens(t *testing.T) { openStandbySample(t, compat.Third) }

@@ -46,15 +46,19 @@ func TestDataFromThirdReleaseOpens(t *testing.T) { openSamplesWithBackups(t, com
 
 func TestDataFromFourthReleaseOpens(t *testing.T) { openSamplesWithBackups(t, compat.Fourth) }
 
-// This release has no sample of three nodes.
+// This release and the next have no sample of three nodes.
 func TestDataFromFifthReleaseOpens(t *testing.T) {
 	openSampleWithBackups(t, compat.Fifth, storedCluster{"two", 2})
 }
 
-// These samples also have a witness, a tolerance, conditions of all kinds, and an encrypted image. That of the fifth
-// release has sites and an assistant too.
+func TestDataFromSixthReleaseOpens(t *testing.T) {
+	openSampleWithBackups(t, compat.Sixth, storedCluster{"two", 2})
+}
+
+// These samples also have a witness, a tolerance, conditions of all kinds, and an encrypted image. Since the fifth
+// release they have sites and an assistant too.
 func TestDataWithWitnessOpens(t *testing.T) {
-	for _, r := range []compat.Release{compat.Third, compat.Fourth, compat.Fifth} {
+	for _, r := range []compat.Release{compat.Third, compat.Fourth, compat.Fifth, compat.Sixth} {
 		t.Run(r.String(), func(t *testing.T) { openSampleWithWitness(t, r) })
 	}
 }

@@ -128,7 +128,10 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	refused := [][]string{takesTurn, probesPort}
+	var refused [][]string
+	if from.Format < compat.Sixth.Format {
+		refused = append(refused, takesTurn, probesPort)
+	}
 	if !hasFormat12 {
 		refused = append(refused, needFormat12...)
 	}

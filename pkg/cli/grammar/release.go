@@ -12,9 +12,10 @@ const (
 	Release3
 	Release4
 	Release5
-	Release6 // not released yet, so new words belong here
+	Release6
+	Release7 // not released yet, so new words belong here
 
-	NewestRelease = Release6
+	NewestRelease = Release7
 )
 
 // laterClasses are the classes of the definition that Release1 did not have.

@@ -5,15 +5,15 @@
 // that some daemon would not understand, and names that node. So a half-upgraded cluster works without the new
 // features. pkg/state/format.go says which format each command needs.
 //
-// The newest format of the log is 8 in 0.1.719, 9 in 0.1.1109, 10 in 0.1.1835, 11 in 0.1.2416, and 12 in 0.1.2697. An
-// old clmgr refuses a definition with an attribute that it does not know, because it would drop that attribute.
+// The newest format of the log is 8 in 0.1.719, 9 in 0.1.1109, 10 in 0.1.1835, 11 in 0.1.2416, 12 in 0.1.2697, and
+// 13 in 0.1.2934. An old clmgr refuses a definition with an attribute that it does not know, because it would drop that attribute.
 //
 // # Stored data and older versions
 //
 // The list says what an older version does when it finds newer data. Paths are below /var/lib/holdfast, unless it says
 // otherwise. A file that names no format has format 1.
 //
-//   - The log and its snapshots (raft/, formats 1 to 13): it stops, and says that a newer version wrote it.
+//   - The log and its snapshots (raft/, formats 1 to 14): it stops, and says that a newer version wrote it.
 //   - lost.json, lost-repository.json (a state of the log): it reports no lost decisions.
 //   - raft/identity.json, identity/, tombstones, last-known.json, break-glass/, access files: it refuses a newer
 //     format.
