@@ -14,6 +14,12 @@ var (
 		Advice:  "Nothing overwrites this copy. Save those writes, as docs/tasks/replicated-data.md describes. To see the copies",
 		Command: "clmgr explain {group}"})
 
+	CopySetAside = declare(Kind{Code: "copy_set_aside", Severity: Warning,
+		Meaning: "A former primary of a database had commits that its successor lacked after a boot, so its copy was saved.",
+		What:    "has set an earlier copy aside in {path}",
+		Why:     "both nodes were down, and its last commits are missing on the primary",
+		Advice:  "If you have restored a node from a snapshot, save those commits. Otherwise no client saw them. Then remove that directory"})
+
 	ReplicationRefused = declare(Kind{Code: "replication_refused", Severity: Warning,
 		Meaning: "PostgreSQL's primary would refuse its standby's next connection.",
 		What:    "has a standby that could not connect to the primary again",

@@ -117,9 +117,11 @@ func TestMistakesThatLoseWritesAreCaught(t *testing.T) {
 		})
 	}
 
-	t.Log("one gets the right copy back, and the other catches up")
+	t.Log("one gets the right copy back, and the other catches up after its discard")
 	w.asPostgres("node2", "mv main gone; mv newer main")
 	w.onlineOn(group, "node2")
+	w.awaitKept("node1")
+	w.discard("node1")
 	w.hasRows("node1", "t", "2")
 	w.current(2)
 

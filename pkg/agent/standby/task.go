@@ -207,7 +207,7 @@ func (r *report) due(logged copies.Standby, now time.Time) bool {
 	switch {
 	case r.now.State == "" || logged == r.now:
 		return false
-	case logged.State != r.now.State || logged.Partial != r.now.Partial:
+	case logged.State != r.now.State || logged.Partial != r.now.Partial || r.now.Whole && !logged.Whole:
 		r.pause = firstRetell
 	case now.Sub(r.sentAt) < r.pause:
 		return false

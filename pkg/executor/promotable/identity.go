@@ -43,6 +43,9 @@ func (a app) recordCheckpoint(ctx context.Context, v replica.View) {
 		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, nil)
 		return
 	}
+	if !a.files().IsNoted() {
+		_, _ = unlessHung(ctx, func() (struct{}, error) { return struct{}{}, a.server().NoteOwn(ctx) })
+	}
 	if a.dir.LastCheckpoint() == a.announcedCheckpoint(v) {
 		return
 	}
@@ -74,7 +77,21 @@ func (a app) sameCopy(v replica.View) error {
 		return fmt.Errorf("%s holds an older copy than this node had (checkpoint %s, not %s); put the right one back, or accept this one, "+
 			"as after a restore: %s", a.dir, at, passed, accept)
 	}
+	if a.dir.SystemID() != "" && !a.descends(a.files(), v.Copies.Primary) {
+		return fmt.Errorf("%s is not part of the data that the group last served; put the right copy back, or accept this one: %s", a.dir, accept)
+	}
 	return nil
+}
+
+// describeCopy completes a report. A current copy that is gone counts as incomplete until it is back, so that the log
+// neither offers it nor forgets that it was current.
+func (f *follower) describeCopy(s copies.Standby) copies.Standby {
+	if s.State != copies.Running {
+		v, half, empty := f.view(), f.files().HalfCopied(), f.dir.Empty()
+		s.Partial = half || empty && v.Copies.IsCurrent(v.Self)
+		s.Whole = !half && !empty && !v.Online && v.Copies.IsPartial(v.Self)
+	}
+	return s
 }
 
 // wroteApart reports whether the stopped copy last ran as a primary, and is not the one that the group goes on from.

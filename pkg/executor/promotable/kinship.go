@@ -44,7 +44,7 @@ func (f *follower) weighKept(ctx context.Context, v replica.View, s postgres.Ser
 	if v.Copies.IsNew() || d.Need == postgres.Foreign || s.KeptFor() != "" {
 		return
 	}
-	why, _ := s.Surplus(ctx)
+	why, _ := s.Surplus(ctx, s.Tail())
 	if why == "" && d == unrelated && f.dir.WasPrimary() {
 		why = d.Why
 	}

@@ -78,6 +78,7 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 				l.survey(ctx, *l.current.Load())
 				l.recordCheckpoint(ctx, l.view()) // whatever serves is the group's data, also after a restore by hand
 				l.forgetApart(l.view())
+				l.primaryRisks.set(ofAside, l.asideRisks()...)
 			}
 		}),
 		repeated(tick, l.alertStandbys),
@@ -113,14 +114,18 @@ func (l *leader) readServer(ctx context.Context) error {
 	return err
 }
 
-// alertStandbys calls the current standbys' nodes while somebody else has stopped the primary. See guardLastWAL.
+// alertStandbys calls the standbys' nodes while somebody else has stopped the primary. An operator who is at work may
+// exchange it between two looks, so then a standby that is not connected is called too. See guardLastWAL.
 func (l *leader) alertStandbys(ctx context.Context) {
 	v := l.view()
-	if !v.Online || l.watch.silence() < tick || l.serves(ctx) {
+	if !v.Online && !v.HandsOff {
 		return
 	}
+	away := l.watch.silence() >= tick && !l.serves(ctx)
 	for _, node := range others(v) {
-		if v.Copies.IsCurrent(node) && slices.Contains(v.Alive, node) {
+		var unconnected bool
+		l.watch.with(func(g *standbyTracker) { unconnected = len(g.seen.SendersOf(node)) == 0 })
+		if (away || v.HandsOff && unconnected) && slices.Contains(v.Alive, node) {
 			_, _ = l.descriptionOf(ctx, node) // it is repeated
 		}
 	}

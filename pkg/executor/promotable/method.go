@@ -54,7 +54,7 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	case s.HalfCopied():
 		return fmt.Errorf("%s is half copied", s.Data)
 	case a.dir.Empty():
-		return fmt.Errorf("%s has no data", s.Data)
+		return errors.Join(fmt.Errorf("%s has no data", s.Data), a.halt(ctx)) // a server may still confirm what it writes to deleted files
 	}
 	if err := a.checkFirstStart(); err != nil {
 		return err
@@ -62,8 +62,19 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 	if err := errors.Join(s.Check(), a.dir.Mounted(), a.sameCopy(v), a.halt(ctx), a.promotedByHand(v)); err != nil {
 		return err
 	}
+	if err := a.admit(ctx, v, s); err != nil {
+		return err
+	}
+	if v.Copies != nil && !v.Copies.IsCurrent(v.Self) && !a.descends(s.Layout, v.Copies.Primary) { // it would follow unexamined
+		return errors.New(comparedLater)
+	}
 	if err := errors.Join(s.Prepare(ctx), s.Secure(ctx)); err != nil {
 		return err
+	}
+	if v.Copies != nil && v.Copies.Chosen == v.Self {
+		if err := s.RestoreSavedWAL(ctx); err != nil {
+			return err
+		}
 	}
 	if err := a.recoverPrimary(ctx, s); err != nil {
 		return err
@@ -85,8 +96,8 @@ func (a app) startStandby(ctx context.Context, stretch int) error {
 }
 
 // rejoin overwrites this node's copy from the primary, once the log has allowed it. It calls asking before it
-// asks the log. The caller has the turn.
-func (a app) rejoin(ctx context.Context, s postgres.Server, d postgres.Diagnosis, asking func()) error {
+// asks the log, and leaves any other copy than the examined one alone. The caller has the turn.
+func (a app) rejoin(ctx context.Context, s postgres.Server, d postgres.Diagnosis, examined postgres.Stamp, asking func()) error {
 	if err := errors.Join(s.Check(), s.Prepare(ctx)); err != nil {
 		return err
 	}
@@ -100,7 +111,7 @@ func (a app) rejoin(ctx context.Context, s postgres.Server, d postgres.Diagnosis
 	}
 	a.log.Warn("overwriting this node's copy from the primary", "application", a.r.Name, "primary", primary, "why", d.Why)
 	if a.ownMethod() {
-		return s.Overwriting(ctx, func() error { return a.callMethod(ctx, "rejoin", primary) })
+		return s.Overwriting(ctx, examined, func() error { return a.callMethod(ctx, "rejoin", primary) })
 	}
-	return s.Rejoin(ctx, d.Need == postgres.Rewind)
+	return s.Rejoin(ctx, examined, d.Need == postgres.Rewind)
 }

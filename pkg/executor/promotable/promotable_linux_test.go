@@ -79,7 +79,7 @@ func TestRepairLeavesTheCopyAloneWithoutPermission(t *testing.T) {
 		if err := os.WriteFile(file, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		err := f.repair(t.Context(), replica.View{Self: "a", Copies: &copies.Set{Kept: c.kept}}, f.server(), postgres.Diagnosis{Need: c.need})
+		err := f.replace(t.Context(), replica.View{Self: "a", Copies: &copies.Set{Kept: c.kept}}, f.server(), postgres.Diagnosis{Need: c.need}, f.dir.Stamp())
 		if _, lost := os.Stat(file); err == nil || !strings.Contains(err.Error(), says) || lost != nil {
 			t.Errorf("want an error with %q, got %v; the data: %v", says, err, lost)
 		}

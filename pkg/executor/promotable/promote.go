@@ -83,7 +83,7 @@ func (a app) promote(ctx context.Context) error {
 	}
 	v, s := a.view(), a.server()
 	if err := errors.Join(s.SetTail(ctx, postgres.Tail{}), a.announceDatabase(v), a.announceLineage(ctx, v, s), a.announcePromise(v, end, ""),
-		a.forgetStop(v)); err != nil {
+		a.forgetStop(v), a.announceDoubt(v, end)); err != nil {
 		return err
 	}
 	a.recordCheckpoint(ctx, v) // that of a chosen copy may be lower than the last

@@ -15,10 +15,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
 
-// sameLineage is true unless the primary is known to descend from another choice of an operator.
+// descends is true unless that primary is known to descend from another choice of an operator than this node's copy.
+func (a app) descends(l postgres.Layout, primary string) bool {
+	lineage, _ := a.o.Cluster.Attribute(a.r.Group, primary, lineageAttribute)
+	return lineage == "" || lineage == l.Lineage()
+}
+
 func (f *follower) sameLineage(v replica.View, s postgres.Server) bool {
-	lineage, ok := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute)
-	return !ok || lineage == "" || lineage == s.Lineage()
+	return f.descends(s.Layout, v.Holder)
 }
 
 // diagnose says what a copy that does not follow the primary needs.
@@ -49,7 +53,15 @@ func (f *follower) examine(ctx context.Context, v replica.View, s postgres.Serve
 	if err := errors.Join(f.halt(ctx), s.Prepare(ctx)); err != nil {
 		return err
 	}
+	if err := f.admit(ctx, v, s); err != nil {
+		return err
+	}
+	shown, recovers := f.discarded(v) || v.Copies.IsKept(v.Self), s.NeedsRecovery()
 	recovery := f.recoverPrimary(ctx, s)
+	if shown && recovers { // it is the same copy, with another stamp
+		f.show(v)
+	}
+	examined := f.dir.Stamp()
 	d, err := f.diagnose(ctx, v, s, 0)
 	if err == nil {
 		d, err = f.prove(ctx, v, s, d)
@@ -63,17 +75,27 @@ func (f *follower) examine(ctx context.Context, v replica.View, s postgres.Serve
 	if err != nil || d.Need == postgres.Nothing { // without the primary's answer, it is diagnosed again while it runs
 		return recovery
 	}
-	return f.repair(ctx, v, s, d)
+	return f.replace(ctx, v, s, d, examined)
 }
 
+// repair fills a directory that is empty or half copied.
 func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server, d postgres.Diagnosis) error {
+	examined := f.dir.Stamp()
+	if !f.dir.Empty() && !s.HalfCopied() {
+		return fmt.Errorf("somebody has just put data into %s", s.Data)
+	}
+	return f.replace(ctx, v, s, d, examined)
+}
+
+// replace overwrites the copy with that stamp, if nothing speaks against it.
+func (f *follower) replace(ctx context.Context, v replica.View, s postgres.Server, d postgres.Diagnosis, examined postgres.Stamp) error {
 	switch {
 	case f.r.App.CopyMethod == cluster.NoCopyMethod:
 		return fmt.Errorf("%s, and the application has no copy method; copy %s from the primary, for example with pg_basebackup", d.Why, s.Data)
 	case v.Copies.IsKept(v.Self) && !f.dir.Empty() && !s.HalfCopied():
 		f.weighKept(ctx, v, s, d)
-		return fmt.Errorf("%s; its copy is kept until: clmgr discard copy %s NODE=%s", d.Why, f.r.Group, v.Self)
-	case d.Need == postgres.Foreign && !f.wasKept: // nobody has said that it may go
+		return f.keptError(v, d.Why)
+	case d.Need == postgres.Foreign && !f.discarded(v): // nobody has said that it may go
 		return fmt.Errorf("%s; if you do not need it, move it away: mv %s %[2]s.old", d.Why, s.Data)
 	}
 	if err := f.halt(ctx); err != nil {
@@ -86,11 +108,11 @@ func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server
 		return err
 	}
 	f.archive(ctx, s) // a failure stays on show, and must not leave the group with one copy
-	err := f.rejoin(ctx, s, d, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
+	err := f.rejoin(ctx, s, d, examined, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
 	if err != nil {
 		return fmt.Errorf("%s, and it cannot be copied from the primary on %s: %w", d.Why, v.Holder, err)
 	}
-	if d == unexplained {
+	if f.forgetShown(v); d == unexplained {
 		f.copiedIn = v.Generation
 	}
 	f.stuckSince = time.Time{}
@@ -100,41 +122,46 @@ func (f *follower) repair(ctx context.Context, v replica.View, s postgres.Server
 // protect returns nil if the stopped copy may be overwritten. If it may have the only instance of a confirmed write, the
 // log keeps it for an operator.
 func (f *follower) protect(ctx context.Context, v replica.View, s postgres.Server, d postgres.Diagnosis) error {
-	lineage, _ := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute)
-	restored := strings.HasPrefix(lineage, restoredLineage)
-	// Each of these had the copy kept, so the log refuses the overwrite unless an operator has discarded it since.
-	decided := f.wasKept || s.KeptFor() != "" || v.Copies.Left[v.Self].Cause == copies.Overruled || !f.sameLineage(v, s) && !restored
-	if decided || f.dir.Empty() || s.HalfCopied() {
+	if f.discarded(v) || f.dir.Empty() || s.HalfCopied() {
 		return nil
 	}
-	why := "the primary was set back to older data"
+	why := "it is not part of the data that an operator has chosen"
+	if lineage, _ := f.o.Cluster.Attribute(f.r.Group, v.Holder, lineageAttribute); strings.HasPrefix(lineage, restoredLineage) || s.GotOtherWAL() {
+		why = "the primary was set back to older data"
+	}
 	if d == unrelated {
 		why = d.Why
 	} else if f.sameLineage(v, s) && !s.GotOtherWAL() {
 		var err error
-		if why, err = s.Surplus(ctx); err != nil {
+		if why, err = s.Surplus(ctx, s.Tail()); err != nil {
 			return fmt.Errorf("its copy is left alone, because it cannot be compared with the primary's: %w", err)
 		}
 	} else if err := s.RestoreSavedWAL(ctx); err != nil {
 		return fmt.Errorf("%s, and this copy's last WAL file cannot be put back: %w", why, err)
 	}
+	var err error
 	if why == "" {
-		var err error
-		if why, err = f.lastIntact(v); err != nil {
-			return err
-		}
+		why, err = f.lastIntact(v)
+	}
+	if why == "" && err == nil {
+		why, err = f.setAsideInDoubt(ctx, v, s)
+	}
+	if err != nil {
+		return err
 	}
 	if f.surplus = why; why == "" {
 		return nil
 	}
-	if err := f.o.Cluster.Keep(ctx, f.r.Group, why); err != nil {
-		return fmt.Errorf("%s (the log cannot keep it: %w); save what you need, then move it away: mv %s %[3]s.old", why, err, s.Data)
+	if err := f.keep(ctx, v, why); err != nil {
+		return err
 	}
 	return errors.Join(errors.New(why), s.SetKeptFor(ctx, why))
 }
 
 // showKept shows that protect has found writes, for as long as no operator has decided about them.
 func (f *follower) showKept(ctx context.Context, v replica.View) {
+	f.trackShown(ctx, v)
+	f.standbyRisks.set(ofAside, f.asideRisks()...)
 	stored := f.files().KeptFor()
 	if v.Copies.IsCurrent(v.Self) && stored != "" { // it was chosen instead
 		_ = f.server().SetKeptFor(ctx, "") // the next pass tries again

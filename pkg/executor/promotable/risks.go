@@ -30,6 +30,7 @@ const (
 	ofReplay
 	ofArchive
 	ofKept
+	ofAside
 	ofFiles
 	ofHolder
 	ofDamage

@@ -74,6 +74,9 @@ func Sentence(g *state.Group, node string) string {
 	case NoSource:
 		return its + " has not been named as the source"
 	case HalfCopied:
+		if s.IsCurrent(node) {
+			return its + " is incomplete" + aside(s.Standbys[node].Sentence)
+		}
 		return its + " is half copied" + aside(s.Standbys[node].Sentence)
 	case Failed:
 		return standby + " has failed" + aside(s.Standbys[node].Sentence)

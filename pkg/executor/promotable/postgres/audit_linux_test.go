@@ -41,7 +41,7 @@ func realPair(t *testing.T) pair {
 	})
 	must(t, p.standby.Prepare(ctx))
 	must(t, p.standby.edit(ctx, "prepare", p.standby.Log, home+"/sockets"))
-	must(t, p.standby.Rejoin(ctx, false))
+	must(t, p.standby.Rejoin(ctx, p.standby.Dir().Stamp(), false))
 	must(t, p.standby.Start(ctx, time.Minute))
 	return p
 }
@@ -97,7 +97,7 @@ func TestCopyWhoseRecoveryFailedIsNotRewound(t *testing.T) {
 	if err != nil || d.Need != NewCopy {
 		t.Errorf("%+v, %v", d, err)
 	}
-	must(t, old.Rejoin(ctx, d.Need == Rewind))
+	must(t, old.Rejoin(ctx, old.Dir().Stamp(), d.Need == Rewind))
 	must(t, old.Start(ctx, time.Minute))
 	if rows := old.answer(t, "select count(*) from public.orders"); rows != "10001" || old.Unsound() != "" {
 		t.Errorf("%s rows; %q", rows, old.Unsound())
@@ -199,12 +199,12 @@ func TestUnreadableFileIsNamedAndCostsNoCopy(t *testing.T) {
 		t.Errorf("the unreadable file is %q", got)
 	}
 	must(t, p.primary.Recover(ctx))
-	if err := p.primary.Rejoin(ctx, true); err == nil || !p.primary.Dir().Holds(p.orders) {
+	if err := p.primary.Rejoin(ctx, p.primary.Dir().Stamp(), true); err == nil || !p.primary.Dir().Holds(p.orders) {
 		t.Errorf("after %v, the old copy has its table: %t", err, p.primary.Dir().Holds(p.orders))
 	}
 	must(t, os.Remove(p.standby.Dir().file("secret.bak")))
 	p.standby.expectLost(t, &a)
-	must(t, p.primary.Rejoin(ctx, true))
+	must(t, p.primary.Rejoin(ctx, p.primary.Dir().Stamp(), true))
 }
 
 // A site gives its clients short timeouts. They must end neither the cluster's sessions nor a rewind.

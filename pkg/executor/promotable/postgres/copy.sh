@@ -2,7 +2,7 @@
 # the machine may crash: until $work/overwriting is gone, the daemon starts nothing and calls "backup" again.
 #
 # data, bin and options describe the server, and primary is the connection string of the primary. work is a
-# directory that outlives the data.
+# directory that outlives the data. examined is the stamp of the copy that may be overwritten.
 set -eu
 umask 077
 
@@ -37,21 +37,76 @@ tablespaces() {
 	done
 }
 
+# stamp does what Directory.Stamp does.
+stamp() {
+	if [ -e "$data/global/pg_control" ]; then
+		stat -Lc %i.%Y "$data/global/pg_control"
+	elif [ -n "$(find "$data/" -type f -size +0c -print -quit)" ]; then
+		echo other
+	else
+		echo empty
+	fi
+}
+
+# unchanged comes before each step that destroys something. mv puts a directory inside one that exists.
+unchanged() {
+	inner=$(find "$data/" -mindepth 3 -maxdepth 4 -path '*/global/pg_control' -print -quit)
+	[ -z "$inner" ] || fail "${inner%/global/pg_control} is another copy; move it out of $data"
+	[ "$(stamp)" = "$examined" ] || fail "somebody has put other data into $data"
+}
+
+# mark says how a half-made copy is told from one that somebody puts there: by the inode of its pg_control, as "empty",
+# or as "filling" with a base backup. Without a word, whatever is there counts as half made.
+mark() {
+	echo "$1" >"$work/overwriting"
+	sync "$work/overwriting" "$work"
+}
+
 # begin saves what must outlive the copy. A second attempt keeps what the first has saved.
 begin() {
+	unchanged
 	[ ! -e "$work/overwriting" ] || return 0
 	own | tar -C "$data" -cf "$work/own.tar" -T -
 	tablespaces >"$work/tablespaces"
 	readlink "$data/pg_wal" >"$work/waldir" || :
 	sync "$work/own.tar" "$work/tablespaces" "$work/waldir" "$work" "$work/.."
-	touch "$work/overwriting"
-	sync "$work/overwriting" "$work"
+	ln -f "$data/global/pg_control" "$work/control" 2>/dev/null || : # no other file can get its inode then
+	mark "${examined%.*}"
+}
+
+# hand_over comes before the administrator's own method, which may leave anything.
+hand_over() {
+	begin
+	mark ""
+}
+
+# forget removes the notes about the old copy.
+forget() {
+	rm -rf "$work/tail" "$work/kept" "$work/lastwal" "$work/unrecovered" "$work/unsound" "$work/control"
+}
+
+abandon() {
+	forget
+	rm -rf "$work/new" "$work/overwriting"
+}
+
+# set_aside NAME follows the links, so that the duplicate has its own WAL and tablespaces.
+set_aside() {
+	[ ! -e "$work/aside/$1" ] || return 0
+	rm -rf "$work/new"
+	[ "$(free)" -gt $(($(du -skL "$data/" | cut -f1) * 2)) ] || fail "$work has too little free space"
+	cp -aL --reflink=auto "$data/" "$work/new" || { rm -rf "$work/new" && false; }
+	mkdir -p "$work/aside"
+	sync -f "$work/new"
+	mv "$work/new" "$work/aside/$1"
+	sync "$work/aside" "$work"
 }
 
 end() {
 	tar -C "$data" -xpf "$work/own.tar"
 	touch "$data/standby.signal"
-	rm -rf "$work/tail" "$work/kept" "$work/lastwal" "$work/unrecovered" "$work/unsound" # they were about the old copy
+	forget
+	rm -f "$work/own"
 	find "$data" -maxdepth 1 -type f -exec sync {} +
 	[ ! -d "$data/conf.d" ] || find "$data/conf.d/" -exec sync {} +
 	sync "$data"
@@ -70,6 +125,7 @@ rewind() {
 	if "$bin/pg_rewind" --target-pgdata="$data" --source-server="$primary" && [ -f "$data/backup_label" ]; then
 		end
 	else # it may have ruined the copy, or have found nothing to do
+		[ "$(stamp | cut -d. -f1)" != "${examined%.*}" ] || examined=$(stamp)
 		backup
 	fi
 }
@@ -92,14 +148,35 @@ basebackup() {
 	"$bin/pg_basebackup" --dbname="$primary" --wal-method=stream --checkpoint=fast --no-password "$@"
 }
 
+free() {
+	df -Pk "$work" | awk 'NR == 2 { print $4 }'
+}
+
+one_device() {
+	[ "$(stat -Lc %d "$data")" = "$(stat -Lc %d "$work")" ]
+}
+
+erase() {
+	unchanged
+	find "$data/" -mindepth 1 -delete
+	examined=empty
+	mark empty
+}
+
+move_in() {
+	erase
+	mark ""
+	find "$work/new" -mindepth 1 -maxdepth 1 -exec mv -t "$data" {} +
+	rmdir "$work/new"
+}
+
 # has_room succeeds if a copy in one directory can stay until a new one beside it is complete. Even after a failed
 # rewind it has rows that can be saved.
 has_room() {
 	[ ! -e "$work/overwriting" ] || [ -z "$(cat "$work/waldir" "$work/tablespaces")" ] || return 1
-	[ -f "$data/PG_VERSION" ] && [ ! -L "$data/pg_wal" ] && [ -z "$(tablespaces)" ] &&
-		[ "$(stat -Lc %d "$data")" = "$(stat -Lc %d "$work")" ] &&
+	[ -f "$data/PG_VERSION" ] && [ ! -L "$data/pg_wal" ] && [ -z "$(tablespaces)" ] && one_device &&
 		size=$(ask "select (sum(pg_database_size(oid)) / 1024)::bigint from pg_database having (select count(*) from pg_tablespace) = 2") &&
-		[ -n "$size" ] && [ "$(df -Pk "$work" | awk 'NR == 2 { print $4 }')" -gt $((size * 2)) ]
+		[ -n "$size" ] && [ "$(free)" -gt $((size * 2)) ]
 }
 
 backup() {
@@ -107,9 +184,7 @@ backup() {
 	if has_room; then # the primary may die meanwhile, and an old copy is better than none
 		basebackup --pgdata="$work/new"
 		begin
-		find "$data/" -mindepth 1 -delete
-		find "$work/new" -mindepth 1 -maxdepth 1 -exec mv -t "$data" {} +
-		rmdir "$work/new"
+		move_in
 		end
 		return
 	fi
@@ -128,9 +203,15 @@ backup() {
 		set -- --waldir="$waldir"
 		;;
 	esac
-	find "$data/" -mindepth 1 -delete
+	erase
 	[ -z "$(find "$data/" -maxdepth 0 -perm /027)" ] || chmod 700 "$data"
-	basebackup --pgdata="$data" "$@"
+	if one_device; then # a pg_basebackup that fails empties its directory, whoever has put something there
+		basebackup --pgdata="$work/new" "$@"
+		move_in
+	else
+		mark filling
+		basebackup --pgdata="$data" "$@"
+	fi
 	end
 }
 

@@ -25,7 +25,7 @@ func (s Server) edit(ctx context.Context, args ...string) error { return s.editW
 
 func (s Server) editWith(ctx context.Context, env []string, args ...string) error {
 	c := s.shell(filesScript, env, args)
-	c.Unrecorded = slices.Contains([]string{"archive", "save_wal", "drop_wal"}, args[0]) // they must not block the actions beside them
+	c.Unrecorded = slices.Contains([]string{"archive", "save_wal", "drop_wal", "note_own"}, args[0]) // they must not block the actions beside them
 	_, err := s.run(ctx, c)
 	return err
 }

@@ -59,6 +59,10 @@ store() {
 	sync "$1" "${1%/*}"
 }
 
+note_own() {
+	store "$work/own" "$1"
+}
+
 remove() {
 	rm -f "$1"
 }

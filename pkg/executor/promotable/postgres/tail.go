@@ -92,7 +92,7 @@ func (l Layout) closeTail() error {
 }
 
 // Surplus says why this stopped copy may have confirmed writes that the primary lacks, or returns "" if it has none.
-func (s Server) Surplus(ctx context.Context) (string, error) {
+func (s Server) Surplus(ctx context.Context, tail Tail) (string, error) {
 	primary, err := s.identify(ctx)
 	if err != nil {
 		return "", err
@@ -105,7 +105,7 @@ func (s Server) Surplus(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return wal.surplus(history, primary.At, s.Tail())
+	return wal.surplus(history, primary.At, tail)
 }
 
 // surplus takes the primary's history and position.
