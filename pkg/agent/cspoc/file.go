@@ -211,11 +211,14 @@ func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	if c.content {
 		content = bytes.NewReader(q.Content)
 	}
-	if err := store.Replace(f, content, &next); err != nil {
+	aside, err := store.Replace(f, content, &next)
+	if err != nil {
 		return result(api.FileFailed, err.Error())
 	}
 	r := result(api.FileCreated, c.words)
-	if f.Exists {
+	if aside != "" {
+		r = result(api.FileReplaced, c.words+"; no sync had written the former copy, so it was set aside as "+aside)
+	} else if f.Exists {
 		r = result(api.FileReplaced, c.words+"; the former copy is "+store.ContentOf(f.Path))
 	}
 	r.Undo = "clmgr restore file " + shellquote.IfNeeded(q.Path) + " NODE=" + ops.Name()

@@ -125,6 +125,22 @@ func TestCopyKeepsAttributesAndCanBeUndone(t *testing.T) {
 	})
 }
 
+func TestEditOutlivesLaterCopies(t *testing.T) {
+	forBoth(t, func(w *copyRig, c api.CollectionSync) {
+		w.put("b", "edited", 0o600, nil)
+		w.known.AcceptedFor, c.Overwrite = "shop", true
+		var details []string
+		for _, content := range []string{"one", "two", "three"} {
+			w.put("a", content, 0o600, nil)
+			details = append(details, w.sync(c).Detail)
+		}
+		_, aside, _ := strings.Cut(details[0], "set aside as ")
+		if edit, err := os.ReadFile(aside); string(edit) != "edited" || w.read("b", "etc/f") != "three" || strings.Contains(details[2], "aside") {
+			w.t.Errorf("%q, %v: %q", edit, err, details)
+		}
+	})
+}
+
 func TestNewFileHasTheRightsOfItsSource(t *testing.T) {
 	for _, list := range []*fileattr.List{nil, listFor(0, 4)} {
 		forBoth(t, func(w *copyRig, c api.CollectionSync) {

@@ -458,7 +458,7 @@ func TestFileCollection(t *testing.T) {
 	if w.read("d", "etc/hosts") != "not its business\n" {
 		t.Error("a node that is not in the collection was written to")
 	}
-	kept, _ := filepath.Glob(filepath.Join(w.all["b"].backups, "*"))
+	kept, _ := filepath.Glob(filepath.Join(w.all["b"].backups, "*%aside", "*"))
 	if len(kept) != 1 {
 		t.Fatalf("former copies: %v", kept)
 	}

@@ -1,4 +1,5 @@
 // Package replace puts a file in the place of another in one step, and keeps the former one so that it can be put back.
+// It discards only what it has written itself, and sets any other content aside for good.
 package replace
 
 import (

@@ -18,8 +18,9 @@ import (
 
 const formerFormat = 1
 
-// A Store is a directory with the last former content of each file. It lies away from the files, so no application reads
-// it, and only its owner may enter it. The attributes are in a second directory beside it.
+// A Store is a directory with the last former content of each file, and with every content that somebody else had written. It
+// lies away from the files, so no application reads it, and only its owner may enter it. The attributes are in a second
+// directory beside it.
 type Store string
 
 // former describes a file before it was replaced.
@@ -27,10 +28,20 @@ type former struct {
 	Digest     string              `json:"digest,omitempty"` // empty if there was no file
 	Modified   time.Time           `json:"modified,omitzero"`
 	Attributes fileattr.Attributes `json:"attributes"`
+	// Own means that the store had written that content, and Written is the digest of the one that took its place.
+	Own     bool   `json:"own,omitempty"`
+	Written string `json:"written,omitempty"`
+}
+
+// wrote reports whether a content is the store's own: the one that it wrote last, or the one that Restore puts back.
+func (r *former) wrote(digest string) bool {
+	return digest == r.Written || r.Own && digest == r.Digest
 }
 
 // ContentOf returns where the former content of a file is kept.
 func (s Store) ContentOf(path string) string { return filepath.Join(string(s), nameOf(path)) }
+
+func (s Store) displacedOf(path string) string { return s.ContentOf(path) + "%displaced" }
 
 func (s Store) recordOf(path string) string {
 	return filepath.Join(string(s)+"-attributes", nameOf(path))
@@ -46,38 +57,57 @@ func nameOf(path string) string {
 	return name
 }
 
-// Replace gives a path this content and exactly these attributes. After a crash it has the old file or the new one.
-func (s Store) Replace(f *File, content io.Reader, a *fileattr.Attributes) error {
+// Replace gives a path this content and exactly these attributes. After a crash it has the old file or the new one. If
+// somebody else had written the old content, Replace returns where it has set that aside.
+func (s Store) Replace(f *File, content io.Reader, a *fileattr.Attributes) (aside string, err error) {
 	if err := f.Replaceable(); err != nil {
-		return err
+		return "", err
 	}
-	return f.swap(content, a, time.Time{}, func() error {
-		if err := s.keep(f); err != nil {
+	written := sha256.New()
+	err = f.swap(io.TeeReader(content, written), a, time.Time{}, func() (err error) {
+		if aside, err = s.keep(f, hex.EncodeToString(written.Sum(nil))); err != nil {
 			return fmt.Errorf("the former copy could not be kept: %w", err)
 		}
 		return nil
 	})
+	return aside, err
 }
 
-func (s Store) keep(f *File) (err error) {
-	r := former{Attributes: f.Attributes}
-	if r.Digest, err = f.Digest(); err == nil && f.Exists {
-		r.Modified, err = f.info.ModTime(), s.save(f, s.ContentOf(f.Path))
+func (s Store) keep(f *File, written string) (aside string, err error) {
+	var last former
+	if _, err := durable.Load(s.recordOf(f.Path), formerFormat, &last); err != nil || last.Written == "" {
+		last = former{}
+		if err := s.setUnrecordedAside(f.Path); err != nil {
+			return "", err
+		}
 	}
-	if err == nil {
-		err = os.MkdirAll(filepath.Dir(s.recordOf(f.Path)), 0o700)
+	r := former{Attributes: f.Attributes, Written: written}
+	if r.Digest, err = f.Digest(); err != nil {
+		return "", err
 	}
-	if err != nil {
-		return err
+	if f.Exists {
+		if r.Modified, r.Own = f.info.ModTime(), last.wrote(r.Digest); !r.Own {
+			if aside, err = s.setAside(f.Path, f); err != nil {
+				return "", err
+			}
+		}
+		if err := save(f, s.ContentOf(f.Path)); err != nil {
+			return "", err
+		}
 	}
-	return durable.Save(s.recordOf(f.Path), formerFormat, r)
+	if err := os.MkdirAll(filepath.Dir(s.recordOf(f.Path)), 0o700); err != nil {
+		return "", err
+	}
+	return aside, durable.Save(s.recordOf(f.Path), formerFormat, r)
 }
 
-func (s Store) save(f *File, to string) error {
-	if err := os.MkdirAll(string(s), 0o700); err != nil {
+// save writes a copy that only the store's owner can read.
+func save(f *File, to string) error {
+	dir := filepath.Dir(to)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	kept, err := os.CreateTemp(string(s), ".new-*")
+	kept, err := os.CreateTemp(dir, ".new-*")
 	if err != nil {
 		return err
 	}
@@ -89,7 +119,7 @@ func (s Store) save(f *File, to string) error {
 		_ = os.Remove(kept.Name())
 		return err
 	}
-	return durable.SyncDir(string(s))
+	return durable.SyncDir(dir)
 }
 
 // Restored says what Restore has done.
@@ -109,21 +139,28 @@ func (s Store) Restore(f *File) (Restored, error) {
 	if err := f.Replaceable(); err != nil {
 		return Restored{}, err
 	}
-	if digest, err := f.Digest(); err != nil || digest == r.Digest && f.Equal(&r.Attributes) {
+	digest, err := f.Digest()
+	if err != nil || digest == r.Digest && f.Equal(&r.Attributes) {
 		return Restored{}, err
 	}
-	done, displace := Restored{Changed: true, Removed: r.Digest == ""}, func() error { return nil }
-	if f.Exists { // somebody may have edited it since
-		done.Displaced = s.ContentOf(f.Path) + "%displaced"
-		displace = func() error { return s.save(f, done.Displaced) }
+	done := Restored{Changed: true, Removed: r.Digest == ""}
+	displace := func() (err error) {
+		switch {
+		case !f.Exists:
+		case r.wrote(digest):
+			done.Displaced = s.displacedOf(f.Path)
+			err = save(f, done.Displaced)
+		default:
+			done.Displaced, err = s.setAside(f.Path, f)
+		}
+		return err
 	}
 	if !done.Removed {
-		return done, f.swap(kept.Content(), &r.Attributes, r.Modified, displace)
+		err = f.swap(kept.Content(), &r.Attributes, r.Modified, displace)
+	} else if err = errors.Join(displace(), f.Unchanged()); err == nil {
+		err = errors.Join(os.Remove(f.Path), durable.SyncDir(filepath.Dir(f.Path)))
 	}
-	if err := errors.Join(displace(), f.Unchanged()); err != nil {
-		return done, err
-	}
-	return done, errors.Join(os.Remove(f.Path), durable.SyncDir(filepath.Dir(f.Path)))
+	return done, err
 }
 
 // load refuses a content that does not belong to the record, as after a crash between the two.
