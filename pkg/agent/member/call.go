@@ -2,10 +2,12 @@ package member
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
@@ -146,8 +148,23 @@ func encode(v any) ([]byte, error) {
 	case []byte:
 		return v, nil
 	}
-	return json.Marshal(v)
+	body, err := json.Marshal(v)
+	if err != nil || len(body) <= maxPlain {
+		return body, err
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err = w.Write(body)
+	err = errors.Join(err, w.Close())
+	return packed.Bytes(), err
 }
+
+// JSON that would not fit into a frame is compressed. That is enough for the largest definition.
+const (
+	maxPlain    = peer.MaxFrame - 256 // leaves room for the frame's head and the method's name
+	maxUnpacked = 16 << 20
+	gzipMagic   = "\x1f\x8b" // no JSON begins with it
+)
 
 // decode is the inverse of encode. An empty message leaves the value as it is.
 func decode(body []byte, v any) error {
@@ -158,5 +175,12 @@ func decode(body []byte, v any) error {
 	if len(body) == 0 {
 		return nil
 	}
-	return json.Unmarshal(body, v)
+	if !bytes.HasPrefix(body, []byte(gzipMagic)) {
+		return json.Unmarshal(body, v)
+	}
+	r, err := gzip.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	return json.NewDecoder(io.LimitReader(r, maxUnpacked)).Decode(v)
 }
