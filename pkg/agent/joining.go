@@ -21,7 +21,8 @@ import (
 // openMembership wires up package joining for this machine.
 func (a *Agent) openMembership() {
 	needs := joining.Needs{Node: a.opt.Node, Logger: a.log, Daemon: lifecycle{a},
-		SetSnapshotsAside: func() error { return define.SetAutoAside(snapshotDir(a.opt.Node)) }}
+		SetSnapshotsAside: func() error { return define.SetAutoAside(snapshotDir(a.opt.Node)) },
+		ForgetSecrets:     func() error { return define.ForgetSecrets(snapshotDir(a.opt.Node)) }}
 	if n := a.opt.Network; n != nil {
 		needs.Dial = n.Dial
 	}

@@ -24,7 +24,7 @@ func EncodeCluster(d *cluster.Definition) ([]byte, error) {
 	}
 	var e encoder
 	e.fields(reflect.ValueOf(d.Sparse()).Elem(), 0)
-	return []byte(e.String()), nil
+	return marked(e.String()), nil
 }
 
 type encoder struct{ strings.Builder }

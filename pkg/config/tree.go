@@ -87,8 +87,8 @@ func read(r *report, data []byte) (root *node, whole bool) {
 
 // screen checks the raw bytes: their size, their encoding, and that they hold a single document.
 func screen(r *report, data []byte) (string, bool) {
-	if len(data) > MaxFile {
-		r.add(place{}, "", "the file has %d bytes, but at most %d (1 MiB) are allowed", len(data), MaxFile)
+	if most := sizeLimit(data); len(data) > most {
+		r.add(place{}, "", "the file has %d bytes, but at most %d (%d MiB) are allowed", len(data), most, most>>20)
 		return "", false
 	}
 	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))

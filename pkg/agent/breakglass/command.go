@@ -256,7 +256,7 @@ func (g *command) findDefinition(context.Context) error {
 	}
 	var d *cluster.Definition
 	if g.o.File != "" {
-		b, err := readBounded(g.o.File, config.MaxFile)
+		b, err := readBounded(g.o.File, config.MaxWritten)
 		if err != nil {
 			return err
 		}

@@ -52,6 +52,9 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 			return advice.Refusal(), err
 		}
 	}
+	if err := defs.keepActive(ctx, view, "before the definition was changed"); err != nil {
+		return api.Reply{}, err
+	}
 	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
 	if err != nil {
 		return api.Reply{}, err
@@ -93,5 +96,5 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	if view.Definition != nil && view.Definition.Name != d.Name {
 		return api.Errorf(api.CodeRefused, "a cluster's name cannot be changed: it is %s, the definition says %s", view.Definition.Name, d.Name)
 	}
-	return nil
+	return keepable(d)
 }

@@ -67,7 +67,7 @@ func TestChangeStageAndSync(t *testing.T) {
 		t.Errorf("the sync: %+v %v", r, err)
 	}
 	list, err := m.ListSnapshots(t.Context())
-	if err != nil || len(list.Snapshots) != 1 || !list.Snapshots[0].Auto || list.Snapshots[0].Version != version+1 {
+	if err != nil || len(list.Snapshots) != 2 || !list.Snapshots[1].Auto || list.Snapshots[1].Version != version+1 {
 		t.Errorf("snapshots: %+v %v", list, err)
 	}
 }

@@ -56,11 +56,11 @@
 // # Snapshots
 //
 // A snapshot is a cluster file with a comment header and a checksum, so it can be read, compared and applied like any
-// other. Every node keeps the last 20 replaced definitions (auto.VERSION), and the leader saves one before proposing a
-// sync. A named snapshot goes to every node that answers, and the reply names the rest. Snapshots hold fence
+// other. Every node keeps the last 20 replaced definitions (auto.VERSION), and a change is refused if no node can save
+// one first. A named snapshot goes to every node that answers, and the reply names the rest. Snapshots hold fence
 // parameters, so they have mode 0600, and only administrators see their secrets. When a node leaves its cluster, named
-// snapshots stay, and the automatic ones move to snapshots/former. Restoring one is a live "apply", with plan and
-// verification.
+// snapshots stay without their secrets, and the automatic ones are deleted. Restoring one is a live "apply", with plan
+// and verification.
 //
 // PowerHA's .odm snapshots are translated where classes correspond, and the rest is listed. Their names come from
 // memory of PowerHA 7 and public examples, not from a real file. File systems and volume groups are left out, because a

@@ -20,14 +20,13 @@ import (
 )
 
 // Snapshots are files on every node, so that any node can restore a definition. A named snapshot is written to all
-// nodes that answer. Before each change of the definition, every node saves the old one automatically; the newest
-// autoKeep of those are kept.
+// nodes that answer, and never replaced. With each change of the definition, every node saves the old one automatically;
+// the newest autoKeep of those are kept.
 
 const (
-	autoPrefix  = "auto."
-	autoKeep    = 20
-	maxSnapshot = 768 << 10 // bytes of a snapshot's file: it must fit into a message between nodes
-	maxNamed    = 500
+	autoPrefix = "auto."
+	autoKeep   = 20
+	maxNamed   = 500
 
 	inspectLimit = 8 * time.Second // for all nodes to answer
 )
@@ -42,26 +41,17 @@ func (defs *Definitions) snapshotFile(name string) (string, error) {
 	return filepath.Join(defs.needs.SnapshotDir, name+".yaml"), nil
 }
 
-// KeepOld saves the definition that has just been replaced, unless the sync that replaced it already did.
-func (defs *Definitions) KeepOld(d *cluster.Definition, version uint64) {
-	name := autoName(version)
-	if f, err := defs.snapshotFile(name); err == nil {
-		if _, err := os.Stat(f); err == nil {
-			return
-		}
-	}
-	if err := defs.KeepSnapshot(name, "before the definition was changed", "the cluster", d, version); err != nil {
-		defs.Log().Warn("the old definition was not kept as a snapshot", "version", version, "error", err)
-	}
-}
-
 // KeepSnapshot saves a definition under a name, on this node only.
 func (defs *Definitions) KeepSnapshot(name, description, by string, d *cluster.Definition, version uint64) error {
-	b, err := config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by, Definition: d})
+	b, err := defs.encode(name, description, by, d, version)
 	if err != nil {
 		return err
 	}
 	return defs.storeSnapshot(name, b)
+}
+
+func (defs *Definitions) encode(name, description, by string, d *cluster.Definition, version uint64) ([]byte, error) {
+	return config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by, Definition: d})
 }
 
 func (defs *Definitions) storeSnapshot(name string, b []byte) error {
@@ -69,36 +59,29 @@ func (defs *Definitions) storeSnapshot(name string, b []byte) error {
 	if err != nil {
 		return err
 	}
-	if len(b) > maxSnapshot {
-		return fmt.Errorf("the snapshot has %d bytes, at most %d can be kept", len(b), maxSnapshot)
-	}
 	if err := os.MkdirAll(defs.needs.SnapshotDir, 0o700); err != nil {
+		return err
+	}
+	if !strings.HasPrefix(name, autoPrefix) {
+		if err = create(file, b); errors.Is(err, fs.ErrExist) {
+			return api.Errorf(api.CodeExists, "node %s has a snapshot %q already: delete it first, or choose another name", defs.Name(), name)
+		}
 		return err
 	}
 	if err := durable.Write(file, b, 0o600); err != nil {
 		return err
 	}
-	if strings.HasPrefix(name, autoPrefix) {
-		defs.trimAuto()
-	}
+	defs.trimAuto()
 	return nil
 }
 
-// SetAutoAside moves the automatic snapshots in dir to its subdirectory "former", when the node leaves its cluster. The
-// next cluster counts its versions anew, and would take them for its own. Named snapshots stay, to be restored there.
-func SetAutoAside(dir string) error {
-	files, err := filepath.Glob(filepath.Join(dir, autoPrefix+"*.yaml"))
-	if err != nil || len(files) == 0 {
+// create is like durable.Write, but replaces no file.
+func create(file string, b []byte) error {
+	whole := filepath.Join(filepath.Dir(file), ".new-"+member.NewID())
+	if err := durable.Write(whole, b, 0o600); err != nil {
 		return err
 	}
-	former := filepath.Join(dir, "former")
-	if err := os.MkdirAll(former, 0o700); err != nil {
-		return err
-	}
-	for _, file := range files {
-		err = errors.Join(err, os.Rename(file, filepath.Join(former, filepath.Base(file))))
-	}
-	return err
+	return errors.Join(os.Link(whole, file), os.Remove(whole), durable.SyncDir(filepath.Dir(file)))
 }
 
 // trimAuto deletes all but the newest automatic snapshots. It reads none, because that costs as much as the change itself.
@@ -148,8 +131,8 @@ func (defs *Definitions) readLocal(name string) (api.SnapshotText, error) {
 		return out, api.Errorf(api.CodeNotFound, "there is no snapshot %q", name)
 	case err != nil:
 		return out, err
-	case !info.Mode().IsRegular() || info.Size() > maxSnapshot:
-		return out, fmt.Errorf("%s is not a regular file of at most %d bytes", file, maxSnapshot)
+	case !info.Mode().IsRegular() || info.Size() > config.MaxWritten:
+		return out, fmt.Errorf("%s is not a regular file of at most %d bytes", file, config.MaxWritten)
 	}
 	b, err := os.ReadFile(file)
 	if err != nil {

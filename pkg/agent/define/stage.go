@@ -67,8 +67,8 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 				return advice.Refusal(), err
 			}
 		}
-		if err := defs.KeepSnapshot(autoName(view.DefinitionVersion), "before a sync by "+who.String(), "the cluster", view.Definition, view.DefinitionVersion); err != nil {
-			return api.Reply{}, api.Errorf(api.CodeRefused, "the snapshot before the sync could not be kept, nothing was activated: %v", err)
+		if err := defs.keepActive(ctx, view, "before a sync by "+who.String()); err != nil {
+			return api.Reply{}, err
 		}
 	}
 	command.Activate.Keep = member.KeepsChanges(view)

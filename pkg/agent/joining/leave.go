@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -51,7 +53,23 @@ func (m *Membership) Leave(ctx context.Context, _ api.Caller) (api.Reply, error)
 		return api.Reply{}, err
 	}
 	m.withdraw()
-	return api.Reply{Sentence: "this node no longer belongs to a cluster"}, nil
+	reply := api.Reply{Sentence: "this node no longer belongs to a cluster"}
+	if err := m.forgetSecrets(); err != nil {
+		reply.Warnings = []string{"some files may still have passwords, so delete them by hand: " + err.Error()}
+	}
+	return reply, nil
+}
+
+// forgetSecrets removes the passwords that outlast a membership: those in snapshots, and in logs that were set aside.
+func (m *Membership) forgetSecrets() error {
+	logs, err := filepath.Glob(filepath.Join(m.needs.Node.StateDir, "raft.epoch*"))
+	for _, log := range logs {
+		err = errors.Join(err, os.RemoveAll(log))
+	}
+	if forget := m.needs.ForgetSecrets; forget != nil {
+		err = errors.Join(err, forget())
+	}
+	return err
 }
 
 // leavePatience is how long a node that wants to leave waits for its deadman, and for each member's answer.

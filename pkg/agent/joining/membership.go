@@ -30,6 +30,8 @@ type Needs struct {
 	Daemon Daemon
 	// SetSnapshotsAside is called when this node has left its cluster. It may be nil.
 	SetSnapshotsAside func() error
+	// ForgetSecrets is called after that if an administrator has deleted the cluster on this node. It may be nil.
+	ForgetSecrets func() error
 }
 
 // Daemon starts and stops this node's part in a cluster.

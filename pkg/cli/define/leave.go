@@ -35,7 +35,8 @@ func DeleteCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 			s.Warn("only %s has a current copy of %s. Without it, the group starts only after clmgr confirm data_loss", st.Cluster.LocalNode, g.Name)
 		}
 	}
-	if err := s.Sure(fmt.Sprintf("This removes %s from the cluster %s. The node deletes its identity and its copies of the state and the definition.",
+	if err := s.Sure(fmt.Sprintf("This removes %s from the cluster %s. The node deletes its identity and its copies of the state and the definition. "+
+		"Named snapshots stay, without their passwords.",
 		st.Cluster.LocalNode, st.Cluster.Name), t.What()); err != nil {
 		return err
 	}
