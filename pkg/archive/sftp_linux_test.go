@@ -21,7 +21,7 @@ func TestStoreOverSSH(t *testing.T) {
 	}
 	s, err := Create(t.Context(), where, "cluster1")
 	must(t, err)
-	for _, c := range []Compression{Plain, Zstd} {
+	for _, c := range []Compression{Plain, Zstd, Zstd} {
 		_, err := s.Take(t.Context(), system, Files{Root: source}, Options{Compression: c})
 		must(t, err)
 	}
@@ -30,14 +30,14 @@ func TestStoreOverSSH(t *testing.T) {
 	must(t, err)
 	sameTrees(t, source, to)
 	deleted, _, err := s.Prune(system.Subject, 1)
-	if err != nil || !slices.Equal(deleted, []uint64{1}) {
+	if err != nil || !slices.Equal(deleted, []uint64{2}) {
 		t.Errorf("deleted %d, %v", deleted, err)
 	}
 	must(t, s.Close())
 
 	local, err := Open(t.Context(), dir, "cluster1")
 	must(t, err)
-	if _, err := local.Check(t.Context(), Ref{Subject: system.Subject, Number: 2}, Options{}); err != nil {
+	if _, err := local.Check(t.Context(), Ref{Subject: system.Subject, Number: 3}, Options{}); err != nil {
 		t.Error(err)
 	}
 }

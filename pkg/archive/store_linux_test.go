@@ -160,7 +160,7 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 			t.Errorf("KEEP=%d: deleted %d instead of %d; %d, %v", keep, deleted, want, suspects, err)
 		}
 	}
-	prune(1, 1)
+	prune(1) // image 1 is the first of its month
 	if err := s.Delete(Ref{Subject: system.Subject, Number: 2}); !errors.Is(err, ErrUsed) {
 		t.Error(err)
 	}

@@ -43,7 +43,7 @@ func backupClass() Class {
 		text(Attribute{Name: "COMMAND", Kind: KindPath, Doc: "the path of your own backup program; an exit status other than 0 is a failure"}, func(b *B) *string { return &b.Command }),
 		names(Attribute{Name: "NODES", Refers: "node", emptyMeansAll: true, Doc: "the nodes to back up, or that read the HOSTS; default: all but witnesses"}, func(b *B) *[]string { return &b.Nodes }),
 		text(Attribute{Name: "RESOURCE_GROUP", Kind: KindName, Refers: "resource_group", Doc: "run on the node that has this group; needs FILES or COMMAND"}, func(b *B) *string { return &b.ResourceGroup }),
-		integer(Attribute{Name: "KEEP", Default: strconv.Itoa(backup.DefaultKeep), Doc: "how many good images of each node are kept"}, 1, 10000, func(b *B) *int { return &b.Keep }),
+		integer(Attribute{Name: "KEEP", Default: strconv.Itoa(backup.DefaultKeep), Doc: "how many of the newest good images of each node are kept, besides the first of this week, this month and last month"}, 1, 10000, func(b *B) *int { return &b.Keep }),
 		integer(Attribute{Name: "COPIES", Default: "1", Doc: "how many nodes get each image, in a store with NODES"}, 1, 32,
 			func(b *B) *int { return &b.Copies }),
 		text(Attribute{Name: "SCRATCH", Kind: KindPath, Doc: "AIX: the directory in which mksysb or savevg writes if the store is not mounted on its machine"},

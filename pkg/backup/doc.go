@@ -18,7 +18,7 @@
 // Every copy of a run that has received the same news is the same, whatever the order was. So members store copies, and the next
 // leader merges them and goes on.
 //
-// The images lie in a store (pkg/archive), which numbers them. Prune decides by these numbers, never by a clock or a name.
+// The images lie in a store (pkg/archive), which numbers them. Prune orders them by these numbers, never by a clock or a name.
 // Judge tells which images look like the real data: only those push out older ones.
 //
 // # Names and times in a backup
@@ -57,6 +57,7 @@
 //
 // The rules are in pkg/backup/retention.go. These images stay in addition to the newest KEEP good ones:
 //
+//   - The first of the newest week, and of each of the two newest months that have images, in UTC.
 //   - The newest with 90 % of the most bytes that the job has had, and the same for files: until the data has that size
 //     again, or a smaller image is accepted.
 //   - The newest with a path that a guarded job no longer reads: until a later image is accepted.
@@ -69,6 +70,6 @@
 //   - An incomplete one, as after a crash: until a day after its last write.
 //
 // When a store is full, a backup first deletes its own incomplete images. Then it deletes images beyond any job's KEEP,
-// and then damaged ones and those in doubt. The first three kinds of images then count towards KEEP, and those from
-// before an unusual change get their places first.
+// and then damaged ones and those in doubt. The first four kinds of images then count towards KEEP. Those kept for
+// their age get at most half of the places, and those from before an unusual change come next.
 package backup

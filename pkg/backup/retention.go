@@ -32,6 +32,7 @@ type Image struct {
 	Accepted bool          // an administrator has confirmed the changed data (ACCEPT=yes)
 	Used     bool          // being read or written
 	Idle     time.Duration // since the last write
+	Begun    time.Time     // by the clock of the node that was read
 
 	Files    int64     // regular files
 	Bytes    int64     // size of their content
@@ -55,11 +56,14 @@ func oldestFirst(images []Image) []Image {
 // It retains the newest keep sound images (at least 1). An image is sound if it counts, has content and has not
 // collapsed. After a sudden change, it retains as many again from before the change. Collapsed, empty and damaged
 // images never displace sound ones, but have their own quotas so that they cannot fill the store. An incomplete image
-// is deleted a day after its last write. Images named by indispensable are always retained.
+// is deleted a day after its last write. Images named by indispensable or elders are always retained.
 func Prune(images []Image, keep int) (deletable, suspects []uint64) {
 	keep, images = max(keep, 1), oldestFirst(images)
 	review := Judge(images)
 	stay := indispensable(images, review)
+	for _, number := range elders(images, review) {
+		stay[number] = true
+	}
 	// Keep the image that the first alarm named, so that it still exists when the alarm is read.
 	stay[review.Next.Changed] = stay[review.Next.Changed] || review.Changed(review.Next.Changed)
 	newestSound, _ := last(images, func(i Image) bool { return i.State.Counts() && review.sound(i) })
@@ -102,7 +106,7 @@ func Prune(images []Image, keep int) (deletable, suspects []uint64) {
 
 // MakeRoom lists the images that may be deleted, oldest first, when a subject's next image does not fit into the store.
 // Only one attempt per subject runs at a time, so its incomplete images are leftovers. It retains keep images, and the
-// extra ones that Prune retains now count towards that number.
+// extra ones that Prune retains now count towards that number. Those kept for their age get at most half of it.
 func MakeRoom(images []Image, keep int) (deletable []uint64) {
 	keep, images = max(keep, 1), oldestFirst(images)
 	review := Judge(images)
@@ -121,6 +125,13 @@ func MakeRoom(images []Image, keep int) (deletable []uint64) {
 	if i, found := last(images, func(i Image) bool { return i.State.Counts() && i.Bytes > 0 }); found && !stay[i.Number] && kept < keep {
 		stay[i.Number] = true
 		kept++
+	}
+	old := elders(images, review)
+	for _, number := range old[:min(len(old), keep/2)] {
+		if !stay[number] && kept < keep {
+			stay[number] = true
+			kept++
+		}
 	}
 	for _, doubted := range []bool{false, true} { // images from before an unusual change get their places first
 		for _, i := range slices.Backward(images) {

@@ -7,7 +7,7 @@ import (
 
 // Retention returns the facts about an image that the retention rules need.
 func (i Image) Retention(used bool) backup.Image {
-	f := backup.Image{Number: i.Number, State: i.State, Keep: i.Keep, Accepted: i.Accepted, Used: used, Idle: i.Idle,
+	f := backup.Image{Number: i.Number, State: i.State, Keep: i.Keep, Accepted: i.Accepted, Used: used, Idle: i.Idle, Begun: i.Begun,
 		Files: i.Sum.Files, Bytes: i.Sum.Bytes, Baseline: i.Baseline, Unread: i.Sum.Entries == 0,
 		Stored: i.Sum.Size, Packing: string(i.Compression), Compared: i.Before > 0, Sudden: backup.Sudden(i.Before, i.Changes)}
 	if i.Baseline == nil && f.Bytes == 0 && f.Files > 0 {

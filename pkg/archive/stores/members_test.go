@@ -108,9 +108,10 @@ func TestStoreWithKeeperDown(t *testing.T) {
 	r.down.Clear()
 	r.take()
 	r.has("1 good on n2, 2 good on n3, 3 good on n2")
+	r.take()
 	_, _, err = r.Prune(conf, 1)
 	must(t, err)
-	r.has("2 good on n3, 3 good on n2")
+	r.has("1 good on n2, 2 good on n3, 4 good on n2") // each keeper's first and newest
 }
 
 func TestCopies(t *testing.T) {

@@ -117,15 +117,17 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 				b.good("db1")
 			}
 			return b.take("db1", nil)
-		}, "", []uint64{4, 5, 6, 7, 8}},
+		}, "", []uint64{1, 4, 5, 6, 7, 8}},
 		"the pattern for db1 fits the images of db1_test, too": {func(b bench) orders.Report {
 			b.good("db1_test")
+			b.good("db1_test")
+			b.good("db1")
 			r := b.take("db1", func(o *task) { o.Keep = 1 })
-			if got := b.images("db1_test"); !slices.Equal(got, []uint64{1}) {
+			if got := b.images("db1_test"); !slices.Equal(got, []uint64{1, 2}) {
 				b.Errorf("images of db1_test: %v", got)
 			}
 			return r
-		}, "", []uint64{2}},
+		}, "", []uint64{1, 3}},
 		"the second image of a day has the name of the first": {func(b bench) orders.Report { return b.take("db1", nil) }, "", []uint64{1, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {

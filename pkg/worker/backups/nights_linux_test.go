@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/archive"
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
@@ -94,6 +96,28 @@ func (s *site) images() []archive.Image {
 	images, err := s.real.List("db")
 	need(s.t, err)
 	return images
+}
+
+// needed returns the images that stay for another reason than their age.
+func (s *site) needed() []rules.Image {
+	facts := catalog.Facts(s.images(), s.order.About.Subject)
+	for i := range facts {
+		facts[i].Begun = time.Time{}
+	}
+	deletable, _ := rules.Prune(facts, s.order.Keep)
+	return slices.DeleteFunc(facts, func(i rules.Image) bool { return slices.Contains(deletable, i.Number) })
+}
+
+func TestWrongDataOfTheSameSizeLeavesAGoodImage(t *testing.T) {
+	s := newSite(t, 5)
+	for _, text := range []string{"right", "wrong", "wrong", "wrong", "wrong", "wrong", "wrong"} {
+		s.put("dump", text)
+		_, err := s.backUp()
+		need(t, err)
+	}
+	if images := s.images(); len(images) != 6 || images[0].Number != 1 {
+		t.Error(images)
+	}
 }
 
 func TestFourHundredNights(t *testing.T) {
@@ -208,7 +232,7 @@ func fourHundredNights(t *testing.T, seed uint64) {
 					counting++
 				}
 			}
-			if counting != keep || rules.Judge(facts).Next.Changed != 0 {
+			if counting < keep || counting > keep+1 /* the first of the month */ || rules.Judge(facts).Next.Changed != 0 {
 				t.Fatalf("night %d: the store has not returned to KEEP=%d: %v", night, keep, images)
 			}
 		}
@@ -238,7 +262,7 @@ func TestVanishedPathFailsBackup(t *testing.T) {
 	}
 	_, err = s.real.Accept(r.Image.Ref())
 	need(t, err)
-	if r, err = s.backUp(); err != nil || len(s.images()) != 1 || !strings.Contains(r.Notes, "nothing matches "+s.data+"/*.dump") {
+	if r, err = s.backUp(); err != nil || len(s.needed()) != 1 || !strings.Contains(r.Notes, "nothing matches "+s.data+"/*.dump") {
 		t.Errorf("%v, %v, %s", err, s.images(), r.Notes)
 	}
 }
@@ -278,13 +302,13 @@ func TestLastImageOfPathSurvivesChangeOfFiles(t *testing.T) {
 					t.Errorf("night %d: %q", night, r.Notes)
 				}
 			}
-			facts := catalog.Facts(s.images(), s.order.About.Subject)
+			facts := s.needed()
 			if (facts[0].Number == 1) != c.stays || len(facts) > 2 || len(rules.MakeRoom(facts, 1)) > 0 {
 				t.Fatalf("%+v", facts)
 			}
 			_, err = s.real.Accept(r.Image.Ref())
 			need(t, err)
-			if _, err = s.backUp(); err != nil || len(s.images()) != 1 {
+			if _, err = s.backUp(); err != nil || len(s.needed()) != 1 {
 				t.Errorf("after the change was accepted: %v, %v", s.images(), err)
 			}
 		})
@@ -330,7 +354,7 @@ func TestUnmountedFileSystemIsNoticed(t *testing.T) {
 					t.Fatalf("without the mount: %v", err)
 				}
 			}
-			if images := s.images(); (images[0].Number == 1) != c.fails {
+			if images := s.needed(); (images[0].Number == 1) != c.fails {
 				t.Errorf("left are %v", images)
 			}
 			mount(c.stays, c.goes)

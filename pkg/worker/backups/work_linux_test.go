@@ -55,7 +55,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 	if r := do("create", nil); r.Error != "" {
 		t.Fatal(r.Error)
 	}
-	for range 3 {
+	for range 4 {
 		if r := do("take", conf); r.Error != "" || r.Image == nil || r.Files != 1 || r.Checked == 0 {
 			t.Fatalf("%+v", r)
 		}
@@ -63,7 +63,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 	if r := do("take", func(o *task) { conf(o); o.Files = []string{dir + "/nothing"} }); !strings.Contains(r.Error, "no such file") || !r.Final {
 		t.Errorf("a file that is missing: %+v", r)
 	}
-	if r := do("list", nil); len(r.Images) != 2 || r.Images[1].Number != 3 {
+	if r := do("list", nil); len(r.Images) != 3 || r.Images[1].Number != 3 {
 		t.Errorf("%+v", r)
 	}
 	restore := func(o *task) {
@@ -80,11 +80,11 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		t.Errorf("over existing files: %+v", r)
 	}
 	for _, what := range []string{"keep", "accept", "delete"} {
-		if r := do(what, func(o *task) { o.Image = "conf/n1/2" }); r.Error != "" {
+		if r := do(what, func(o *task) { o.Image = "conf/n1/1" }); r.Error != "" {
 			t.Errorf("%s: %s", what, r.Error)
 		}
 	}
-	if r := do("list", nil); len(r.Images) != 1 || r.Images[0].Number != 3 {
+	if r := do("list", nil); len(r.Images) != 2 || r.Images[0].Number != 3 {
 		t.Errorf("after the deletion: %+v", r.Images)
 	}
 	if r := do("take", func(o *task) { o.Command = "/bin/false" }); !strings.Contains(r.Error, "/bin/false has failed") {
