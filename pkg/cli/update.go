@@ -20,7 +20,7 @@ import (
 func updateCommands() commands {
 	return commands{
 		"update": {
-			{Class: "cluster", Since: grammar.Release2, Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [SOAK=seconds] [DRY_RUN=yes]",
+			{Class: "cluster", Since: grammar.Release2, Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [DISK=[node:]hdiskN,...] [SOAK=seconds] [DRY_RUN=yes]",
 				Names: grammar.NamesNone, Run: updateCluster,
 				Doc: "run a program of yours on each node, one node after another and the leader last. Before that, the groups of the node move away and its cluster services stop; " +
 					"if a group does not stay healthy elsewhere, it comes back and the node is not touched. " +
@@ -30,7 +30,8 @@ func updateCommands() commands {
 					{"SOAK", "SECONDS", "how long the cluster must stay quiet before the next node (default 60)"},
 					{"DRY_RUN", "yes|no", "only check whether the update could begin, and show the order of the nodes (default no)"},
 					{"LPP_SOURCE", "name", "on AIX, in place of COMMAND: install all updates of this lpp_source or " +
-						"directory, and reboot. If a disk is free, rootvg is copied to it first, as the way back"},
+						"directory, and reboot. rootvg is copied to DISK first, as the way back"},
+					{"DISK", "[node:]hdiskN,...", "the blank disk for the copy of each node's rootvg, or none (default: the disk with the last update's copy)"},
 					grammar.TimeoutAttr}},
 		},
 		"query": {
@@ -54,8 +55,9 @@ const soakDefault = time.Minute
 func updateCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	q := api.NewUpdate{Soak: soakDefault.Seconds(), LPPSource: take(s, "LPP_SOURCE")}
 	q.Command, _ = s.Take("COMMAND")
+	q.Disks = cluster.SplitList(take(s, "DISK"))
 	switch {
-	case q.LPPSource != "":
+	case q.LPPSource != "" || len(q.Disks) > 0:
 		if err := q.Check(); err != nil {
 			return exit.Fail(exit.Incorrect, "%s: %v", t.What(), err)
 		}

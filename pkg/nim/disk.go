@@ -45,28 +45,32 @@ func (m System) Disks(ctx context.Context) ([]update.Disk, error) {
 	return out, nil
 }
 
-// FreeDisk chooses the first disk that holds no data and has room for rootvg, or explains why there is none. last is
-// the copy made by an earlier update. None of the disks may be shared, because FreeDisk opens them, which can reserve
-// them.
-func (m System) FreeDisk(ctx context.Context, own []update.Disk, last Copy) (free update.Disk, whyNot []string) {
+// FreeDisk finds a disk that holds no data and has room for rootvg, or explains why there is none. It prefers the one
+// with last, the copy made by an earlier update, and then reports that it is ours. None of the disks may be shared,
+// because FreeDisk opens them, which can reserve them.
+func (m System) FreeDisk(ctx context.Context, own []update.Disk, last Copy) (free update.Disk, ours bool, whyNot []string) {
 	if len(own) == 0 {
-		return free, nil
+		return free, false, nil
 	}
 	need, err := m.copySize(ctx)
 	if err != nil {
-		return free, []string{causeOf(err)}
+		return free, false, []string{causeOf(err)}
+	}
+	own = slices.Clone(own)
+	if at := slices.IndexFunc(own, func(d update.Disk) bool { return d.ID == last.Disk.ID }); at > 0 {
+		own[0], own[at] = own[at], own[0]
 	}
 	for _, d := range own {
-		err := m.holdsNoData(ctx, d, last)
+		ours, err := m.holdsNoData(ctx, d, last)
 		if err == nil {
 			err = m.hasRoom(ctx, d, need)
 		}
 		if err == nil {
-			return d, nil
+			return d, ours, nil
 		}
 		whyNot = append(whyNot, causeOf(err))
 	}
-	return free, whyNot
+	return free, false, whyNot
 }
 
 var usedMiB = regexp.MustCompile(`USED PPs:\s+\d+ \((\d+) megabytes\)`)
@@ -108,21 +112,19 @@ func (m System) hasRoom(ctx context.Context, d update.Disk, need int64) error {
 
 // holdsNoData accepts a blank disk, or one that is unchanged since the last update wrote to it. lspv alone cannot tell:
 // an exported volume group shows only a PVID, and a database's raw disk does not even show that.
-func (m System) holdsNoData(ctx context.Context, d update.Disk, last Copy) error {
-	ours := last.Disk.ID == d.ID
-	if d.PVID != "" && !ours {
-		return bad("%s has a PVID, so it may hold data", d.Name)
+func (m System) holdsNoData(ctx context.Context, d update.Disk, last Copy) (ours bool, _ error) {
+	written := last.Disk.ID == d.ID
+	if d.PVID != "" && !written {
+		return false, bad("%s has a PVID, so it may hold data", d.Name)
 	}
 	head, err := m.head(ctx, d)
 	switch {
-	case err != nil:
-		return err
-	case ours && digest(head) == last.Head:
-		return nil
-	case slices.Max(head) != 0:
-		return bad("%s is not blank, so it may hold data", d.Name)
+	case err != nil || slices.Max(head) == 0:
+		return false, err
+	case written && digest(head) == last.Head:
+		return true, nil
 	}
-	return nil
+	return false, bad("%s is not blank, so it may hold data", d.Name)
 }
 
 // headSize covers the labels of volume managers, file systems and databases.

@@ -108,7 +108,7 @@ func (m System) stillFree(ctx context.Context, o CopyOrder) error {
 		if why = d.Taken(o.Reserved); why != "" {
 			break
 		}
-		_, whyNot := m.FreeDisk(ctx, []update.Disk{d}, o.Last)
+		_, _, whyNot := m.FreeDisk(ctx, []update.Disk{d}, o.Last)
 		if len(whyNot) == 0 {
 			return nil
 		}

@@ -63,3 +63,17 @@ func OwnDisks(node string, all map[string][]Disk, reserved []string) (own []Disk
 	}
 	return own, others
 }
+
+// NamedDisk is like OwnDisks, but considers only the node's disk with this name.
+func NamedDisk(node, name string, all map[string][]Disk, reserved []string) (own []Disk, others []string) {
+	at := slices.IndexFunc(all[node], func(d Disk) bool { return d.Name == name })
+	if at < 0 {
+		return nil, []string{"it has no such disk"}
+	}
+	if why := all[node][at].Taken(reserved); why != "" {
+		return nil, []string{why}
+	}
+	only := maps.Clone(all)
+	only[node] = all[node][at : at+1]
+	return OwnDisks(node, only, reserved)
+}

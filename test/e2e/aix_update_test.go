@@ -25,7 +25,7 @@ func TestAIXUpdateFromDirectory(t *testing.T) {
 
 	w.must("node1", "touch", "/shared/slow")
 	w.refused(w.other(w.leader()), 1, []string{"bos.rte is missing", "without a copy of rootvg", "smit reject"},
-		"update", "cluster", "LPP_SOURCE=/shared/aix", "SOAK=1")
+		"update", "cluster", "LPP_SOURCE=/shared/aix", "DISK=none", "SOAK=1")
 
 	script("lppchk", "")
 	w.clmgr("node1", "--no-wait", "start", "update")

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -89,8 +90,8 @@ func (r *rig) aix(node string, changes ...func(*fake.State)) (now *fake.State) {
 	return now
 }
 
-func (r *rig) install(name string, dry bool) api.Reply {
-	q := api.Request{ID: rand.Text(), Update: &api.NewUpdate{LPPSource: name, DryRun: dry}}
+func (r *rig) install(name string, dry bool, disks ...string) api.Reply {
+	q := api.Request{ID: rand.Text(), Update: &api.NewUpdate{LPPSource: name, DryRun: dry, Disks: disks}}
 	reply, err := r.nodes[r.Member("n2").Leader()].Begin(r.t.Context(), api.Caller{User: "root"}, q)
 	must(r.t, err)
 	return reply
@@ -99,11 +100,17 @@ func (r *rig) install(name string, dry bool) api.Reply {
 func TestUpdateFromLPPSource(t *testing.T) {
 	onAIX(t, "twice", func(t *testing.T, r *rig) {
 		says(t, r.install("nothing", false).Refused, "node n1", "no resource called nothing")
-		says(t, r.install(source, true).Sentence, "hdisk1 on n1, hdisk1 on n2")
+		says(t, r.install(source, false).Refused, "DISK=n1:hdisk1,n2:hdisk1.")
+		says(t, r.install(source, false, "n2:hdisk1").Refused, "DISK=n2:hdisk1,n1:hdisk1.")
+		says(t, r.install(source, false, "n9:hdisk1").Refused, "names no node")
+		says(t, r.install(source, false, "hdisk1", "n2:hdisk7").Refused, "node n2", "no such disk")
+		says(t, r.install(source, false, "hdisk0").Refused, "belongs to the volume group rootvg")
+		says(t, r.install(source, true, "hdisk1", "n2:none").Sentence+".", "rootvg: hdisk1 on n1.")
+		says(t, r.install(source, true, "hdisk1").Sentence, "hdisk1 on n1, hdisk1 on n2")
 		if calls := r.aix("n2").Calls; len(calls) > 0 {
 			t.Errorf("a dry run did %q", calls)
 		}
-		r.install(source, false)
+		r.install(source, false, "n1:hdisk1", "n2:hdisk1")
 		for _, n := range r.until("success").Nodes {
 			s := r.aix(n.Node)
 			if s.Level != newLevel || s.Disk(n.OldSystem).Level != oldLevel || s.BootDisk != "hdisk0" {
@@ -113,7 +120,10 @@ func TestUpdateFromLPPSource(t *testing.T) {
 		}
 		says(t, r.install(source, false).Refused, "older copy", "alt_rootvg_op -X")
 		remove := func(s *fake.State) { s.Disk("hdisk1").Group = "" }
-		r.aix("n1", remove)
+		r.aix("n1", remove, func(s *fake.State) { // a blank disk comes before the one with the copy
+			s.Disks = slices.Insert(s.Disks, 1, &fake.Disk{Name: "hdisk5", ID: "blank-of-n1", MiB: s.Disks[1].MiB})
+			must(t, s.WriteDisk("hdisk5", ""))
+		})
 		r.aix("n2", remove, func(s *fake.State) { must(t, s.WriteDisk("hdisk1", "an exported volume group")) })
 		reply := r.install(source, true)
 		says(t, reply.Sentence+".", "rootvg: hdisk1 on n1.")
@@ -135,7 +145,8 @@ func TestUnsuitableDisksGetNoRootvgCopy(t *testing.T) {
 	} {
 		onAIX(t, why, func(t *testing.T, r *rig) {
 			r.aix("n2", change)
-			says(t, strings.Join(r.install(source, false).Warnings, ""), "n2 is updated without a copy", why)
+			says(t, r.install(source, false, "n1:none", "hdisk1").Refused, "node n2 cannot copy rootvg", strings.TrimSuffix(why, "s"))
+			says(t, strings.Join(r.install(source, false, "n1:none").Warnings, ""), "n2 is updated without a copy", why)
 			r.until("done")
 			if s := r.aix("n2"); s.Level != newLevel || strings.Contains(strings.Join(s.Calls, ""), "alt_disk") {
 				t.Errorf("%s after %q", s.Level, s.Calls)
@@ -184,7 +195,7 @@ func TestFailedInstallations(t *testing.T) {
 	} {
 		onAIX(t, c.reason, func(t *testing.T, r *rig) {
 			r.aix("n2", c.change)
-			r.install(source, false)
+			r.install(source, false, "hdisk1")
 			u := r.until("failed")
 			says(t, u.Nodes[1].Reason, c.reason)
 			says(t, u.Advice, c.advice)
@@ -209,7 +220,7 @@ func TestTargetDiskIsRechecked(t *testing.T) {
 		"no longer the disk": func(s *fake.State) { s.Disks[1].ID = "another" },
 	} {
 		onAIX(t, why, func(t *testing.T, r *rig) {
-			r.install(source, false)
+			r.install(source, false, "hdisk1")
 			r.aix("n1", change)
 			says(t, r.until("failed").Nodes[0].Reason, why)
 			if s := r.aix("n1"); s.Level != oldLevel || s.Disks[1].Level != "" {

@@ -71,7 +71,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 	}
 	reply := advice.Told(api.Reply{Index: view.Index, Run: r.ID, Warnings: append(bare(&seen, view.Definition.ServingNodes()), byHand(view.Definition)...)})
 	if r.Source != "" {
-		warnings, why := u.plan(ctx, r)
+		warnings, why := u.plan(ctx, r, q.Update)
 		if why != "" {
 			return api.Reply{Refused: why}, nil
 		}

@@ -21,12 +21,18 @@ const (
 	rpcChoose = "update-choose" // which of its own disks is free?
 )
 
-// plan queries all nodes before any is changed, and records which disk gets the copy of each rootvg.
-func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, refused string) {
+// plan queries all nodes before any is changed, and records which disk gets the copy of each rootvg. That is the
+// disk that was named, or the one with the last update's copy. A disk that merely looks free may belong to another machine.
+func (u *Updates) plan(ctx context.Context, r *rules.Run, want *api.NewUpdate) (warnings []string, refused string) {
 	ctx, cancel := context.WithTimeout(ctx, api.UpdatePlanLimit)
 	defer cancel()
 	view := u.View()
 	nodes := view.Definition.ServingNodes()
+	for _, d := range want.Disks {
+		if node, _, found := strings.Cut(d, ":"); found && !slices.Contains(nodes, node) {
+			return nil, fmt.Sprintf("DISK=%s names no node of the update; they are %s", d, strings.Join(nodes, ", "))
+		}
+	}
 	surveys, silent := member.AskAll[orders.Findings](ctx, u.Member, nodes, rpcSurvey, r.Source)
 	all := map[string][]rules.Disk{}
 	for _, n := range nodes {
@@ -42,16 +48,36 @@ func (u *Updates) plan(ctx context.Context, r *rules.Run) (warnings []string, re
 	own, others := map[string][]rules.Disk{}, map[string][]string{}
 	for _, n := range nodes {
 		own[n], others[n] = rules.OwnDisks(n, all, reserved(view.Definition))
+		if name := want.DiskOf(n); name != "" {
+			own[n], others[n] = rules.NamedDisk(n, name, all, reserved(view.Definition))
+		}
 	}
+	var unnamed []string
 	choices, silent := member.AskAll[orders.Choice](ctx, u.Member, nodes, rpcChoose, own)
 	for i := range r.Parts {
 		p := &r.Parts[i]
 		if why := silent[p.Node]; why != "" {
 			return nil, fmt.Sprintf("the update cannot begin, because node %s cannot check its disks: %s", p.Node, why)
 		}
-		if p.Disk = choices[p.Node].Disk; p.Disk.Name == "" {
-			warnings = append(warnings, noCopy(p.Node, slices.Concat(choices[p.Node].WhyNot, others[p.Node])))
+		choice, name := choices[p.Node], want.DiskOf(p.Node)
+		switch whyNot := slices.Concat(choice.WhyNot, others[p.Node]); {
+		case name == api.NoDisk:
+			warnings = append(warnings, noCopy(p.Node, []string{"DISK says so"}))
+		case choice.Disk.Name == "" && name != "":
+			return nil, fmt.Sprintf("the update cannot begin, because node %[1]s cannot copy rootvg to %[2]s: %[3]s. Name another disk, or use "+
+				"DISK=%[1]s:%[4]s", p.Node, name, strings.Join(whyNot, "; "), api.NoDisk)
+		case choice.Disk.Name == "":
+			warnings = append(warnings, noCopy(p.Node, whyNot))
+		case name == "" && !choice.Ours:
+			unnamed = append(unnamed, p.Node+":"+choice.Disk.Name)
+		default:
+			p.Disk = choice.Disk
 		}
+	}
+	if len(unnamed) > 0 {
+		return nil, fmt.Sprintf("the update needs a disk for the copy of rootvg. These look free: %s. If no machine outside the cluster uses "+
+			"them, repeat the command with DISK=%s. To update without a copy, use DISK=%s",
+			strings.Join(unnamed, ", "), strings.Join(slices.Concat(want.Disks, unnamed), ","), api.NoDisk)
 	}
 	return warnings, ""
 }

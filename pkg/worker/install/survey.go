@@ -48,7 +48,7 @@ func InspectWith(ctx context.Context, o nim.Options, command string, in io.Reade
 		return err
 	}
 	var c orders.Choice
-	c.Disk, c.WhyNot = system(order.NIM).FreeDisk(ctx, order.Among, last.Copy)
+	c.Disk, c.Ours, c.WhyNot = system(order.NIM).FreeDisk(ctx, order.Among, last.Copy)
 	return json.NewEncoder(out).Encode(c)
 }
 

@@ -73,4 +73,6 @@ type ChooseDisk struct {
 type Choice struct {
 	Disk   update.Disk `json:"disk"`
 	WhyNot []string    `json:"why_not,omitempty"`
+	// Ours means that the disk still has what the last update wrote. Otherwise it only looks free.
+	Ours bool `json:"ours,omitempty"`
 }
