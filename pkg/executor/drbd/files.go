@@ -73,10 +73,28 @@ func (k kernel) publish(minor int) error {
 		return err
 	}
 	include := fmt.Appendf(nil, "%sinclude %q;\n", preamble, k.host.path(runDir)+"/*.res")
+	if err := setForeignAside(k.host.path(includeFile), include); err != nil {
+		return fmt.Errorf("keep the former %s: %w", includeFile, err)
+	}
 	if err := errors.Join(writeIfChanged(k.configFile(), text), writeIfChanged(k.host.path(includeFile), include)); err != nil {
 		return fmt.Errorf("write DRBD's configuration: %w", err)
 	}
 	return nil
+}
+
+// setForeignAside gives a file with another text a second name, which DRBD does not read.
+func setForeignAside(path string, own []byte) error {
+	old, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && slices.Equal(old, own) {
+		return nil
+	}
+	for n := 1; err == nil; n++ {
+		if err = os.Link(path, path+".saved"+strconv.Itoa(n)); !errors.Is(err, fs.ErrExist) {
+			break
+		}
+		err = nil
+	}
+	return err
 }
 
 func writeIfChanged(path string, text []byte) error {
