@@ -46,6 +46,7 @@ type Metadata struct {
 	Parent  uint64 `json:"parent,omitempty"`
 
 	history [2]uint64 // the parents before that; only in format v08
+	inUse   bool      // it was primary or connected when it was last written; likewise
 }
 
 // MetadataBytes returns how much DRBD takes from the end of a disk: a bit for each block, the activity log and a header.
@@ -134,13 +135,14 @@ func endIsBlank(path string, size int64) (bool, error) {
 
 // parseMetadata reads the last block of a disk.
 func parseMetadata(b []byte) *Metadata {
-	const justCreated, consistentFlag = 4, 1
+	const justCreated, consistentFlag, primaryFlag, connectedFlag = 4, 1, 2, 4
 	be := binary.BigEndian
 	// The lowest bit of a generation only says whether the node was primary.
 	m := &Metadata{Current: be.Uint64(b[8:]) &^ 1, Whole: be.Uint32(b[56:])&consistentFlag != 0}
 	switch be.Uint32(b[60:]) {
 	case 0x8374026b, 0x8374026c: // the second while the activity log is not applied
 		m.Format, m.Parent, m.history = "v08", be.Uint64(b[16:])&^1, [2]uint64{be.Uint64(b[24:]) &^ 1, be.Uint64(b[32:]) &^ 1}
+		m.inUse = be.Uint32(b[56:])&(primaryFlag|connectedFlag) != 0
 	case 0x8374026d:
 		m.Format = "v09"
 	default:

@@ -20,7 +20,9 @@
 // holder goes on alone, it ends the connection and forgets the secret. The secret travels over the cluster's own TLS, and
 // is stored only in the two kernels.
 //
-// This also keeps a node that has booted from a primary that is still frozen. DRBD would refuse that connection, and
+// A disk that has taken the place of a node's copy is kept instead, and a discard covers only that disk (identity.go).
+//
+// The secret also keeps a node that has booted from a primary that is still frozen. DRBD would refuse that connection, and
 // confirm the pending writes as it does so.
 //
 // # Why the settings need no guard

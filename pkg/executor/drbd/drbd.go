@@ -45,7 +45,7 @@ type System interface {
 // Options configure the executor. Runner and Cluster are required.
 type Options struct {
 	Runner  Runner
-	Cluster replica.Cluster
+	Cluster replica.Keeper
 	Logger  *slog.Logger
 	// Root is the directory that stands for /, and System replaces the operating system. Both are for tests.
 	Root   string
@@ -56,7 +56,7 @@ type Options struct {
 type Mirrors struct {
 	host    *host
 	system  System
-	cluster replica.Cluster
+	cluster replica.Keeper
 	log     *slog.Logger
 
 	mu    sync.Mutex
@@ -102,7 +102,7 @@ type mirror struct {
 	*memory
 	group   string
 	system  System
-	cluster replica.Cluster
+	cluster replica.Keeper
 	log     *slog.Logger
 }
 
@@ -315,7 +315,7 @@ func (m mirror) reattach(ctx context.Context, st status) (status, error) {
 	if err != nil {
 		return status{}, err
 	}
-	if err := m.sameCopy(found); err != nil {
+	if err := m.admit(ctx, found); err != nil {
 		return status{}, err
 	}
 	if err := m.up(ctx); err != nil {
@@ -361,6 +361,9 @@ func (m mirror) remove(ctx context.Context) error {
 	}
 	if err := m.down(ctx, st); err != nil {
 		return err
+	}
+	if st.whole() {
+		m.recordDetached()
 	}
 	return errors.Join(m.unlink(), removeIfThere(m.configFile()), removeIfThere(m.bell()))
 }

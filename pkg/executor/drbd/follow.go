@@ -35,6 +35,8 @@ type follower struct {
 	// apart is since when the standby has been without a connection to a running primary.
 	apart time.Time
 	seen  status // at the last look
+	// verifying means that this follower has begun a comparison on the present connection.
+	verifying bool
 	registrar
 }
 
@@ -96,6 +98,7 @@ func (f *follower) reconcile(ctx context.Context) (copies.Standby, error) {
 		if st, err = f.attachInTime(ctx, st, view); err != nil {
 			return copies.Standby{}, err
 		}
+		view = f.cluster.View(f.group) // the disk may be kept now
 	}
 	if !st.attached() {
 		return copies.Standby{}, fmt.Errorf("its disk %s has failed; see dmesg", f.Disk)
@@ -105,6 +108,7 @@ func (f *follower) reconcile(ctx context.Context) (copies.Standby, error) {
 	if !serving || st.connected() || view.Copies.IsKept(f.Node) {
 		f.apart = time.Time{}
 	}
+	f.verifying = f.verifying && st.mirrored()
 	switch {
 	case view.Copies.IsKept(f.Node) || view.Copies.IsKept(f.Peer):
 		err = f.disconnect(ctx, st)
@@ -114,6 +118,9 @@ func (f *follower) reconcile(ctx context.Context) (copies.Standby, error) {
 		}
 		if st.mirrored() && st.disk == upToDate {
 			f.attaches = backoff{}
+		}
+		if view.Copies.IsCurrent(f.Node) {
+			err = f.verify(ctx, st)
 		}
 	case view.Copies.IsCurrent(f.Node):
 		// DRBD may reconnect by itself to a primary that is still frozen. Otherwise the holder makes this copy stale.
@@ -177,7 +184,7 @@ func (m mirror) wipeCommand() string {
 
 // permit returns nil once the log allows this copy to be overwritten.
 func (f *follower) permit(ctx context.Context, view replica.View, empty bool) error {
-	if f.permitted == view.Generation && view.Copies.IsPartial(f.Node) {
+	if f.permitted == view.Generation && view.Copies.IsPartial(f.Node) && !view.Copies.IsKept(f.Node) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, overwriteLimit)
@@ -189,6 +196,31 @@ func (f *follower) permit(ctx context.Context, view replica.View, empty bool) er
 	return nil
 }
 
+// giveUp returns nil once the disk may be overwritten from the primary. DRBD knows nothing of what a foreign one lacks,
+// so that is made an empty copy.
+func (f *follower) giveUp(ctx context.Context, st status, view replica.View) (status, error) {
+	if !view.Copies.IsPartial(f.Node) { // somebody may have promoted it by hand
+		found, err := readMetadata(f.Disk)
+		if err == nil {
+			err = f.admit(ctx, found)
+		}
+		if err != nil {
+			return st, err
+		}
+	}
+	err := f.permit(ctx, f.cluster.View(f.group), false)
+	if r, _ := f.recorded(); err != nil || !r.foreign {
+		return st, err
+	}
+	if err := f.down(ctx, st); err != nil {
+		return st, err
+	}
+	if err := f.createMetadata(ctx); err != nil {
+		return status{}, err
+	}
+	return f.reattach(ctx, status{})
+}
+
 // accept connects a stale copy to the primary. It returns an error once that has taken too long.
 func (f *follower) accept(ctx context.Context, st status, view replica.View) error {
 	if f.apart.IsZero() {
@@ -198,7 +230,7 @@ func (f *follower) accept(ctx context.Context, st status, view replica.View) err
 	if secret != nil && (*secret != f.secret || st.alone()) && f.connects.due() {
 		f.connects.tried()
 		f.invitation.CompareAndSwap(secret, nil) // the holder repeats it for as long as it is valid
-		if f.refusal = f.permit(ctx, view, false); f.refusal == nil {
+		if st, f.refusal = f.giveUp(ctx, st, view); f.refusal == nil {
 			f.refusal = f.connect(ctx, st, *secret, true)
 		}
 		if f.refusal == nil {

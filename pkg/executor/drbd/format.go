@@ -112,7 +112,12 @@ func (m mirror) lackOfRoom(c Content) (string, error) {
 // Format carries out this node's part, and leaves the disk detached. The caller knows that no node holds the group.
 func (x *Mirrors) Format(ctx context.Context, r executor.Resource, t Task) error {
 	m := x.mirror(r)
-	return m.inTurn(ctx, func() error {
+	return m.inTurn(ctx, func() (err error) {
+		defer func() {
+			if err == nil { // the record was about what the disk had before
+				_ = m.cluster.SetAttribute(m.group, m.Node, generationAttribute, nil)
+			}
+		}()
 		st, err := m.status(ctx)
 		if err != nil {
 			return err

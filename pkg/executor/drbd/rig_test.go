@@ -156,6 +156,10 @@ func (n *node) Overwrite(ctx context.Context, _ string, empty bool) (string, err
 	return n.other().Name, n.commit(ctx, copies.Command{Overwrite: &copies.Overwrite{Empty: empty}})
 }
 
+func (n *node) Keep(ctx context.Context, _, why string) error {
+	return n.commit(ctx, copies.Command{Keep: &copies.Keep{Sentence: why}})
+}
+
 func (n *node) Attribute(_, node, name string) (string, bool) {
 	set := n.View("").Copies
 	if set == nil {

@@ -20,15 +20,20 @@ type Describer interface {
 // ErrOldDaemon means that a daemon of an earlier release cannot do what was asked.
 var ErrOldDaemon = errors.New("a daemon of an earlier release cannot do that")
 
-// An Arbiter is a Cluster for a Replicator that compares the copies itself.
-type Arbiter interface {
+// A Keeper is a Cluster for a Replicator that tells its own copy from others.
+type Keeper interface {
 	Cluster
+	// Keep returns nil once View shows that this node's copy is kept, until an operator discards it.
+	Keep(ctx context.Context, group, why string) error
+}
+
+// An Arbiter is a Keeper for a Replicator that compares the copies itself.
+type Arbiter interface {
+	Keeper
 	// Description calls Describe on another node. Only the group's holder may ask.
 	Description(ctx context.Context, group, node string, behind bool) (json.RawMessage, error)
 	// Flush returns nil once the log has the attributes that this node has written.
 	Flush(ctx context.Context, group string) error
-	// Keep returns nil once View shows that this node's copy is kept, until an operator discards it.
-	Keep(ctx context.Context, group, why string) error
 }
 
 func (d *Door) arbiter() Arbiter {

@@ -52,9 +52,10 @@ func (m *Machine) Type(line string) (output string, exit int) {
 var (
 	diskOptions = "on-io-error fencing c-plan-ahead c-fill-target c-min-rate c-max-rate"
 	known       = map[string]string{"events2": "now statistics", "attach": diskOptions, "disk-options": diskOptions, "primary": "force", "disconnect": "force",
+		"verify":  "start",
 		"connect": "protocol ping-int ping-timeout timeout ko-count connect-int max-buffers verify-alg cram-hmac-alg shared-secret discard-my-data"}
 	arguments = map[string]int{"events2": 1, "show": 1, "new-resource": 1, "new-minor": 3, "attach": 4, "disk-options": 1, "primary": 1, "secondary": 1,
-		"connect": 3, "disconnect": 2, "resume-io": 1, "down": 1}
+		"connect": 3, "disconnect": 2, "resume-io": 1, "down": 1, "verify": 1}
 )
 
 func (m *Machine) play(words []string) (string, int) {
@@ -174,6 +175,7 @@ func (m *Machine) setup(op string, args []string, options map[string]string) (st
 			return out, exit
 		}
 		m.disconnect(m.local, m.remote, false)
+		m.noteUse()
 		m.resource = nil
 		return "", 0
 	case args[0] != m.minor:
@@ -199,6 +201,11 @@ func (m *Machine) device(op string, options map[string]string) (string, int) {
 			return m.minor + ": State change failed: (-12) Device is held open by someone\n", 11
 		}
 		m.primary = false
+	case "verify":
+		if m.replication != "Established" {
+			return m.minor + ": State change failed: (-15) Need a connection to start verify or resync\n", 11
+		}
+		m.verify()
 	case "resume-io":
 		if m.frozen {
 			m.frozen = false

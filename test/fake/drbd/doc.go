@@ -5,6 +5,7 @@
 // refusals are those of DRBD 8.4.11 with drbd-utils 9.22, as seen on emulated machines. It keeps DRBD's traps:
 //
 //   - A copy starts as soon as two nodes connect, and leaves its target half copied until it ends.
+//   - A peer of the same generation gets only what was written while it was away, even if it lacks more.
 //   - After a polite disconnect, and after a disk's failure, the primary goes on without freezing.
 //   - A frozen primary confirms its pending writes when a peer that has booted tries to connect.
 //   - No copy starts unless drbdadm's configuration has the device.

@@ -44,7 +44,8 @@ type Machine struct {
 	loaded      bool   // the module
 	summary     string // in /proc/drbd
 	data        []int
-	*resource   // nil while it is down
+	unsent      []int // DRBD's bitmap
+	*resource         // nil while it is down
 	wake        func()
 	commands    []string
 	// before is called before each command, without the lock.
@@ -64,6 +65,7 @@ type resource struct {
 	secret          string
 	discard         bool
 	differs         bool
+	byBitmap        bool // the copy that it is getting
 	pending         []int
 }
 
@@ -98,6 +100,7 @@ func (p *Pair) do(f func()) {
 	p.settle()
 	for _, m := range p.Machines {
 		m.summarise()
+		m.noteUse()
 	}
 }
 
@@ -179,6 +182,11 @@ func (m *Machine) Write() (write int) {
 		if m.connected() {
 			m.peer.store(write)
 		}
+		for _, x := range m.pair.Machines {
+			if !slices.Contains(x.peer.data, write) {
+				x.unsent = append(x.unsent, write)
+			}
+		}
 		if m.pending = append(m.pending, write); !m.frozen {
 			m.confirm()
 		}
@@ -240,6 +248,7 @@ func (m *Machine) confirm() {
 type metadata struct {
 	current, parent       uint64
 	whole, fresh, unclean bool // fresh: not outdated
+	primary, connected    bool
 }
 
 func (m *Machine) metadata() metadata {
@@ -254,7 +263,7 @@ func (m *Machine) metadata() metadata {
 	if magic != 0x8374026b && magic != 0x8374026c {
 		return metadata{}
 	}
-	return metadata{be.Uint64(b[8:]), be.Uint64(b[16:]), flags&1 != 0, flags&16 != 0, magic == 0x8374026c}
+	return metadata{be.Uint64(b[8:]), be.Uint64(b[16:]), flags&1 != 0, flags&16 != 0, magic == 0x8374026c, flags&2 != 0, flags&4 != 0}
 }
 
 func (m *Machine) change(edit func(*metadata)) {
@@ -264,7 +273,7 @@ func (m *Machine) change(edit func(*metadata)) {
 	bit := map[bool]uint32{true: 1}
 	be.PutUint64(b[8:], md.current)
 	be.PutUint64(b[16:], md.parent)
-	be.PutUint32(b[56:], bit[md.whole]|bit[md.fresh]<<4)
+	be.PutUint32(b[56:], bit[md.whole]|bit[md.primary]<<1|bit[md.connected]<<2|bit[md.fresh]<<4)
 	be.PutUint32(b[60:], 0x8374026b+bit[md.unclean])
 	m.writeAt(b, DiskBytes-4096)
 }
@@ -276,6 +285,25 @@ func (m *Machine) writeAt(b []byte, at int64) {
 		_, err = f.WriteAt(b, at)
 	}
 	m.pair.check(err)
+}
+
+// noteUse writes the role and the connection into the metadata.
+func (m *Machine) noteUse() {
+	if !m.attached() {
+		return
+	}
+	if md := m.metadata(); md.primary != m.primary || md.connected != m.connected() {
+		m.change(func(md *metadata) { md.primary, md.connected = m.primary, m.connected() })
+	}
+}
+
+// verify finds the writes that this disk lacks, and marks them for the next connection.
+func (m *Machine) verify() {
+	for _, write := range m.peer.data {
+		if !slices.Contains(m.data, write) {
+			m.differs, m.peer.differs, m.peer.unsent = true, true, append(m.peer.unsent, write)
+		}
+	}
 }
 
 func (m *Machine) setDisk(state string) {
@@ -325,7 +353,10 @@ func (p *Pair) settle() {
 	}
 	for _, m := range p.Machines {
 		if m.replication == "SyncTarget" && !p.slow {
-			m.data, m.replication, m.peer.replication = slices.Clone(m.peer.data), "Established", "Established"
+			m.data = slices.DeleteFunc(slices.Clone(m.peer.data), func(write int) bool {
+				return m.byBitmap && !slices.Contains(m.data, write) && !slices.Contains(m.peer.unsent, write)
+			})
+			m.unsent, m.peer.unsent, m.replication, m.peer.replication = nil, nil, "Established", "Established"
 			m.peer.change(func(md *metadata) { md.parent = 0 })
 			m.change(func(md *metadata) { md.current, md.parent = m.peer.metadata().current, 0 })
 			m.setDisk("UpToDate")
@@ -376,6 +407,7 @@ func (p *Pair) handshake(a, b *Machine) {
 			m.peer.peerDisk = "Diskless"
 		case m.peer == from:
 			m.replication, from.replication = "SyncTarget", "SyncSource"
+			m.byBitmap = m.metadata().current == from.metadata().parent
 			m.setDisk("Inconsistent")
 		case m.disk == "Inconsistent":
 			m.peer.peerDisk = m.disk
