@@ -18,7 +18,7 @@ func (m *member) openCSPOC() {
 		VolumeGroups: m.opt.Executors[executor.KindVolumeGroup], Drill: &m.drill, Worker: m.worker, Groups: &m.groups, Known: m.evidence.Known}
 	if m.opt.Runner != nil {
 		needs.Run = m.opt.Runner.Run
-		o := account.Options{Run: m.opt.Runner.Run, System: account.Linux}
+		o := account.Options{Run: m.opt.Runner.Run, System: account.Linux, ExpiryDir: filepath.Join(node.StateDir, "expiry")}
 		if node.OnAIX() {
 			o.System, o.CommandDir = account.AIX, node.CommandDir
 		}

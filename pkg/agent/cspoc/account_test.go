@@ -22,7 +22,7 @@ func (w *testNodes) people() map[string]*fake.Users {
 			w.t.Fatal(err)
 		}
 		out[n] = u
-		d.accounts = account.New(account.Options{Run: u.Run, System: account.Linux, Root: u.Dir, CommandDir: filepath.Join(u.Dir, "bin")})
+		d.accounts = account.New(account.Options{Run: u.Run, System: account.Linux, Root: u.Dir, ExpiryDir: w.t.TempDir(), CommandDir: filepath.Join(u.Dir, "bin")})
 	}
 	return out
 }

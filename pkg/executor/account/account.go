@@ -36,6 +36,8 @@ type User struct {
 	// Hash is the password as the system stores it. If it is empty, there is no password and password login is
 	// impossible.
 	Hash string `json:"hash,omitempty"`
+
+	expires int64 // on Linux, the expiry date in days since 1970, or 0 if there is none or a lock has its place
 }
 
 // A Group is a group of users.
@@ -159,6 +161,8 @@ type Options struct {
 	// searched.
 	CommandDir string
 	Now        func() time.Time // defaults to time.Now
+	// ExpiryDir keeps the expiry dates of locked accounts.
+	ExpiryDir string
 }
 
 // A Keeper reads and changes the users of this node. Callers must make changes one at a time.
@@ -236,6 +240,9 @@ func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int
 				return false, nil, err
 			}
 		}
+		if err := k.forgetExpiry(name); err != nil { // of a former user with this name
+			return false, nil, err
+		}
 		want := c.On(User{Name: name})
 		if err := k.do(ctx, k.sys.addUser(want)); err != nil {
 			return false, nil, err
@@ -246,8 +253,14 @@ func (k *Keeper) SetUser(ctx context.Context, name string, c Change, groupID int
 	if changed = Differences(want, *now); len(changed) == 0 {
 		return false, nil, nil
 	}
+	if err := k.beforeLockChanges(*now, &want); err != nil {
+		return false, nil, err
+	}
 	if err := k.do(ctx, k.sys.changeUser(*now, want)); err != nil {
 		return false, changed, k.halfNumbered(ctx, *now, want, err)
+	}
+	if !want.Locked {
+		_ = k.forgetExpiry(name) // the next lock replaces it anyway
 	}
 	return false, changed, k.isSo(ctx, want)
 }

@@ -22,7 +22,7 @@ func newKeeper(t *testing.T) (*Keeper, *fake.Users) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return New(Options{Run: u.Run, System: Linux, Root: u.Dir, CommandDir: filepath.Join(u.Dir, "bin")}), u
+	return New(Options{Run: u.Run, System: Linux, Root: u.Dir, ExpiryDir: t.TempDir(), CommandDir: filepath.Join(u.Dir, "bin")}), u
 }
 
 // A user is created as specified, only the differences are applied later, and nothing runs if there are none.
@@ -124,7 +124,7 @@ func TestUserOnAIX(t *testing.T) {
 	if err != nil || len(db.Users) != 2 {
 		t.Fatal(db, err)
 	}
-	if got := fmt.Sprint(*db.User("bob"), db.User("root").Hash); got != "{bob 205 staff [dba] /home/bob /usr/bin/ksh Bob: the DBA false }{ssha512}06$a$b" {
+	if got := fmt.Sprint(*db.User("bob"), db.User("root").Hash); got != "{bob 205 staff [dba] /home/bob /usr/bin/ksh Bob: the DBA false  0}{ssha512}06$a$b" {
 		t.Error(got)
 	}
 	now := *db.User("bob")

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
@@ -52,7 +51,6 @@ func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
 		f := strings.Split(l, ":")
 		secret[f[0]] = f
 	}
-	today := k.o.Now().Unix() / int64(24*time.Hour/time.Second)
 	for _, l := range text[0] {
 		f := strings.Split(l, ":")
 		id, err := strconv.Atoi(field(f, 2))
@@ -68,8 +66,10 @@ func (linuxTools) read(_ context.Context, k *Keeper) (Database, error) {
 			u.Hash = h
 		}
 		// A locked password alone would still allow login with a key. An expired account blocks every kind of login.
-		if end, err := strconv.ParseInt(field(s, 7), 10, 64); err == nil && end >= 0 && end <= today {
-			u.Locked = true
+		if end, err := strconv.ParseInt(field(s, 7), 10, 64); err == nil && end >= 0 {
+			if u.Locked = end <= k.today(); end > lockDay {
+				u.expires = end
+			}
 		}
 		b.Users = append(b.Users, u)
 	}
@@ -91,7 +91,7 @@ func (t linuxTools) addUser(u User) []command {
 		args = append(args, "-G", strings.Join(u.Groups, ","))
 	}
 	if u.Locked {
-		args = append(args, "-e", "1")
+		args = append(args, "-e", strconv.Itoa(lockDay))
 	}
 	return append([]command{{name: "useradd", args: append(args, "--", u.Name)}}, t.password(u)...)
 }
@@ -117,8 +117,12 @@ func (t linuxTools) changeUser(now, want User) []command {
 	add("-d", now.Home, want.Home)
 	add("-s", now.Shell, want.Shell)
 	add("-c", now.Info, want.Info)
-	if now.Locked != want.Locked {
-		args = append(args, "-e", map[bool]string{true: "1", false: ""}[want.Locked])
+	switch {
+	case now.Locked == want.Locked:
+	case want.Locked:
+		args = append(args, "-e", strconv.Itoa(lockDay))
+	default:
+		args = append(args, "-e", phrase.If(want.expires != 0, strconv.FormatInt(want.expires, 10)))
 	}
 	var out []command
 	if len(args) > 0 {
