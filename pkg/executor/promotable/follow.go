@@ -102,9 +102,8 @@ func (f *follower) keepPassing(ctx context.Context) {
 }
 
 func (f *follower) report(state copies.StandbyState, sentence string) {
-	if s := (copies.Standby{State: state, Sentence: sentence}); s != f.reported {
+	if s := f.describeCopy(copies.Standby{State: state, Sentence: sentence}); s != f.reported {
 		f.reported = s
-		s.Partial = state != copies.Running && f.files().HalfCopied()
 		f.send(s)
 	}
 }
