@@ -216,7 +216,12 @@ func raceWays(ctx context.Context, direct, relayed dialer, headStart time.Durati
 		}
 	}
 	go try(direct, true)
-	around := time.After(headStart) // nil once the relay is asked
+	var around <-chan time.Time // nil once the relay is asked
+	if headStart > 0 {
+		around = time.After(headStart)
+	} else { // a timer of no length could still lose against a rejection
+		go try(relayed, false)
+	}
 	var again <-chan time.Time
 	var directErr, relayErr error
 	for directErr == nil || relayErr == nil {

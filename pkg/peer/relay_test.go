@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -210,6 +211,17 @@ func TestRelayLeadsRoundFirewallThatRejects(t *testing.T) {
 			t.Errorf("after the repair n3 still passes on %d connections", n)
 		}
 	})
+}
+
+// The order of two goroutines decided this once in some hundred rounds.
+func TestKnownRelayIsAskedHoweverSoonTheRejectionComes(t *testing.T) {
+	rejects := func(context.Context) (net.Conn, string, error) { return nil, "", syscall.ECONNREFUSED }
+	relays := func(context.Context) (net.Conn, string, error) { return nil, viaRelay + "n3", nil }
+	for round := range 100_000 {
+		if _, way, err := raceWays(t.Context(), rejects, relays, 0, func() {}); way != viaRelay+"n3" {
+			t.Fatalf("round %d: %v", round, err)
+		}
+	}
 }
 
 func TestDaemonThatDiesBehindFirewallRefuses(t *testing.T) {
