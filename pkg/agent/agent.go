@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/joining"
 	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
 	base "github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/system"
 	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
@@ -77,6 +78,7 @@ type Options struct {
 	Network        *peer.Config  // its Dial and Listen are used, if set
 	Gossip         gossip.Config // its Transport is used, if set
 	Fencer         Fencer
+	Disks          readiness.Disks              // defaults to this machine's devices
 	ListenLocal    func() (net.Listener, error) // the local API; defaults to a socket in the run directory
 	WatchLinks     func(context.Context) (<-chan linux.LinkEvent, error)
 	// AskNeighbours probes targets on one interface, SteerRoutes moves routes away from failed interfaces, and

@@ -369,6 +369,7 @@ func (m *member) startServing(ctx context.Context) {
 	m.groups.Start()
 	m.Go(m.routes.Watch)
 	m.Go(m.worker.WatchNames)
+	m.Go(m.worker.WatchData)
 	m.disks.Start()
 	m.readiness.Start()
 	m.evidence.Start()

@@ -4,8 +4,8 @@ import "github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 
 // openReadiness wires up package readiness.
 func (m *member) openReadiness() {
-	needs := readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(), FoundRunning: m.groups.Losses.FoundRunning}
-	if !needs.AIX {
+	needs := readiness.Needs{Executors: m.opt.Executors, AIX: m.opt.Node.OnAIX(), FoundRunning: m.groups.Losses.FoundRunning, Disks: m.opt.Disks}
+	if needs.Disks.Number == nil && !needs.AIX {
 		needs.Disks = readiness.SystemDisks()
 	}
 	m.readiness.Readiness = readiness.New(m.Member, needs)

@@ -221,6 +221,8 @@ func (r *Request) Check() error {
 		return need(r.Node != "", "a node")
 	case OpConfirmLoss, OpDiscardCopy:
 		return r.checkCopy()
+	case OpConfirmData:
+		return need(len(r.Groups) == 1 && r.Node != "", "one group and a node")
 	case OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA: // without a name: the next one, or all
 		return nil
 	case OpDeleteClient:

@@ -43,13 +43,15 @@ const (
 
 	OpConfirmLoss Op = "confirm-data-loss" // makes the copy on Node the only current one of the group in Groups
 	OpDiscardCopy Op = "discard-copy"      // lets the kept copy on Node of the group in Groups be overwritten
+
+	OpConfirmData Op = "confirm-new-data" // lets the group in Groups start on the file systems and volume groups that Node has
 )
 
 // Role returns the role that the operation needs.
 func (o Op) Role() Role {
 	switch o {
 	case OpConfirmDown, OpFormat, OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA, OpDeleteClient, OpUpdate, OpStartUpdate,
-		OpConfirmLoss, OpDiscardCopy:
+		OpConfirmLoss, OpDiscardCopy, OpConfirmData:
 		return RoleAdmin
 	case OpStart, OpStop, OpOnline, OpOffline, OpMove, OpUnsetPriority, OpClear, OpRestart, OpSuspend, OpResume,
 		OpUnmanage, OpManage, OpReleaseLock, OpTestMethod, OpTriggerEvent, OpStartBackup, OpStopBackup, OpStopUpdate,

@@ -116,7 +116,7 @@ var (
 		Meaning: "A device name or a link now leads to something else than the running group holds.",
 		Remedy:  "Before the group's next start, make the name lead to the right thing again, or change the definition.",
 		What:    "a name of {kind} {object} no longer leads to what node {node} holds",
-		Advice: "The group keeps what it has, but its next start goes by the name. Make the name lead to the right thing again, or change the " +
+		Advice: "The group keeps what it has, but its next start goes by the name, and refuses another file system. Make the name lead to the right thing again, or change the " +
 			"definition. To see it", Command: "clmgr query {class} {object}"})
 
 	NotReady = declare(Kind{Code: "not_ready", Severity: Warning,
@@ -133,8 +133,9 @@ var (
 		Advice: "Repair the monitor on {node}, so that it says \"not running\" there. The node soon asks it again. To see the result", Command: "clmgr check"})
 
 	OtherDisk = declare(Kind{Code: "other_disk", Severity: Warning,
-		Meaning: "A device name leads to another disk on a standby than on the node that has it mounted.",
-		What:    "{node} would mount the wrong disk for {group}",
+		Meaning: "A device name leads to another file system on a node than the one that last served. The group cannot start there.",
+		Remedy:  "Correct the device's name on that node. If the file system was made anew, accept it with clmgr confirm new_data.",
+		What:    "{node} has the wrong disk for {group}, and would not start it",
 		Advice:  "Correct the device names on {node}, or name the device by its id. Then check the cluster", Command: "clmgr verify cluster"})
 
 	ReadinessUnknown = declare(Kind{Code: "readiness_unknown", Severity: Warning,

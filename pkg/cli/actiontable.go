@@ -21,7 +21,7 @@ func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), siteCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), turnCommands(), agentCommands(),
-		replicated.Commands(), differences.Commands(),
+		replicated.Commands(), newDataCommands(), differences.Commands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands(), powerha.Commands(), scriptcheck.Commands())
 	powerha.Translate(grammar.Actions)

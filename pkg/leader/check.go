@@ -25,9 +25,12 @@ const (
 // Checks tracks the probes of fence devices in one term. The zero value has probed nothing yet. It is not safe for
 // concurrent use.
 type Checks struct {
-	plans map[string]checkPlan // by device
-	quiet lease.Instant        // no probe before this
-	busy  bool
+	plans   map[string]checkPlan // by device
+	quiet   lease.Instant        // no probe before this
+	probing string               // the device whose probe runs, if any
+
+	tries  map[plug]bootTry
+	asking map[string]bool // the devices with an open BootQuestion
 }
 
 // checkPlan says when a device is probed next, unless its definition changes.
@@ -55,7 +58,7 @@ func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 	if c.plans == nil {
 		c.plans, c.quiet = map[string]checkPlan{}, now.Add(firstCheck)
 	}
-	if c.busy || now < c.quiet || anySilent(view) {
+	if c.probing != "" || now < c.quiet || anySilent(view) {
 		return nil
 	}
 	d := view.Definition
@@ -69,14 +72,16 @@ func (c *Checks) Due(view *state.State, self string, now lease.Instant) *Check {
 		}
 		// Pick the device that has waited longest, because a check may take so long that earlier devices in the list
 		// are due again.
-		if f.CheckEvery() == 0 || ok && now < p.at || due != nil && p.at >= since {
+		if f.CheckEvery() == 0 || c.asking[f.Name] || ok && now < p.at || due != nil && p.at >= since {
 			continue
 		}
 		if probe := assignProbe(view, f, self); probe != nil {
 			due, since = probe, p.at
 		}
 	}
-	c.busy = due != nil
+	if due != nil {
+		c.probing = due.Device.Name
+	}
 	return due
 }
 
@@ -98,15 +103,24 @@ func (c *Checks) Switched(view *state.State, device cluster.FenceDevice) {
 // assignProbe decides which node probes the device for which nodes. It returns nil if no node can.
 func assignProbe(view *state.State, f *cluster.FenceDevice, self string) *Check {
 	var aboutSelf *Check
-	names := view.Definition.ServingNodes()
-	if at := slices.IndexFunc(names, func(n string) bool { return n != self && view.Node(n).Alive() }); at >= 0 && slices.Contains(f.Nodes, self) {
-		aboutSelf = &Check{Device: *f, Nodes: []string{self}, By: names[at]}
+	if other := otherNode(view, self); other != "" && slices.Contains(f.Nodes, self) {
+		aboutSelf = &Check{Device: *f, Nodes: []string{self}, By: other}
 	}
 	others := slices.DeleteFunc(slices.Clone(f.Nodes), func(n string) bool { return n == self })
 	if len(others) == 0 {
 		return aboutSelf
 	}
 	return &Check{Device: *f, Nodes: others, By: self, Then: aboutSelf}
+}
+
+// otherNode returns a living node that could fence this one, or "".
+func otherNode(view *state.State, self string) string {
+	for _, name := range view.Definition.ServingNodes() {
+		if name != self && view.Node(name).Alive() {
+			return name
+		}
+	}
+	return ""
 }
 
 // NodeAnswers is part of the failure text of a device that has reported a running node as off. Released daemons write
@@ -116,10 +130,15 @@ const NodeAnswers = cause.ReleasedFalseOff
 // Lies reports whether a failure that has no code is that of a device that reported a running node as off.
 func Lies(failed string) bool { return cause.FalseOff.Matches("", failed) }
 
-// anySilent reports whether any node is silent but not proven dead, and so may be fenced at any moment.
+// isSilent reports whether a node is silent but not proven dead, and so may be fenced at any moment.
+func isSilent(view *state.State, node string) bool {
+	n := view.Node(node)
+	return n != nil && n.Lost != nil && n.Dead == nil && !view.Definition.IsWitness(node)
+}
+
 func anySilent(view *state.State) bool {
-	for name, n := range view.Nodes {
-		if n.Lost != nil && n.Dead == nil && !view.Definition.IsWitness(name) {
+	for name := range view.Nodes {
+		if isSilent(view, name) {
 			return true
 		}
 	}
@@ -139,7 +158,7 @@ func (c *Checks) Record(view *state.State, probe *Check, code, failed string, vo
 	name, every := probe.Device.Name, probe.Device.CheckEvery()
 	old, asked := view.FenceChecks[name]
 	was, plan := c.plans[name], checkPlan{at: now.Add(every), device: probe.Device}
-	c.busy, c.quiet = false, now.Add(min(checkSpread, every))
+	c.probing, c.quiet = "", now.Add(min(checkSpread, every))
 	defer func() { c.plans[name] = plan }()
 	plan.proven = was.proven && (void || failed != "")
 	switch {

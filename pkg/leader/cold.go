@@ -11,6 +11,7 @@ import (
 // In a new era no group starts until every node is accounted for (state.Cold). A node that is there says what it runs.
 // For the others the leader finds that nothing can run there, without relying on what the log says of them. It switches
 // no node off before the longest lease that it knows has passed, because after most cold starts nothing was forgotten.
+// A switch that says "off" ends no wait, because the forgotten boot may run on another host.
 
 // absences ends the wait for each unaccounted node that can run nothing any more, and asks the others' switches.
 func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
@@ -31,8 +32,6 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 		case d.fencesFirst(l, n): // the proof of that ends the wait
 		case t0 != 0 && l.Now.Sub(t0) >= longest:
 			absent(fmt.Sprintf("it has had no lease for %.1f s, so whatever ran there has stopped", longest.Seconds()))
-		case f.saidOff > 0:
-			absent("its power switch says that it is off")
 		case name != d.self && !state.Migrating(l.View, name) && (n.Lost != nil || n.Dead != nil || l.Detector.Verdict(name, l.Now) == detector.Lost):
 			for _, shot := range f.questions(s, l.View.Definition.FenceLevelsOf(name), l.Now) {
 				shot.Ask.absence = true
@@ -50,11 +49,17 @@ func (d *Duties) absences(l Look) (out []Proposal, shots []Shot) {
 // A node that the log knows to be down, or to run UNMANAGED groups, is in an administrator's hands, and is left alone.
 func (d *Duties) fencesFirst(l Look, n *state.Node) bool {
 	s := lease.Subject{Node: n.Name, Incarnation: n.Incarnation}
-	asked, t0 := d.absent[lease.Subject{Node: n.Name}], d.grantor.T0OfNode(n.Name)
-	if n.Unaccounted == nil || n.Lost == nil || n.Dead != nil || t0 == 0 || asked == nil || !asked.saysOn() {
+	t0 := d.grantor.T0OfNode(n.Name)
+	if n.Unaccounted == nil || n.Lost == nil || n.Dead != nil || t0 == 0 || !d.absentButOn(n.Name) {
 		return false
 	}
 	waited, longest := l.Now.Sub(t0), n.Unaccounted.Lease
 	return waited >= longest && waited < 2*longest && d.attempts.at(s).rounds == 0 && !d.HandsOver(l, s) &&
 		!state.Migrating(l.View, n.Name) && len(l.View.RunsOutside(n.Name, n.Incarnation)) == 0
+}
+
+// absentButOn reports whether a switch of an unaccounted node has just said "on".
+func (d *Duties) absentButOn(node string) bool {
+	asked := d.absent[lease.Subject{Node: node}]
+	return asked != nil && asked.saysOn()
 }

@@ -38,8 +38,22 @@ func TestMarkedNodeIsAskedForAndNotSwitchedOff(t *testing.T) {
 	w.pass(time.Second, "n3")
 	w.want("ask n2 f1")
 	w.d.Told(w.shots[0], true, w.now)
+	w.want() // a forgotten boot may run on another host
+	w.pass(w.s.Node("n2").Unaccounted.Lease, "n3")
 	w.commit(w.want("absent n2"))
 	w.want()
+}
+
+func TestMarkedNodeGetsNoOrderThatCouldProveNothing(t *testing.T) {
+	w := newWorld(t, 1)
+	w.mark("n2")
+	w.pass(2*time.Second, "n3")
+	w.commit(w.want("lost n2", "ask n2 f1"))
+	w.d.Told(w.shots[0], false, w.now)
+	w.pass(7*time.Second, "n3")
+	w.want("ask n2 f1")
+	saysOn(w)
+	w.want("shot n2 f1")
 }
 
 // overdueAndOn returns a world in which n2 has never armed by the log, has been silent for its longest lease, and is on.

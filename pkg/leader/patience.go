@@ -77,6 +77,8 @@ func (d *Duties) askOrShoot(l Look, s lease.Subject, n *state.Node, tolerated bo
 	switch {
 	case l.View.Definition.IsWitness(s.Node), !d.mayUseSwitches(l, s, n):
 		return nil
+	case n.Unaccounted != nil && !d.absentButOn(s.Node): // the order would only fail; absences asks meanwhile
+		return nil
 	case !tolerated && !f.running:
 		f.saidOff = 0
 		if devices := f.aim(levels, l.Now); devices != nil {
@@ -119,7 +121,8 @@ type Question struct {
 	absence bool // it is about an unaccounted node, and not about an incarnation
 }
 
-// Told records the answer to a status query. off means that all its devices reported the node off.
+// Told records the answer to a status query. off means that all its devices reported the node off, and are
+// believed.
 func (d *Duties) Told(shot Shot, off bool, now lease.Instant) { d.told(shot, off, false, now) }
 
 // ToldOn is Told for a query that a device has answered with "on".

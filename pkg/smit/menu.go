@@ -48,7 +48,7 @@ var menus = []menu{
 	{"problems", "Problem Determination Tools", []entry{{to: "explain"}, {to: "simulate --live"}, {to: "simulate"}, {to: "test cluster"}, {to: "test deadman"},
 		{to: "qualify cluster"}, {to: "view log"}, {to: "manage logs"},
 		{to: "clear resource_group"}, {to: "clear node"}, {to: "confirm node_down"}, {to: "confirm quorum_lost"},
-		{to: "confirm data_loss"}, {to: "discard copy"}, {to: "release lock"}}},
+		{to: "confirm data_loss"}, {to: "confirm new_data"}, {to: "discard copy"}, {to: "release lock"}}},
 	{"custom", "Custom Cluster Configuration",
 		list("@event_command @user_event @method @notification @waiver @client @login @security")},
 	{"security", "Certificates, Keys and Tokens", []entry{{to: "rotate certificates"}, {to: "rotate gossip_key"}, {to: "rotate ca"}, {to: "add token"}, {to: "query audit"}}},

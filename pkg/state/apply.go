@@ -198,6 +198,12 @@ func (t *tx) apply(c *Command) {
 		takeTurn(t, c.TakeTurn)
 	case c.EndTurn != nil:
 		endTurn(t, c.EndTurn)
+	case c.SeenOn != nil:
+		applySeenOn(t, c.SeenOn)
+	case c.Serves != nil:
+		applyServes(t, c.Serves)
+	case c.AcceptData != nil:
+		applyAcceptData(t, c.AcceptData)
 	case c.DiskTrial != nil:
 		t.diskTrial(c.DiskTrial)
 	case c.Note != nil:

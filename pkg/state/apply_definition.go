@@ -245,6 +245,8 @@ func (t *tx) install(d *cluster.Definition) {
 	fitCopies(t, sets, waiting)
 	fitConditions(t, old, d)
 	t.fitFenceChecks(old, d)
+	fitSeenOn(t, old, d)
+	fitServed(t, d)
 	t.s.Concerns = t.s.Concerns.OfNodes(func(node string) bool { return d.Node(node) != nil })
 }
 

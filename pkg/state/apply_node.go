@@ -106,6 +106,9 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 			w.OldBoots = slices.Clone(w.OldBoots[extra:])
 		}
 	}
+	if !sameBoot {
+		w.SeenOnBy = nil
+	}
 	w.BootID, w.Life, w.Format, w.Version = c.BootID, c.Life, c.Format, c.Version
 	w.Dead, w.Lost, w.Armed, w.Arming, w.Forced, w.Resetting, w.Fencing = nil, nil, nil, "", false, "", nil
 	w.OldArmings, w.ArmedNumber = nil, 0

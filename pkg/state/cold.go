@@ -55,7 +55,7 @@ type Account struct {
 	Isolated bool `json:"isolated,omitempty"`
 }
 
-// Absent is the leader's finding that an unaccounted node runs nothing: no lease is left, or its power is off.
+// Absent is the leader's finding that an unaccounted node runs nothing, because no lease is left.
 type Absent struct {
 	Node     string `json:"node"`
 	Sentence string `json:"sentence"`

@@ -109,6 +109,11 @@ type Command struct {
 
 	TakeTurn *TakeTurn `json:"take_turn,omitempty"`
 	EndTurn  *EndTurn  `json:"end_turn,omitempty"`
+
+	SeenOn *SeenOn `json:"seen_on,omitempty"`
+
+	Serves     *Serves     `json:"serves,omitempty"`
+	AcceptData *AcceptData `json:"accept_data,omitempty"`
 }
 
 // A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one

@@ -10,8 +10,7 @@ import (
 )
 
 // This file holds the log's view of fence devices. Whether a device answers is for information only: one that did not
-// answer is still tried when it is needed. Only a device that has reported a running node as off is distrusted
-// (cause.FalseOff).
+// answer is still tried when it is needed. DoubtsOff says when its "off" is not believed.
 
 // FenceCheck records whether a fence device answers. It is proposed when that changes, and is refused for an undefined
 // device.
@@ -54,6 +53,9 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	t.s.FenceChecks = copyMap(t.s.FenceChecks)
 	t.s.FenceChecks[c.Device] = FenceState{Failed: failed, Cause: c.Cause, Since: since}
 	t.fences = true
+	if c.Cause == cause.FalseOff.Code {
+		forgetSeenOn(t, func(device, _ string) bool { return device == c.Device })
+	}
 	switch {
 	case c.Cause == cause.OffFailed.Code && old.Failed == "":
 		t.event(EventFenceDeviceDown, "", "", "fence device %s does not work: %s", c.Device, failed)

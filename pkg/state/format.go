@@ -11,6 +11,10 @@ import (
 // understands that format (BehindFormat), because a replica that does not understand an entry must stop.
 func (c *Command) Needs() int {
 	switch {
+	case c.SeenOn != nil:
+		return SeenOnFormat
+	case c.Serves != nil, c.AcceptData != nil:
+		return ServedFormat
 	case c.TakeTurn != nil, c.EndTurn != nil:
 		return TurnFormat
 	case c.Routed != nil:
@@ -65,6 +69,14 @@ func (c *Command) Needs() int {
 // needs returns the oldest format in which the state can be written.
 func (s *State) needs() int {
 	least := formats.OfDefinition(s.Definition)
+	if len(s.Served) > 0 {
+		least = max(least, ServedFormat)
+	}
+	for _, n := range s.Nodes {
+		if len(n.SeenOnBy) > 0 {
+			least = max(least, SeenOnFormat)
+		}
+	}
 	if s.Turn != nil {
 		least = max(least, TurnFormat)
 	}

@@ -32,7 +32,7 @@ import (
 //	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
 //	   nodes that are to be switched on again; the setting for bad links; sites
 //	13 the turn for the maintenance of a machine; the events that complete those of sites
-//	14 the data that last served
+//	14 the data that last served; the boots that power switches have reported as on
 const Format = 14
 
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
@@ -91,6 +91,9 @@ type State struct {
 
 	// FenceChecks holds the latest status of each fence device, by name. A missing device has not been checked yet.
 	FenceChecks map[string]FenceState `json:"fence_checks,omitempty"`
+
+	// Served has the data that last served, by the keys of cluster.Definition.DataOf.
+	Served map[string]Served `json:"served,omitempty"`
 
 	// Preemptible has the nodes that a trial has shown unable to write to a disk that was taken from them. The value is
 	// the node's RaftID, so a node that is installed anew needs a new trial.
@@ -193,6 +196,8 @@ type Node struct {
 	Quarantined string      `json:"quarantined,omitempty"` // the reason; empty if not quarantined
 	Resets      []time.Time `json:"resets,omitempty"`      // wall times of the latest boots after an unclean end
 	Fencing     *Fencing    `json:"fencing,omitempty"`     // in progress, or the last result
+	// SeenOnBy lists the power switches that have reported this boot as on, sorted; see SeenOn.
+	SeenOnBy []string `json:"seen_on_by,omitempty"`
 	// SwitchedOff is nil unless the node is to be switched on again.
 	SwitchedOff *SwitchedOff `json:"switched_off,omitempty"`
 

@@ -189,6 +189,13 @@ func routed(node, failure string) func(*State) Command {
 	}
 }
 
+func serves(node, id string) func(*State) Command {
+	return func(s *State) Command {
+		return Command{Serves: &Serves{Node: node, Incarnation: 1, Group: "a", Generation: s.Instance("a", node).Generation,
+			IDs: map[string]string{s.Definition.FileSystem("fs1").DataKey(): id, "file_system/of another group": id}}}
+	}
+}
+
 func start(group, node string) func(*State) Command {
 	return func(s *State) Command { return (&log{s: s}).acquire(group, node) }
 }
@@ -398,6 +405,22 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{MoveGroup: &MoveGroup{Group: "a", Node: "n2"}}), stop("a", "n1", CauseMove, "n2"), says("a", "n1", OutcomeReleased),
 			start("a", "n2"), says("a", "n2", OutcomeOnline), routed("n1", ""), routed("n2", "denied"), routed("n2", "denied again"),
 			routed("n2", ""),
+		),
+		"served": with(
+			define(map[string][]string{"a": {"fs1"}}), do(Command{AcceptData: &AcceptData{Group: "a", Node: "n1"}}),
+			arm("n1", 1), arm("n2", 1), start("a", "n1"), says("a", "n1", OutcomeOnline), serves("n2", "wrong"), serves("n1", "first"),
+			do(Command{AcceptData: &AcceptData{Group: "a", Node: "n2"}}), stop("a", "n1", CauseMove, "n2"), says("a", "n1", OutcomeReleased),
+			serves("n1", "late"), do(Command{AcceptData: &AcceptData{Group: "a", Node: "n2"}}),
+			start("a", "n2"), says("a", "n2", OutcomeOnline), serves("n2", "second"), serves("n2", ""),
+			define(nil), // the group loses it, and the definition keeps it
+			func(s *State) Command {
+				d := s.Definition.Clone()
+				d.FileSystems[0].Device = "/dev/new"
+				return Command{SetDefinition: &SetDefinition{Base: s.DefinitionVersion, Definition: withFences(d, false), Keep: true}}
+			},
+			func(s *State) Command {
+				return Command{SeenOn: &SeenOn{Device: "ilo", Node: "n2", BootID: s.Nodes["n2"].BootID, Version: s.DefinitionVersion}}
+			},
 		),
 		"disk-trial": with(
 			do(Command{DiskTrial: &DiskTrial{By: "n1", Nodes: []string{"n1", "none"}}}),

@@ -98,6 +98,7 @@ func applyMigrate(t *tx, c *Migrate) {
 		t.event(EventMigrationComplete, c.Node, "", "the migration of node %s is over: %s", c.Node, c.End)
 	default:
 		t.node(c.Node).Migration = &Migration{Since: t.at(), By: t.e.Command.By}
+		t.node(c.Node).SeenOnBy = nil
 		t.event(EventMigration, c.Node, "", "%s has announced a live migration of node %s", t.by(), c.Node)
 	}
 }

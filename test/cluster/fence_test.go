@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 // A slow fence order is cancelled when its target has come back by itself. The new boot is not fenced, and the groups
@@ -378,4 +379,24 @@ func TestPowerOnIsBounded(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The old host says "off" of a machine that was restarted on another. No regular check runs that could find this.
+func TestNodeThatReturnsOnAnotherHostIsNotCalledOff(t *testing.T) {
+	inBubble(t, options{fence: true, seed: 1402, groups: []string{"g1 n1 n2"}}, func(r *rig) {
+		r.mustRedefine(func(d *cluster.Definition) { d.FenceDevices[0].CheckInterval = new(time.Duration(0)) })
+		time.Sleep(time.Second)
+		r.machines["n1"].crash()
+		r.awaitG1("n2")
+		if proof := r.deathOf("n1"); !strings.Contains(proof, "fenced") {
+			t.Errorf("the device has seen that boot, but the proof is %q", proof)
+		}
+		r.machines["n1"].otherHost.Store(true)
+		r.boot("n1")
+		r.await(time.Minute, "n1 is back", r.allUp)
+		r.moveAndWait("g1", "n1")
+		r.lan.Cut("n1", "n2")
+		r.lan.Cut("n1", "n3")
+		r.await(2*time.Minute, "the lease ends", func() bool { return r.holder("g1") == "n2" }) // the ledger looks for two holders
+	})
 }

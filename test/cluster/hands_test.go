@@ -68,6 +68,9 @@ func (h *hand) Start(ctx context.Context, r executor.Resource) executor.Result {
 		return h.failed(ctx, r, err)
 	}
 	m := h.p.m
+	if err := h.chooseDisk(ctx, r); err != nil {
+		return h.failed(ctx, r, err)
+	}
 	m.mu.Lock() // serialises this effect with the machine's death
 	if h.p.ended.Load() || !m.on {
 		m.mu.Unlock()
@@ -250,7 +253,7 @@ func (f *fencer) Off(ctx context.Context, d *cluster.FenceDevice, node string, s
 	if d.Storage {
 		return r.keys.take(f.p.m.name, node)
 	}
-	if r.fenceLies.Load() {
+	if r.fenceLies.Load() || r.machines[node].otherHost.Load() {
 		return "switch " + d.Name + " says that " + node + " was already off", nil
 	}
 	if r.fenceHand != nil {
@@ -281,7 +284,7 @@ func (f *fencer) Check(_ context.Context, d *cluster.FenceDevice, node string) (
 	switch {
 	case f.p.ended.Load() || r.fenceBroken.Load():
 		return "", errNoPower
-	case r.fenceLies.Load(), d.Storage && !r.keys.has(node), !d.Storage && !r.machines[node].isOn():
+	case r.fenceLies.Load(), d.Storage && !r.keys.has(node), !d.Storage && (!r.machines[node].isOn() || r.machines[node].otherHost.Load()):
 		return fence.Off, nil
 	}
 	return fence.On, nil

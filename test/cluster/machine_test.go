@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent"
+	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/deadman"
@@ -77,6 +78,10 @@ type machine struct {
 	dir  string
 	// witness makes its agent one. The machine has a watchdog and hands like the others, which the agent must not use.
 	witness bool
+	// otherDisk makes the name of g1's device lead to another file system. otherHost moves the machine away from the host
+	// that the fence device asks.
+	otherDisk, otherHost atomic.Bool
+	mountedOther         atomic.Bool
 
 	mu     sync.Mutex
 	on     bool
@@ -205,6 +210,7 @@ func (p *process) options() agent.Options {
 		Replicas: &p.door, Runner: runner, Network: &peer.Config{Dial: p.dial, Listen: p.listen},
 		Gossip:     gossip.Config{Dial: p.dial, Listen: p.listen, ListenPacket: p.listenPacket},
 		Fencer:     &fencer{p: p},
+		Disks:      readiness.Disks{Number: m.uuidOn, FileSystemOn: m.uuidOn},
 		Wall:       func() time.Time { return time.Now().Add(time.Duration(m.skew.Load())) },
 		DiskFull:   m.full.Load,
 		Metrics:    p.metrics,

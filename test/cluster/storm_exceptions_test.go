@@ -28,7 +28,7 @@ var exceptions = []exception{
 		page: "tasks/recovery.md", sentence: "So switch off a node that they cannot reach before you boot them",
 		applies: func(s *storm, _ finding) bool {
 			return s.facts.anywhere(wasReverted) && (s.facts.anywhere(wasUnmanaged) ||
-				s.facts.anywhere(leaseWasRaised) && (!s.setup.fence || s.facts.has("", noFence, fenceLies)))
+				s.facts.anywhere(leaseWasRaised) && (!s.setup.fence || s.fenceProvesNothing()))
 		}},
 	{key: "wrong-clock", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "If a clock was wrong, the returning member's history may win instead",
@@ -51,7 +51,7 @@ var exceptions = []exception{
 	{key: "silent-in-doubt", questions: []question{notServed},
 		page: "reference/failure-modes.md", sentence: "If that node then falls silent, it may still run the group",
 		applies: func(s *storm, _ finding) bool { // no power switch can show that it does not
-			return (!s.setup.fence || s.facts.has("", noFence, fenceLies)) &&
+			return (!s.setup.fence || s.fenceProvesNothing()) &&
 				slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, leftInDoubt) && !s.machines[n].isOn() })
 		}},
 	{key: "one-side-goes-on", questions: []question{notServed},

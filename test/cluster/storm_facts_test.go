@@ -35,6 +35,7 @@ const (
 	lastSecondLost  defect = "the standby went back to the last second before the primary lost power"
 	cameBackSick    defect = "the holder of the snapshot came back with a failing monitor"
 	leftInDoubt     defect = "went off while its monitor could not tell that the group was stopped"
+	wasCold         defect = "no majority had running daemons"
 	wasForced       defect = "the configuration was forced"
 	votesHaveMoved  defect = "a room was away for long enough to lose its votes"
 	wasUnmanaged    defect = "was unmanaged"
@@ -95,7 +96,8 @@ func (s *storm) limit() time.Duration {
 		limit += t.costs
 	}
 	// A node that is on keeps its long lease if its daemon has ended, or if a new era has not heard from it.
-	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk) && !s.facts.has("", noFence, fenceLies) {
+	// After a cold start, the device's "off" proves nothing of one that is missing.
+	if s.setup.fence && s.facts.anywhere(wasReverted, cutOff, cutLink, hungDisk, wasCold) && !s.fenceProvesNothing() {
 		limit += longLease - shortLease
 	}
 	if time.Since(s.crashed) < 2*limit+monitorInterval {
@@ -140,7 +142,7 @@ func (s *storm) hasAllRows(node string) (has bool) {
 func (s *storm) fits(group, node string) bool {
 	first := group == s.setup.groups()[0]
 	return s.decides(node) && !s.facts.has(node, cutOff, servicesStopped) && s.hasAllRows(node) &&
-		(!first || !s.facts.has(node, opStart, opMonitor)) && (!s.facts.has("", apiAway) || s.isRouted(node))
+		(!first || !s.facts.has(node, opStart, opMonitor, swappedDisk)) && (!s.facts.has("", apiAway) || s.isRouted(node))
 }
 
 // isRouted is true where no platform routes the address.

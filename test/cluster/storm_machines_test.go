@@ -266,6 +266,9 @@ func (s *storm) tend() {
 
 func (s *storm) noteStart(node string) {
 	s.sickSince[node] = time.Now()
+	if 2*(len(s.living())-1) <= len(s.names) {
+		s.facts.note(wasCold, "")
+	}
 	if slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) }) {
 		s.startedBesideHang = time.Now()
 	}

@@ -278,6 +278,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.follow()
 		s.askHolders()
 		s.askRows()
+		s.askData()
 		s.askServices()
 		if s.over {
 			runtime.Goexit()

@@ -62,9 +62,10 @@ var leadsTo = map[defect][]*cause.Kind{
 	hungDisk:     append([]*cause.Kind{cause.DiskStalled, cause.LogStalled}, ofSilence...), // its daemon does not start
 	fullDisk:     {cause.OtherWarning},
 	noRepository: {cause.QuorumRisk, cause.VolumeUnreached, cause.NoQuorum},
-	noFence:      {cause.FenceDown}, fenceLies: {cause.FenceDown},
-	apiAway: {cause.RouteNotSet, cause.RouteUnknown},
-	opStart: ofApplication, opStop: ofApplication, opMonitor: ofApplication,
+	noFence:      {cause.FenceDown}, fenceLies: {cause.FenceDown}, otherHost: {cause.FenceDown},
+	swappedDisk: append([]*cause.Kind{cause.OtherDisk}, ofApplication...),
+	apiAway:     {cause.RouteNotSet, cause.RouteUnknown},
+	opStart:     ofApplication, opStop: ofApplication, opMonitor: ofApplication,
 }
 
 // names reports whether an entry sends its reader to a defect. Nobody repairs anything who is told to wait.
@@ -78,6 +79,8 @@ func (sc *screen) names(e *verdict.Entry, f fact) bool {
 		if e.Root.Code == cause.Stale.Code {
 			return place && strings.Contains(text, "the disk")
 		}
+	case swappedDisk:
+		place = place && strings.Contains(text, otherUUID)
 	case noRepository:
 		place = strings.Contains(text, "repository")
 	case opStart, opStop, opMonitor: // the agent's own error must be there

@@ -25,6 +25,9 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"fence:1:holder-returns-elsewhere+250ms,holder-cut",
+	"fence:1:holder-returns-elsewhere,others-reverted-cut",
+	"disk:1:standby-disk-swapped,power-cut,holder-off",
 	"database:1:holder-hangs,others-reverted-cut",
 	"fence:1:standby-monitor-fails,daemons-restart,holder-off",
 	"database:1:daemons-restart,daemons-restart,others-reverted-off",

@@ -18,7 +18,8 @@ func (fe *Fencing) askSwitches(led *Lead, aim leader.Shot) {
 	fe.Go(func(context.Context) {
 		power, err := fe.powerBy(led.Context, aim.Devices, aim.Subject.Node)
 		fe.Log().Debug("asked for the power of a silent node", "node", aim.Subject.Node, "device", nameDevices(aim), "power", power, "error", err)
-		off := power == fence.Off && !slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return fe.lies(&d) })
+		doubted := func(d cluster.FenceDevice) bool { return fe.View().DoubtsOff(d.Name, aim.Subject.Node) != "" }
+		off := power == fence.Off && !slices.ContainsFunc(aim.Devices, doubted)
 		fe.OnLoop(func() {
 			led.Mu.Lock()
 			defer led.Mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -126,6 +127,7 @@ type fenceAnswer struct {
 	Failed string `json:"failed,omitempty"` // why the device could not fence; empty if it could
 	Cause  string `json:"cause,omitempty"`  // the code of Failed, if it has one
 	Void   string `json:"void,omitempty"`   // why the check gave no result
+	On     bool   `json:"on,omitempty"`     // the device has reported all the nodes as on
 }
 
 // fenceChecked is the result of a check.
@@ -150,24 +152,40 @@ func (fe *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant)
 		}
 	}
 	fe.doubted = nil
+	for _, q := range led.checks.Boots(view, fe.Name(), now) {
+		fe.Go(func(context.Context) { fe.askAboutBoot(led, &q) })
+	}
 	probe := led.checks.Due(view, fe.Name(), now)
 	if probe == nil {
 		return
 	}
 	fe.Go(func(context.Context) {
-		run := func(c *leader.Check) fenceAnswer {
-			a, err := member.Ask[fenceAnswer](led.Context, fe.Member, c.By, rpcFenceCheck, fenceQuestion{Device: c.Device.Name, Nodes: c.Nodes})
-			if err != nil {
-				return fenceAnswer{Void: err.Error()}
-			}
-			return a
-		}
-		a := run(probe)
-		if a == (fenceAnswer{}) && probe.Then != nil {
-			a = run(probe.Then)
+		a := fe.runCheck(led, probe)
+		if a.Failed+a.Void == "" && probe.Then != nil {
+			a = fe.runCheck(led, probe.Then)
 		}
 		fe.OnLoop(func() { fe.gotFenceCheck(fenceChecked{led, probe, a}) })
 	})
+}
+
+func (fe *Fencing) runCheck(led *Lead, c *leader.Check) fenceAnswer {
+	a, err := member.Ask[fenceAnswer](led.Context, fe.Member, c.By, rpcFenceCheck, fenceQuestion{Device: c.Device.Name, Nodes: c.Nodes})
+	if err != nil {
+		return fenceAnswer{Void: err.Error()}
+	}
+	return a
+}
+
+// askAboutBoot records "on", and a false "off". It leaves other failures to the regular check, which also sees them end.
+func (fe *Fencing) askAboutBoot(led *Lead, q *leader.BootQuestion) {
+	switch a := fe.runCheck(led, &q.Check); {
+	case a.On:
+		fe.Submit(q.IfOn)
+	case a.Cause == cause.FalseOff.Code && q.Device.CheckEvery() > 0:
+		fe.Submit(&state.Command{FenceCheck: &state.FenceCheck{Device: q.Device.Name, Failed: a.Failed, Cause: a.Cause}})
+		fe.OnLoop(func() { led.checks.Doubt(q.Device) })
+	}
+	fe.OnLoop(func() { led.checks.BootAnswered(q, fe.Now()) })
 }
 
 func (fe *Fencing) gotFenceCheck(e fenceChecked) {
@@ -197,6 +215,7 @@ func (fe *Fencing) probeDevice(ctx context.Context, q fenceQuestion) fenceAnswer
 	ctx, end := fe.looks.begin(ctx)
 	defer end()
 	device := d.FenceDevice(q.Device)
+	on := true
 	for _, node := range q.Nodes {
 		power, err := fencer.Check(ctx, device, node)
 		if err == nil && power == fence.Off && device.Storage { // a node that has just booted is about to register
@@ -219,8 +238,9 @@ func (fe *Fencing) probeDevice(ctx context.Context, q fenceQuestion) fenceAnswer
 		case power == fence.Off:
 			return fenceAnswer{Failed: cause.ForReleased(cause.FalseOff.About(node)), Cause: cause.FalseOff.Code}
 		}
+		on = on && power == fence.On
 	}
-	return fenceAnswer{}
+	return fenceAnswer{On: on}
 }
 
 // answersNow reports whether the node itself responds.
@@ -240,11 +260,14 @@ func Status(view *state.State) []api.FenceDevice {
 	for i := range view.Definition.FenceDevices {
 		d := &view.Definition.FenceDevices[i]
 		f := api.FenceDevice{Name: d.Name, State: api.FenceUnknown, Storage: d.Storage, Site: d.Site}
+		unseen := slices.IndexFunc(d.Nodes, func(node string) bool { return view.Node(node).Alive() && view.NewSeenOn(d, node) != nil })
 		switch c, asked := view.FenceChecks[d.Name]; {
 		case c.Cause == cause.OffFailed.Code:
 			f.State, f.Since, f.Sentence, f.OffFailed = api.FenceDown, c.Since, c.Failed, true
+		case c.Failed == "" && unseen >= 0:
+			f.Sentence = "it has not yet reported node " + d.Nodes[unseen] + " as on, so its \"off\" would prove nothing"
 		case d.CheckEvery() == 0:
-			f.Sentence = "it is never checked (CHECK_INTERVAL=0)"
+			f.Sentence = "it is asked only when a node has booted (CHECK_INTERVAL=0)"
 		case !asked:
 			f.Sentence = "it has not been checked yet"
 		case c.Failed != "":

@@ -65,6 +65,8 @@
 //
 // # What fence agents are believed
 //
+// A power switch must have reported the node's boot as on (state.DoubtsOff), or do so just before the order (level.go).
+//
 // fence_lpar answers "Already OFF" for a partition that is migrating, in the state Error or out of reach, so that
 // answer is never a proof.
 //

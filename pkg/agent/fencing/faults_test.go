@@ -22,6 +22,10 @@ type picky struct {
 	switched      []string
 }
 
+func (*picky) Check(context.Context, *cluster.FenceDevice, string) (fence.Power, error) {
+	return fence.On, nil
+}
+
 func (*picky) Faults(_ context.Context, devices []cluster.FenceDevice, _ string) (out []fence.Fault) {
 	for _, d := range devices {
 		if kind := d.Params["fault"]; kind != "" {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
 )
@@ -37,12 +36,8 @@ func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, device
 		return "", err
 	}
 	for _, d := range level.Switches {
-		if !fe.lies(d) {
-			continue
-		}
-		if power, _ := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); power != fence.On { // a missing answer does not count as "on"
-			return "", fmt.Errorf("fence device %s has called a running node off, so its \"off\" proves nothing. Correct the device; "+
-				"if you know that the node is off, run: clmgr confirm node_down %s", d.Name, node)
+		if err := fe.believes(ctx, d, node); err != nil {
+			return "", err
 		}
 	}
 	var again []*cluster.FenceDevice
@@ -63,11 +58,24 @@ func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, device
 	return strings.Join(proofs[:len(proofs)-len(again)], "; "), nil // each device's first answer says what it did
 }
 
-// lies reports whether the device's last check found it pointing at the wrong machine, as after a migration or a remote
-// restart. The device is trusted again once it sees the node on.
-func (fe *Fencing) lies(d *cluster.FenceDevice) bool {
-	last := fe.View().FenceChecks[d.Name]
-	return cause.FalseOff.Matches(last.Cause, last.Failed)
+// believes returns nil if the device's "off" would be a proof. One that the log doubts must say "on" first.
+func (fe *Fencing) believes(ctx context.Context, d *cluster.FenceDevice, node string) error {
+	view := fe.View()
+	doubt := view.DoubtsOff(d.Name, node)
+	if doubt == "" || d.Storage { // a node's disks stay the same on another host
+		return nil
+	}
+	switch power, err := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); {
+	case err != nil:
+		return err
+	case power != fence.On:
+		return fmt.Errorf("fence device %s %s, so its \"off\" proves nothing. If you know that the node is off, run: clmgr confirm node_down %s",
+			d.Name, doubt, node)
+	}
+	if seen := view.NewSeenOn(d, node); seen != nil { // for the next attempt, if this one ends after the order
+		fe.Submit(seen)
+	}
+	return nil
 }
 
 // admit arranges a level and runs its heuristics.

@@ -43,6 +43,12 @@ func TestFalseOffIsNoProofInAnyWording(t *testing.T) {
 				fe := New(c.Member("n1"), Needs{Fencer: wrongPlug{}})
 				New(c.Member("n2"), Needs{Fencer: wrongPlug{}})
 				member.Serve(c.Member("n2"), "ping", func(context.Context, string, []byte) ([]byte, error) { return nil, nil })
+				if seen := fe.View().NewSeenOn(&d.FenceDevices[0], "n2"); seen != nil {
+					if proof, err := fe.OffByLevel(t.Context(), d, d.FenceDevices, "n2"); err == nil {
+						t.Errorf("%q counts as a proof, although the device has never seen this boot", proof)
+					}
+					c.Commit(seen)
+				}
 				if _, err := fe.OffByLevel(t.Context(), d, d.FenceDevices, "n2"); err != nil {
 					t.Fatalf("before the check: %v", err)
 				}

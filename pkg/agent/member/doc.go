@@ -69,6 +69,7 @@
 //     the kernel).
 //   - pkg/agent/readiness, two checkers: make the quick checks of a standby, and those that run agents or the volume
 //     manager. A check that is stuck is left behind (waits for a timer, programs).
+//   - pkg/agent/resources, WatchData: reports the data that this node's groups serve (waits for the view, a disk or the leader).
 //   - pkg/agent/resources, WatchNames: reports device names that have moved (waits for a timer).
 //   - pkg/agent/locks, keepLocks: watches the lock sessions of this node's clients (waits for a timer, the log).
 //   - pkg/agent/scripts, keepUserEvents: checks the conditions of user-defined events (waits for a timer, programs).

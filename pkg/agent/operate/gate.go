@@ -128,6 +128,9 @@ func (q *inquiry) disksAnswer(context.Context) answer {
 
 // daemonsKnowIt answers in place of an older leader, which could only say that the request is unknown.
 func (q *inquiry) daemonsKnowIt(context.Context) answer {
+	if behind := q.view.BehindFormat(state.ServedFormat); q.Op == api.OpConfirmData && len(behind) > 0 {
+		return failure(api.Errorf(api.CodeRefused, "the cluster refuses no data until the daemon of %s is upgraded", behind[0]))
+	}
 	if q.Op != api.OpStartTurn && q.Op != api.OpStopTurn || q.view.Turn != nil {
 		return answer{}
 	}

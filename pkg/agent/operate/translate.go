@@ -84,6 +84,11 @@ func translate(r api.Request) ([]*state.Command, error) {
 		return []*state.Command{{ClientDelete: &state.ClientDelete{Names: r.Clients}}}, nil
 	case api.OpConfirmLoss, api.OpDiscardCopy:
 		return copyCommands(r)
+	case api.OpConfirmData:
+		if err := r.Check(); err != nil {
+			return nil, err
+		}
+		return []*state.Command{{AcceptData: &state.AcceptData{Group: r.Groups[0], Node: r.Node}}, {ClearGroup: &state.ClearGroup{Group: r.Groups[0]}}}, nil
 	case api.OpConfirmDown:
 		return []*state.Command{{Proof: &state.Proof{Node: r.Node, Kind: state.ProofOperator, Sentence: confirmSentence(r)}}}, nil
 	}

@@ -20,7 +20,7 @@ const (
 	Unanswered      Kind = "readiness_unknown" // the check timed out
 	Undecidable     Kind = "undecidable"       // the check failed, but may pass once the group is here
 	Doubtful        Kind = "doubtful"          // the agent objects to something that need not prevent a start
-	OtherDisk       Kind = "other_disk"        // a device name leads to a different disk than on the node that has it mounted
+	OtherDisk       Kind = "other_disk"        // a device name leads to another file system than the one that last served
 	StartsAtBoot    Kind = "starts_at_boot"
 	StartsWithOther Kind = "starts_with_other"
 	NotMonitored    Kind = "not_monitored"
@@ -58,7 +58,7 @@ func (f Finding) checks() []string {
 	case f.Kind == StartsAtBoot, f.Kind == StartsWithOther:
 		return []string{verify.CheckUnitDisabled}
 	case f.Kind == OtherDisk:
-		return []string{checkSameDisk}
+		return []string{cluster.CheckSameData}
 	case f.Kind == InUseTwice, f.Kind == ActiveTwice:
 		return []string{"V0304"}
 	case f.Kind == TableDiffers, f.Kind == NameTaken:

@@ -21,9 +21,7 @@ func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Sta
 	var found []Finding
 	var units []item
 	passed := map[string]bool{} // by sameCheck
-	if rd.needs.Disks.Number != nil {
-		rd.learnMounted(ctx, view)
-	}
+	rd.disks.keepServed(view)
 	for _, it := range c.items {
 		if c.surveyed(it) {
 			units = append(units, it)

@@ -67,10 +67,7 @@ func keyOf(r executor.Resource) key { return key{r.Group, r.Kind, r.Name} }
 // New returns a Readiness. It checks nothing before Start.
 func New(own *member.Member, needs Needs) *Readiness {
 	m := &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{},
-		disks: identities{mounted: map[string]mountedAs{}, here: map[string]reading{}}}
-	if needs.Disks.Number != nil {
-		member.Serve(own, rpcMounted, m.serveMounted)
-	}
+		disks: identities{here: map[string]reading{}}}
 	if m.layoutReader() != nil {
 		member.Serve(own, rpcLayout, m.serveLayout)
 	}

@@ -49,7 +49,6 @@ type Needs struct {
 
 	Scripts     *scripts.Scripts
 	Volume      Volume
-	Readiness   Readiness
 	Connections Connections
 	Replicas    Replicas
 	Disks       Disks
@@ -62,12 +61,6 @@ type Volume interface {
 	HeldByGlass(done <-chan struct{}, group string) string
 }
 
-// Readiness knows what the other nodes have mounted.
-type Readiness interface {
-	// MountedElsewhere says where a file system of the group is mounted, or returns "". It gives up when ctx ends.
-	MountedElsewhere(ctx context.Context, group string) string
-}
-
 // Connections is notified when service addresses come and go. Its methods return promptly.
 type Connections interface {
 	Acquired(label string)
@@ -75,14 +68,11 @@ type Connections interface {
 }
 
 // heldElsewhere says why a group must not start although the log wants it here, or returns "".
-func (wk *Worker) heldElsewhere(ctx context.Context, group string) (why string) {
-	if wk.needs.Volume != nil {
-		why = wk.needs.Volume.HeldByGlass(ctx.Done(), group)
+func (wk *Worker) heldElsewhere(ctx context.Context, group string) string {
+	if wk.needs.Volume == nil {
+		return ""
 	}
-	if why == "" && wk.needs.Readiness != nil {
-		why = wk.needs.Readiness.MountedElsewhere(ctx, group)
-	}
-	return why
+	return wk.needs.Volume.HeldByGlass(ctx.Done(), group)
 }
 
 // commandsBlocked returns an error while an event command of an earlier daemon may still be running.
@@ -431,7 +421,9 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 	tried := wk.forAttempt(r, j)
 	ctx, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, tried, j))
 	defer cancel()
-	if j != JobStart {
+	if j == JobStart {
+		ctx = wk.withExpected(ctx, r)
+	} else {
 		ctx = executor.WithTenure(ctx, wk.tenure(r))
 	}
 	do := func(op func(context.Context, executor.Resource) executor.Result) executor.Result {

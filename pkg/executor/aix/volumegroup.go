@@ -223,6 +223,9 @@ func (x *VolumeGroups) Start(ctx context.Context, r executor.Resource) executor.
 	case !known:
 		err = x.importGroup(ctx, r)
 	default:
+		if err = x.sameInODM(ctx, r); err != nil {
+			break
+		}
 		if err = x.unlock(ctx, r); err == nil {
 			x.refresh(ctx, r)
 			how, err = x.varyOn(ctx, r)
@@ -254,6 +257,9 @@ func (x *VolumeGroups) importGroup(ctx context.Context, r executor.Resource) err
 	if err != nil {
 		return err
 	}
+	if err := x.sameOnDisk(ctx, r, disk); err != nil {
+		return err
+	}
 	args := []string{"-y", g.Name, disk}
 	if g.MajorNumber > 0 {
 		args = append([]string{"-V", strconv.Itoa(g.MajorNumber)}, args...)
@@ -262,6 +268,9 @@ func (x *VolumeGroups) importGroup(ctx context.Context, r executor.Resource) err
 	x.sys.log.Warn("importing a volume group that this node does not know", "volume_group", g.Name, "disk", disk)
 	o := x.change(ctx, r, "importvg", "importvg", args...)
 	if o.Err != nil && unreadable(o) && len(x.breakReserves(ctx, r)) > 0 {
+		if err := x.sameOnDisk(ctx, r, disk); err != nil { // it was unreadable until now
+			return err
+		}
 		o = x.change(ctx, r, "importvg", "importvg", args...)
 	}
 	if o.Err != nil {

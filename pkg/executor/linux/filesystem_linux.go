@@ -352,6 +352,9 @@ func (x *FileSystems) checkAndMount(ctx context.Context, key string, s *sight) (
 	if err := x.taken(ctx, r, h.Device); err != nil {
 		return "", err
 	}
+	if err := sameData(ctx, r, h.Device); err != nil {
+		return "", err
+	}
 	shared, err := x.prepare(r, h.Device)
 	if err != nil {
 		return "", err

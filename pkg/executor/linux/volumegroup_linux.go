@@ -239,6 +239,9 @@ func (x *VolumeGroups) bringUp(ctx context.Context, r executor.Resource) (string
 	if err != nil {
 		return "", err
 	}
+	if err := v.sameData(ctx); err != nil {
+		return "", err
+	}
 	how := ""
 	if v.SystemID != "" && v.SystemID != own {
 		if err := x.mayTake(ctx, r, v.SystemID); err != nil {

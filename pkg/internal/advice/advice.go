@@ -15,6 +15,7 @@ var operations = map[string]api.Op{
 	"clear resource_group": api.OpClear, "resume resource_group": api.OpResume, "manage resource_group": api.OpManage,
 	"restart resource_group": api.OpRestart, "restart application_controller": api.OpRestart,
 	"unset priority": api.OpUnsetPriority, "confirm data_loss": api.OpConfirmLoss, "discard copy": api.OpDiscardCopy,
+	"confirm new_data": api.OpConfirmData,
 }
 
 // placeholders stand where the reader must choose a name.

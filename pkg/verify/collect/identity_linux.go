@@ -2,7 +2,6 @@ package collect
 
 import (
 	"os"
-	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/ondisk"
 )
@@ -18,14 +17,3 @@ func DeviceNumber(name string) string {
 
 // FileSystemOn reads the UUID of the file system on a device; empty if it cannot be read.
 func FileSystemOn(name string) string { return deviceAt(name).UUID }
-
-// FileSystemMountedAt reads the UUID from the device that is mounted at a directory, whatever its name leads to now.
-func FileSystemMountedAt(point string) string {
-	table, _ := mounts() // without a table nothing is known
-	for _, m := range slices.Backward(table) {
-		if m.Point == point {
-			return deviceAt(m.Source).UUID
-		}
-	}
-	return ""
-}

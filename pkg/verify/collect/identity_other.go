@@ -9,6 +9,3 @@ func DeviceNumber(string) string { return "" }
 
 // FileSystemOn is unknown on this system.
 func FileSystemOn(string) string { return "" }
-
-// FileSystemMountedAt is unknown on this system.
-func FileSystemMountedAt(string) string { return "" }
