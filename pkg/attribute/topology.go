@@ -276,7 +276,7 @@ func fenceClass() Class {
 				return nil
 			}},
 		field[F]{Attribute{Name: "CHECK_INTERVAL", Kind: KindSeconds, Default: cluster.FormatSeconds(cluster.DefaultFenceCheck),
-			Doc: "how often the cluster checks that it answers; 1 s or more, 0: never"},
+			Doc: "how often the cluster checks that it answers; 1 s or more, 0: only after a boot"},
 			func(_ *cluster.Definition, f *F) string {
 				if f.CheckInterval == nil {
 					return ""
