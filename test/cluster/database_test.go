@@ -29,16 +29,20 @@ type database struct {
 	lagging   bool  // copies that are behind stay connected, but do not catch up
 	// promises adds PostgreSQL's guards against a copy that has gone back. A primary tells the log how far it has
 	// confirmed, at its promotion, every ten seconds and at a planned stop. No copy is promoted that lacks that row. It
-	// also notes that on its own disk once a second, and its copy is kept if the next primary lacks that row.
+	// also notes that on its own disk once a second. A copy with rows that the next primary lacks is kept, unless that
+	// primary has the noted row. Even then it is set aside if that primary had booted.
 	promises bool
 	// onLoss, if set, is told of a new primary that lacks a confirmed write, and judges that instead of the ledger.
 	onLoss func(primary string, row int)
 }
 
-// A dbServer is the database on one machine. Only rows and noted survive a boot.
+// A dbServer is the database on one machine. Only what comes before boot survives one.
 type dbServer struct {
 	rows       []int
-	noted      int // a row that it has confirmed as a primary, or 0
+	noted      int   // a row that it has confirmed as a primary, or 0
+	aside      []int // the rows of the copies that were set aside
+	foreign    bool  // somebody has put the copy there, which PostgreSQL's files would show
+	found      int   // a row of that copy which no other has, until the operator gives it up
 	boot       int
 	up         bool
 	primary    bool
@@ -142,6 +146,7 @@ func (db *database) tick() {
 		for other, s := range db.servers {
 			if db.streams(name, other) && (p.waitsFor[other] || !db.lagging) {
 				s.rows = append(s.rows, p.rows[len(s.rows):]...)
+				s.noted = 0
 			}
 		}
 		if len(db.missing(name)) == 0 {
@@ -166,7 +171,7 @@ func (db *database) promote(node string) {
 	} else if k >= 0 {
 		db.r.ledger.broke("%s becomes the primary, and lacks the confirmed write %d", node, db.confirmed[k])
 	}
-	s.primary, s.promotesAt = true, time.Time{}
+	s.primary, s.promotesAt, s.foreign = true, time.Time{}, false
 }
 
 // giveUp forgets the confirmed writes that the node lacks, as an operator who accepts their loss does.
@@ -181,6 +186,21 @@ func (db *database) forgetLacking(s *dbServer) {
 func (s *dbServer) has(row int) bool {
 	_, found := slices.BinarySearch(s.rows, row)
 	return found
+}
+
+func (s *dbServer) keeps(row int) bool { return s.has(row) || slices.Contains(s.aside, row) }
+
+// last identifies a stopped copy.
+func (s *dbServer) last() string { return fmt.Sprint(s.rows[max(0, len(s.rows)-1):]) }
+
+// putBack replaces a standby's copy with one that went on by itself from these rows.
+func (db *database) putBack(node string, rows []int) {
+	db.do(func() {
+		s := db.servers[node]
+		db.written++
+		s.stop()
+		s.rows, s.foreign, s.found = append(slices.Clone(rows), db.written), true, db.written
+	})
 }
 
 func (l *ledger) broke(format string, args ...any) {
@@ -275,7 +295,13 @@ func (x *replicator) promote(ctx context.Context, r executor.Resource) error {
 	if err := x.keepsPromises(r, v); err != nil {
 		return err
 	}
+	if err := x.isForemost(v); err != nil {
+		return err
+	}
 	x.promise(r, true)
+	if _, followed := x.cluster.Attribute(r.Group, x.node, "followed"); !followed && v.Copies != nil && v.Copies.Primary != x.node {
+		x.note(r, v.Copies.Primary, "doubt", &copies.Value{Text: "yes"})
+	}
 	others := slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool { return n == x.node })
 	waitsFor := map[string]bool{}
 	for _, n := range x.cluster.Tell(ctx, r.Group, others, replica.Notice{}) {
@@ -320,10 +346,35 @@ func (x *replicator) promise(r executor.Resource, promoted bool) {
 	}
 }
 
+// note writes an attribute that only PostgreSQL's guards have.
+func (x *replicator) note(r executor.Resource, node, name string, value *copies.Value) {
+	var does bool
+	if x.db.do(func() { does = x.db.promises }); does {
+		_ = x.cluster.SetAttribute(r.Group, node, name, value) // it fails only without such a node
+	}
+}
+
+// isForemost follows package promotable: a current standby that answers must not have more, unless it was the primary.
+func (x *replicator) isForemost(v replica.View) (err error) {
+	x.change(func(s *dbServer) {
+		for _, n := range v.Alive {
+			other := x.db.servers[n]
+			if x.db.promises && n != x.node && v.Copies.IsCurrent(n) && n != v.Copies.Primary && v.Copies.Standbys[n].State == copies.Running &&
+				other.up && x.db.r.lan.Open(x.node, n) && len(other.rows) > len(s.rows) {
+				err = fmt.Errorf("the copy on %s has more; to use that one: clmgr online resource_group db NODE=%[1]s", n)
+			}
+		}
+	})
+	return err
+}
+
 // keepsPromises follows package promotable: an operator who names a copy as the source waives the promise.
 func (x *replicator) keepsPromises(r executor.Resource, v replica.View) error {
 	if v.Copies == nil || v.Copies.Chosen == x.node {
 		return nil
+	}
+	if x.db.on(x.node).foreign {
+		return errors.New("this is not the copy that the node had")
 	}
 	newest := 0
 	for _, n := range v.Nodes {
@@ -378,7 +429,7 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 			report(copies.Standby{State: copies.Failed, Sentence: "it is running as a primary"})
 			continue
 		}
-		v, diverged := x.cluster.View(r.Group), false
+		v, diverged, follows := x.cluster.View(r.Group), false, false
 		x.change(func(s *dbServer) {
 			p := x.db.servers[v.Holder]
 			if diverged = v.Online && p.primary && !s.primary && !p.extends(s) && !v.Copies.IsCurrent(x.node); diverged {
@@ -386,8 +437,16 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 			} else {
 				s.start(r)
 			}
+			follows = v.Online && p.primary && x.db.streams(v.Holder, x.node)
 		})
-		if !slices.Contains(v.Alive, v.Holder) && v.Copies.IsCurrent(x.node) { // it may be the next primary
+		own := x.db.on(x.node)
+		if follows {
+			x.note(r, x.node, "followed", &copies.Value{Text: "yes", Reboot: true})
+		}
+		if v.Copies.IsKept(x.node) {
+			x.note(r, x.node, "shown", &copies.Value{Text: own.last()})
+		}
+		if (own.foreign || !slices.Contains(v.Alive, v.Holder)) && v.Copies.IsCurrent(x.node) { // it may be the next primary
 			if err := x.keepsPromises(r, v); err != nil {
 				report(copies.Standby{State: copies.Failed, Sentence: err.Error()})
 				continue
@@ -407,23 +466,37 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 			continue
 		}
 		x.change(func(s *dbServer) { s.rows, s.overwritten = slices.Clone(x.db.servers[primary].rows), s.overwritten+1 })
+		x.change(func(s *dbServer) { s.noted, s.foreign = 0, false })
+		x.note(r, x.node, "shown", nil)
+		x.note(r, x.node, "doubt", nil)
 	}
 }
 
-// protect follows package promotable: the log keeps a copy with a noted row that the primary lacks, unless the log
-// has kept or overruled it before.
+// protect follows package promotable. It returns nil if the copy, which has diverged, may be overwritten.
 func (x *replicator) protect(ctx context.Context, r executor.Resource, v replica.View) error {
-	s, primary := x.db.on(x.node), x.db.on(v.Holder)
-	if !s.has(s.noted) || primary.has(s.noted) {
+	var guarded bool
+	if x.db.do(func() { guarded = x.db.promises }); !guarded {
 		return nil
 	}
-	if !v.Copies.IsKept(x.node) && v.Copies.Left[x.node].Cause != copies.Overruled {
-		if err := x.p.door.Keep(ctx, r.Group, fmt.Sprint("the primary lacks its confirmed row ", s.noted)); err != nil {
-			return err
+	s, primary := x.db.on(x.node), x.db.on(v.Holder)
+	shown, seen := x.cluster.Attribute(r.Group, x.node, "shown")
+	switch {
+	case v.Copies.IsKept(x.node):
+		return errors.New("its copy is kept")
+	case shown == s.last(), !seen && !s.foreign && v.Copies.Left[x.node].Cause == copies.Overruled:
+		return nil
+	case !s.foreign && s.has(s.noted) && primary.has(s.noted):
+		if _, doubted := x.cluster.Attribute(r.Group, x.node, "doubt"); doubted {
+			x.change(func(s *dbServer) { s.aside = slices.Concat(s.aside, s.rows) })
 		}
+		return nil
 	}
-	x.change(func(s *dbServer) { s.noted = 0 })
-	return nil
+	why := "it may have confirmed rows that the primary lacks"
+	if err := x.p.door.Keep(ctx, r.Group, why); err != nil {
+		return err
+	}
+	x.note(r, x.node, "shown", &copies.Value{Text: s.last()})
+	return errors.New(why)
 }
 
 func (x *replicator) Lead(ctx context.Context, r executor.Resource) {

@@ -32,8 +32,8 @@ var exceptions = []exception{
 		}},
 	{key: "wrong-clock", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "If a clock was wrong, the returning member's history may win instead",
-		applies: func(s *storm, _ finding) bool {
-			return s.facts.anywhere(wasReverted) && s.facts.anywhere(clockWasWrong) && s.lossReported()
+		applies: func(s *storm, f finding) bool { // two histories have confirmed changes, so one must give way; rows never do
+			return f.group != "db" && s.facts.anywhere(wasReverted) && s.facts.anywhere(clockWasWrong) && s.lossReported()
 		},
 	},
 	{key: "cannot-stop", questions: []question{notServed},
@@ -71,12 +71,9 @@ var exceptions = []exception{
 		page: "tested.md", sentence: "the group waits until you choose the newer copy",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(cameBackSick) }},
 	{key: "last-seconds", questions: []question{lostChange},
-		page: "tasks/recovery.md", sentence: "such a copy is not promoted unless it lacks only the last ten seconds",
-		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(primaryWentBack) }},
-	{key: "last-second", questions: []question{lostChange},
-		page: "tasks/recovery.md", sentence: "unless it is newer only by the last second before its power failed",
-		applies: func(s *storm, f finding) bool {
-			return f.group == "db" && s.manyRestored && s.facts.anywhere(lastSecondLost)
+		page: "tasks/recovery.md", sentence: "A primary that lacks only its last ten seconds starts if its standby does not answer",
+		applies: func(s *storm, _ finding) bool { // it looks as after a crash; the rows must still be kept, and be reported
+			return s.facts.anywhere(primaryWentBack) && s.facts.has("", keeperUnheard)
 		}},
 	{key: "restored-standby", questions: []question{notServed},
 		page: "tasks/recovery.md", sentence: "a standby counts again only once it has followed a primary.",

@@ -162,8 +162,9 @@ func (s *storm) keepOff(nodes ...string) (repair func()) {
 // A machineImage is a snapshot of a whole machine.
 type machineImage struct {
 	image
-	rows   []int
-	holder string // of the first group, at that time
+	rows    []int
+	foreign bool
+	holder  string // of the first group, at that time
 }
 
 func (s *storm) backUp() {
@@ -175,7 +176,8 @@ func (s *storm) backUp() {
 func (s *storm) imageOf(node string) machineImage {
 	b := machineImage{image: s.image(node), holder: s.holder()}
 	if s.db != nil {
-		b.rows = slices.Clone(s.db.on(node).rows)
+		server := s.db.on(node)
+		b.rows, b.foreign = slices.Clone(server.rows), server.foreign
 	}
 	return b
 }
@@ -187,12 +189,6 @@ func (s *storm) revert(nodes ...string) {
 		len(s.db.on(holder).rows)-len(s.backups[holder].rows) <= int((promiseEvery+time.Second)/databaseTick) {
 		s.facts.note(primaryWentBack, holder)
 	}
-	if holder := s.holder(); s.db != nil && s.facts.has(holder, staysOff) && slices.ContainsFunc(s.setup.servingNodes(), func(n string) bool {
-		lacks := len(s.db.on(holder).rows) - len(s.backups[n].rows)
-		return n != holder && slices.Contains(nodes, n) && lacks >= 0 && lacks <= int(time.Second/databaseTick)
-	}) {
-		s.facts.note(lastSecondLost, holder)
-	}
 	boot := s.keepOff(nodes...)
 	s.pass(bootTime) // a dead daemon of the rig still saves some files
 	defer boot()
@@ -203,7 +199,9 @@ func (s *storm) revert(nodes ...string) {
 	for _, n := range nodes {
 		s.backups[n].revert()
 		if s.db != nil {
-			s.db.do(func() { s.db.servers[n].rows = slices.Clone(s.backups[n].rows) })
+			s.db.do(func() {
+				s.db.servers[n].rows, s.db.servers[n].foreign = slices.Clone(s.backups[n].rows), s.backups[n].foreign
+			})
 		}
 		s.facts.note(wasReverted, n)
 		if n != s.lastHolder {

@@ -221,7 +221,7 @@ func (w *shift) obey(sc *screen, p *api.Problem) {
 			args = append(args, "OVERWRITE=yes")
 		}
 	case "discard copy":
-		delete(w.rowsGone, named[0])
+		w.giveUpCopy(named[0])
 		args = append(args, "CONFIRM="+named[0])
 	case "add token":
 		if w.allServed() { // each machine that returns needs its own token and its own start

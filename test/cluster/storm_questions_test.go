@@ -123,7 +123,7 @@ func (s *storm) beforeRestore(members []string) {
 	}
 	s.askKeptRows()
 	for _, n := range members {
-		delete(s.rowsGone, n)
+		s.giveUpCopy(n)
 	}
 }
 
@@ -173,6 +173,9 @@ func (s *storm) askPromises() {
 
 // askRows is question 2 for the database.
 func (s *storm) askRows() {
+	if s.db != nil {
+		s.askFoundRows()
+	}
 	for len(s.rowLosses) > 0 {
 		loss := <-s.rowLosses
 		if loss.row > s.rowsAtRestore {
@@ -180,7 +183,12 @@ func (s *storm) askRows() {
 		}
 		for _, n := range loss.keepers {
 			if s.rowsGone[n] = loss.row; !s.manyRestored {
+				release := func() {}
+				if !loss.askable {
+					release = s.facts.hold(keeperUnheard, "")
+				}
 				s.find(lostChange, "db", "%s has become the primary without row %d, which %s has, although only one member has forgotten", loss.primary, loss.row, n)
+				release()
 			}
 		}
 	}
@@ -189,7 +197,7 @@ func (s *storm) askRows() {
 // askKeptRows looks whether the copies that have more than a restored primary are kept.
 func (s *storm) askKeptRows() {
 	for n, row := range s.rowsGone {
-		if server := s.db.on(n); !server.has(row) {
+		if server := s.db.on(n); !server.keeps(row) {
 			s.find(lostChange, "db", "the copy on %s was overwritten, although it had the confirmed row %d", n, row)
 		}
 	}
@@ -199,11 +207,13 @@ type rowLoss struct {
 	primary string
 	row     int
 	keepers []string // the nodes that have it
+	askable bool     // one of them was running, and could be reached
 }
 
 // noteRowLoss is called by the database, with its lock held.
 func (s *storm) noteRowLoss(primary string, row int) {
-	s.rowLosses <- rowLoss{primary, row, slices.DeleteFunc(s.setup.servingNodes(), func(n string) bool { return !s.db.servers[n].has(row) })}
+	keepers := slices.DeleteFunc(s.setup.servingNodes(), func(n string) bool { return !s.db.servers[n].has(row) })
+	s.rowLosses <- rowLoss{primary, row, keepers, slices.ContainsFunc(keepers, func(n string) bool { return s.db.servers[n].up && s.lan.Open(primary, n) })}
 }
 
 // askServices is questions 3 and 4. It is asked all the time.

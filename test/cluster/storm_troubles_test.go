@@ -151,6 +151,7 @@ var troubles = []*trouble{
 	}},
 	{key: "standby-reverted-briefly", words: "all lose power, and the standby comes back a little older", in: withRows,
 		begin: (*storm).revertBriefly},
+	{key: "copy-put-back", words: "the standby gets a copy with rows of its own, and again after its discard", in: withRows, begin: (*storm).putCopyBack},
 	{key: "repository-reverted", words: "the holder loses all its paths, and gets the repository disk back as an older copy", in: withDisk,
 		begin: (*storm).revertRepository},
 	{key: "clock-wrong", words: "the holder's clock is two hours ahead",

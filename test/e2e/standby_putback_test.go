@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -60,7 +59,7 @@ func TestCopyThatIsPutBackIsKept(t *testing.T) {
 	w.clmgr("node2", "discard", "copy", group, "NODE=node1", "CONFIRM=node1")
 	w.asPostgres("node1", "rm -r main; "+w.bin+"/initdb --no-sync main")
 	w.services("online", "node1")
-	w.awaitCopy("node1", "is refused", func(c *api.Copy) bool { return strings.Contains(c.Detail, "another database") })
+	w.awaitKept("node1")
 	w.asPostgres("node1", "mv main other")
 	w.current(2)
 }

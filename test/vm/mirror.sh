@@ -161,7 +161,7 @@ for part in ${PARTS:-cuts}; do "$part"; done
 say "--- the end"
 no_false_alarms
 must 1 "clmgr offline resource_group $group"
-must 1 'drbdadm verify holdfast-shop && while grep -q VerifyS /proc/drbd; do sleep 1; done; dmesg | grep -q "Online verify done"'
+must 1 'while grep -q Verify /proc/drbd; do sleep 1; done; drbdadm verify holdfast-shop && while grep -q VerifyS /proc/drbd; do sleep 1; done; dmesg | grep -q "Online verify done"'
 is "$(on 1 'drbdsetup events2 --now --statistics holdfast-shop | grep -o "out-of-sync:[0-9]*"')" out-of-sync:0 "drbdadm verify finds no difference"
 for n in 1 2; do
   must $n 'modprobe loop && loop=$(losetup --find --show --read-only --direct-io=on /dev/vg0/shop) && e2fsck -fn $loop'

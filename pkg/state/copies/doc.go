@@ -78,12 +78,12 @@
 //
 // The log knows which node had a current copy, not what is on its disk now. So each node also records the identity of
 // its current copy: PostgreSQL's system identifier and last checkpoint, or DRBD's generation. A copy that contradicts
-// its record is not started. That can only refuse a start, and "clmgr confirm data_loss" overrules it. A node drops its
-// checkpoint or generation while it is not current, because a repair replaces them.
+// its record is not started. That can only refuse a start, and "clmgr confirm data_loss" overrules it. Once it is not
+// current, it is kept. The node also records which copy it has while that lasts, and a Discard covers no other.
 //
 // The record has gaps. With synchronous PostgreSQL it misses a copy that lacks only the last ten seconds before a
-// crash; the crashed primary's copy is then kept. With DRBD it needs version 8.4, and sees an older copy only if DRBD
-// has run without its peer since.
+// crash; the other copy is then kept. With DRBD it needs version 8.4, and after a crash it sees an older copy only if
+// DRBD has run without its peer since. Such a standby is verified and repaired once it follows a primary.
 //
 // # Limits
 //
