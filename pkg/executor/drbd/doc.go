@@ -28,5 +28,5 @@
 // # Why the settings need no guard
 //
 // Unlike PostgreSQL, a mirrored disk needs no guard for its settings, because the cluster gives them to the kernel
-// itself. Each connection has its own random secret, which is never written to a disk.
+// itself. Each connection has its own random secret, which is never written to a disk or given to a program.
 package drbd

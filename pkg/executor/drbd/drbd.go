@@ -40,6 +40,8 @@ type System interface {
 	Listen(ctx context.Context, path string, wake func()) error
 	// Unused returns an error unless the path leads to a block device that nothing on this node uses.
 	Unused(ctx context.Context, disk string) error
+	// Netlink sends a message to a family of generic netlink, and returns the answer. Both begin with the generic header.
+	Netlink(ctx context.Context, family string, request []byte) ([]byte, error)
 }
 
 // Options configure the executor. Runner and Cluster are required.

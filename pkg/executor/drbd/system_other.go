@@ -16,4 +16,8 @@ type system struct{}
 func (system) Listen(context.Context, string, func()) error { return executor.ErrNotSupported }
 func (system) Unused(context.Context, string) error         { return executor.ErrNotSupported }
 
+func (system) Netlink(context.Context, string, []byte) ([]byte, error) {
+	return nil, executor.ErrNotSupported
+}
+
 func forgetCache(*os.File) {}
