@@ -249,36 +249,6 @@ func (k kernel) setFencing(ctx context.Context, st status, policy string) error 
 	return k.setup(ctx, "disk-options", strconv.Itoa(st.minor), "--fencing="+policy)
 }
 
-// connect replaces the connection with one that waits for a peer that knows the secret. With discard, this node's own
-// changes give way to the peer's.
-func (k kernel) connect(ctx context.Context, st status, secret string, discard bool) error {
-	if err := k.disconnect(ctx, st); err != nil {
-		return err
-	}
-	if err := k.publish(st.minor); err != nil {
-		return err
-	}
-	if err := k.setFencing(ctx, st, fencingOn); err != nil { // a daemon may have died during a promotion
-		return err
-	}
-	own, other := k.endpoints()
-	password := flags([]string{"cram-hmac-alg=sha256", "shared-secret=" + secret})
-	args := slices.Concat([]string{k.resource(), endpoint(own, ":"), endpoint(other, ":")}, flags(netOptions), password)
-	if _, peer := k.nodeIDs(); k.host.nine() {
-		if err := k.renewPeer(ctx); err != nil {
-			return err
-		}
-		args = []string{k.resource(), peer}
-		if err := k.setup(ctx, "net-options", slices.Concat(args, password)...); err != nil {
-			return err
-		}
-	}
-	if discard {
-		args = append(args, "--discard-my-data")
-	}
-	return k.setup(ctx, "connect", args...)
-}
-
 // renewPeer gives version 9 the definition's addresses.
 func (k kernel) renewPeer(ctx context.Context) error {
 	if moved, err := k.moved(ctx); err != nil || !moved {
