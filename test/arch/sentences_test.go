@@ -43,6 +43,7 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/", "EFI PART", "a signature on a disk"},
 	{"pkg/archive/aix.go", "aixListHead", "the mark of a file that we own"},
 	{"pkg/backup/baseline.go", "Mounted", "the prefix of a stored key"},
+	{"pkg/config/size.go", "Mark", "the mark of a file that we own"},
 	{"pkg/executor/systemd/", "orderText", "the mark of a file that we own"},
 	{"pkg/peer/relay.go", "viaRelay", "the prefix of an address"},
 
