@@ -88,13 +88,17 @@ func setForeignAside(path string, own []byte) error {
 	if errors.Is(err, fs.ErrNotExist) || err == nil && slices.Equal(old, own) {
 		return nil
 	}
-	for n := 1; err == nil; n++ {
-		if err = os.Link(path, path+".saved"+strconv.Itoa(n)); !errors.Is(err, fs.ErrExist) {
-			break
-		}
-		err = nil
+	if err != nil {
+		return err
 	}
-	return err
+	for n := 1; ; n++ {
+		saved := path + ".saved" + strconv.Itoa(n)
+		if kept, err := os.ReadFile(saved); err != nil {
+			return os.Link(path, saved)
+		} else if slices.Equal(kept, old) {
+			return nil
+		}
+	}
 }
 
 func writeIfChanged(path string, text []byte) error {

@@ -8,7 +8,7 @@ import (
 
 func TestForeignIncludeFileIsSetAside(t *testing.T) {
 	path, own := filepath.Join(t.TempDir(), "holdfast.res"), []byte("ours")
-	for _, foreign := range []string{"", "first", "", "second"} {
+	for _, foreign := range []string{"", "first", "", "second", "first"} {
 		if foreign != "" {
 			if err := os.WriteFile(path, []byte(foreign), 0o600); err != nil {
 				t.Fatal(err)
