@@ -49,7 +49,7 @@ file_systems:
     check: fsck                     # or none
     stop_timeout: 10s               # for the orderly unmount, before those who hold it are killed
 
-# nfs_exports:                      # exported where their group runs (AIX)
+# nfs_exports:                      # exported where their group runs; "*" admits every client
 #   - {name: db_export, directory: /db/data, clients: [10.1.1.40], options: rw}
 
 application_controllers:

@@ -29,6 +29,13 @@ contents:
   # have copied still name that path.
   - {src: deploy/systemd/holdfast-services, dst: /usr/libexec/holdfast/holdfast-services, file_info: {mode: 0755}}
   - {src: ../../libexec/holdfast/holdfast-services, dst: /usr/lib/holdfast/holdfast-services, type: symlink}
+  - {dst: /usr/libexec/holdfast/types, type: dir, file_info: {mode: 0755}}
+  - {dst: /usr/libexec/holdfast/types/nfs_state, type: dir, file_info: {mode: 0755}}
+  - {src: deploy/examples/types/nfs_state/type.yaml, dst: /usr/libexec/holdfast/types/nfs_state/type.yaml, file_info: {mode: 0644}}
+  - {src: deploy/examples/types/nfs_state/start, dst: /usr/libexec/holdfast/types/nfs_state/start, file_info: {mode: 0755}}
+  - {src: deploy/examples/types/nfs_state/stop, dst: /usr/libexec/holdfast/types/nfs_state/stop, file_info: {mode: 0755}}
+  - {src: deploy/examples/types/nfs_state/monitor, dst: /usr/libexec/holdfast/types/nfs_state/monitor, file_info: {mode: 0755}}
+  - {src: deploy/examples/types/nfs_state/validate, dst: /usr/libexec/holdfast/types/nfs_state/validate, file_info: {mode: 0755}}
   - {src: deploy/package/holdfast.default, dst: /etc/default/holdfast, type: "config|noreplace", file_info: {mode: 0644}}
   - {dst: /etc/holdfast, type: dir, file_info: {mode: 0755}}
   # rpm removes the directories that a package names, and no others.

@@ -12,7 +12,7 @@ import (
 // openDefinitions wires up package define.
 func (m *member) openDefinitions() {
 	m.definitions = define.New(m.Member, define.Needs{ClusterName: m.id.ClusterName, SnapshotDir: snapshotDir(m.opt.Node), Executors: m.opt.Executors,
-		KeepVolumeIDs: volume.KeepIDs, Look: m.lookBefore})
+		KeepVolumeIDs: volume.KeepIDs, Look: m.lookBefore, OnAIX: m.opt.Node.OnAIX()})
 }
 
 // snapshotDir returns the snapshot directory, which on AIX is PowerHA's.

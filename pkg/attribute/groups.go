@@ -85,9 +85,25 @@ func groupClass() Class {
 	}
 	fields = append(append(fields, siteFieldsOfGroup()...),
 		integer(Attribute{Name: "PROBE_PORT", Doc: "a TCP port that answers a load balancer on the node where the group is online"},
-			1, 65535, func(g *G) *int { return &g.ProbePort }))
+			1, 65535, func(g *G) *int { return &g.ProbePort }), nfsStateOfGroup())
 	return newClass(Class{Name: "resource_group", Aliases: []string{"rg"}, Doc: "addresses, storage and applications that run and move together"},
 		func(d *cluster.Definition) *[]G { return &d.ResourceGroups }, func(g *G) *string { return &g.Name }, fields...)
+}
+
+// nfsStateOfGroup stands for the application that moves the group's NFSv4 locks.
+func nfsStateOfGroup() field[cluster.ResourceGroup] {
+	return field[cluster.ResourceGroup]{Attribute{Name: "NFS_STATE", Kind: KindText, Aliases: []string{"NFSSTATE"},
+		Doc: "the directory in which the NFS server records its clients, so that NFSv4 locks survive a move, or none; " +
+			"default on Linux: " + cluster.NFSStateDir + " in its first file system"},
+		(*cluster.Definition).NFSStateText,
+		func(d *cluster.Definition, g *cluster.ResourceGroup, v string) error {
+			if strings.EqualFold(v, cluster.NoNFSState) {
+				v = cluster.NoNFSState
+				d.DropNFSState(g)
+			}
+			g.NFSState = v
+			return nil
+		}}
 }
 
 // fileSystemsOfGroup is the list of a group's file systems, or ALL: those of its volume groups.

@@ -170,7 +170,7 @@ func (e *listEdit) checkMeaning() error {
 	case !a.emptyMeansAll:
 	case len(e.was) == 0:
 		return because(ErrIncorrect, "%s: %s is not set, which means all. To limit it, give the whole list: %s=VALUE,...", e.object, a.Name, a.Name)
-	case len(e.now) == 0:
+	case len(e.now) == 0 && !a.Required:
 		return because(ErrIncorrect, "%s: %s would be empty, which means all. If you want that, use %s=", e.object, a.Name, a.Name)
 	}
 	return nil

@@ -73,7 +73,7 @@ func TestBadListChangesChangeNothing(t *testing.T) {
 		{"rg", "a", "NODES=n1|NODES+=n3", "given twice"},
 		{"rg", "b", "FILESYSTEM+=data", "ALL cannot be combined"},
 		{"app", "app", "PARAMS+=port", "name:value"},
-		{"nfs_export", "closed", "CLIENTS-=h1", "would be empty, which means all"},
+		{"nfs_export", "closed", "CLIENTS-=h1", "CLIENTS cannot be empty"},
 		{"nfs_export", "open", "CLIENTS+=h1", "is not set, which means all"},
 		{"dependency", listDefinition().Dependencies[0].Name(), "HIGH+=c", "use GROUPS"},
 		{"dependency", listDefinition().Dependencies[1].Name(), "CHILD+=b", "add another dependency"},

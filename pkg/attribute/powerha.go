@@ -111,7 +111,7 @@ var foreign = []Foreign{
 	{Scopes: []string{"site"}, Name: "REPOSITORIES", Why: "a stretched cluster has one repository for all sites; see clmgr add repository"},
 
 	{Scopes: []string{"resource_group"}, Name: "SHARED_TAPE_RESOURCES", Why: "Holdfast does not support tapes"},
-	{Scopes: []string{"resource_group"}, Name: "STABLE_STORAGE_PATH", Why: "use an application controller with AGENT=user:nfs_state to keep the state of NFSv4 clients; see docs/tasks/nfs.md"},
+	{Scopes: []string{"resource_group"}, Name: "STABLE_STORAGE_PATH", Why: "on Linux, use NFS_STATE to keep the state of NFSv4 clients; see docs/tasks/nfs.md"},
 	{Scopes: []string{"resource_group"}, Name: "WPAR_NAME", Why: "Holdfast does not support workload partitions"},
 	{Scopes: []string{"resource_group"}, Name: "MIRROR_GROUP", Why: "Holdfast does not control storage replication yet"},
 	{Scopes: []string{"resource_group"}, Name: "USERDEFINED_RESOURCES", Why: "use an application controller with AGENT=user:TYPE for your own resource type"},

@@ -45,7 +45,8 @@ func nfsExportClass() Class {
 	return newClass(Class{Name: "nfs_export", Aliases: []string{"nfs", "export"}, Doc: "a directory that is exported where its group runs"},
 		func(d *cluster.Definition) *[]E { return &d.NFSExports }, func(e *E) *string { return &e.Name },
 		text(Attribute{Name: "DIRECTORY", Kind: KindPath, Required: true, Doc: "the directory that clients mount"}, func(e *E) *string { return &e.Directory }),
-		names(Attribute{Name: "CLIENTS", Kind: KindList, emptyMeansAll: true, Doc: "hosts or networks that may mount it; default: all"}, func(e *E) *[]string { return &e.Clients }),
+		names(Attribute{Name: "CLIENTS", Kind: KindList, Required: true, emptyMeansAll: true, Doc: "hosts or networks that may mount it; '*' admits every host"},
+			func(e *E) *[]string { return &e.Clients }),
 		text(Attribute{Name: "OPTIONS", Doc: "options for exportfs -o, without the clients"}, func(e *E) *string { return &e.Options }),
 	)
 }

@@ -111,9 +111,10 @@ func siteFieldsOfGroup() []field[cluster.ResourceGroup] {
 		enum(Attribute{Name: "SITE_POLICY_FAILURE_ACTION", Values: append([]string{"default"}, siteFailures...), Default: "default",
 			Doc: "what it does when no node of its site can run it; default: as the cluster's attribute of this name says"},
 			func(g *G) *string { return &g.SiteFailure }, map[string]string{"default": ""}),
-		enum(Attribute{Name: "WRITES_REACH", Values: []string{"any", cluster.WritesReachOtherSite}, Default: "any",
-			Doc: "with replicated data: which standby must have a write before it is confirmed, as long as one follows"},
-			func(g *G) *string { return &g.WritesReach }, map[string]string{"any": ""}),
+		enum(Attribute{Name: "WRITES_REACH", Values: []string{cluster.WritesReachAny, cluster.WritesReachOtherSite}, Default: cluster.WritesReachAny,
+			Doc: "with replicated data: which standby must have a write before it is confirmed, as long as one follows. " +
+				"A group that comes to span sites gets other_site"},
+			func(g *G) *string { return &g.WritesReach }, nil),
 	}
 }
 

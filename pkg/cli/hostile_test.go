@@ -39,7 +39,7 @@ raw_disks:
 mirrored_disks:
   - {name: md1, disk: /dev/vg0/md1}
 nfs_exports:
-  - {name: exp1, directory: /data}
+  - {name: exp1, directory: /data, clients: [10.1.1.40]}
 application_controllers:
   - {name: app1, start_script: /ha/start, stop_script: /ha/stop, monitors: [mon1]}
 application_monitors:

@@ -112,6 +112,9 @@ func TestReleasedScriptsKeepWorking(t *testing.T) {
 	now := map[string]bool{}
 	for _, o := range offers() {
 		now[o] = true
+		if attr, ok := strings.CutPrefix(o, "attribute resource_group "); ok { // the short form takes the group's attributes too
+			now["argument add resource_group "+attr] = true
+		}
 		// A key that is always present also satisfies a reader that expects it to be optional.
 		if key, optional := strings.CutPrefix(o, "json/1 "); optional {
 			if words := strings.Fields(key); len(words) > 2 && words[2] != "?" {

@@ -70,7 +70,9 @@ func (d *Definition) Defaults() {
 		}
 		g.defaultPolicies()
 		drop(&g.SitePolicy, "ignore") // left empty, so that older daemons understand the definition
-		drop(&g.WritesReach, "any")
+		if g.WritesReach == WritesReachAny && d.Replicated(g) == nil {
+			g.WritesReach = "" // there is nothing to choose yet
+		}
 	}
 	for i := range d.MirroredDisks { // written down, so that it stays when a second network is added
 		if len(d.Networks) == 1 {

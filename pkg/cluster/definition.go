@@ -153,7 +153,7 @@ const RawDiskDir = "/dev/holdfast"
 type NFSExport struct {
 	Name      string   `json:"name"`
 	Directory string   `json:"directory"`         // absolute
-	Clients   []string `json:"clients,omitempty"` // hosts or networks that may mount it; empty means all
+	Clients   []string `json:"clients,omitempty"` // hosts or networks that may mount it; see AllClients and SafeDefaults
 	Options   string   `json:"options,omitempty"` // as exportfs -o takes them, without the clients
 }
 

@@ -107,11 +107,14 @@ type ResourceGroup struct {
 	SitePolicy SitePolicy `json:"site_policy,omitempty"`
 	// SiteFailure is SiteFailureFallover, SiteFailureNotify, or empty for the cluster's setting.
 	SiteFailure string `json:"site_failure,omitempty"`
-	// WritesReach is WritesReachOtherSite, or empty if any standby will do.
+	// WritesReach is WritesReachOtherSite, or else any standby will do. See SafeDefaults.
 	WritesReach string `json:"writes_reach,omitempty"`
 
 	// ProbePort is a TCP port that answers a load balancer where the group is online, or 0.
 	ProbePort int `json:"probe_port,omitempty"`
+
+	// NFSState is NoNFSState or empty in a stored definition. SafeDefaults turns a directory into an application.
+	NFSState string `json:"nfs_state,omitempty"`
 }
 
 // Concurrent reports whether the group may run on several nodes at once.

@@ -68,13 +68,21 @@ func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 	if g.AllFileSystems {
 		all = g.VolumeGroups
 	}
+	state := ""
+	if a := d.NFSStateOf(g); a != nil {
+		state = a.Name
+	}
 	for _, k := range []struct {
 		class string
 		names []string
 	}{{"mirrored_disk", g.MirroredDisks}, {"raw_disk", g.RawDisks}, {"volume_group", g.VolumeGroups}, {"service_ip", g.ServiceIPs},
 		{"file_system", g.FileSystems}, {FileSystemsOf, all}, {"nfs_export", g.NFSExports}, {"application_controller", g.Applications}} {
 		for _, n := range k.names {
-			o.Add(Step{Class: k.class, Name: n}, g.Phase(k.class))
+			phase := g.Phase(k.class)
+			if k.class == "application_controller" && len(g.NFSExports) > 0 && n == state {
+				phase = g.Phase("nfs_export") // so that the addresses, which wait for it, still come before the other applications
+			}
+			o.Add(Step{Class: k.class, Name: n}, phase)
 		}
 	}
 	naturalOrder(d, o)
@@ -135,6 +143,28 @@ func (f *FileSystem) Needs(other *FileSystem) bool {
 	}
 	inside := strings.TrimSuffix(other.MountPoint, "/") + "/"
 	return strings.HasPrefix(f.MountPoint, inside) || strings.HasPrefix(f.Device, inside)
+}
+
+// orderIfPossible makes a resource come after another, unless the group's own rules put it early.
+func (d *Definition) orderIfPossible(g *ResourceGroup, later, earlier Step) {
+	mention := func(s Step) string {
+		if _, _, err := newGroupOrder(d, g).Find(s.Name); err != nil {
+			return s.Class + "/" + s.Name
+		}
+		return s.Name
+	}
+	key, name := mention(later), mention(earlier)
+	stages := d.Stages(g)
+	stageOf := func(s Step) int {
+		return slices.IndexFunc(stages, func(l []Step) bool { return slices.Contains(l, s) })
+	}
+	if slices.Contains(g.After[key], name) || stageOf(later) <= stageOf(earlier) {
+		return
+	}
+	if g.After == nil {
+		g.After = map[string][]string{}
+	}
+	g.After[key] = append(g.After[key], name)
 }
 
 // ordersInGroups checks the groups' rules for the order of their resources.

@@ -15,6 +15,14 @@ const (
 	AgentPgsqlms = "ocf:heartbeat:pgsqlms"
 )
 
+// ParamRepMode is the parameter that says whether a primary waits for a standby. It is pgsql's, but Holdfast reads it
+// for both agents.
+const (
+	ParamRepMode = "rep_mode"
+	RepSync      = "sync"
+	RepAsync     = "async"
+)
+
 // NoCopyMethod is the CopyMethod that switches the shipped method off.
 const NoCopyMethod = "none"
 
@@ -41,20 +49,26 @@ func (d *Definition) Replicated(g *ResourceGroup) *Replicated {
 	}
 	for _, name := range g.Applications {
 		if a := d.ApplicationController(name); a != nil && a.Promotable {
-			return &Replicated{Step: Step{Class: "application_controller", Name: name}, Key: a.Agent + "/" + a.Params["pgdata"],
-				Synchronous: a.RepMode() == "sync"}
+			return &Replicated{Step: Step{Class: "application_controller", Name: name}, Key: a.dataKey(), Synchronous: a.RepMode() == RepSync}
 		}
 	}
 	return nil
 }
 
-// RepMode returns "sync" or "async" for a promotable application. It is pgsql's parameter rep_mode, whose default here
-// is the mode that loses nothing. pgsqlms does not manage synchronous replication.
+// dataKey identifies the data of a promotable application.
+func (a *ApplicationController) dataKey() string { return a.Agent + "/" + a.Params["pgdata"] }
+
+// RepMode returns RepSync or RepAsync for a promotable application.
 func (a *ApplicationController) RepMode() string {
-	if a.Agent != AgentPgsql {
-		return "async"
+	return cmp.Or(a.Params[ParamRepMode], a.silentRepMode())
+}
+
+// silentRepMode returns the mode of a stored application without the parameter. See SafeDefaults for a new one.
+func (a *ApplicationController) silentRepMode() string {
+	if a.Agent == AgentPgsql {
+		return RepSync
 	}
-	return cmp.Or(a.Params["rep_mode"], "sync")
+	return RepAsync
 }
 
 // IsToldItsPrimary reports whether Holdfast, and not a setting, decides where a standby looks for its primary.

@@ -31,9 +31,11 @@ const (
 	SiteFailureNotify   = "notify" // it waits for an operator
 )
 
-// WritesReachOtherSite is the value of ResourceGroup.WritesReach with which a write is confirmed once another site has
-// it.
-const WritesReachOtherSite = "other_site"
+// Which standby must have a write before it is confirmed.
+const (
+	WritesReachAny       = "any"
+	WritesReachOtherSite = "other_site"
+)
 
 // Events of sites.
 const (

@@ -146,6 +146,7 @@ func (v resourceRules) nfsExports() {
 			v.add(p+".options", "options separated by commas, without blanks", "the options %q are not valid", e.Options)
 		}
 	}
+	v.nfsStates()
 }
 
 func (v resourceRules) device(path string, f FileSystem) {

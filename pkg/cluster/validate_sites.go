@@ -54,16 +54,17 @@ func (v siteRules) policy(path string, g *ResourceGroup) {
 }
 
 func (v siteRules) writes(path string, g *ResourceGroup) {
-	if g.WritesReach == "" || !v.oneOf(path, g.WritesReach, "any", WritesReachOtherSite) {
+	if g.WritesReach == "" || !v.oneOf(path, g.WritesReach, WritesReachAny, WritesReachOtherSite) || g.WritesReach == WritesReachAny {
 		return
 	}
 	switch r, siteless := v.d.Replicated(g), v.d.NodesIn("", g.Nodes); {
 	case len(v.d.Sites) == 0:
-		v.add(path, defineSites, "the writes of group %s shall reach another site, but the cluster has no sites", g.Name)
+		v.add(path, "define the sites first (clmgr add site NAME NODES=...), "+orAnyStandby(g),
+			"the writes of group %s shall reach another site, but the cluster has no sites", g.Name)
 	case r == nil:
 		v.add(path, "leave it out, or give the group a mirrored disk or a promotable application", "group %s has no data that Holdfast replicates", g.Name)
-	case !r.Synchronous:
-		v.add(path, "an agent that replicates synchronously (docs/tasks/replicated-data.md)", "%s confirms a write before a standby has it", r.Name)
+	case !r.Synchronous && v.d.ApplicationController(r.Name).Params[ParamRepMode] != "": // SafeDefaults judges a silent one
+		v.problems = append(v.problems, notSynchronous(path, g, r))
 	case len(siteless) > 0 && v.d.Node(siteless[0]) != nil && v.d.Node(siteless[0]).Site != "":
 		label := v.d.Node(siteless[0]).Site
 		v.add(path, "a site that is defined", "node %s of group %s names the site %s, which is not defined%s", siteless[0], g.Name, Shortened(label),
@@ -71,8 +72,17 @@ func (v siteRules) writes(path string, g *ResourceGroup) {
 	case len(siteless) > 0:
 		v.add(path, "name its site (clmgr modify node "+siteless[0]+" SITE=NAME)", "node %s of group %s is in no site", siteless[0], g.Name)
 	case len(g.Nodes) > 0 && len(v.d.AwaitedStandbys(g, g.Nodes[0])) == 0:
-		v.add(path, "nodes in two sites", "all nodes of group %s are in site %s", g.Name, v.d.SiteOf(g.Nodes[0]))
+		v.add(path, "nodes in two sites, "+orAnyStandby(g), "all nodes of group %s are in site %s", g.Name, v.d.SiteOf(g.Nodes[0]))
 	}
+}
+
+func notSynchronous(path string, g *ResourceGroup, r *Replicated) Problem {
+	return Problem{Path: path, Text: r.Name + " confirms a write before a standby has it",
+		Want: "the parameter " + ParamRepMode + ":" + RepSync + ", " + orAnyStandby(g)}
+}
+
+func orAnyStandby(g *ResourceGroup) string {
+	return "or first run clmgr modify resource_group " + g.Name + " WRITES_REACH=" + WritesReachAny
 }
 
 // sameSiteSets checks that each set has a site for all its groups, and that no two sets pull at one group.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
 
 // A Change is one difference between two definitions, expressed in clmgr's terms.
@@ -168,6 +169,10 @@ func unseen(class, attribute string, a, b *cluster.Definition, name string) stri
 	case attribute == "URL":
 		if urlOf(a, class, name) != urlOf(b, class, name) {
 			return anotherSecret
+		}
+	case attribute == "WRITES_REACH":
+		if a.Group(name).WritesReach != b.Group(name).WritesReach {
+			return phrase.If(b.Group(name).WritesReach == "", " (until it spans sites)") + phrase.If(a.Group(name).WritesReach == "", " (also across sites)")
 		}
 	case class == "cluster":
 		_, was := a.Settings.Timings[strings.ToLower(attribute)]

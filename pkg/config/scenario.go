@@ -72,6 +72,9 @@ func DecodeScenario(name string, data []byte) (*Scenario, error) {
 		return nil, err
 	}
 	s.Cluster.Defaults()
+	if s.ClusterFile { // as in a new cluster. A simulation needs neither clients nor locks
+		_, _ = s.Cluster.SafeDefaults(true)
+	}
 	if s.Start.IsZero() {
 		s.Start = ScenarioStart
 	}

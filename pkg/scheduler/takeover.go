@@ -166,7 +166,7 @@ func (f *gapFinder) explain(m *model, g *group, crashed ...*state.Node) (gap Gap
 		gap.Why = "its list has no other node"
 	}
 	// Its neighbours never have a current copy, so it waits for its operator as it was told to.
-	gap.ByDesign = gap.ByDesign || g.def.WritesReach != "" && m.sites.awaited(g) != ""
+	gap.ByDesign = gap.ByDesign || g.def.WritesReach == cluster.WritesReachOtherSite && m.sites.awaited(g) != ""
 	return gap, lasts
 }
 

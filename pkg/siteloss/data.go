@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
 )
@@ -20,7 +21,7 @@ func WorstCopies(d *cluster.Definition, site string) (out []Copies) {
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
 		c, inside, r := Copies{Group: g, Current: g.Nodes}, d.NodesIn(site, g.Nodes), d.Replicated(g)
-		if r != nil && r.Synchronous && len(inside) > 1 && g.WritesReach == "" { // the primary waits for one standby
+		if r != nil && r.Synchronous && len(inside) > 1 && g.WritesReach != cluster.WritesReachOtherSite { // the primary waits for one standby
 			c.Current = inside[:2]
 		}
 		out = append(out, c)
@@ -73,14 +74,14 @@ func replicated(d *cluster.Definition, site string, c Copies, r *cluster.Replica
 			return api.SiteAnswer{Is: api.Yes}
 		}
 		return api.SiteAnswer{Is: api.No, Severity: api.SeverityInfo, Sentence: g.Name + " replicates asynchronously, so its last confirmed writes could be lost",
-			Advice: "To lose none, let it replicate synchronously. To see what it has", Command: "clmgr query application_controller " + r.Name}
+			Advice: "To lose none, run this, which restarts the database", Command: cause.Asynchronous.About(r.Name).Command()}
 	}
 	a := api.SiteAnswer{Is: api.No, Sentence: "all current copies of " + g.Name + phrase.If(c.Primary == "", " may be") + phrase.If(c.Primary != "", " are") + " there (" + phrase.And(inside) + ")",
 		Advice: "Writes go on without the other site until a standby there has caught up. To see what it lacks", Command: "clmgr explain " + g.Name}
 	if len(c.Current) > 1 { // a single copy has a warning of its own
 		a.Severity = api.SeverityWarning
 	}
-	if r.Synchronous && g.WritesReach == "" && len(d.NodesIn(site, g.Nodes)) > 1 {
+	if r.Synchronous && g.WritesReach != cluster.WritesReachOtherSite && len(d.NodesIn(site, g.Nodes)) > 1 {
 		a.Advice, a.Command = "Let the primary wait for a standby in another site", "clmgr modify resource_group "+g.Name+" WRITES_REACH="+cluster.WritesReachOtherSite
 	}
 	return a

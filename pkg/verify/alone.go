@@ -48,6 +48,10 @@ func ProblemsError(list []cluster.Problem) error {
 
 // Alone judges the valid definition of a file as a new cluster would.
 func Alone(file string, d *cluster.Definition) api.CheckReport {
+	d = d.Clone()
+	if _, problems := d.SafeDefaults(true); len(problems) > 0 { // whether locks can move depends on the nodes
+		return Unusable(file, ProblemsError(problems))
+	}
 	if err := ForNewCluster(d); err != nil {
 		r := Unusable(file, err)
 		if d.Undecided() && r.Faults[0].Key == "" {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
@@ -52,8 +53,8 @@ var promotableChecks = []Check{
 		Why: "a former primary would come up writable beside the new one", Fix: "keep the system from starting it"},
 	{ID: "V1222", Severity: api.SeverityError, Title: "the database is set up for standbys", run: checkDatabaseSettings, Needs: []string{"databases"},
 		Why: "no other node would get a current copy", Fix: "change the setting on each node"},
-	{ID: "V1223", Severity: api.SeverityWarning, Title: "a takeover loses no confirmed write", run: checkConfirmedWrites, Needs: []string{"databases"},
-		Why: "a takeover can lose confirmed writes", Fix: "use the agent " + cluster.AgentPgsql + " with rep_mode=sync, or waive this if the loss is acceptable"},
+	{ID: cause.CheckConfirmedWrites, Severity: api.SeverityWarning, Title: "a takeover loses no confirmed write", run: checkConfirmedWrites, Needs: []string{"databases"},
+		Why: "a takeover can lose confirmed writes", Fix: "set rep_mode:sync, or waive this if the loss is acceptable"},
 	{ID: "V1224", Severity: api.SeverityWarning, Title: "the primary notices a lost standby soon", run: checkSenderTimeout, Needs: []string{"databases"},
 		Why: "writes can hang that long when the standby or the link to it fails", Fix: "set wal_sender_timeout = 3s on each node"},
 	{ID: "V1225", Severity: api.SeverityWarning, Title: "a former primary can return without a full copy", run: checkRewind, Needs: []string{"databases"},
@@ -164,15 +165,7 @@ func checkDatabaseSettings(in *Input, h *hits) {
 }
 
 func checkConfirmedWrites(in *Input, h *hits) {
-	in.eachPromotable(func(_ *cluster.ResourceGroup, a *cluster.ApplicationController, object string) {
-		if a.Agent == cluster.AgentPgsqlms {
-			h.add("", object, "pgsqlms does not make the primary wait for a standby").
-				fixed("use the agent " + cluster.AgentPgsql + ". Waive this if the loss is acceptable, or if two nodes name each other in " +
-					"synchronous_standby_names; they then stop writing while one is down")
-		} else if a.RepMode() == "async" {
-			h.add("", object, "with rep_mode=async the primary does not wait for a standby")
-		}
-	})
+	checkRisks(in, h)
 	in.eachDatabase(func(node string, _ *cluster.ApplicationController, object string, db Database) {
 		commit := strings.ToLower(db.Settings["synchronous_commit"])
 		if isOff(commit) || commit == "local" || commit == "remote_write" {

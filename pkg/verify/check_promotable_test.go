@@ -62,8 +62,8 @@ var databaseFaults = []struct {
 	{"V1222", "n2", "PostgreSQL 16", func(_ *cluster.ApplicationController, _ *cluster.ResourceGroup, db *verify.Database) {
 		db.Version = "16"
 	}},
-	{"V1223", "", "rep_mode=async", parameter("rep_mode", "async")},
-	{"V1223", "", "pgsqlms", func(a *cluster.ApplicationController, _ *cluster.ResourceGroup, _ *verify.Database) {
+	{"V1223", "", "asynchronously", parameter("rep_mode", "async")},
+	{"V1223", "", "asynchronously", func(a *cluster.ApplicationController, _ *cluster.ResourceGroup, _ *verify.Database) {
 		a.Agent = cluster.AgentPgsqlms
 	}},
 	{"V1223", "n2", "local", setting("synchronous_commit", "local")},

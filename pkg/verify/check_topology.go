@@ -12,7 +12,7 @@ import (
 )
 
 // checkTable lists all checks in numerical order. A number is never reused, even after its check is removed.
-var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, mirrorChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
+var checkTable = slices.Concat(definitionChecks, topologyChecks, storageChecks, mirrorChecks, exportChecks, systemChecks, addressChecks, scriptChecks, agentChecks, policyChecks,
 	serviceChecks, thirdVoteChecks, siteChecks, safetyChecks, securityChecks, capacityChecks, stateChecks, conditionChecks)
 
 var definitionChecks = []Check{

@@ -169,7 +169,8 @@ func (c *pairComparison) suffer(t *testing.T, who contender, p pair, f pairFault
 // beginRecipeLab starts two nodes and a witness with the default profile. It replaces those of standbySettings that a
 // running server can change with the values of the recipe and of Debian.
 func beginRecipeLab(t *testing.T, agent string) standbyLab {
-	w := beginStandbys(t, agent, setup{profile: "default", noWatch: true})
+	mode := map[string]string{"pgsql": "sync", "pgsqlms": "async"}[agent] // as under Pacemaker
+	w := beginStandbys(t, agent, setup{profile: "default", noWatch: true}, "rep_mode: "+mode)
 	for _, n := range w.serving() {
 		w.must(n, "runuser", "-u", "postgres", "--", "sh", "-ec", `cd "$0"
 printf '%s\n' wal_retrieve_retry_interval=1s wal_keep_size=1GB max_wal_size=1GB >>postgresql.conf

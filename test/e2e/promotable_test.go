@@ -107,13 +107,13 @@ func (w standbyLab) current(n int) (nodes []string) {
 }
 
 // moveCrashReturn moves the primary, crashes it, and lets it return, while a client writes.
-func (w standbyLab) moveCrashReturn(synchronous bool) {
+func (w standbyLab) moveCrashReturn() {
 	t := w.t
 	w.sql("create table rows (n bigint primary key)")
 	c := w.write(strings.ReplaceAll(writer, "BIN", w.bin))
 	before := c.await(t, 5)
 	w.clmgr("node1", "move", "resource_group", group, "NODE=node2")
-	moved := c.await(t, 5)
+	c.await(t, 5)
 	t.Logf("the move interrupted writes for %v", c.longestSince(before))
 	w.current(2)
 	before = c.await(t, 5)
@@ -125,9 +125,6 @@ func (w standbyLab) moveCrashReturn(synchronous bool) {
 	w.current(2)
 	c.await(t, 5)
 	acknowledged, _ := c.stop()
-	if !synchronous {
-		acknowledged = acknowledged[:moved]
-	}
 	there := strings.Fields(w.sql("select n from rows"))
 	for _, a := range acknowledged {
 		if !slices.Contains(there, strconv.Itoa(a.n)) {
@@ -140,7 +137,7 @@ func (w standbyLab) moveCrashReturn(synchronous bool) {
 func TestPgsqlMoveCrashReturn(t *testing.T) {
 	t.Parallel()
 	w := beginStandbys(t, "pgsql", setup{fence: true})
-	w.moveCrashReturn(true)
+	w.moveCrashReturn()
 	if got := w.sql("select application_name, sync_state from pg_stat_replication"); got != "node2|sync" {
 		t.Errorf("the primary's standbys are %q", got)
 	}
@@ -149,5 +146,22 @@ func TestPgsqlMoveCrashReturn(t *testing.T) {
 func TestPgsqlmsMoveCrashReturn(t *testing.T) {
 	t.Parallel()
 	long(t)
-	beginStandbys(t, "pgsqlms", setup{fence: true}).moveCrashReturn(false)
+	beginStandbys(t, "pgsqlms", setup{fence: true}).moveCrashReturn()
+}
+
+// check names an asynchronous database. A waiver accepts it, and the advised command mends it while it runs.
+func TestAsynchronousDatabaseIsNamedAndMended(t *testing.T) {
+	t.Parallel()
+	long(t)
+	w := beginStandbys(t, "pgsqlms", setup{fence: true}, "rep_mode: async")
+	const mend = "clmgr modify application_controller db PARAMS+=rep_mode:sync"
+	w.checkReports("node2", 1, "db replicates asynchronously", mend)
+	w.clmgr("node1", "add", "waiver", "loss", "CHECK=V1223", "OBJECT=application_controller db", "REASON=accepted")
+	w.checkReports("node2", 0)
+	w.clmgr("node1", "delete", "waiver", "loss")
+	w.clmgr("node1", strings.Fields(mend)[1:]...)
+	w.checkReports("node2", 0)
+	if got := w.sql("select application_name, sync_state from pg_stat_replication"); got != "node2|sync" {
+		t.Errorf("the primary's standbys are %q", got)
+	}
 }

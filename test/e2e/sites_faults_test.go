@@ -66,7 +66,7 @@ func TestSiteFaults(t *testing.T) {
 }
 
 func beginSiteFaults(t *testing.T, seed uint64, s setup) *faultRun {
-	s.witness, s.rooms, s.rg = true, true, "writes_reach: other_site"
+	s.witness, s.rooms = true, true
 	r := &faultRun{standbyLab: beginStandbys(t, "pgsql", s), dice: rand.New(rand.NewPCG(seed, 0)), record: &pgclient.Record{}, clientBoots: map[string]int{}}
 	r.sql(pgclient.Table)
 	r.startClient(lab.ClientNode, service, "outside")

@@ -169,7 +169,7 @@ func TestGroupWithoutAddressInItsRoomIsNamed(t *testing.T) {
 func TestTrapsOfTwoRoomsAreNamed(t *testing.T) {
 	t.Parallel()
 	long(t)
-	w := beginStandbys(t, "pgsql", setup{nodes: 4, witness: true, rooms: true, fence: true})
+	w := beginStandbys(t, "pgsql", setup{nodes: 4, witness: true, rooms: true, fence: true, rg: "writes_reach: any"})
 	named := func(verifyID, answer string, words ...string) {
 		t.Helper()
 		w.checkReports("node3", 1, words...)

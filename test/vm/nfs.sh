@@ -46,8 +46,8 @@ machines repo,data
 for n in 1 2; do on $n 'printf "#!/bin/sh\ntrue\n" | tee /root/app/start >/root/app/stop; chmod 755 /root/app/*; cp -r /prog/types /etc/holdfast && chown -R root:root /etc/holdfast/types'; done
 cluster careful /dev/vdc <<X
 file_systems: [{name: a, device: /dev/vdd, mount_point: /data, type: ext4}]
-nfs_exports: [{name: files, directory: /data/files, options: "rw,no_root_squash"}]
-resource_groups: [{name: rg, nodes: [n1, n2], fallback: NFB, service_ips: [svc], file_systems: [a], nfs_exports: [files]}]
+nfs_exports: [{name: files, directory: /data/files, clients: [10.9.0.0/24], options: "rw,no_root_squash"}]
+resource_groups: [{name: rg, nodes: [n1, n2], fallback: NFB, service_ips: [svc], file_systems: [a], nfs_exports: [files], nfs_state: none}]
 X
 await 60 "the group is online on n1" online 1
 T=120 on 3 'modprobe -a nfsv4 nfsv3; mkdir -p /v4 /v3
@@ -86,8 +86,7 @@ await 120 "the writer is told so" on 3 'grep failed /root/v4'
 written v4
 
 say "--- the server's memory of its clients goes with the group: it does"
-T=120 on 1 'clmgr add application_controller memory AGENT=user:nfs_state PARAMS=directory:/data/memory >/dev/null &&
-  clmgr modify resource_group rg APPLICATIONS=memory AFTER=svc:memory >/dev/null' || fail "the group does not get it"
+T=120 on 1 'clmgr modify resource_group rg NFS_STATE=/data/memory >/dev/null' || fail "the group does not get it"
 await 60 "the server has it" on 2 'test -s /data/memory/main.sqlite'
 writer v4 lock
 move 1

@@ -22,7 +22,7 @@ type Definitions struct {
 	*member.Member
 	needs     Needs
 	heads     snapshotHeads
-	decoded   lastDecoded
+	decoded   proposals
 	preflight *preflight.Preflight
 }
 
@@ -31,6 +31,7 @@ type Needs struct {
 	ClusterName string
 	SnapshotDir string
 	Executors   executor.Registry
+	OnAIX       bool
 	// KeepVolumeIDs fills in the ids of the repository volumes that a new definition takes over from the old one, and
 	// refuses any other.
 	KeepVolumeIDs func(old, d *cluster.Definition) error
@@ -40,6 +41,7 @@ type Needs struct {
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.
 func New(own *member.Member, needs Needs) *Definitions {
 	m := &Definitions{Member: own, needs: needs, preflight: preflight.New(own, needs.Executors)}
+	m.decoded.view, m.decoded.onAIX = own.View, needs.OnAIX
 	member.Serve(own, rpcKept, func(_ context.Context, _ string, r keptRequest) (keptReply, error) { return m.kept(r), nil })
 	member.Serve(own, rpcFit, func(ctx context.Context, _ string, q fitRequest) (fitAnswer, error) {
 		return lookAtFit(ctx, needs.Executors, q), nil

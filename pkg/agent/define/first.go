@@ -16,7 +16,7 @@ func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d
 	var d *cluster.Definition
 	if c.YAML != "" {
 		var err error
-		if d, err = Decode(c.File, c.YAML); err != nil {
+		if d, err = Proposed(&state.State{}, true, c.File, c.YAML); err != nil {
 			return nil, err
 		}
 		if c.Name != "" && c.Name != d.Name {

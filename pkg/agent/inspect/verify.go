@@ -124,7 +124,7 @@ func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject,
 		sub = subject{name: r.File}
 		sub.name = cmp.Or(sub.name, "the text given")
 		var err error
-		if d, err = define.Decode(r.File, r.YAML); err != nil {
+		if d, err = define.Proposed(view, ins.host.Node.OnAIX(), r.File, r.YAML); err != nil {
 			return nil, sub, err
 		}
 	case view.Staged != nil && !r.Active:
@@ -239,7 +239,7 @@ func (ins *Inspection) lookedAt(ask inspectRequest) *cluster.Definition {
 		d = s.Definition
 	}
 	if ask.YAML != "" {
-		if given, err := define.Decode("", ask.YAML); err == nil {
+		if given, err := define.Proposed(ins.View(), ins.host.Node.OnAIX(), "", ask.YAML); err == nil {
 			d = given
 		}
 	}

@@ -60,6 +60,7 @@ func (bd *Board) Status() api.Status {
 		unwatched(&s)
 		handedOver(&s, view)
 		bd.takeovers(&s, view, bd.withOwnStall(concerns))
+		addRiskySettings(&s, view, bd.needs.OnAIX, now)
 	} else {
 		s.Concerns = staleCause(bd.Concerns.All(view), bd.Name())
 	}

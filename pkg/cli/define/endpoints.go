@@ -56,7 +56,7 @@ func endpointValues(word, value string) ([]string, error) {
 func (v *service) askedApplication(d *cluster.Definition) (string, error) {
 	apps := slices.DeleteFunc(slices.Clone(d.Group(v.group).Applications), func(name string) bool {
 		a := d.ApplicationController(name)
-		return a == nil || a.Agent == nfsStateAgent
+		return a == nil || a.Agent == cluster.AgentNFSState
 	})
 	switch {
 	case len(apps) == 0:

@@ -27,7 +27,11 @@ func (v *service) preflight(ctx context.Context, s *session.Session, what string
 	if err != nil {
 		return err
 	}
+	before := d.Clone()
 	if err := v.add(d, s.Set); err != nil {
+		return err
+	}
+	if _, err := s.Complete(ctx, before, d); err != nil {
 		return err
 	}
 	if err := session.Problems(d); err != nil {

@@ -41,10 +41,8 @@ var serviceAttrs = []grammar.Argument{
 	{"TYPE", "type,...", "short form: the type of all file systems, or of each (default: detected)"},
 	{"OPTIONS", "options", "short form: options for mount -o"},
 	{"EXPORT", "path,...", "short form: directories to export with NFS"},
-	{"CLIENTS", "host,...", "short form: hosts or networks that may mount the exports (default: all)"},
+	{"CLIENTS", "host,...", "short form: hosts or networks that may mount the exports; '*' admits every host"},
 	{"EXPORT_OPTIONS", "options", "short form: options for exportfs -o (default: rw)"},
-	{"NFS_STATE", "path|none", "short form: where the NFS server records its clients, so that NFSv4 locks survive a move " +
-		"(default on Linux: MOUNT_POINT/" + nfsStateDir + ")"},
 	{"CHECK", "name,...|command", "short form: processes that must run on a node, or a program that must exit with 0 there, for the group " +
 		"to run there. It is for something that runs on all nodes by itself, such as haproxy"},
 	{"PROMOTABLE", "true|false", "short form: AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
@@ -64,7 +62,7 @@ var serviceAttrs = []grammar.Argument{
 var serviceNeeds = map[string][]string{
 	"START": {"STOP"}, "STOP": {"START"}, "PARAMS": {"AGENT"}, "PROMOTABLE": {"AGENT"},
 	"DEVICE": {"MOUNT_POINT"}, "MOUNT_POINT": {"DEVICE"}, "TYPE": {"DEVICE", "MOUNT_POINT"}, "OPTIONS": {"DEVICE", "MOUNT_POINT"},
-	"CLIENTS": {"EXPORT"}, "EXPORT_OPTIONS": {"EXPORT"}, "NFS_STATE": {"EXPORT"},
+	"EXPORT": {"CLIENTS"}, "CLIENTS": {"EXPORT"}, "EXPORT_OPTIONS": {"EXPORT"},
 	"ROUTED": {"ADDRESS"}, "ROUTED_BY": {"ADDRESS"}, "ROUTED_PARAMS": {"ROUTED_BY"},
 }
 
@@ -181,8 +179,8 @@ func (v *service) checkWords(what string) error {
 	if len(missing) > 0 {
 		return exit.Fail(exit.Missing, "%s: %s", what, strings.Join(missing, "; "))
 	}
-	for _, name := range []string{"MOUNT_POINT", "EXPORT", "NFS_STATE"} {
-		if w[name] != "" && !strings.HasPrefix(w[name], "/") && (name != "NFS_STATE" || !strings.EqualFold(w[name], "none")) {
+	for _, name := range []string{"MOUNT_POINT", "EXPORT"} {
+		if w[name] != "" && !strings.HasPrefix(w[name], "/") {
 			return exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /srv/data", name, console.Printable(w[name]))
 		}
 	}

@@ -3,8 +3,6 @@ package define
 import (
 	"cmp"
 	"fmt"
-	"path"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,11 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/internal/phrase"
-)
-
-const (
-	nfsStateAgent = "user:nfs_state"
-	nfsStateDir   = ".nfs_state"
 )
 
 // add defines the group and its resources. set holds the group's own attributes.
@@ -145,42 +138,7 @@ func (v *service) addExports(d *cluster.Definition) error {
 		g := d.Group(v.group)
 		g.NFSExports = append(g.NFSExports, name)
 	}
-	dir := v.nfsState(d)
-	if dir == "" {
-		return nil
-	}
-	name := v.name("nfs_state", 0)
-	if err := v.create(d, "application_controller", name, "AGENT", nfsStateAgent, "PARAMS", cluster.JoinCommand([]string{"directory:" + dir})); err != nil {
-		return err
-	}
-	g := d.Group(v.group)
-	g.Applications = append(g.Applications, name)
-	for _, ip := range g.ServiceIPs { // clients must not reach the server before it knows them
-		if g.After == nil {
-			g.After = map[string][]string{}
-		}
-		g.After[ip] = append(g.After[ip], name)
-	}
 	return nil
-}
-
-// nfsState returns the directory for the NFS server's record of its clients, or "" for none. A server has only one
-// record, so only the first group gets it by default.
-func (v *service) nfsState(d *cluster.Definition) string {
-	w := v.words
-	taken := slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
-		return a.Agent == nfsStateAgent && len(d.Users("application_controller", a.Name)) > 0
-	})
-	switch {
-	case strings.EqualFold(w["NFS_STATE"], "none"):
-		return ""
-	case w["NFS_STATE"] != "":
-		return cleanPath(w["NFS_STATE"])
-	case w["EXPORT"] == "", w["DEVICE"] == "", taken, runtime.GOOS != "linux", d.Group(v.group).Concurrent():
-		return ""
-	}
-	_, points := v.storage()
-	return path.Join(points[0], nfsStateDir)
 }
 
 func (v *service) addApplication(d *cluster.Definition) error {
@@ -246,14 +204,12 @@ func (v *service) summary(d *cluster.Definition) string {
 	}
 	for _, name := range g.NFSExports {
 		if e := d.NFSExport(name); e != nil {
-			line("nfs_export", "%s: %s (%s) for %s", name, e.Directory, e.Options, cmp.Or(strings.Join(e.Clients, ", "), "all clients"))
+			line("nfs_export", "%s: %s (%s) for %s", name, e.Directory, e.Options, strings.Join(e.Clients, ", "))
 		}
 	}
 	w := v.words
-	if a := d.ApplicationController(v.name("nfs_state", 0)); a != nil && slices.Contains(g.Applications, a.Name) {
+	if a := d.NFSStateOf(g); a != nil {
 		line("application_controller", "%s: keeps NFSv4 locks, in %s", a.Name, a.Params["directory"])
-	} else if w["EXPORT"] != "" {
-		line("NFSv4 locks", "are lost when the group moves, because it has no NFS_STATE")
 	}
 	for i, agent := range v.agents() {
 		line("application_controller", "%s: %s", v.name("app", i), agent)

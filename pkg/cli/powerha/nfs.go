@@ -77,10 +77,11 @@ func (w *nfsWords) prepare(ctx context.Context, s *session.Session, d *cluster.D
 				return err
 			}
 		}
-		if open := slices.DeleteFunc(exported, func(dir string) bool {
-			return w.options[path.Clean(dir)] != "" || slices.ContainsFunc(d.NFSExports, func(e cluster.NFSExport) bool { return e.Directory == path.Clean(dir) })
-		}); len(open) > 0 {
-			s.Notice("every host may mount %s. To limit that: clmgr modify nfs_export NAME CLIENTS=...", console.Join(slices.Compact(slices.Sorted(slices.Values(open)))))
+		if closed := slices.DeleteFunc(exported, func(dir string) bool {
+			return namesAccess(w.options[path.Clean(dir)]) || slices.ContainsFunc(d.NFSExports, func(e cluster.NFSExport) bool { return e.Directory == path.Clean(dir) })
+		}); len(closed) > 0 {
+			s.Notice("only the nodes of %s%s may mount %s. To admit its clients: clmgr modify nfs_export NAME CLIENTS+=HOST,...", group,
+				phrase.If(len(w.options) > 0, ", and the hosts in its line of "+exportsFile+","), console.Join(slices.Compact(slices.Sorted(slices.Values(closed)))))
 		}
 	}
 	if value, given := w.values["MOUNT_FILESYSTEM"]; given && value == "" {
@@ -147,6 +148,9 @@ func (w *nfsWords) export(d *cluster.Definition, g *cluster.ResourceGroup) {
 				Name: freeName(g.Name+"_"+path.Base(dir), longestName, func(name string) bool { return d.NFSExport(name) != nil })}
 			if w.onAIX && e.Options == "" {
 				e.Options = "rw,root=" + strings.Join(g.Nodes, ":")
+			}
+			if !namesAccess(e.Options) {
+				e.Clients = withClients(nodesAsClients(d, g, g.Nodes, w.onAIX), hostsIn(e.Options))
 			}
 			at, d.NFSExports = len(d.NFSExports), append(d.NFSExports, e)
 		}
@@ -229,11 +233,15 @@ func (w *nfsWords) mount(d *cluster.Definition, group string) error {
 		d.Dependencies = append(d.Dependencies, cluster.Dependency{Start: name, After: group})
 	}
 	g := d.Group(name)
+	newcomers := slices.DeleteFunc(slices.Clone(d.Group(group).Nodes), g.Has)
 	g.Nodes, g.FileSystems = slices.Clone(d.Group(group).Nodes), nil
 	for _, pair := range mounts {
 		point, dir, _ := strings.Cut(pair, ";")
 		if !path.IsAbs(point) || !path.IsAbs(dir) || path.Clean(point) == path.Clean(dir) {
 			return exit.Fail(exit.Incorrect, "MOUNT_FILESYSTEM=%s: use two different directories in quotes, such as '/mnt;/data'", console.Printable(pair))
+		}
+		if old != nil {
+			admit(d, d.Group(group), path.Clean(dir), newcomers)
 		}
 		at := slices.IndexFunc(d.FileSystems, func(f cluster.FileSystem) bool {
 			return f.MountPoint == path.Clean(point) && slices.Contains(old, f.Name)

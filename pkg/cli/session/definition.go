@@ -51,6 +51,11 @@ func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.De
 		reply, mine, err := s.tryEdit(ctx, what, change, last)
 		late := api.CodeOf(err) == api.CodeConflict || err == nil && reply.Refused != "" && s.isLate(ctx, mine)
 		if !late || attempt == editAttempts || ctx.Err() != nil {
+			if err == nil && reply.Refused == "" && mine != nil {
+				for _, note := range mine.notes {
+					s.Notice("%s", note)
+				}
+			}
 			return reply, err
 		}
 		last = mine
@@ -61,7 +66,8 @@ func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.De
 type edited struct {
 	from, to *cluster.Definition
 	version  api.Definition
-	stops    string // the interruptions that were announced
+	stops    string   // the interruptions that were announced
+	notes    []string // on the defaults that were chosen
 }
 
 // isLate reports whether a change's base is no longer the newest definition, in which case the change may be retried on
@@ -91,6 +97,10 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	before := d.Clone()
 	if err := change(d); err != nil {
 		s.WarnIfOld(ctx) // an object may be missing, or exist, only in an old definition
+		return api.Reply{}, nil, err
+	}
+	notes, err := s.Complete(ctx, before, d)
+	if err != nil {
 		return api.Reply{}, nil, err
 	}
 	if d.Equal(before) && !s.PlanOnly {
@@ -127,7 +137,7 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	}
 	reply, err := s.SendDefinition(whole, what, api.DefinitionChange{YAML: string(text), BaseVersion: now.Version,
 		Comment: what + modifiedAttributes(before, d), Force: s.Force, Stage: s.Staged, StagedVersion: now.StagedVersion})
-	return reply, &edited{from: before, to: d, version: now, stops: stops}, s.typedFaults(d, err)
+	return reply, &edited{from: before, to: d, version: now, stops: stops, notes: notes}, s.typedFaults(d, err)
 }
 
 // modifiedAttributes names them for the audit log. It leaves out the values, which may hold a password.
@@ -221,8 +231,10 @@ func (s *Session) SendDefinition(ctx context.Context, what string, c api.Definit
 
 // Problems validates a changed definition locally, before the cluster does, so that the messages refer to what was
 // typed.
-func Problems(d *cluster.Definition) error {
-	list := d.Validate()
+func Problems(d *cluster.Definition) error { return refusal(d, d.Validate()) }
+
+// refusal returns the error for the problems of a changed definition, or nil if there are none.
+func refusal(d *cluster.Definition, list []cluster.Problem) error {
 	if len(list) == 0 {
 		return nil
 	}

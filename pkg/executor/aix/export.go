@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/internal/safepath"
 )
@@ -47,7 +49,7 @@ func exportOptions(r executor.Resource) string {
 	if options == "" {
 		options = "rw"
 	}
-	if len(e.Clients) > 0 {
+	if len(e.Clients) > 0 && !slices.Contains(e.Clients, cluster.AllClients) { // AIX has no word for every host
 		options += ",access=" + strings.Join(e.Clients, ":")
 	}
 	return options

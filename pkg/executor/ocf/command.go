@@ -3,7 +3,9 @@ package ocf
 import (
 	"context"
 	"fmt"
+	"maps"
 
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
 
@@ -17,7 +19,11 @@ func (x *Applications) Command(ctx context.Context, r executor.Resource, action 
 	if err != nil {
 		return executor.Command{}, fmt.Errorf("application %s: %w", r.Name, err)
 	}
-	if err := a.meta.Check(r.App.Params); err != nil {
+	params := maps.Clone(r.App.Params)
+	if r.App.Promotable {
+		delete(params, cluster.ParamRepMode) // it is for Holdfast, and only one of the agents knows it
+	}
+	if err := a.meta.Check(params); err != nil {
 		return executor.Command{}, fmt.Errorf("application %s (%s): %w", r.Name, a.name, err)
 	}
 	return x.command(ctx, r, a, call{action: action, watching: action == "monitor"})

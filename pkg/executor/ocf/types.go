@@ -17,6 +17,9 @@ import (
 // DefaultTypes is the directory of the resource types that a node's administrator has defined.
 const DefaultTypes = "/etc/holdfast/types"
 
+// shippedTypes has the resource types that come with the package. Tests replace it.
+var shippedTypes = "/usr/libexec/holdfast/types"
+
 // Manifest is the name of the file that describes a resource type. It is in the same directory as the type's scripts.
 const Manifest = "type.yaml"
 
@@ -60,6 +63,11 @@ func (c *types) find(_ context.Context, r executor.Resource) (*agent, error) {
 		return nil, fmt.Errorf("internal error: %s is not a resource type", name)
 	}
 	dir := filepath.Join(c.o.Dir, name.Type)
+	if _, err := os.Lstat(dir); errors.Is(err, os.ErrNotExist) { // the administrator's own copy comes first
+		if _, err := os.Stat(filepath.Join(shippedTypes, name.Type)); err == nil {
+			dir = filepath.Join(shippedTypes, name.Type)
+		}
+	}
 	t, err := c.read(name, filepath.Join(dir, Manifest))
 	if err != nil {
 		return nil, err

@@ -11,6 +11,14 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
+	if slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
+		return a.Promotable && a.Agent == cluster.AgentPgsqlms && a.Params[cluster.ParamRepMode] != ""
+	}) {
+		return 14 // an older daemon would not wait for a standby
+	}
+	if slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny }) {
+		return 14 // an older daemon would drop the choice, and the default would take its place
+	}
 	if slices.ContainsFunc(d.ServiceIPs, func(s cluster.ServiceIP) bool { return s.Routed || s.RoutedBy != "" }) ||
 		slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.ProbePort != 0 }) ||
 		slices.ContainsFunc(d.Conditions, func(c cluster.Condition) bool { return c.StandbyOf != "" }) {

@@ -1,0 +1,36 @@
+package status
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/verdict"
+)
+
+// remedyFormat is the oldest format of the log that can store each remedy.
+const remedyFormat = 14
+
+// addRiskySettings names the settings that can lose data, unless a waiver accepts them. It waits for the end of a rolling
+// upgrade, because a warning would hold that up, and an older daemon refuses the remedy.
+func addRiskySettings(s *api.Status, view *state.State, onAIX bool, now time.Time) {
+	risks := view.Definition.Risks(onAIX)
+	if len(risks) == 0 || len(view.BehindFormat(remedyFormat)) > 0 {
+		return
+	}
+	for _, r := range risks {
+		if !r.Waived(view.Definition, now) && (r.Check != cause.CheckSiteCopy || !warnsOfCopies(s.Site(r.Cause.Object))) {
+			s.Cluster.Findings = append(s.Cluster.Findings, verdict.ProblemOf(r.Cause))
+		}
+	}
+}
+
+// warnsOfCopies reports whether the site's own answer says already that it has all current copies.
+func warnsOfCopies(site *api.Site) bool {
+	if site == nil || site.Loss == nil {
+		return false
+	}
+	a := site.Loss.Answer(api.CopyLeft)
+	return a != nil && a.Severity == api.SeverityWarning
+}
