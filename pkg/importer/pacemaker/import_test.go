@@ -204,7 +204,7 @@ func TestTranslations(t *testing.T) {
 			want: []string{"promotable: true", "applications: [pg, y]", "!serial", "!after"}, changed: "last record"},
 		{name: "order of PAF's guide", cib: cibOf(wrap("master", "m", primitive("pg", "pgsqlms"))+vip("x", "10.1.1.5"), with("x", "m", "INFINITY", `with-rsc-role="Master"`)+
 			before("m", "x", `first-action="promote" then-action="start" symmetrical="false"`)+before("m", "x", `first-action="demote" then-action="stop" symmetrical="false"`)),
-			want: []string{"service_ips: [x]", "!serial"}},
+			want: []string{"service_ips: [x]", "!serial", "params: {rep_mode: async}"}},
 		{name: "fence devices with levels", cib: cibOf(primitive("bmc", "stonith:external/ipmi", params("hostname=a", "ipaddr=10.9.0.1", "interface=lanplus"))+
 			primitive("pdu", "stonith:fence_apc", params("pcmk_host_map=a:1;b:2,3", "pcmk_delay_max=9", "action=reboot")), "",
 			`<fencing-topology><fencing-level target="a" index="1" devices="bmc"/><fencing-level target-pattern="^a" index="2" devices="pdu"/></fencing-topology>`),
@@ -262,6 +262,19 @@ func TestTranslations(t *testing.T) {
 				t.Errorf("no change says %q: %+v", c.changed, r.Findings)
 			}
 		})
+	}
+}
+
+func TestImportSaysWhatAsynchronousReplicationLoses(t *testing.T) {
+	for resource, warns := range map[string]bool{
+		primitive("pg", "pgsqlms"):                         true,
+		primitive("pg", "pgsql", params("rep_mode=async")): true,
+		primitive("pg", "pgsql", params("rep_mode=sync")):  false,
+	} {
+		r := mustImport(t, cibOf(wrap("master", "m", resource), ""))
+		if said := strings.Contains(strings.Join(r.Notes, "\n"), "can lose confirmed writes"); said != warns || strings.Contains(flat(r), "rep_mode: async") != warns {
+			t.Errorf("%s: %q\n%s", resource, r.Notes, flat(r))
+		}
 	}
 }
 

@@ -195,9 +195,25 @@ func (w *writer) application(m *member) importer.Object {
 		a.Agent = "systemd:" + m.Type
 	}
 	w.parameters(m, &a, into)
+	w.replication(&a, into)
 	w.operations(m, &a, into)
 	w.def.ApplicationControllers = append(w.def.ApplicationControllers, a)
 	return into
+}
+
+// replication writes down the mode that the source had, because the default of a new application is another.
+func (w *writer) replication(a *cluster.ApplicationController, into importer.Object) {
+	if !a.Promotable {
+		return
+	}
+	switch {
+	case a.Agent == cluster.AgentPgsqlms:
+		a.Params[cluster.ParamRepMode] = cluster.RepAsync
+		w.b.Note("%s keeps rep_mode: async, because pgsqlms does not wait for a standby. Unless synchronous_standby_names does that, "+
+			"a takeover can lose confirmed writes. To lose none, set rep_mode: sync", into)
+	case a.RepMode() == cluster.RepAsync:
+		w.b.Note("%s keeps rep_mode: async, so a takeover can lose confirmed writes. To lose none, set rep_mode: sync", into)
+	}
 }
 
 // secretInFile is what cibsecret leaves in the CIB.
