@@ -33,7 +33,7 @@ func (a *Agent) openMembership() {
 type lifecycle struct{ a *Agent }
 
 func (l lifecycle) Definition(ctx context.Context, node string, c api.CreateCluster) (*cluster.Definition, lease.Params, error) {
-	d, err := define.First(c, node, l.a.opt.NodeFile, volume.KeepIDs)
+	d, err := define.First(c, node, l.a.opt.NodeFile, l.a.opt.Node.OnAIX(), volume.KeepIDs)
 	if err == nil {
 		err = l.a.fitsAlone(ctx, node, d, c.File)
 	}

@@ -12,11 +12,11 @@ import (
 
 // First returns the definition with which node self founds a cluster, built from a whole file or from nodes and their
 // addresses. For keepVolumeIDs, see Needs.
-func First(c api.CreateCluster, self, nodeFile string, keepVolumeIDs func(old, d *cluster.Definition) error) (*cluster.Definition, error) {
+func First(c api.CreateCluster, self, nodeFile string, onAIX bool, keepVolumeIDs func(old, d *cluster.Definition) error) (*cluster.Definition, error) {
 	var d *cluster.Definition
 	if c.YAML != "" {
 		var err error
-		if d, err = Proposed(&state.State{}, true, c.File, c.YAML); err != nil {
+		if d, err = Proposed(&state.State{}, onAIX, c.File, c.YAML); err != nil {
 			return nil, err
 		}
 		if c.Name != "" && c.Name != d.Name {

@@ -33,7 +33,7 @@ func TestFirstDefinitionIsValidated(t *testing.T) {
 		{"an id of a volume", api.CreateCluster{Name: "c", Nodes: three}, "no ids"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			d, err := First(tc.c, "n1", "/etc/node.yaml", func(old, _ *cluster.Definition) error {
+			d, err := First(tc.c, "n1", "/etc/node.yaml", false, func(old, _ *cluster.Definition) error {
 				if old != nil {
 					t.Error("a new cluster has no older definition")
 				}

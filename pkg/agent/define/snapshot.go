@@ -270,7 +270,7 @@ func (defs *Definitions) AddSnapshot(ctx context.Context, who api.Caller, s api.
 	keep := &config.Snapshot{Name: s.Name, Description: s.Description, Cluster: defs.needs.ClusterName, Version: view.DefinitionVersion, Taken: defs.Wall(), By: who.String(),
 		Definition: view.Definition}
 	if s.YAML != "" {
-		if keep.Definition, err = Decode(s.Name, s.YAML); err != nil {
+		if keep.Definition, err = Proposed(view, defs.needs.OnAIX, s.Name, s.YAML); err != nil {
 			return api.SnapshotReply{}, err
 		}
 		keep.Version = 0
