@@ -76,6 +76,8 @@ func dataIs(g *api.Group, c *api.Copy) string {
 		return "its copy is not the source"
 	case c.State == api.CopyKept:
 		return "its copy is kept until " + discardCommand(g, c.Node)
+	case c.Partial && c.Since == nil && c.Standby == api.StandbyFailed: // it was current
+		return "its copy is missing or half copied"
 	case c.Partial:
 		return "its copy is half copied"
 	case c.Ends:

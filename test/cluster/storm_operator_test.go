@@ -172,7 +172,7 @@ func (s *storm) replace(node string) (repair func()) {
 	must(s.t, os.RemoveAll(filepath.Join(m.dir, "state")))
 	must(s.t, os.Mkdir(filepath.Join(m.dir, "state"), 0o700))
 	if s.db != nil {
-		s.db.do(func() { s.db.servers[node].rows = nil })
+		s.db.do(func() { s.db.servers[node].rows, s.db.servers[node].foreign = nil, false })
 	}
 	release := s.facts.hold(empty, node)
 	s.pass(s.limit())

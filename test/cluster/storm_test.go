@@ -36,6 +36,7 @@ var lessons = []string{
 	"database:5270:others-reverted-cut",
 	"database:1527:standby-monitor-hangs,standby-reverted-briefly",
 	"database:2222:standby-reverted-briefly,move",
+	"database:1:copy-put-back,holder-off",
 	"rooms:5994:holder-monitor-fails,holder-stop-fails+400ms,holder-reverted",
 	"rooms:1:standby-monitor-hangs+1s,holder-monitor-fails,holder-disk-full,holder-off",
 	"rooms:1:standby-monitor-fails,holder-off",

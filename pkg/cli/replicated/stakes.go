@@ -27,7 +27,7 @@ func weighLoss(st *api.Status, g *api.Group, node string) stakes {
 		return stakes{refused: goal.GroupIs(st, g.Name, holder) + ", so no data is lost. To go on with the copy on " + node +
 			" anyway, first run: clmgr offline resource_group " + g.Name}
 	case c.Partial:
-		return stakes{refused: "the copy on " + node + " is half copied, so it cannot be used. Bring back a node with a whole copy, or restore a backup"}
+		return stakes{refused: "the copy on " + node + " is missing or half copied, so it cannot be used. Bring back a node with a whole copy, or restore a backup"}
 	}
 	cost := "For " + g.Name + ", " + verdict.Loss(g, node) + "."
 	if replaced {

@@ -12,12 +12,17 @@ import (
 // The log keeps and discards by node. An operator decides about the copy that the node had at that time.
 
 // shownAttribute is the stamp of the stopped copy that the node has while the log keeps it. It outlasts a discard, and
-// ends when that copy has been overwritten or is current.
+// is spent by an overwrite. It ends when the node's copy is current.
 const shownAttribute = "holdfast-shown"
 
 // show records which copy a discard would be about. After a failure the copy is only kept once more.
 func (a app) show(v replica.View) {
 	_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, shownAttribute, &copies.Value{Text: string(a.dir.Stamp())})
+}
+
+// spendShown follows an overwrite, so that the same copy needs a new discard if it comes back.
+func (a app) spendShown(v replica.View) {
+	_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, shownAttribute, &copies.Value{Text: "spent"})
 }
 
 func (a app) forgetShown(v replica.View) {

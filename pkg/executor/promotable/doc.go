@@ -3,9 +3,9 @@
 // chooses, and they promote and stop a server without regard to its position.
 //
 // Package copies relies on the holder to commit Stale before its primary confirms a write alone. That is done in
-// tracker.go and lead.go. Two more guards assume nothing about the server's settings: a copy is promoted only at the
-// end of its WAL and of what was promised (replay.go), and is overwritten only if it has no commit that may be
-// confirmed and that the primary lacks (repair.go), or if an operator has discarded that very copy (consent.go).
+// tracker.go and lead.go. Two more guards assume nothing about the server's settings: a copy is promoted only at the end
+// of its WAL and of what was promised (replay.go), and is overwritten only if it has no commit that may be confirmed and
+// that the primary lacks (repair.go), or if an operator has discarded that very copy (consent.go).
 //
 // # Positions
 //
@@ -21,11 +21,11 @@
 // confirmed: every ten seconds, and its last commit after a planned stop. Only then are the other copies made stale, so
 // a refusal leaves the old primary able to go on.
 //
-// Before an overwrite the node finds where its history leaves the primary's, and counts its commits from there. After
-// an ordinary crash there are some, whose clients were still waiting. To tell those apart, the primary's node notes in
+// Before an overwrite the node finds where its history leaves the primary's, and counts its commits from there. After an
+// ordinary crash there are some, whose clients were still waiting. To tell those apart, the primary's node notes in
 // PGDATA.holdfast/tail, four times a second, how far the proven standby has confirmed. It erases that note whenever a
-// commit could end without that standby. Commits are given up only if the note exists and lies before the fork, and
-// only up to the end of that run of the server. The note reaches the disk once a second, so the copy is set aside first if
+// commit could end without that standby. Commits are given up only if the note exists and lies before the fork, and only
+// up to the end of that run of the server. The note reaches the disk once a second, so the copy is set aside first if
 // the next primary may have gone back by that second (aside.go).
 //
 // A primary that is restored by hand stays on its timeline, and soon passes its old position. So its node compares the

@@ -43,14 +43,19 @@ func (a app) recordCheckpoint(ctx context.Context, v replica.View) {
 		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, nil)
 		return
 	}
-	if !a.files().IsNoted() {
-		_, _ = unlessHung(ctx, func() (struct{}, error) { return struct{}{}, a.server().NoteOwn(ctx) })
-	}
+	a.noteOwn(ctx)
 	if a.dir.LastCheckpoint() == a.announcedCheckpoint(v) {
 		return
 	}
 	if at, err := unlessHung(ctx, a.dir.LastingCheckpoint); err == nil && at != 0 {
 		_ = a.o.Cluster.SetAttribute(a.r.Group, v.Self, checkpointAttribute, &copies.Value{Text: at.String()})
+	}
+}
+
+// noteOwn is for a copy that is current, or follows the primary. After a failure the next call tries again.
+func (a app) noteOwn(ctx context.Context) {
+	if !a.files().IsNoted() {
+		_, _ = unlessHung(ctx, func() (struct{}, error) { return struct{}{}, a.server().NoteOwn(ctx) })
 	}
 }
 

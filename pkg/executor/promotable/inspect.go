@@ -37,6 +37,7 @@ func (f *follower) inspect(ctx context.Context, v replica.View, s postgres.Serve
 	follows := now.Receiver != 0 && now.Receiver == f.inspected.Receiver && now.Replayed > f.inspected.Replayed
 	if f.inspected = now; follows && v.Online && f.sameLineage(v, s) {
 		f.standbyRisks.set(ofEvidence, evidenceRisk(s.SetTail(ctx, f.tailOf(v, now)))...)
+		f.noteOwn(ctx)
 	}
 	if time.Since(f.surveyed) >= surveyEvery {
 		f.surveyed = time.Now()

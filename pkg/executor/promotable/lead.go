@@ -125,7 +125,7 @@ func (l *leader) alertStandbys(ctx context.Context) {
 	for _, node := range others(v) {
 		var unconnected bool
 		l.watch.with(func(g *standbyTracker) { unconnected = len(g.seen.SendersOf(node)) == 0 })
-		if (away || v.HandsOff && unconnected) && slices.Contains(v.Alive, node) {
+		if (away && v.Copies.IsCurrent(node) || v.HandsOff && (away || unconnected)) && slices.Contains(v.Alive, node) {
 			_, _ = l.descriptionOf(ctx, node) // it is repeated
 		}
 	}

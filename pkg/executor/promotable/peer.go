@@ -67,7 +67,7 @@ func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind
 // the holder's call, because nothing else runs on the standby's node while the group is suspended.
 func (a app) guardLastWAL(ctx context.Context, s postgres.Server, now postgres.Reception) {
 	err := s.DropSavedWAL(ctx, now)
-	if v := a.view(); now.Receiver == 0 && (v.Online || v.HandsOff) {
+	if v := a.view(); now.Receiver == 0 && (v.Online && v.Copies.IsCurrent(v.Self) || v.HandsOff) {
 		err = s.SaveLastWAL(ctx, now)
 	}
 	if err != nil && ctx.Err() == nil {

@@ -58,8 +58,8 @@ func TestDiscardCoversOnlyTheCopyThatWasShown(t *testing.T) {
 	shell(t, a, "rmdir data; mv first data")
 	expect("a copy that was not there at the discard", false)
 
-	f.forgetShown(c.view)
-	shell(t, a, "rm -r data data.holdfast/own; mv third data")
+	f.spendShown(c.view)
+	shell(t, a, "rm -r data; mv third data")
 	expect("a copy that is put back after the overwrite", false)
 }
 

@@ -112,7 +112,7 @@ func (f *follower) replace(ctx context.Context, v replica.View, s postgres.Serve
 	if err != nil {
 		return fmt.Errorf("%s, and it cannot be copied from the primary on %s: %w", d.Why, v.Holder, err)
 	}
-	if f.forgetShown(v); d == unexplained {
+	if f.spendShown(v); d == unexplained {
 		f.copiedIn = v.Generation
 	}
 	f.stuckSince = time.Time{}

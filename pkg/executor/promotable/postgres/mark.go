@@ -41,8 +41,8 @@ func (d Directory) Stamp() Stamp {
 	return stamp
 }
 
-// An ownCopy is what the node noted of its copy while that was current. The note lies beside the data, so it goes back
-// with a snapshot of the machine, but not with the data directory.
+// An ownCopy is what the node noted of its copy while that was current or followed the primary. The note lies beside
+// the data, so it goes back with a snapshot of the machine, but not with the data directory.
 type ownCopy struct {
 	system, lineage string
 	checkpoint      Point
