@@ -37,6 +37,23 @@ func CheckWrapped(node, path string, args []string) error {
 	return nil
 }
 
+// CheckWrappedOwners refuses a command that runs, through a wrapper and with its own rights, a file that others than root
+// can change. It needs no more of such a file, because the command may do without it.
+func CheckWrappedOwners(node, path string, args []string) error {
+	for _, p := range shellwords.Wrapped(slices.Concat([]string{path}, args)) {
+		if !filepath.IsAbs(p.Name) || p.Node != "" && p.Node != node {
+			continue
+		}
+		if info, err := os.Stat(p.Name); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if err := CheckOwners(p.Name); err != nil && !errors.As(err, new(absentError)) {
+			return err
+		}
+	}
+	return nil
+}
+
 // inServicePath returns the file that a detached command means by a name, or "" if there is none.
 func inServicePath(name string) string {
 	if filepath.IsAbs(name) {

@@ -250,10 +250,13 @@ func (r *Runner) admit(ctx context.Context, c Command) error {
 	if c.Trusted {
 		return nil
 	}
-	if err := CheckScript(c.Path); err != nil || !c.Detached {
+	if err := CheckScript(c.Path); err != nil {
 		return err
 	}
-	return CheckWrapped(r.Node(), c.Path, c.Args)
+	if c.Detached {
+		return CheckWrapped(r.Node(), c.Path, c.Args)
+	}
+	return CheckWrappedOwners(r.Node(), c.Path, c.Args)
 }
 
 // begin prepares the cgroup, the output and the durable record, in this order, so that everything the record refers to

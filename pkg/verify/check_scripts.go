@@ -253,10 +253,6 @@ func checkScriptSafe(in *Input, h *hits) {
 		if f.Mode&0o022 != 0 {
 			hit.fixBy(Action{Kind: ActionChmod, Path: u.path, Mode: f.Mode &^ 0o022})
 		}
-		if u.wrapped && !u.detached { // to refuse it would stop a service that an earlier release has run
-			hit.Why = "a wrapper such as a shell runs " + u.path + " as root, so anyone who can change it has root's rights. " +
-				"The daemon still runs it"
-		}
 	}
 	in.eachScript(func(n *cluster.Node, u use, f File) {
 		if isScript(f) && f.Mode&0o111 != 0 && f.Unsafe != "" {

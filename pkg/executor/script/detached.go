@@ -101,10 +101,13 @@ func (x *Applications) stopDetached(ctx context.Context, r executor.Resource) ex
 	return executor.Result{Status: executor.Stopped, Detail: detail}
 }
 
-// checkWrapped checks the programs that a detached application's scripts run through a wrapper.
+// checkWrapped checks the programs that an application's scripts run through a wrapper.
 func (x *Applications) checkWrapped(r executor.Resource) error {
-	a, node := r.App, x.run.Node()
-	err := errors.Join(executor.CheckWrapped(node, a.StartScript, a.StartArgs), executor.CheckWrapped(node, a.StopScript, a.StopArgs))
+	a, node, check := r.App, x.run.Node(), executor.CheckWrappedOwners
+	if a.Detached {
+		check = executor.CheckWrapped
+	}
+	err := errors.Join(check(node, a.StartScript, a.StartArgs), check(node, a.StopScript, a.StopArgs))
 	if err != nil {
 		return fmt.Errorf("a script of application %s: %w", a.Name, err)
 	}

@@ -94,9 +94,7 @@ func (x *Applications) Validate(_ context.Context, r executor.Resource) error {
 			errs = append(errs, fmt.Errorf("%s of application %s: %w", s.what, a.Name, err))
 		}
 	}
-	if a.Detached {
-		errs = append(errs, x.checkWrapped(r))
-	}
+	errs = append(errs, x.checkWrapped(r))
 	switch a.StartupMode {
 	case "", "foreground", "background":
 	default:
