@@ -174,6 +174,7 @@ func New(opt Options) (*Agent, error) {
 	executor.AllowPrograms(opt.Node.Programs)
 	a := &Agent{log: opt.Logger.With("component", "agent"), changed: make(chan struct{}), fatal: make(chan error, 4)}
 	diskspace.CutOutputs(opt.Node, a.log)
+	diskspace.CloseLogs(opt.Node, a.log)
 	for _, dir := range []string{opt.Node.StateDir, opt.Node.RunDir, opt.Node.LogDir} {
 		err := diskspace.CheckDir(dir)
 		if dir == opt.Node.StateDir {

@@ -253,7 +253,7 @@ func (o *Output) Changed() int64 {
 // Tail returns the end of the output, to be appended to an error message.
 func (o *Output) Tail() string {
 	if _, last := o.Lines(); len(last) > 0 {
-		return ": " + strings.Join(last[max(0, len(last)-3):], "; ")
+		return fmt.Sprintf(": %q", strings.Join(last[max(0, len(last)-3):], "; "))
 	}
 	return ""
 }

@@ -69,7 +69,7 @@ func (a Answer) Report(digest func(value string) string) (r look.Report) {
 	return r
 }
 
-// shown makes a text fit for a message that anyone can read.
+// shown makes a text fit for a message that notifications send out.
 func shown(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {

@@ -108,7 +108,7 @@ func SecretsOfCommand(program string, args []string) []string {
 	return secretsIn(commandPlace("", program, args))
 }
 
-// Secrets returns the values in the definition that only administrators may see.
+// Secrets returns the values in the definition that look like secrets.
 func (d *Definition) Secrets() []string {
 	out, urls := secretsIn(d.secretPlaces()...), d.urls()
 	for _, name := range slices.Sorted(maps.Keys(urls)) {
@@ -117,7 +117,8 @@ func (d *Definition) Secrets() []string {
 	return out
 }
 
-// Masked returns a copy of the definition with *** for each secret, and reports whether there were any.
+// Masked returns a copy of the definition with *** for what looks like a secret, and reports whether there was any. It
+// is for the plans of administrators, which end up in logs. All others get Public.
 func (d *Definition) Masked() (*Definition, bool) {
 	c, found := d.Clone(), false
 	for _, p := range c.secretPlaces() {
@@ -133,12 +134,13 @@ func (d *Definition) Masked() (*Definition, bool) {
 	return c, found
 }
 
-// Unmask puts the secrets of a stored definition, which may be nil, in the place of each ***. It returns the names of
-// the values for which it found none; these keep their ***.
-func (d *Definition) Unmask(stored *Definition) (unknown []string) {
+// Unmask puts the values of a stored definition, which may be nil, in the place of each *** that Public or Masked has
+// written for them. Starred finds those that remain.
+func (d *Definition) Unmask(stored *Definition) {
 	if stored == nil {
-		stored = &Definition{}
+		return
 	}
+	d.unhide(stored.privateTexts())
 	known := map[string]secret.Setting{}
 	for _, p := range stored.secretPlaces() {
 		known[p.name] = p.Setting
@@ -146,22 +148,14 @@ func (d *Definition) Unmask(stored *Definition) (unknown []string) {
 	for _, p := range d.secretPlaces() {
 		if words, complete := p.Unmasked(known[p.name]); complete {
 			p.set(words)
-		} else {
-			unknown = append(unknown, p.name)
 		}
 	}
 	storedURLs := stored.urls()
 	for name, url := range d.urls() {
-		was := ""
-		if storedURLs[name] != nil {
-			was = *storedURLs[name]
-		}
-		if whole, complete := endpoint.Unmasked(*url, was); complete {
-			*url = whole
-		} else {
-			unknown = append(unknown, name)
+		if was := storedURLs[name]; was != nil {
+			if whole, complete := endpoint.Unmasked(*url, *was); complete {
+				*url = whole
+			}
 		}
 	}
-	slices.Sort(unknown)
-	return unknown
 }

@@ -7,7 +7,7 @@ type Censor func(text string, acted bool) string
 // SetCensor sets the one that Censored asks.
 func (r *Runner) SetCensor(c Censor) { r.censor.Store(&c) }
 
-// Censored makes a failed program's message fit for the events, which everybody can read.
+// Censored makes a failed program's message fit for the events, which notifications send out.
 func (r *Runner) Censored(text string, acted bool) string {
 	if c := r.censor.Load(); c != nil && text != "" {
 		return (*c)(text, acted)

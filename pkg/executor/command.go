@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -94,7 +95,7 @@ type Command struct {
 	Ended func()
 	// Detached leaves alone whatever the program starts, however it exits, and also after a restart of the daemon. Only
 	// a timeout or the context ends anything, and then only the program's process group. The program gets the PATH of a
-	// service, may lack its #! line, and is checked with CheckWrapped too.
+	// service, may lack its #! line, and is checked with CheckWrapped in place of CheckWrappedOwners.
 	Detached bool
 	// FindLeftovers asks for Outcome.Leftovers, which costs a search.
 	FindLeftovers bool
@@ -150,8 +151,9 @@ func (o Outcome) wholeLastLine() string {
 }
 
 // LastLine returns the last informative line of the output, shortened. It is the best available guess at the cause.
+// A message must put it between quotes, as Quoted does, because that hides it from all but administrators.
 func (o Outcome) LastLine() string {
-	// The line ends up in a message that anyone can read, and that is sent by email.
+	// The line ends up in a message that is sent by email.
 	last := shorten.Middle(scrub.Line(cmp.Or(o.censored, o.wholeLastLine())), 250) // scrub first: a cut could separate a secret from its keyword
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
@@ -159,6 +161,14 @@ func (o Outcome) LastLine() string {
 		}
 		return r
 	}, last)
+}
+
+// Quoted returns LastLine as a part of a message, or "" if there is none.
+func (o Outcome) Quoted() string {
+	if last := o.LastLine(); last != "" {
+		return strconv.Quote(last)
+	}
+	return ""
 }
 
 type generationKey struct{}

@@ -14,12 +14,17 @@ var sentenceKeys = map[string]bool{"sentence": true, "sentences": true, "reason"
 // Working on the encoded form covers new types automatically, and changes no value that other goroutines may be
 // reading.
 func JSON(doc []byte) []byte {
+	return mapStrings(doc, func(key []byte) bool { return sentenceKeys[string(key)] }, Sentence)
+}
+
+// mapStrings applies mask to the strings of a JSON document whose nearest key is chosen.
+func mapStrings(doc []byte, chosen func(key []byte) bool, mask func(string) string) []byte {
 	var out []byte
-	done, sentence := 0, false
+	done, masks := 0, chosen(nil)
 	for i := 0; i < len(doc); i++ {
 		switch doc[i] {
 		case '{', '}', ']':
-			sentence = false
+			masks = chosen(nil)
 		case '"':
 			start := i
 			for i++; i < len(doc) && doc[i] != '"'; i++ {
@@ -30,9 +35,9 @@ func JSON(doc []byte) []byte {
 			switch {
 			case i+1 >= len(doc):
 			case doc[i+1] == ':':
-				sentence = sentenceKeys[string(doc[start+1:i])]
-			case sentence:
-				if masked := maskString(doc[start : i+1]); masked != nil {
+				masks = chosen(doc[start+1 : i])
+			case masks:
+				if masked := maskString(doc[start:i+1], mask); masked != nil {
 					out, done = append(append(out, doc[done:start]...), masked...), i+1
 				}
 			}
@@ -44,13 +49,13 @@ func JSON(doc []byte) []byte {
 	return append(out, doc[done:]...)
 }
 
-// maskString masks a JSON string. It returns nil if the string contains no secret.
-func maskString(quoted []byte) []byte {
+// maskString masks a JSON string. It returns nil if that changes nothing.
+func maskString(quoted []byte, mask func(string) string) []byte {
 	text := string(quoted[1 : len(quoted)-1])
 	if bytes.IndexByte(quoted, '\\') >= 0 && json.Unmarshal(quoted, &text) != nil {
 		return nil
 	}
-	masked := Sentence(text)
+	masked := mask(text)
 	if masked == text {
 		return nil
 	}

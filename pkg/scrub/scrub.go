@@ -1,5 +1,6 @@
-// Package scrub removes secrets from text that others will read: collected logs (Clean), program output (Line), and the
-// sentences in events, concerns, the status and answers (Sentence, JSON).
+// Package scrub removes secrets from text that others will read. A Screen hides all arguments, parameters and output
+// from those who are not administrators. The rest masks only what looks like a secret, in text that administrators pass
+// on: collected logs (Clean), and the output (Line) and sentences (Sentence, JSON) from which notifications are made.
 package scrub
 
 import (
@@ -59,7 +60,7 @@ func (s *Scrubber) Known(text string) string {
 }
 
 // Line masks anything that looks like a secret in one line of a program's output, because the line becomes part of a
-// message that anyone can read.
+// message that notifications send out.
 func Line(text string) string {
 	text, _ = secret.Mask(text, secret.Output)
 	return text

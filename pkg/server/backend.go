@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 // A Backend implements the calls that the server serves. It must be safe for concurrent use. An *api.Error is passed on
@@ -12,8 +13,8 @@ import (
 type Backend interface {
 	// Answers returns a function for each call in api.Calls, except those that the server answers using the methods
 	// below. The server has already checked the caller's permission. The caller owns the results; the backend does not
-	// change them afterwards. They include the definition's secrets, which the server masks for everyone but
-	// administrators.
+	// change them afterwards. They include arguments, parameters and the output of programs, which the server hides
+	// from everyone but administrators.
 	//
 	// A write returns when the change is committed and applied on this node, is refused (stated in the reply), or is
 	// not possible (an error). Repeating an ID makes no second change and returns the first reply. A write whose
@@ -35,6 +36,9 @@ type Backend interface {
 	// Events lists up to limit events with an ID above since, oldest first. If since is 0 and there is a limit, it
 	// lists the newest events.
 	Events(since uint64, limit int) (api.EventList, error)
+	// Definitions returns the active and the staged definition, as far as there are any. They never change, and it is
+	// cheap.
+	Definitions() []*cluster.Definition
 	// AccessNews returns the information about the cluster that clients currently need, and its version. It must not
 	// block.
 	AccessNews() (news api.AccessNews, version string, err error)

@@ -24,11 +24,14 @@ type route struct {
 
 // A call is one request on its way through the server.
 type call struct {
-	s    *Server
-	w    http.ResponseWriter
-	r    *http.Request
-	who  api.Caller
-	note string // the request, for the audit line
+	s   *Server
+	w   http.ResponseWriter
+	r   *http.Request
+	who api.Caller
+	// route and question say what was asked. They are nil as long as that is not known.
+	route    *api.Call
+	question any
+	note     string // the request, for the audit line
 	// audited means that the call continues an operation that was already audited, so it gets no record if it succeeds.
 	audited bool
 	// login says that a shared console calls for a person.
@@ -79,14 +82,14 @@ func (s *Server) handler(caller func(*http.Request) (api.Caller, error)) http.Ha
 		mux.HandleFunc(rt.String(), func(w http.ResponseWriter, r *http.Request) { s.run(rt, caller, w, r) })
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		s.fail(w, api.Errorf(api.CodeNotFound, "unknown call %s %s; this daemon may be older than the client", r.Method, r.URL.Path))
+		(&call{s: s, w: w, r: r}).fail(api.Errorf(api.CodeNotFound, "unknown call %s %s; this daemon may be older than the client", r.Method, r.URL.Path))
 	})
 	return mux
 }
 
 // run handles every call: it identifies and authorises the caller, answers, and writes the audit line.
 func (s *Server) run(rt route, caller func(*http.Request) (api.Caller, error), w http.ResponseWriter, r *http.Request) {
-	c := &call{s: s, w: w, r: r}
+	c := &call{s: s, w: w, r: r, route: rt.Call}
 	defer c.releaseSlot()
 	began := time.Now()
 	answer, err := c.guarded(rt, caller)
@@ -94,13 +97,13 @@ func (s *Server) run(rt route, caller func(*http.Request) (api.Caller, error), w
 		s.record(rt, c, answer, err, time.Since(began))
 	}
 	if err != nil {
-		s.fail(w, err)
+		c.fail(err)
 		return
 	}
 	if _, ok := answer.(answered); ok {
 		return
 	}
-	s.answer(w, http.StatusOK, answer, c.releaseSlot)
+	c.answer(http.StatusOK, answer)
 }
 
 // releaseSlot releases the call's turnstile slot.
@@ -160,16 +163,13 @@ func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error))
 	if err != nil {
 		return nil, err
 	}
+	c.question = question
 	if c.release == nil && short(rt.Call, question) {
 		if c.release, err = c.s.turnstile.turn(c.r.Context(), c.who); err != nil {
 			return nil, err
 		}
 	}
-	answer, err = rt.serve(c, question)
-	if err != nil || c.who.Role.Allows(api.RoleAdmin) {
-		return answer, err
-	}
-	return withoutSecrets(answer)
+	return rt.serve(c, question)
 }
 
 // confirm makes a read that requests confirmation wait until this node has every previously acknowledged change.
@@ -228,15 +228,16 @@ func bounded(s string, n int) string {
 	return shorten.Middle(s, n)
 }
 
-// answer encodes an answer, calls onEncoded, and then sends it, so that a slow reader does not hold a processor.
-func (s *Server) answer(w http.ResponseWriter, status int, v any, onEncoded func()) {
+// answer encodes an answer, releases the slot, and then sends it, so that a slow reader does not hold a processor.
+func (c *call) answer(status int, v any) {
+	s, w := c.s, c.w
 	b, ok := v.(encoded)
 	var err error
 	if !ok {
-		b, err = marshal(v)
+		b, err = c.marshal(v)
 		b = append(b, '\n')
 	}
-	onEncoded()
+	c.releaseSlot()
 	// This fails only if the writer is not a connection.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout))
 	if err != nil {
@@ -249,15 +250,15 @@ func (s *Server) answer(w http.ResponseWriter, status int, v any, onEncoded func
 	_, _ = w.Write(b) // an error means that the caller has gone
 }
 
-func (s *Server) fail(w http.ResponseWriter, err error) {
+func (c *call) fail(err error) {
 	var e *api.Error
 	if !errors.As(err, &e) {
 		e = api.Errorf(api.CodeInternal, "%v", err)
 	}
 	if e.Code == api.CodeBusy {
-		w.Header().Set("Retry-After", "1")
+		c.w.Header().Set("Retry-After", "1")
 	}
-	s.answer(w, e.Code.HTTPStatus(), e, func() {})
+	c.answer(e.Code.HTTPStatus(), e)
 }
 
 // body strictly decodes one JSON value. Anything it does not understand is an error, because it would otherwise be
@@ -302,7 +303,10 @@ func (c *call) status(q api.StatusQuery) (any, error) {
 		defer cancel()
 		c.s.cfg.Backend.Wait(ctx, q.Since)
 	}
-	return c.s.watched.status(c.s.cfg.Backend)
+	if screen := c.screen(); screen != nil {
+		return c.s.watched[1].status(c.s.cfg.Backend, screen)
+	}
+	return c.s.watched[0].status(c.s.cfg.Backend, nil)
 }
 
 func (c *call) events(q api.EventsQuery) (any, error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 var update = flag.Bool("update", false, "write the description of the API anew (make docs)")
@@ -371,6 +372,7 @@ func made[T any](b *fullBackend) T {
 }
 
 func (b *fullBackend) Status() api.Status                        { return made[api.Status](b) }
+func (b *fullBackend) Definitions() []*cluster.Definition        { return nil }
 func (b *fullBackend) Confirm(context.Context) error             { return nil }
 func (b *fullBackend) Version() (string, uint64)                 { return "x", 7 }
 func (b *fullBackend) Wait(context.Context, uint64) uint64       { return 8 }

@@ -58,7 +58,8 @@ type Server struct {
 	body   time.Duration
 	// patience is how long a stream's client may go without reading; beat is the keep-alive interval.
 	patience, beat time.Duration
-	watched        watched
+	watched        [2]watched // for administrators, and for all others
+	screens        screens
 	turnstile      *turnstile
 	slow           seldom // a caller whose streams are closed
 
@@ -120,7 +121,7 @@ func (s *Server) ServeClients(l net.Listener) error {
 // ServeMetrics serves handler at /metrics, and nothing else, on a plain listener until Close.
 func (s *Server) ServeMetrics(l net.Listener, handler http.Handler) error {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", handler)
+	mux.Handle("GET /metrics", s.cfg.Access.forViewers(handler))
 	return s.serve(l, mux, nil)
 }
 

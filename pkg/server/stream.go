@@ -131,7 +131,7 @@ func (f *follower) run() error {
 func (f *follower) sendEvents(list []api.Event) error {
 	var b bytes.Buffer
 	for i := range list {
-		data, err := marshal(&list[i])
+		data, err := f.c.marshal(list[i])
 		if err != nil {
 			return fmt.Errorf("encode an event: %w", err)
 		}
@@ -145,7 +145,7 @@ func (f *follower) sendEvents(list []api.Event) error {
 }
 
 func (f *follower) note(name, sentence string) error {
-	data, err := marshal(api.StreamNote{Sentence: sentence})
+	data, err := f.c.marshal(api.StreamNote{Sentence: sentence})
 	if err != nil {
 		return fmt.Errorf("encode a note: %w", err)
 	}

@@ -297,7 +297,7 @@ func TestWatchersShareOneStatus(t *testing.T) {
 	var texts [2]encoded
 	for i := range texts {
 		var err error
-		if texts[i], err = w.status(b); err != nil {
+		if texts[i], err = w.status(b, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -305,11 +305,11 @@ func TestWatchersShareOneStatus(t *testing.T) {
 		t.Errorf("it was made %d times", b.made)
 	}
 	b.Change(func(st *api.Status) { st.Cluster.Name = "c2" })
-	if text, err := w.status(b); err != nil || b.made != 2 || !strings.Contains(string(text), `"c2"`) {
+	if text, err := w.status(b, nil); err != nil || b.made != 2 || !strings.Contains(string(text), `"c2"`) {
 		t.Errorf("after a change: %s, %v, made %d times", text, err, b.made)
 	}
 	w.made = w.made.Add(-watchedAge)
-	if _, err := w.status(b); err != nil || b.made != 3 {
+	if _, err := w.status(b, nil); err != nil || b.made != 3 {
 		t.Errorf("an old one is given again: %v", err)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
 // watched caches the newest encoded status for long polls. All watchers wake at once and would otherwise each build and
@@ -21,7 +23,7 @@ type watched struct {
 // Its time field shows when it was built.
 const watchedAge = 200 * time.Millisecond
 
-func (w *watched) status(b Backend) (encoded, error) {
+func (w *watched) status(b Backend, screen *scrub.Screen) (encoded, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	instance, version := b.Version()
@@ -29,7 +31,7 @@ func (w *watched) status(b Backend) (encoded, error) {
 		return w.text, nil
 	}
 	made, st := time.Now(), b.Status()
-	text, err := marshal(st)
+	text, err := marshal(st, screen)
 	if err != nil {
 		return nil, fmt.Errorf("encode the status: %w", err)
 	}

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// gap stands where text was left out.
-const gap = " ... "
+// Gap stands where text was left out.
+const Gap = " ... "
 
 // Middle returns s if it has at most limit bytes. Otherwise it returns the beginning and a three times longer end of s,
 // in at most limit bytes together. It never cuts within a character.
@@ -16,8 +16,8 @@ func Middle(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}
-	mark := gap
-	if limit <= len(gap) {
+	mark := Gap
+	if limit <= len(Gap) {
 		mark = ""
 	}
 	head, tail := cut(s, max(limit-len(mark), 0))
@@ -41,17 +41,17 @@ func cut(s string, room int) (head, tail int) {
 // must be the same in every release, so Middle cannot do that.
 func Words(s string, limit int) string {
 	const longestWord = 20
-	if len(s) <= limit || limit <= len(gap) {
+	if len(s) <= limit || limit <= len(Gap) {
 		return Middle(s, limit)
 	}
-	head, tail := cut(s, limit-len(gap))
+	head, tail := cut(s, limit-len(Gap))
 	if at := strings.LastIndexByte(s[:head+1], ' '); at > 0 && head-at <= longestWord {
 		head = at
 	}
 	if at := strings.IndexByte(s[tail-1:], ' '); at >= 0 && at <= longestWord {
 		tail += at
 	}
-	return s[:head] + gap + s[tail:]
+	return s[:head] + Gap + s[tail:]
 }
 
 // Head returns s if it has at most limit bytes, and otherwise that many followed by "...". It never cuts within a

@@ -10,7 +10,7 @@ func TestTheCauseSurvivesRepeatedShortening(t *testing.T) {
 	const cause = "No space left on device"
 	s := "start db: " + strings.Repeat("prefix: ", 100) + cause
 	for _, limit := range []int{400, 160, 60} {
-		if s = Middle(s, limit); !strings.HasPrefix(s, "start db: ") || !strings.HasSuffix(s, cause) || !strings.Contains(s, gap) {
+		if s = Middle(s, limit); !strings.HasPrefix(s, "start db: ") || !strings.HasSuffix(s, cause) || !strings.Contains(s, Gap) {
 			t.Errorf("limit %d: %q", limit, s)
 		}
 	}
@@ -38,7 +38,7 @@ func TestWordsCutsNoShortWord(t *testing.T) {
 	const text = "application web failed, and its 3 restarts did not help: unknown directive in extra.conf"
 	for limit := range len(text) + 2 {
 		got := Words(text, limit)
-		head, tail, wasCut := strings.Cut(got, gap)
+		head, tail, wasCut := strings.Cut(got, Gap)
 		if len(got) > limit || limit >= 50 && wasCut && (!strings.HasPrefix(text, head+" ") || !strings.HasSuffix(text, " "+tail)) {
 			t.Errorf("in %d bytes: %q", limit, got)
 		}

@@ -248,7 +248,7 @@ func checkMethods(in *Input, h *hits) {
 			case m.Error != "":
 				h.add(n, "method "+name, "it could not be run: %s", m.Error)
 			case m.Exit != 0:
-				h.add(n, "method "+name, "it failed with exit status %d: %s", m.Exit, oneLine(m.Output, 300))
+				h.add(n, "method "+name, "it failed with exit status %d: %q", m.Exit, oneLine(m.Output, 300))
 			}
 		}
 	}

@@ -28,8 +28,8 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 	return out, err
 }
 
-// Diff reports what a text would change. Only an administrator learns whether its secrets match those in use, because
-// anyone else could use that to guess them.
+// Diff reports what a text would change. Only an administrator learns whether its arguments and parameters match
+// those in use, because anyone else could use that to guess them.
 func (defs *Definitions) Diff(_ context.Context, who api.Caller, text api.DefinitionText) (api.Diff, error) {
 	view := defs.View()
 	d, err := defs.proposed(who, view, text)
@@ -97,9 +97,7 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 	refusal := defs.needs.KeepVolumeIDs(view.Definition, d) // a file may omit the volume ids
 	from, to := view.Definition, d
 	if !who.Role.Allows(api.RoleAdmin) {
-		// The changes are listed without the stored secrets, which the text could move to a place that is not masked.
-		from, _ = from.Masked()
-		to, _ = to.Masked()
+		from, to = from.Public(), to.Public()
 		d = to.Clone()
 		d.Unmask(view.Definition)
 	}

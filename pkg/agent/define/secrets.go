@@ -15,9 +15,10 @@ func keepSecrets(view *state.State, d *cluster.Definition, staged bool) error {
 	if staged && view.Staged != nil {
 		d.Unmask(view.Staged.Definition) // the active definition may have the rest
 	}
-	if unknown := d.Unmask(view.Definition); len(unknown) > 0 {
-		return api.Errorf(api.CodeInvalid, "%s stands for a stored secret, but the cluster has none that fits %s. Nothing was changed. "+
-			"Give the secret itself; clmgr export shows it to an administrator", cluster.Hidden, strings.Join(unknown, ", or "))
+	d.Unmask(view.Definition)
+	if unknown := d.Starred(view.Definition); len(unknown) > 0 {
+		return api.Errorf(api.CodeInvalid, "%s stands for a stored value, but the cluster has none that fits the %s. Nothing was changed. "+
+			"Give the value itself; clmgr export shows it to an administrator", cluster.Hidden, strings.Join(unknown, ", or the "))
 	}
 	return nil
 }

@@ -55,6 +55,31 @@ func TestExportWithoutSecretsCanBeEditedAndApplied(t *testing.T) {
 	}
 }
 
+func TestViewersExportKeepsTheStoredValues(t *testing.T) {
+	stored := strings.NewReplacer("type: cifs, options: \"", "type: cifs, options: \"bind,", "-pMARK3", "MARK3",
+		"methods:", "nfs_exports: [{name: share, directory: /x, clients: [a], options: MARK9}]\nmethods:").Replace(withSecrets)
+	view := &state.State{Definition: decoded(t, stored)}
+	text, err := config.EncodeCluster(view.Definition.Public())
+	exported := string(text)
+	if err != nil || strings.Contains(exported, "MARK") || !view.Definition.Equal(decoded(t, stored)) {
+		t.Fatalf("%v: %s", err, exported)
+	}
+	d := decoded(t, strings.Replace(exported, "/usr/sbin/fence_x", "/usr/sbin/fence_y", 1))
+	if err := keepSecrets(view, d, false); err != nil || !d.Equal(decoded(t, strings.Replace(stored, "fence_x", "fence_y", 1))) {
+		t.Errorf("%v: %+v", err, d)
+	}
+	for _, edit := range [][2]string{{"name: app\n", "name: new\n"}, {"name: db", "name: new"}, {"name: chat", "name: new"}, {"name: share", "name: new"},
+		{"fake:", "other:"}, {"localhost/", "elsewhere/"}, {"bind,", "ro,"}} {
+		d := decoded(t, strings.Replace(exported, edit[0], edit[1], 1))
+		if err := keepSecrets(view, d, false); api.CodeOf(err) != api.CodeInvalid {
+			t.Errorf("with %q in place of %q, stars would become a value: %v", edit[1], edit[0], err)
+		}
+	}
+	if err := keepSecrets(&state.State{}, decoded(t, exported), false); err == nil {
+		t.Error("a new cluster takes the stars")
+	}
+}
+
 func TestPlanShowsAViewerNoSecret(t *testing.T) {
 	_, all := nodes(t)
 	view := &state.State{Definition: decoded(t, withSecrets)}
@@ -66,7 +91,7 @@ func TestPlanShowsAViewerNoSecret(t *testing.T) {
 		t.Errorf("a viewer can tell right secrets from wrong ones:\n%+v\n%+v", right, wrong)
 	}
 	changed := plan("/bin/redis-cli", "/bin/echo", "MARK6", `"***"`, "user=rep", "user=x", "/s,", "/start,", "vers=3.0", "vers=2.0")
-	if text := fmt.Sprint(changed); len(changed.Changes) != 4 || strings.Contains(text, "MARK") {
+	if text := fmt.Sprint(changed); len(changed.Changes) != 2 || strings.Contains(text, "MARK") {
 		t.Errorf("%s", text)
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -117,7 +119,7 @@ func (s *sight) askShipped(c *consulted, q look.Consultation, every time.Duratio
 	} else if q.Like = &c.settings.reports[0]; c.service.due(every, "") || c.service.warns() {
 		ask(look.Service, &c.service, "")
 		if at := slices.IndexFunc(c.service.reports, func(r look.Report) bool { return r.Unknown != "" }); at >= 0 && q.Clients {
-			c.shyUntil, c.shyBecause = time.Now().Add(shyFor), c.service.reports[at].Unknown
+			c.shyUntil, c.shyBecause = time.Now().Add(shyFor), quoted(&c.service.reports[at], c.service.reports[at].Unknown)
 		}
 	}
 }
@@ -125,7 +127,7 @@ func (s *sight) askShipped(c *consulted, q look.Consultation, every time.Duratio
 // askOwn runs an assistant that the definition names, if it is as safe as a script must be.
 func (s *sight) askOwn(command []string, group, app, user string) []look.Report {
 	if err := cmp.Or(s.needs.CheckScript(command[0]), executor.CheckWrapped(s.Name(), command[0], command[1:])); err != nil {
-		return []look.Report{{Assistant: command[0], Advice: []look.Advice{{Topic: "unusable", Text: "it cannot be run: " + executor.WhyUnsafe(err)}}}}
+		return []look.Report{{Assistant: command[0], Advice: []look.Advice{{Topic: unusable, Text: "it cannot be run: " + executor.WhyUnsafe(err)}}}}
 	}
 	return see(s, look.Assist, look.Consultation{Command: command, User: user,
 		Environment: []string{"HOLDFAST_NODE=" + s.Name(), "HOLDFAST_GROUP=" + group, "HOLDFAST_APPLICATION=" + app}})
@@ -173,18 +175,36 @@ func addressesOf(app string, service []netip.Addr, ports []Port) (list []netip.A
 	return list
 }
 
+// unusable is the topic of an assistant that was not run.
+const unusable = "unusable"
+
+// quoted puts what a program has printed between quotes, so that only administrators see it. That is all of an
+// administrator's own assistant. A shipped one repeats the application's programs behind a colon.
+func quoted(r *look.Report, text string) string {
+	if filepath.IsAbs(r.Assistant) {
+		return strconv.Quote(text)
+	}
+	if own, printed, repeats := strings.Cut(text, ": "); repeats {
+		return own + ": " + strconv.Quote(printed)
+	}
+	return text
+}
+
 // addReport turns a report into findings. plain is the kind of a warning without a code.
 func (f *fact) addReport(r *look.Report, app string, plain *cause.Kind) {
 	if r.Unknown != "" {
-		f.unchecked = append(f.unchecked, "by the assistant "+r.Assistant+": "+r.Unknown)
+		f.unchecked = append(f.unchecked, "by the assistant "+r.Assistant+": "+quoted(r, r.Unknown))
 	}
-	if note := "for the assistant " + r.Assistant + ", " + r.Exposed; r.Exposed != "" && !slices.Contains(f.unchecked, note) {
+	if note := "for the assistant " + r.Assistant + ", " + quoted(r, r.Exposed); r.Exposed != "" && !slices.Contains(f.unchecked, note) {
 		f.unchecked = append(f.unchecked, note)
 	}
 	for _, a := range r.Advice {
-		x := finding{kind: cause.OfAssistant(a.Code, a.Topic), subject: cmp.Or(a.Subject, app), fault: a.Text, aspect: a.Topic, patience: certainAfter}
+		x := finding{kind: cause.OfAssistant(a.Code, a.Topic), subject: cmp.Or(a.Subject, app), fault: quoted(r, a.Text), aspect: a.Topic, patience: certainAfter}
 		if x.kind == nil || plain != cause.AssistantWarns {
-			x.kind, x.subject, x.fault = plain, app, strings.TrimSpace(a.Subject+" "+a.Text)
+			x.kind, x.subject, x.fault = plain, app, quoted(r, strings.TrimSpace(a.Subject+" "+a.Text))
+		}
+		if a.Topic == unusable && a.Code == "" {
+			x.fault = a.Text
 		}
 		if x.subject == app {
 			x.fault = "has the warning: " + x.fault

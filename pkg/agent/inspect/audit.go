@@ -59,7 +59,8 @@ func (h *Host) AuditLog() *slog.Logger {
 		if err := w.Connect(); err != nil {
 			h.Log.Warn("cannot send the record of changes to the system's log; audit.log has it", "error", err)
 		}
-		to = append(to, slog.NewJSONHandler(&logfile.Queue{To: w, Gap: logfile.JSONGap, Patience: auditPatience}, nil))
+		to = append(to, slog.NewJSONHandler(&logfile.Queue{To: w, Gap: logfile.JSONGap, Patience: auditPatience},
+			&slog.HandlerOptions{ReplaceAttr: server.PublicRecord}))
 	}
 	h.auditLog = slog.New(slog.NewMultiHandler(to...))
 	return h.auditLog

@@ -240,13 +240,13 @@ func (h *Host) secrets(m *Inspection) []string {
 	}
 	var given []string
 	if view.Definition != nil {
-		given = append(given, view.Definition.Secrets()...)
+		given = append(given, secretsOf(view.Definition)...)
 	}
 	if s := view.Staged; s != nil {
-		given = append(given, s.Definition.Secrets()...)
+		given = append(given, secretsOf(s.Definition)...)
 	}
 	for _, d := range view.Formers {
-		given = append(given, d.Secrets()...)
+		given = append(given, secretsOf(d)...)
 	}
 	for _, s := range given {
 		out = append(out, s)
@@ -255,6 +255,11 @@ func (h *Host) secrets(m *Inspection) []string {
 		}
 	}
 	return out
+}
+
+// secretsOf returns the arguments and parameters that logs lose. Paths stay, because a log is of little use without them.
+func secretsOf(d *cluster.Definition) []string {
+	return append(d.Secrets(), slices.DeleteFunc(scrub.Distinct(d.PrivateValues()), filepath.IsAbs)...)
 }
 
 // keyLines returns the lines of the private keys in a PEM text.
@@ -281,8 +286,7 @@ func (b *bundle) state(ctx context.Context, m *Inspection) {
 		if d == nil {
 			return nil
 		}
-		d, _ = d.Masked()
-		return d
+		return d.Public()
 	}
 	view.Definition = hide(view.Definition)
 	if s := view.Staged; s != nil {

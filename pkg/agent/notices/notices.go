@@ -130,7 +130,7 @@ func (n *Notices) runNotify(ctx context.Context, method, path string, env []stri
 	n.needs.Metrics.ExecutorFailed("notify")
 	said := ""
 	if first, _, _ := strings.Cut(strings.TrimSpace(out.Output), "\n"); first != "" {
-		said = ": " + first
+		said = fmt.Sprintf(": %q", first)
 	}
 	return fmt.Errorf("%w%s", out.Err, said)
 }

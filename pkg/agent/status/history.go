@@ -26,7 +26,7 @@ type historyLog struct {
 
 func openHistory(logDir, node string) (*historyLog, error) {
 	h := &historyLog{dir: filepath.Join(logDir, "adm"), node: node}
-	if err := os.MkdirAll(filepath.Join(h.dir, "history"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(h.dir, "history"), 0o750); err != nil {
 		return nil, fmt.Errorf("create the directory of histories: %w", err)
 	}
 	h.last = h.lastWritten()
@@ -55,7 +55,7 @@ func (h *historyLog) write(view *state.State) error {
 	}
 	var today, all strings.Builder
 	day := ""
-	errs := []error{os.MkdirAll(filepath.Join(h.dir, "history"), 0o755)} // somebody may have removed it
+	errs := []error{os.MkdirAll(filepath.Join(h.dir, "history"), 0o750)} // somebody may have removed it
 	flush := func() {
 		if day != "" {
 			path := filepath.Join(h.dir, "history", "cluster."+day)
@@ -146,7 +146,7 @@ func appendTo(path, text string) error {
 			return fmt.Errorf("rotate %s: %w", path, err)
 		}
 	}
-	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o640)
 	if err != nil {
 		return fmt.Errorf("write the history: %w", err)
 	}

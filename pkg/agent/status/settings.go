@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/scrub"
 )
 
 // Settings answers api.CallSettings.
@@ -23,21 +22,13 @@ func (bd *Board) Settings(_ context.Context, _ api.Caller, q api.SettingsQuery) 
 
 // settingsOf returns the same settings for all roles, because the answer may pass through a shared console.
 func settingsOf(active *cluster.Definition, group string) (api.Settings, error) {
-	d, _ := active.Masked()
+	d := active.Public()
 	g := d.Group(group)
 	var monitors []string
 	for _, name := range g.Applications {
-		a := d.ApplicationController(name)
-		if a == nil {
-			continue
+		if a := d.ApplicationController(name); a != nil {
+			monitors = append(monitors, a.Monitors...)
 		}
-		// An argument has no name that would show it to be a password.
-		for _, args := range []*[]string{&a.StartArgs, &a.StopArgs, &a.AssistantArgs, &a.StandbyAssistantArgs} {
-			if len(*args) > 0 {
-				*args = []string{"..."}
-			}
-		}
-		monitors = append(monitors, a.Monitors...)
 	}
 	slices.Sort(monitors)
 	var out api.Settings
@@ -66,7 +57,7 @@ func objectSettings(class *attribute.Class, name string, values []string) api.Ob
 	out := api.ObjectSettings{Class: class.Name, Name: name, Attributes: []api.Setting{}}
 	for k, value := range values {
 		if a := &class.Attributes[k]; value != "" && a.Name != "NAME" {
-			out.Attributes = append(out.Attributes, api.Setting{Name: a.Name, Value: scrub.Line(value), Default: value == a.Default})
+			out.Attributes = append(out.Attributes, api.Setting{Name: a.Name, Value: value, Default: value == a.Default})
 		}
 	}
 	return out

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 	"github.com/holdfast-ha/holdfast/pkg/executor/systemd"
+	"github.com/holdfast-ha/holdfast/pkg/scrub"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
@@ -119,7 +120,11 @@ func Teller(own *member.Member, write func(ctx context.Context, text string) err
 		own.Go(func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 			defer cancel()
-			if err := write(ctx, "holdfast: "+text); err != nil {
+			var private []string // every user can read AIX's error log
+			if d := own.View().Definition; d != nil {
+				private = d.PrivateValues()
+			}
+			if err := write(ctx, "holdfast: "+scrub.NewScreen(private).Message(text)); err != nil {
 				own.Log().Warn("cannot write to the system's error log", "text", text, "error", err)
 			}
 		})

@@ -1,7 +1,6 @@
 package update
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,7 +139,10 @@ func (u *Updates) program(dir string, out answer) answer {
 		if err != nil {
 			return false
 		}
-		out.State, out.Exit, out.Said = rules.ProgramEnded, exit, cmp.Or(read(orders.FailureFile), u.lastLine())
+		out.State, out.Exit, out.Said = rules.ProgramEnded, exit, u.lastLine()
+		if failure := read(orders.FailureFile); failure != "" {
+			out.Said = strconv.Quote(failure)
+		}
 		return true
 	}
 	if ended() {
@@ -168,7 +170,7 @@ func (u *Updates) program(dir string, out answer) answer {
 	return out
 }
 
-// lastLine returns the last line that the program printed.
+// lastLine quotes the last line that the program printed.
 func (u *Updates) lastLine() string {
 	files, _ := filepath.Glob(filepath.Join(u.needs.OutputDir, "*.update.program.log"))
 	if len(files) == 0 {
@@ -186,5 +188,5 @@ func (u *Updates) lastLine() string {
 	}
 	text := make([]byte, min(most, info.Size()))
 	n, _ := f.ReadAt(text, info.Size()-int64(len(text)))
-	return executor.Outcome{Output: string(text[:n])}.LastLine()
+	return executor.Outcome{Output: string(text[:n])}.Quoted()
 }

@@ -50,6 +50,19 @@ func Masked(url string) string {
 	return eachSecret(url, func(string, string) string { return hidden })
 }
 
+// Public returns the URL for others than administrators: its scheme and server, and *** for a login, a path or a query.
+func Public(url string) string {
+	u, err := ParseURL(url)
+	if err != nil {
+		return hidden
+	}
+	if !u.HasUser && u.Target == "/" {
+		return url
+	}
+	scheme, _, _ := strings.Cut(url, "://")
+	return scheme + "://" + u.Authority + "/" + hidden
+}
+
 // Starred returns the URL with a star for each character of a secret, for a field in which it is being typed.
 func Starred(url string) string {
 	return eachSecret(url, func(_, value string) string { return strings.Repeat("*", len([]rune(value))) })

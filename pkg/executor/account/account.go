@@ -367,7 +367,7 @@ func said(o executor.Outcome) error {
 	if text == "" || o.Exit < 0 {
 		return o.Err
 	}
-	return fmt.Errorf("exit status %d: %s", o.Exit, shorten.Middle(text, 400))
+	return fmt.Errorf("exit status %d: %q", o.Exit, shorten.Middle(text, 400))
 }
 
 var commandDirs = []string{"/usr/sbin", "/usr/bin", "/sbin", "/bin"}

@@ -187,7 +187,7 @@ func failed(o executor.Outcome) error {
 	}
 	text := strings.Join(messages, " ")
 	text = shorten.Middle(text, 400)
-	return fmt.Errorf("%w: %s", errStatus(o), text)
+	return fmt.Errorf("%w: %q", errStatus(o), text)
 }
 
 // errStatus returns the outcome's error without the quoted last line.

@@ -354,7 +354,7 @@ func (h *host) run(ctx context.Context, c executor.Command, tool string) executo
 	c.Path, c.Trusted = path, true
 	out := h.runner.Run(ctx, c)
 	if cause := complaint.FindString(out.Output); out.Exit > 0 && cause != "" { // the last line is often only advice
-		out.Err = fmt.Errorf("%s %s: %s", tool, c.Op, cause)
+		out.Err = fmt.Errorf("%s %s: %q", tool, c.Op, cause)
 	}
 	return out
 }

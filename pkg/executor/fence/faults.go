@@ -185,7 +185,7 @@ func (f *Fencer) objections(ctx context.Context, d *cluster.FenceDevice, m *Meta
 	var texts []string
 	for line := range strings.Lines(out.Output) {
 		if _, why, found := strings.Cut(line, "Failed: "); found { // the text before it is a timestamp
-			texts = append(texts, "the agent "+d.Agent+" objects: "+executor.Outcome{Output: why}.LastLine())
+			texts = append(texts, "the agent "+d.Agent+" objects: "+executor.Outcome{Output: why}.Quoted())
 		}
 	}
 	if len(texts) == 0 {

@@ -259,7 +259,7 @@ func (f *follower) needsRestart(ctx context.Context, s postgres.Server, sight po
 
 func lastError(s postgres.Server) string {
 	if last := s.LastError(); last != "" {
-		return ": " + last
+		return fmt.Sprintf(": %q", last)
 	}
 	return ""
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,7 +35,7 @@ func (x *Units) journalCause(ctx context.Context, r executor.Resource, name stri
 		return ""
 	}
 	cause, found := strings.CutPrefix(causeIn(o.Output), journalSays)
-	return phrase.If(found, journalSays+x.o.Runner.Censored(cause, true))
+	return phrase.If(found, journalSays+strconv.Quote(x.o.Runner.Censored(cause, true)))
 }
 
 func isLog(path string) bool { return strings.HasPrefix(path, "/var/log/") }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
 // A Backend answers from its Status and calls the hooks, each of which may be nil. The hooks run with no lock held.
@@ -359,6 +360,9 @@ func (b *Backend) replace(c api.DefinitionChange) (uint64, error) {
 	b.yaml = c.YAML
 	return b.version, nil
 }
+
+// Definitions implements server.Backend. This backend keeps only their texts.
+func (b *Backend) Definitions() []*cluster.Definition { return nil }
 
 // AccessNews returns no news.
 func (b *Backend) AccessNews() (api.AccessNews, string, error) { return api.AccessNews{}, "", nil }

@@ -79,7 +79,7 @@ func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Bas
 		image, err = s.Take(ctx, o.About, from.stream, options)
 	}
 	if from.aix != nil && image.Sum.Report.Changed > 0 {
-		o.found.notef("%s could not archive some files (0512-003), as when they vanish meanwhile: %s", from.format,
+		o.found.notef("%s could not archive some files (0512-003), as when they vanish meanwhile: %q", from.format,
 			short(strings.Join(image.Sum.Report.Messages, " ")))
 	}
 	left := from.close()

@@ -39,7 +39,7 @@ func Check(fsType, options string) error {
 			err = unix.FsconfigSetFlag(fd, key)
 		}
 		if said := complaint(fd); errors.Is(err, unix.EINVAL) && said != "" {
-			return fmt.Errorf("the kernel refuses the option %s (%s)", option, said)
+			return fmt.Errorf("the kernel refuses the option %q (%q)", option, said)
 		}
 	}
 	return nil

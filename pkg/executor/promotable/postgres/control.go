@@ -51,7 +51,7 @@ func (s Server) Start(ctx context.Context, limit time.Duration) error {
 	defer s.allowAbsentAddresses(ctx)()
 	if o := s.Runner.Run(ctx, c); o.Exit > 0 {
 		if s.LastError() == "" {
-			return fmt.Errorf("%w: %s", errExited, strings.Join(strings.Fields(o.Output), " "))
+			return fmt.Errorf("%w: %q", errExited, strings.Join(strings.Fields(o.Output), " "))
 		}
 		if s.minimalWAL() { // the server blames max_wal_senders, which the cluster may have raised itself
 			return s.withLastError(fmt.Errorf("%s, so set it to replica: %w", noStandbyRuns, errExited))

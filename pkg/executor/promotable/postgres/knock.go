@@ -24,7 +24,7 @@ type complaint struct {
 	early   bool // it came before the user was accepted, and so before a database was chosen
 }
 
-func (c *complaint) Error() string { return executor.Outcome{Output: c.message}.LastLine() }
+func (c *complaint) Error() string { return executor.Outcome{Output: c.message}.Quoted() }
 
 // SQLSTATEs, and classes of them.
 const (

@@ -115,14 +115,14 @@ func (s Server) run(ctx context.Context, c executor.Command) (string, error) {
 	return strings.TrimSpace(o.Output), o.Err
 }
 
-// firstError returns the line that names the cause. PostgreSQL's programs follow it with hints.
+// firstError quotes the line that names the cause. PostgreSQL's programs follow it with hints.
 func firstError(o executor.Outcome) string {
 	for _, line := range slices.Backward(strings.Split(o.Output, "\n")) {
 		if severe.MatchString(line) {
-			return executor.Outcome{Output: line}.LastLine()
+			return executor.Outcome{Output: line}.Quoted()
 		}
 	}
-	return o.LastLine()
+	return o.Quoted()
 }
 
 var severe = regexp.MustCompile(`\b(error|ERROR|FATAL|PANIC):`)
