@@ -129,10 +129,10 @@ func TestTruncatedStreamsAreRejected(t *testing.T) {
 		"cut in a file":             {text(whole[:1540]), "cannot be read"},
 		"not tar":                   {text(bytes.Repeat([]byte("an error message\n"), 99)), "cannot be read"},
 		"two archives":              {text(append(bytes.Clone(whole), whole...)), "goes on after its end"},
-		"a command that fails":      {Command{Path: "sh", Args: []string{"-c", "cat /dev/null; echo no licence >&2; exit 3"}}, "exit status 3: no licence"},
+		"a command that fails":      {Command{Path: "sh", Args: []string{"-c", "cat /dev/null; echo no licence >&2; exit 3"}}, `exit status 3: "no licence"`},
 		"a command that is missing": {Command{Path: "no-such-program"}, "not installed"},
 		"a command that is killed":  {Command{Path: "sh", Args: []string{"-c", "kill -9 $$"}}, "signal: killed"},
-		"a missing directory":       {Files{Root: "/", Names: []string{"/no/such/file"}}, "exit status 2: tar: ./no/such/file: Cannot stat"},
+		"a missing directory":       {Files{Root: "/", Names: []string{"/no/such/file"}}, `exit status 2: "tar: ./no/such/file: Cannot stat`},
 	} {
 		_, err := Pack(t.Context(), c.source, io.Discard, io.Discard, Options{Compression: Zstd})
 		if err == nil || !strings.Contains(err.Error(), c.want) {

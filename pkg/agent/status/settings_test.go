@@ -23,7 +23,7 @@ func TestSettingsHaveNoSecrets(t *testing.T) {
 	s, err := settingsOf(d, "db")
 	got := fmt.Sprint(s)
 	for _, want := range []string{"{NODES n1 false}", "{MOUNT_POINT /srv/db false}", "{CHECK fsck true}", "ocf:heartbeat:mysql",
-		"datadir:/srv/db/sql", "/ha/start ..."} {
+		"datadir:***", "/ha/start", "{OPTIONS *** false}"} {
 		if err != nil || !strings.Contains(got, want) {
 			t.Errorf("no %q in %s, %v", want, got, err)
 		}

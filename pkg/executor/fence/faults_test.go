@@ -53,7 +53,7 @@ func TestFaultsWithRealAgents(t *testing.T) {
 		{"ipmilan", good + "delay=17", "delay:17 and power_wait:2 the agent waits 20 s"},
 		{"ipmilan", good + "lanplus=y", "lanplus must be 1 or 0"},
 		{"ipmilan", good + "ipaddr=192.0.2.2", "ip and ipaddr are the same parameter"},
-		{"ipmilan", "username=ha password=hunter2", "objects: You have to enter fence address"},
+		{"ipmilan", "username=ha password=hunter2", `objects: "You have to enter fence address`},
 		{"lpar", good, "lacks the parameter managed"},
 		{"ovh", "username=ha password=hunter2 email=a@example.org", "does not know the action status"},
 		{"kdump", "", ""},
