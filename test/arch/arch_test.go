@@ -244,7 +244,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{layer, "API: The calls, their server and their client"},
 	{"pkg/api", ""},
 	{"pkg/server", "pkg/scrub pkg/api pkg/cluster pkg/config pkg/host"},
-	{"pkg/server/servertest", "pkg/api pkg/server"},
+	{"pkg/server/servertest", "pkg/api pkg/cluster pkg/server"},
 	{"pkg/client", "pkg/api pkg/durable"},
 
 	{layer, "Checks: Judging a status or a definition, and trying a cluster without real machines"},

@@ -263,6 +263,10 @@ func (g *command) findDefinition(context.Context) error {
 		if d, err = config.DecodeCluster(g.o.File, b); err != nil {
 			return err
 		}
+		if starred := d.Starred(nil); len(starred) > 0 {
+			return fmt.Errorf("%s has %s in place of the %s, so nothing was started. Use a file that an administrator has exported",
+				g.o.File, cluster.Hidden, strings.Join(starred, ", and the "))
+		}
 		g.source = "the cluster file " + g.o.File
 	} else {
 		if err != nil {

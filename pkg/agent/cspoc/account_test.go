@@ -162,7 +162,7 @@ func TestRetryCompletesPartialUserChange(t *testing.T) {
 	w.account(api.AccountChange{Op: api.AccountAdd, Name: "bob", Number: 1600, Primary: "staff", Password: hashOne})
 	change := api.AccountChange{Op: api.AccountModify, Name: "bob", Home: "/data/bob", Password: hashTwo}
 	p["b"].Fail["usermod"] = "usermod: cannot lock /etc/passwd; try again later."
-	wants(t, "partly", w.account(change), "a done changed 1600\nb failed usermod: exit status 4: usermod: cannot lock /etc/passwd; try again later.")
+	wants(t, "partly", w.account(change), "a done changed 1600\nb failed usermod: exit status 4: \"usermod: cannot lock /etc/passwd; try again later.\"")
 	query := api.AccountChange{Op: api.AccountQuery, Name: "bob"}
 	op := w.do("a", api.RemoteRequest{ID: strings.Repeat("q", 16), Account: &query})
 	if a, b := op.Nodes[0].Accounts[0], op.Nodes[1].Accounts[0]; a.Home != "/data/bob" || b.Home != "/home/bob" || a.Password != api.PasswordSet || b.Password != api.PasswordOther {

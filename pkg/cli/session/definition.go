@@ -423,6 +423,9 @@ func Unusable(faults []api.Fault) error {
 func (s *Session) PrintDiff(w io.Writer, d api.Diff) {
 	if d.Same {
 		fmt.Fprintln(w, "no difference")
+		for _, e := range d.Effects {
+			fmt.Fprintln(w, console.Printable("=> "+e))
+		}
 		return
 	}
 	for _, c := range d.Changes {

@@ -74,7 +74,7 @@ func TestCommandWithoutEffectFails(t *testing.T) {
 		t.Error(err)
 	}
 	k.o.Run, u.Fail["usermod"] = u.Run, "usermod: user root is currently used by process 1"
-	if _, _, err := k.SetUser(t.Context(), "root", Change{Home: "/x"}, 0); err == nil || !strings.Contains(err.Error(), "exit status 4: usermod: user root is currently used") {
+	if _, _, err := k.SetUser(t.Context(), "root", Change{Home: "/x"}, 0); err == nil || !strings.Contains(err.Error(), `exit status 4: "usermod: user root is currently used`) {
 		t.Error(err)
 	}
 }
