@@ -49,9 +49,11 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 	ctx = executor.WithOutdatedDisks(ctx, gs.vgConcerns.outdated(view, group))
 	if j == resources.JobStop {
 		ctx = resources.WithFailed(ctx, g.failedApps()...)
-		if g.stopSince == 0 { // the log has not asked for it, so the node's lease may be running out
-			ctx = executor.WithHaste(ctx)
-		}
+	}
+	ctx, g.hurry = executor.WithPatience(ctx, gs.Context())
+	// If the log has not asked for a stop, the node may be losing the group. But it stops a suspended one for a shutdown.
+	if j == resources.JobStop && g.stopSince == 0 && (g.stopsForeign || !suspended(view, group)) {
+		g.hurry()
 	}
 	g.Job, g.Cancel, g.jobBegan = j, cancel, gs.Now()
 	if j != resources.JobProbe {
@@ -115,13 +117,22 @@ func (gs *Groups) noteMissing(ctx context.Context, t resources.Target) {
 	}
 }
 
-// HurryEvents stops jobs from waiting for event commands once this node must release its groups.
+// HurryEvents stops jobs from waiting for event commands and for processes once this node must release its groups.
 func (gs *Groups) HurryEvents(now lease.Instant) {
-	if !gs.needs.Watchdog.LeaseEnds(now, 0) && gs.Shared.Poison == "" {
+	ends := gs.needs.Watchdog.LeaseEnds(now, 0) || gs.Shared.Poison != ""
+	if !ends && !gs.needs.Watchdog.CutOff() {
 		return
 	}
 	for _, g := range gs.groups {
-		g.Events.Hurry()
+		if g.hurryStops(); ends {
+			g.Events.Hurry()
+		}
+	}
+}
+
+func (g *Group) hurryStops() {
+	if g.hurry != nil {
+		g.hurry()
 	}
 }
 
@@ -158,7 +169,8 @@ func (gs *Groups) cancelJob(group string) {
 
 func (gs *Groups) finishWork(d Finished) {
 	g := gs.Get(d.Group)
-	g.Job, g.Cancel, g.Events, g.Extending = "", nil, nil, false
+	g.hurryStops() // which frees its context
+	g.Job, g.Cancel, g.hurry, g.Events, g.Extending = "", nil, nil, nil, false
 	g.Status, g.SeenAt = d.Status, gs.Now()
 	if d.Definition != nil && resources.ThingsDiffer(d.Definition, gs.View().Definition, d.Group, gs.Name()) {
 		g.SeenAt = 0 // the group's resources have changed since

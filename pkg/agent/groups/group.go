@@ -26,6 +26,7 @@ type Group struct {
 	stopSince  uint64              // of the stop in progress
 	Watch      *watch              // monitors, while it is online here
 	Events     *scripts.Work       // of the job in progress
+	hurry      func()              // ends the patience of that job's stops; may be nil
 	jobBegan   lease.Instant
 	Apps       map[string]*appTrouble // applications that are not running properly
 	restarted  *restartEnd            // the last requested restart of applications, until the log has its result

@@ -169,11 +169,12 @@ func (gs *Groups) Applications(out map[string]AppStatus) {
 	}
 }
 
-// Close stops the monitors. Releases in progress finish without waiting for any command, because nothing is left to
-// notice the lease running out.
+// Close stops the monitors. Releases in progress wait for no command and no process, because nothing is left to notice
+// the lease running out.
 func (gs *Groups) Close() {
 	for _, g := range gs.groups {
 		gs.endWatch(g)
 		g.Events.Hurry()
+		g.hurryStops()
 	}
 }

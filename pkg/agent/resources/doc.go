@@ -47,12 +47,11 @@
 //
 // # Stops that do not end
 //
-// Many stop scripts only send a signal, so the remaining processes get 5 s. On Linux they get 1 s if they do nothing at
-// all, and up to 30 s while they are busy, within the stop's limit. They get no time if the application has failed, if
-// the stop script is `true`, or if the node stops the group of its own accord, because its lease may be running out.
+// Many stop scripts and agents only send a signal, so the remaining processes get the rest of the stop's limit
+// (executor.Shutdown). They get no time if the application has failed, or once the node's lease is running out.
 //
-// A healthy server may refuse to stop, and its unit may have no limit. Holdfast does not kill it, because it may hold
-// unsaved data. Nor does it repeat the signal, which some servers take as the order to abort. It raises stop_stalled:
+// A healthy server may refuse to stop, and its unit may have no limit or forbid SIGKILL. Holdfast does not kill it,
+// because it may hold unsaved data. Nor does it repeat the signal, which may abort its shutdown. It raises stop_stalled:
 // as an error after 45 s if the last 20 s were idle, and otherwise as a warning after 2 minutes, because a server that
 // still serves looks like one that saves its data.
 //

@@ -352,7 +352,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, orderly 
 		// It is still mounted after a failed umount, so it is in use. Only now is it safe to look for its users: on a
 		// directory with nothing mounted, fuser reports the users of the enclosing file system.
 		if last != nil && last.point == at.point {
-			now, err := x.users(ctx, r, at.point, time.Since(began) >= orderly)
+			now, err := x.users(ctx, r, at.point, executor.MayKill(ctx, began, orderly))
 			switch {
 			case err == nil:
 				users = now

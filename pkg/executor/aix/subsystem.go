@@ -163,8 +163,7 @@ func (x *Subsystems) look(ctx context.Context, r executor.Resource) executor.Res
 	return x.Probe(ctx, r)
 }
 
-// Stop asks SRC to stop the subsystem. After three quarters of the timeout it asks SRC to cancel it, which ends in
-// SIGKILL.
+// Stop asks SRC to stop the subsystem. After the timeout it asks SRC to cancel it, which ends in SIGKILL.
 func (x *Subsystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	before := x.Probe(ctx, r)
 	if before.Status == executor.Stopped || before.Status == executor.Unknown {
@@ -173,9 +172,9 @@ func (x *Subsystems) Stop(ctx context.Context, r executor.Resource) executor.Res
 	name, _ := nameOf(r)
 	limit := r.App.StopTimeout
 	def(&limit, DefaultStopTimeout)
-	ctx, cancel := stall.WithTimeout(ctx, limit)
+	ctx, cancel := stall.WithTimeout(ctx, limit*5/4)
 	defer cancel()
-	orderly, cancel := stall.WithTimeout(ctx, limit*3/4)
+	orderly, cancel := stall.WithTimeout(ctx, limit)
 	defer cancel()
 	o := x.sys.do(orderly, r, "stopsrc", "stopsrc", "-s", name)
 	var err error

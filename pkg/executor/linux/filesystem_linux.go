@@ -480,7 +480,7 @@ func (x *FileSystems) mount(ctx context.Context, r executor.Resource, d device) 
 }
 
 // Stop flushes the file system and unmounts it. Processes that hold it are reported, asked to exit, and killed after
-// half of the timeout. It is never unmounted lazily, so a file system reported as stopped really is unmounted.
+// the timeout. It is never unmounted lazily, so a file system reported as stopped really is unmounted.
 func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	s, err := x.look(ctx, r)
 	if err != nil {
@@ -499,7 +499,7 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 	if timeout <= 0 {
 		timeout = DefaultUnmountTimeout
 	}
-	ctx, cancel := stall.WithTimeout(ctx, timeout)
+	ctx, cancel := stall.WithTimeout(ctx, timeout*3/2) // the kill and the unmount follow the timeout
 	defer cancel()
 	if ofNetwork(f.Type) {
 		err = x.leave(ctx, r, s.held.Point, timeout)
@@ -530,7 +530,7 @@ func (x *FileSystems) Stop(ctx context.Context, r executor.Resource) executor.Re
 func (x *FileSystems) leave(ctx context.Context, r executor.Resource, point string, timeout time.Duration) error {
 	orderly, cancel := stall.WithTimeout(ctx, timeout/2)
 	defer cancel()
-	err := x.unmountAll(orderly, r, timeout/2)
+	err := x.unmountAll(orderly, r, timeout/4)
 	if err == nil || errors.Is(err, executor.ErrStuck) {
 		return err
 	}
@@ -636,7 +636,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.M
 		}
 		users = append(users, more...)
 		sig, done := syscall.SIGTERM, asked
-		if time.Since(began) >= timeout/2 {
+		if executor.MayKill(ctx, began, timeout) {
 			sig, done = syscall.SIGKILL, killed
 		}
 		x.signal(users, sig, done, m)

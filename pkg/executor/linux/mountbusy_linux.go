@@ -114,7 +114,7 @@ func (x *FileSystems) awaitGone(ctx context.Context, r executor.Resource, s sigh
 		if len(users) > 0 {
 			quiet = time.Now()
 		}
-		if time.Since(began) < timeout/2 {
+		if !executor.MayKill(ctx, began, timeout) {
 			x.signal(users, syscall.SIGTERM, asked, m)
 		} else {
 			x.signal(users, syscall.SIGKILL, killed, m)

@@ -309,7 +309,7 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 			return errors.Join(fmt.Errorf("raw disk %s cannot be released: %s", r.Disk.Name, use), err)
 		}
 		sig, done := syscall.SIGTERM, asked
-		if time.Since(began) >= x.wait {
+		if executor.MayKill(ctx, began, x.wait) {
 			sig, done = syscall.SIGKILL, killed
 			if killing.IsZero() {
 				killing = time.Now()

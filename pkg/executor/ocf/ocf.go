@@ -486,6 +486,10 @@ func (x *Applications) stop(ctx context.Context, r executor.Resource, rec execut
 	if err != nil {
 		return unknown(fmt.Errorf("stop application %s: %w", r.Name, err))
 	}
+	if restarting {
+		ctx = executor.WithHaste(ctx)
+	}
+	shutdown := x.run.BeginShutdown(ctx, executor.ScopeOf(r))
 	o, err := x.act(ctx, r, a, call{action: "stop", restarting: restarting})
 	if err != nil {
 		return unknown(err)
@@ -515,7 +519,14 @@ func (x *Applications) stop(ctx context.Context, r executor.Resource, rec execut
 		}
 		return executor.Result{Status: executor.Stopped, Detail: fmt.Sprintf("%s; but %v", res.Detail, err)}
 	}
-	if err := x.run.EndScope(context.WithoutCancel(ctx), executor.ScopeOf(r), 0, 0); err != nil {
+	left, err := shutdown.Await(ctx, x.limit(ctx, r, a, "stop", 0)-o.Duration)
+	if len(left) > 0 {
+		x.log.Warn("killing the processes that remain after the stop", "application", r.Name, "group", r.Group, "processes", fmt.Sprint(left))
+	}
+	if err == nil {
+		err = x.run.EndScope(context.WithoutCancel(ctx), executor.ScopeOf(r), 0, 0)
+	}
+	if err != nil {
 		return unknown(fmt.Errorf("the stop of application %s ended with 0, but %w", r.Name, err))
 	}
 	// The stop has succeeded, so trust an agent that no longer sees anything.

@@ -19,7 +19,7 @@ const (
 )
 
 // Stop runs the stop script, unless nothing of the application was started here, and then kills the processes that
-// do not end soon. It is then stopped; no monitor is asked.
+// outlast its timeout. It is then stopped; no monitor is asked.
 //
 // If the script reports failure, the facts decide. While the application has live processes, the stop fails and nothing
 // is killed, because a script may refuse for a reason. If none is left, there was nothing to stop or the stop worked,
@@ -41,6 +41,7 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 		return x.stopDetached(ctx, r)
 	}
 	a, s := r.App, executor.ScopeOf(r)
+	shutdown := x.run.BeginShutdown(ctx, s)
 	out := x.run.Run(ctx, executor.Command{Scope: s, Op: "stop", Path: a.StopScript, Args: a.StopArgs, Env: Environment(x.run.Node(), r),
 		Timeout: timeoutOr(a.StopTimeout), Redact: a.Secrets()})
 	hung := errors.Is(out.Err, executor.ErrTimeout) && !errors.Is(out.Err, executor.ErrStuck) && ctx.Err() == nil
@@ -53,7 +54,9 @@ func (x *Applications) Stop(ctx context.Context, r executor.Resource) executor.R
 	if hung {
 		signal = syscall.SIGTERM
 	} else if out.Err == nil {
-		x.awaitShutdown(ctx, r, timeoutOr(a.StopTimeout)-out.Duration)
+		if err := x.awaitShutdown(ctx, r, shutdown, timeoutOr(a.StopTimeout)-out.Duration); err != nil {
+			return unknown(fmt.Errorf("the stop script of application %s has run, but %w", r.Name, err))
+		}
 	}
 	if err := x.end(context.WithoutCancel(ctx), r, signal, endGrace); err != nil {
 		return unknown(fmt.Errorf("the stop script of application %s has run, but %w", r.Name, err))

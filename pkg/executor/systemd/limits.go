@@ -65,6 +65,26 @@ func (x *Units) overdue(ctx context.Context, r executor.Resource, stop executor.
 	return err == nil && (u.active == "deactivating" && errors.Is(stop.Err, executor.ErrTimeout) || u.active == "failed" && u.result == "timeout")
 }
 
+// outwait waits for an overdue unit that forbids SIGKILL, as for one without a limit. It kills it only if the stop
+// comes to be in haste.
+func (x *Units) outwait(ctx context.Context, r executor.Resource, name string) (executor.Result, error) {
+	x.log.Warn("waiting for a unit that has not stopped in time, because it has SendSIGKILL=no", "unit", name)
+	always := context.WithoutCancel(ctx)
+	wait, cancel := executor.WhilePatient(always)
+	defer cancel()
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		ended := sleep.For(wait, pause) != nil || ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded)
+		switch res := x.Probe(always, r); {
+		case res.Status == executor.Stopped:
+			return res, nil
+		case executor.InHaste(ctx):
+			return x.kill(always, r, name, true, res)
+		case ended:
+			return res, fmt.Errorf("it has not ended, and is not killed because unit %s has SendSIGKILL=no", name)
+		}
+	}
+}
+
 // kill ends a unit whose stop is overdue. One without processes of its own only controls something that runs elsewhere,
 // so the end of its stop command would prove nothing.
 func (x *Units) kill(ctx context.Context, r executor.Resource, name string, own bool, res executor.Result) (executor.Result, error) {

@@ -230,7 +230,11 @@ func (x *Units) Stop(ctx context.Context, r executor.Resource) (result executor.
 	o := x.runJob(ctx, r, "stop", r.App.StopTimeout, limit, args...)
 	res := x.Probe(context.WithoutCancel(ctx), r)
 	if res.Status == executor.Degraded && ctx.Err() == nil && x.overdue(ctx, r, o) {
-		res, o.Err = x.kill(context.WithoutCancel(ctx), r, u.name, own, res)
+		if own && u.forbidsKill && !executor.InHaste(ctx) {
+			res, o.Err = x.outwait(ctx, r, u.name)
+		} else {
+			res, o.Err = x.kill(context.WithoutCancel(ctx), r, u.name, own, res)
+		}
 		if o.Err == nil {
 			return res
 		}
@@ -324,7 +328,7 @@ func (x *Units) Cleanup(ctx context.Context, r executor.Resource, method string)
 			x.log.Warn("the cleanup of a failed application failed", "application", r.Name, "cause", err.Error())
 		}
 	}
-	return x.Stop(ctx, r).Err
+	return x.Stop(executor.WithHaste(ctx), r).Err
 }
 
 // Restart starts the unit again after Cleanup. The method, if any, runs first.

@@ -40,6 +40,7 @@ type unit struct {
 	oneshot      bool
 	user         string
 	refusesStart bool
+	forbidsKill  bool     // SendSIGKILL=no
 	commandLine  string   // of its main program
 	commands     string   // of its start, as systemd shows them
 	programs     []string // programs that its start needs
@@ -59,7 +60,7 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,ExecStartPost,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts,ReloadResult,MainPID,ControlPID," +
+	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts,ReloadResult,MainPID,ControlPID,SendSIGKILL," +
 	"RuntimeDirectory,StateDirectory,CacheDirectory,LogsDirectory,WorkingDirectory,ReadWritePaths,ReadOnlyPaths"
 
 // madeBelow says where systemd makes the directories of a property.
@@ -199,6 +200,8 @@ func (u *unit) set(key, value string) {
 		u.start = parseSpan(value)
 	case "TimeoutStopUSec":
 		u.stop = parseSpan(value)
+	case "SendSIGKILL":
+		u.forbidsKill = value == "no"
 	case "RefuseManualStart":
 		u.refusesStart = value == "yes"
 	case "ExecStartPre", "ExecStart", "ExecStartPost": // one line each: { path=/bin/x ; argv[]=/bin/x -a ; ignore_errors=no ; ... }

@@ -34,3 +34,18 @@ func (t Table) Effort(pid int) (e Effort, ok bool) {
 	}
 	return e, ok && err == nil
 }
+
+// Naps counts how often a process has left the processor. It is 0 for one with several threads.
+func (t Table) Naps(pid int) (naps uint64) {
+	for line := range strings.Lines(t.read(pid, "status")) {
+		key, value, _ := strings.Cut(line, ":")
+		n, _ := strconv.ParseUint(strings.TrimSpace(value), 10, 64)
+		switch {
+		case key == "Threads" && n != 1:
+			return 0
+		case strings.HasSuffix(key, "voluntary_ctxt_switches"):
+			naps += n
+		}
+	}
+	return naps
+}
