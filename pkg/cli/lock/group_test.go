@@ -3,12 +3,44 @@ package lock
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"os/exec"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 )
+
+// The client is this test's program, run again.
+func TestJobEndsWithItsKilledClient(t *testing.T) {
+	if os.Getenv("LOCK_TEST_CLIENT") != "" {
+		job := []string{"sh", "-c", `sleep 0.5; sleep 60 & echo $!; wait`}
+		(&Hold{Run: &Run{Command: job}, Path: "/bin/sh", Env: session.Env{Stdout: os.Stdout}, Say: t.Logf}).Execute()
+		return
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	client := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	client.Env, client.Stdout = append(os.Environ(), "LOCK_TEST_CLIENT=yes"), w
+	if err := errors.Join(client.Start(), w.Close(), r.SetReadDeadline(time.Now().Add(30*time.Second))); err != nil {
+		t.Fatal(err)
+	}
+	var child int
+	_, err = fmt.Fscanln(r, &child)
+	_ = client.Process.Kill()
+	if _ = client.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(r); err != nil { // the child still has the pipe open
+		_ = syscall.Kill(child, syscall.SIGKILL)
+		t.Error("the job outlives its client")
+	}
+}
 
 func TestChildThatIgnoresSignalEndsBeforeRelease(t *testing.T) {
 	r, w, err := os.Pipe()

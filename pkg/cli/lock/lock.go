@@ -370,7 +370,12 @@ func (h *Hold) Execute() int {
 	cmd.Env = append(os.Environ(), LockNameEnv+"="+h.Run.Name, LockTokenEnv+"="+strconv.FormatUint(h.Token, 10), LockSessionEnv+"="+h.Session)
 	group := !isTerminal(h.Env.Stdin) // on a terminal the command stays in the foreground, with us
 	cmd.SysProcAttr = lockedProcess(group)
-	if err := cmd.Start(); err != nil {
+	keeper, err := startKeeper()
+	if err == nil {
+		defer keeper.dismiss()
+		err = cmd.Start()
+	}
+	if err != nil {
 		h.Say("could not run %s: %v", h.Run.Command[0], err)
 		return ExitLockExec
 	}
@@ -378,6 +383,7 @@ func (h *Hold) Execute() int {
 	if group {
 		pid = -pid
 	}
+	keeper.watch(pid)
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	var kill <-chan time.Time

@@ -4,5 +4,5 @@ package lock
 
 import "syscall"
 
-// lockedProcess puts a command into its own process group. This system does not kill it when its clmgr is killed.
+// lockedProcess puts a command into its own process group.
 func lockedProcess(group bool) *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: group} }
