@@ -27,7 +27,7 @@ var (
 		Advice: "Read its log on {node}, and check its monitor. To see what the cluster does next", Command: "clmgr explain {group}"})
 
 	ApplicationTwice = declare(Kind{Code: "application_twice", Severity: Error, Class: "application_controller",
-		Meaning: "After a restart by the cluster, a second process runs with the same program, user and arguments.",
+		Meaning: "A second process runs with the same program, user and arguments as the application.",
 		What:    "the application {object} of {group} runs twice on {node}",
 		Advice:  "Suspend the group before you start it by hand. To end the instance that the cluster did not start, run on {node}", Command: "kill {processes}"})
 
@@ -144,7 +144,7 @@ var (
 		Advice:  "Find out what hangs on {node}", Command: "clmgr verify cluster"})
 
 	StartsAtBoot = declare(Kind{Code: "starts_at_boot", Severity: Warning,
-		Meaning: "The operating system starts an application at boot, even while another node runs its group.",
+		Meaning: "The operating system is set to start an application at boot. The cluster prevents that only while it manages the group.",
 		Remedy:  "Disable the unit on that node, with the command that clmgr check -v shows.",
 		What:    "{node} starts application {object} at boot",
 		Advice:  "{advice}", Command: "{command}"})

@@ -22,6 +22,7 @@ type markedProcess struct {
 type census struct {
 	marks  together.Reading[[]markedProcess]
 	slacks together.Reading[map[uint64][]int]
+	table  together.Reading[[]listed]
 }
 
 // A search says which processes are wanted.

@@ -3,6 +3,7 @@ package executor
 import (
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/internal/proc"
@@ -27,6 +28,14 @@ func (linuxSystem) table(pids []int) (table []listed, err error) {
 		}
 	}
 	return table, err
+}
+
+func (linuxSystem) surroundings(pid int) surroundings {
+	dir, err := os.Readlink(proc.System.Path(pid, "cwd"))
+	exe, _ := os.Readlink(proc.System.Path(pid, "exe"))
+	space, _ := os.Readlink(proc.System.Path(pid, "ns/pid"))
+	return surroundings{known: err == nil, enclosed: space != "" && space != pidNamespace(), dir: dir, exe: strings.TrimSuffix(exe, " (deleted)"),
+		env: strings.Split(environment(pid), "\x00")}
 }
 
 // adopt gives the processes the scope's timer slack.

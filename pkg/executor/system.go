@@ -52,6 +52,8 @@ type system interface {
 	// Recognition of processes that somebody else has started; see reclaim.go.
 	// table describes these processes, or all if pids is nil.
 	table(pids []int) ([]listed, error)
+	// surroundings reads what the system shows of them.
+	surroundings(pid int) surroundings
 	// abandoned reports whether the parent is a process that adopts orphans.
 	abandoned(parent int) bool
 	// adopt makes the processes part of the scope, and returns for how many that worked.
@@ -164,6 +166,8 @@ func (aixSystem) table(pids []int) ([]listed, error) {
 	}
 	return table, err
 }
+
+func (aixSystem) surroundings(int) surroundings { return surroundings{} }
 
 func (aixSystem) abandoned(parent int) bool { return parent == 1 }
 

@@ -316,6 +316,8 @@ type answer struct {
 	Accepted []string `json:"accepted,omitempty"`
 	// Proofs say which scripts of its monitors have passed here.
 	Proofs map[string]monitor.Proof `json:"proofs,omitempty"`
+	// Likenesses describe the processes of its applications with scripts.
+	Likenesses map[string][]executor.Likeness `json:"likenesses,omitempty"`
 	// At is when the holder has looked, and Asked when it got the question, by the clock of its files. An older daemon
 	// sends neither them nor what follows.
 	At    int64      `json:"at,omitempty"`
@@ -382,6 +384,7 @@ func (e *Evidence) serveDescribe(ctx context.Context, from string, q question) (
 	}
 	s.compareLoads(q.Group, q.Loaded)
 	a.Proofs, a.Gone, a.At = e.proofsOf(view.Definition, q.Group), h.gone, h.at
+	a.Likenesses = e.likenessesOf(view.Definition, q.Group)
 	a.Pair, _ = e.acceptance.pair(q.Group, from)
 	if a.Version, a.Accepted = h.version, e.acceptance.accepted(q.Group, from); q.Version != h.version {
 		a.Description = h.description

@@ -142,6 +142,7 @@ func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *
 		a.Description = w.Description
 	}
 	s.learnProofs(d, group, a.Proofs)
+	s.learnLikenesses(d, group, a.Likenesses)
 	w.clockAhead = sent - a.Asked // the question's way makes it too small, so a change here never seems older than it is
 	if w.answer = a; a.Description == nil {
 		w.Version = 0

@@ -43,7 +43,9 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 		t.Proof = lastHolderGone(s)
 	}
 	ctx, cancel := context.WithCancel(gs.Context())
-	if i := view.Instance(group, gs.Name()); handedOver(i) || g.Known.Resumed || j == resources.JobProbe && gs.startedHere(i) {
+	if i := view.Instance(group, gs.Name()); handedOver(i) || g.Known.Resumed {
+		ctx = resources.WithReturn(executor.WithHandover(ctx))
+	} else if j == resources.JobProbe && gs.startedHere(i) {
 		ctx = executor.WithHandover(ctx)
 	}
 	ctx = executor.WithOutdatedDisks(ctx, gs.vgConcerns.outdated(view, group))

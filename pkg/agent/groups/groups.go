@@ -157,6 +157,7 @@ func (gs *Groups) holds() {
 func (gs *Groups) Start() {
 	gs.Go(gs.Losses.watch)
 	gs.Go(gs.needs.Worker.WatchUnwatched)
+	gs.Go(gs.needs.Worker.WatchInstances)
 	gs.Go(gs.needs.Worker.WatchRoom)
 }
 

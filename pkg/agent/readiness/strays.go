@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
@@ -59,25 +60,19 @@ type neighbour struct {
 	online              bool
 }
 
-// standsBy reports whether another node runs a group that must not run here too. While a group is offline, suspended
-// or unmanaged, the administrator may run its applications anywhere.
 func (rd *Readiness) standsBy(view *state.State, group string) bool {
-	return rd.heldElsewhere(view, group, func(s state.InstanceState) bool { return s == state.Online })
+	return resources.StandsBy(view, group, rd.Name())
 }
 
 // mayTakeOver is like standsBy, but also holds while the other node starts or stops the group, or has failed to.
 func (rd *Readiness) mayTakeOver(view *state.State, group string) bool {
-	return rd.heldElsewhere(view, group, func(s state.InstanceState) bool { return s != state.Unmanaged })
-}
-
-func (rd *Readiness) heldElsewhere(view *state.State, group string, counts func(state.InstanceState) bool) bool {
 	g := view.Definition.Group(group)
 	if g == nil || g.Concurrent() || view.Instance(group, rd.Name()).Held || view.Groups[group] == nil || view.Groups[group].Suspended {
 		return false
 	}
 	return slices.ContainsFunc(g.Nodes, func(node string) bool {
 		i := view.Instance(group, node)
-		return i.Held && counts(i.State)
+		return i.Held && i.State != state.Unmanaged
 	})
 }
 

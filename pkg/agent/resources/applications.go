@@ -66,6 +66,7 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 			return portcheck.Checker{}.Ask(ctx, portcheck.Question{Endpoint: e, Place: place})
 		},
 		Cleanup: func(ctx context.Context, method string) error {
+			wk.adopt(ctx, d, r, executor.Alike) // what was started by hand ends with the rest
 			err := wk.restarter(WithFailed(ctx, r.Name), generation, r, JobStop, func(ctx context.Context, x executor.Restarter, r executor.Resource) error {
 				return x.Cleanup(ctx, r, method)
 			})
@@ -75,6 +76,7 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 			return err
 		},
 		Restart: func(ctx context.Context, method string) error {
+			wk.awaitHands(ctx, d, r)
 			return wk.restarter(ctx, generation, r, JobStart, func(ctx context.Context, x executor.Restarter, r executor.Resource) error {
 				return x.Restart(ctx, r, method)
 			})
@@ -90,7 +92,10 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 		}
 	}
 	if x, ok := wk.needs.Executors[r.Kind].(executor.HandWatcher); ok {
-		c.MayBeStarting = func(_ context.Context, within time.Duration) bool { return x.MayBeStarting(r, within) }
+		c.MayBeStarting = func(ctx context.Context, within time.Duration) bool {
+			wk.adopt(ctx, d, r, executor.Kin) // it is asked after a time without monitors
+			return x.MayBeStarting(r, within)
+		}
 		c.Twins = func() []int { return x.Twins(r) }
 	} else if r.App.Agent != "" {
 		c.MayBeStarting = func(ctx context.Context, _ time.Duration) bool {
@@ -106,6 +111,17 @@ func (wk *Worker) MonitorConfig(d *cluster.Definition, r executor.Resource, gene
 	c.Monitors = d.MonitorsOf(r.App)
 	c.Data = wk.dataOf(d, r.Group)
 	return c
+}
+
+// awaitHands lets somebody finish who has begun to start an application during its cleanup, and adopts that instance.
+func (wk *Worker) awaitHands(ctx context.Context, d *cluster.Definition, r executor.Resource) {
+	x, waits := wk.needs.Executors[r.Kind].(executor.RestartWatcher)
+	if _, seeks := wk.seekerOf(r); waits && seeks {
+		wait, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, r, JobStart))
+		defer cancel()
+		x.AwaitRequestedStart(wait, r)
+		wk.adopt(ctx, d, r, executor.Alike)
+	}
 }
 
 // mountPoints returns the mount points of a group's file systems.

@@ -10,28 +10,63 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/monitor"
 )
 
-// evictStrays ends the instances of a group's applications that run here without its disks. It comes before the
-// addresses, which would bring them the clients.
-func (wk *Worker) evictStrays(ctx context.Context, t Target) error {
-	if wk.Proofs == nil || t.Definition == nil || !slices.ContainsFunc(t.Resources, isMounted) {
+// settleStrays deals with the instances of a group's applications that run here before its start. One that runs without
+// the group's disks is ended, and any other is adopted. It comes before the addresses, which would bring the clients.
+func (wk *Worker) settleStrays(ctx context.Context, t Target) error {
+	if t.Definition == nil {
 		return nil
 	}
-	bare := sync.OnceValue(func() []string { return wk.bareMountPoints(ctx, t) })
+	diskless := sync.OnceValue(func() bool { return wk.lacksDisks(ctx, t) })
 	for _, r := range t.Resources {
-		x, ok := wk.needs.Executors[r.Kind].(executor.Evictor)
-		if !ok || r.App == nil {
-			continue
-		}
-		var programs []string
-		for _, m := range t.Definition.MonitorsOf(r.App) {
-			proof := wk.Proofs.Of(monitor.Subject{App: r.App.Name, Monitor: m.Name})
-			programs = slices.Concat(programs, proof.Programs, proof.Presumed)
-		}
-		if err := x.Evict(ctx, r, programs, bare); err != nil {
+		if err := wk.settleStray(ctx, t, r, diskless); err != nil {
 			return fmt.Errorf("application %s cannot start beside another instance: %w", r.Name, err)
 		}
 	}
 	return nil
+}
+
+func (wk *Worker) settleStray(ctx context.Context, t Target, r executor.Resource, diskless func() bool) error {
+	x, ok := wk.seekerOf(r)
+	if !ok {
+		return nil
+	}
+	defer wk.awaitEnding(r)()
+	clues := cluesOf(ctx, t.Definition, r)
+	switch found := x.Seek(r, clues); {
+	case len(found) == 0:
+	case !diskless():
+		return x.Adopt(r, clues, executor.Alike)
+	case len(certain(found)) > 0 && !executor.HandedOverNow(ctx, r):
+		if err := x.End(ctx, r, certain(found), "without its disks; what they have written stays on the node's own disk"); err != nil {
+			return err
+		}
+	}
+	// With the same command line, the use of a bare mount point is proof enough.
+	evictor, ok := x.(executor.Evictor)
+	if !ok || wk.Proofs == nil || !slices.ContainsFunc(t.Resources, isMounted) {
+		return nil
+	}
+	programs := executor.LinesOf(x.Likenesses(r))
+	for _, m := range t.Definition.MonitorsOf(r.App) {
+		proof := wk.Proofs.Of(monitor.Subject{App: r.App.Name, Monitor: m.Name})
+		programs = slices.Concat(programs, proof.Programs, proof.Presumed)
+	}
+	return evictor.Evict(ctx, r, programs, sync.OnceValue(func() []string { return wk.bareMountPoints(ctx, t) }))
+}
+
+// lacksDisks reports whether the group has storage, and none of it is seen here. An active volume group is no data yet
+// if the group has file systems.
+func (wk *Worker) lacksDisks(ctx context.Context, t Target) bool {
+	mounts, lacks := slices.ContainsFunc(t.Resources, isMounted), false
+	for _, r := range t.Resources {
+		if isMounted(r) || !mounts && (r.VolumeGroup != nil || r.Disk != nil || r.Mirror != nil) {
+			if is, _ := wk.Probe(ctx, r); is != executor.Stopped {
+				return false
+			}
+			lacks = true
+		}
+	}
+	return lacks
 }
 
 func isMounted(r executor.Resource) bool { return r.FileSystem != nil || r.All != nil }

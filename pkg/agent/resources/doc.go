@@ -14,8 +14,8 @@
 // two. A failed `stop` is forgiven if `monitor` returns 7 and no process is left, or if it exits with 5 or 6 as `start`
 // did.
 //
-// The cluster knows a scripted application only if it has started it in this boot, or got it by `clmgr resume` or
-// `clmgr manage`. A monitor that passes is not enough, because it may be disabled or misled. The first restart comes at
+// The cluster knows a scripted application only if it has started or adopted it in this boot, or got it by `clmgr resume`
+// or `clmgr manage`. A monitor that passes is not enough, because it may be disabled or misled. The first restart comes at
 // once. Later ones wait 1 s with FAILUREACTION=fallover, and otherwise from 5 s up to 30 s. Output is limited to 4 MiB
 // for each application, and 256 MiB in all. The locale is the daemon's, or else that of /etc/locale.conf,
 // /etc/default/locale or /etc/environment.

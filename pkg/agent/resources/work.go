@@ -35,6 +35,8 @@ type Worker struct {
 	slow    slowStarts
 	// firstStops has, for each failed application, the executor.Ticks of the first stop since its start.
 	firstStops sync.Map
+	// seeking has, for each application, the turn to adopt or end its other instances.
+	seeking sync.Map
 }
 
 // Needs lists a Worker's dependencies on the rest of the daemon.
@@ -159,6 +161,7 @@ type Target struct {
 	Leftovers  []executor.Resource // removed from the group but possibly still here; released with it, never started
 	sequential bool                // file systems are mounted one after another
 	order      [][]cluster.Step    // the group's own order; nil means by kind
+	sought     bool                // the start has already dealt with other instances of its applications
 	Definition *cluster.Definition
 	Proof      string   // proof that the last holder is gone without releasing; empty if none
 	Events     Commands // may be nil
@@ -201,9 +204,11 @@ func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
 		return wk.undoStart(ctx, t, began, why)
 	}
 	acquire := func() error {
-		if err := wk.evictStrays(ctx, t); err != nil {
+		if err := wk.settleStrays(ctx, t); err != nil {
 			return err
 		}
+		t := t
+		t.sought = true
 		return wk.AcquireStages(ctx, t)
 	}
 	if err := t.around(ctx, "rg_move_acquire", "", false, acquire); err != nil {
@@ -257,6 +262,9 @@ func AndThen(first, second string) string {
 
 // StartResource starts one resource. For an application, it then asks the startup monitors whether it has come up.
 func (wk *Worker) StartResource(ctx context.Context, t Target, r executor.Resource) executor.Result {
+	if !t.sought {
+		wk.adopt(ctx, t.Definition, r, executor.Alike)
+	}
 	if r.App == nil || len(r.App.Monitors) == 0 || t.Definition == nil {
 		return wk.Step(ctx, r, JobStart)
 	}
@@ -418,6 +426,7 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 	if err := wk.Blocked(r); err != nil {
 		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 	}
+	wk.adoptReturned(ctx, r)
 	tried := wk.forAttempt(r, j)
 	ctx, cancel := stall.WithTimeout(ctx, wk.limitOf(ctx, tried, j))
 	defer cancel()
@@ -442,6 +451,9 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 			wk.needs.Connections.Acquired(r.Name)
 		}
 		res.Err = wk.attempted(ctx, r, tried, wk.Now().Sub(began), res.Err)
+		if _, ok := wk.seekerOf(r); ok {
+			wk.Go(func(context.Context) { wk.remember(r) }) // no takeover waits for that
+		}
 	default:
 		if err := wk.withdraw(r); err != nil {
 			return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}

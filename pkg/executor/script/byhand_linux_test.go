@@ -40,6 +40,7 @@ func (w world) server(t *testing.T, name string) executor.Resource {
 	seconds := fmt.Sprintf("1000.%d", os.Getpid())
 	r := w.app(t, name, "sleep "+seconds+" >/dev/null 2>&1 & until grep -qz '^"+seconds+"$' /proc/$!/cmdline; do sleep 0.01; done\n"+
 		"echo $! >>"+w.dir+"/"+name+".pids", "exit 0")
+	r.App.StopTimeout = 2 * time.Second
 	t.Cleanup(func() {
 		for _, pid := range w.instances(r) {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
@@ -130,6 +131,7 @@ func TestRestartByHandIsAwaited(t *testing.T) {
 		if since := w.x.AwaitRequestedStart(t.Context(), r); !since.IsZero() {
 			t.Errorf("a crash counts as a start at %v", since)
 		}
+		r.App.StopTimeout = time.Minute
 		r.App.StopScript = executortest.Script(t, w.dir, "slow", "echo >"+w.dir+"/stopping; read line; exit 0")
 		person := exec.Command("/bin/sh", "-c", r.App.StopScript+"; "+r.App.StartScript)
 		input, err := person.StdinPipe()
@@ -222,7 +224,7 @@ func TestStartScriptThatStaysIsSparedIfTheApplicationServes(t *testing.T) {
 		serves := true
 		w.x = script.New(script.Options{Runner: w.run, Serves: func(context.Context, executor.Resource) bool { return serves }})
 		r := w.app(t, "app", "sleep 1000; exit 0", "exit 0")
-		r.App.StartTimeout = 300 * time.Millisecond
+		r.App.StartTimeout, r.App.StopTimeout = 300*time.Millisecond, 2*time.Second
 		expect(t, w.x.Start(t.Context(), r), executor.Running, "in the background")
 		expect(t, w.x.Probe(t.Context(), r), executor.Running, "are running")
 		expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")

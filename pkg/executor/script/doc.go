@@ -25,8 +25,10 @@
 //
 // A restart waits while a person runs the stop or start script, and for 5 s after the stop script. A stop script that
 // has already ended cannot be told from a crash, and a pause before every restart would prolong each outage. So a
-// second instance is only shown (application_twice). The search reads all processes, and therefore ends two minutes
-// after a restart.
+// second instance that a person starts after that is only shown (application_twice).
+//
+// Each node keeps the likenesses of an application's first processes, in runner/portraits/, and a standby learns them
+// from the holder. By them it finds the instances that run before a start or on a standby (executor.Seeker).
 //
 // A custom monitor that passes after the last process has ended causes only a warning if a supervisor may run the
 // server: the last process was the start script's own shell, or a process without an owner lives that began during the
@@ -35,10 +37,9 @@
 // They are not ended and the group stays, because they may be the ones that serve.
 //
 // One that uses the bare directory of a mount point cannot be the rightful server. So a group's start first ends it,
-// and its descendants that use the directory too (foreign_resource), and fails if it cannot. This needs a custom
-// monitor, whose record brings the fingerprints to the standby. It is not done if any of the group's file systems is
-// mounted, or after `clmgr resume` or `clmgr manage`. On AIX, `fuser` is asked about the first 1,000 files. On Linux,
-// FILESYSTEM=ALL does not know the mount points that /etc/fstab gives by UUID or label.
+// and its descendants that use the directory too (foreign_resource), and fails if it cannot. It is not done if any
+// of the group's file systems is mounted, or after `clmgr resume` or `clmgr manage`. On AIX, `fuser` is asked about the
+// first 1,000 files. On Linux, FILESYSTEM=ALL does not know the mount points that /etc/fstab gives by UUID or label.
 //
 // A script that has become writable by others is not run, even with its old content. Only a private copy would be free
 // of a race. That changes `$0`, and the files that the script reads from its directory have usually become writable

@@ -1,0 +1,161 @@
+package executor
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Nothing is started beside an instance that somebody else has started, and no standby keeps one. Runner.Seek is the
+// look for those, before a start, at a handover, on a standby and on the holder alike. What a caller does with an
+// instance depends on its Kinship: only Same is ever ended for it.
+
+// A Seeker is an Executor whose Probe sees only the instances that this node has started or adopted.
+type Seeker interface {
+	// Remember notes what the processes of the application's own start look like. It is cheap once they have settled.
+	Remember(r Resource) error
+	// Likenesses returns what this node has remembered or learned, and Learn takes over what the holder has.
+	Likenesses(r Resource) []Likeness
+	Learn(r Resource, theirs []Likeness) error
+	// Seek lists the other instances on this node. It changes nothing.
+	Seek(r Resource, clues Clues) []Instance
+	// Adopt makes the instances of at least that kinship the application, unless it has processes.
+	Adopt(r Resource, clues Clues, least Kinship) error
+	// End ends instances, without the stop script, which might reach the application on another node.
+	End(ctx context.Context, r Resource, instances []Instance, why string) error
+}
+
+// Clues are what an application's process monitors say about its processes.
+type Clues struct {
+	// Named reports whether a monitor names the process's program. It may be nil.
+	Named func(pid int) bool
+	// Filed has the processes that the monitors' PID files name. The time says when the file was written, and is zero
+	// unless that was certainly on this machine and in this boot.
+	Filed map[int]time.Time
+	// Age is how old the list of processes may be. Whoever acts on the result leaves it at 0.
+	Age time.Duration
+}
+
+// An Instance is a process without an owner that resembles one of an application's first.
+type Instance struct {
+	PID     int
+	Started uint64 // in Ticks
+	Kinship Kinship
+	// Apart means that it ran beside the cluster's own instance, or that a service manager runs it. So it is no
+	// replacement for that, and is neither adopted nor ended.
+	Apart bool
+	// Shown means that Twins has reported it.
+	Shown   bool
+	program string
+}
+
+// PIDsOf lists the instances' processes.
+func PIDsOf(instances []Instance) (pids []int) {
+	for _, i := range instances {
+		pids = append(pids, i.PID)
+	}
+	return pids
+}
+
+// Seek lists the processes without an owner that resemble the application.
+func (r *Runner) Seek(s Scope, known []Likeness, clues Clues) (found []Instance) {
+	known = slices.DeleteFunc(slices.Clone(known), func(l Likeness) bool { return l.Program == "" })
+	if len(known) == 0 && len(clues.Filed) == 0 {
+		return nil
+	}
+	table, _ := r.census.table.Within(clues.Age, func() ([]listed, error) { return on().table(nil) }) // without it, nothing is seen
+	graded, best := map[int]Instance{}, make([]Kinship, len(known))
+	candidates := r.strays(s, table, 0, func(p listed) bool {
+		_, filed := clues.Filed[p.pid]
+		if program := p.program(); !filed && !slices.ContainsFunc(known, func(l Likeness) bool { return l.Program == program }) {
+			return false
+		}
+		if heirOf := r.presumed.scopeOf(p.pid); heirOf != "" && heirOf != scopePath(s) {
+			return false
+		}
+		graded[p.pid] = grade(p, known, clues)
+		return graded[p.pid].Kinship != Unrelated
+	})
+	for _, p := range candidates {
+		in := on().surroundings(p.pid)
+		for i := range known {
+			best[i] = max(best[i], min(known[i].byCommand(p, in), known[i].bySurroundings(in)))
+		}
+	}
+	whole := slices.Min(append(best, Same))
+	for _, p := range candidates {
+		// One of several processes may be a helper that others run too, such as tail or ssh-agent.
+		i := graded[p.pid]
+		if _, filed := clues.Filed[p.pid]; !filed && (clues.Named == nil || !clues.Named(p.pid)) {
+			if i.Kinship = min(i.Kinship, whole); whole == Unrelated && on().abandoned(p.parent) {
+				i.Kinship = Kin
+			}
+		}
+		r.vigils.with(s, func(v *vigil) {
+			i.Shown = slices.Contains(v.twins, p.pid)
+			for _, seen := range v.seen {
+				i.Apart = i.Apart || p.started+overlap < seen && !i.Shown
+			}
+		})
+		if i.Kinship != Unrelated {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+// grade judges one process by itself.
+func grade(p listed, known []Likeness, clues Clues) Instance {
+	i, in := Instance{PID: p.pid, Started: p.started, program: p.fingerprint()}, on().surroundings(p.pid)
+	if in.enclosed || i.program == "" {
+		return i
+	}
+	written, filed := clues.Filed[p.pid]
+	for _, l := range known {
+		command := l.byCommand(p, in)
+		if i.Kinship = max(i.Kinship, min(command, l.bySurroundings(in))); filed && command != Unrelated {
+			i.Kinship = Same
+		}
+	}
+	// A file that is older than its process is left over from another one.
+	if i.Kinship < Alike && !written.IsZero() && p.started <= TicksAgo(time.Since(written))+100 {
+		i.Kinship, i.Apart = Alike, strings.Contains(on().cgroupOf(p.pid), ".service")
+	}
+	return i
+}
+
+// family returns those of the instances that still live, with their descendants.
+func (r *Runner) family(s Scope, instances []Instance) []listed {
+	table, _ := on().table(nil) // without it, nothing is touched
+	first := slices.DeleteFunc(slices.Clone(table), func(p listed) bool {
+		return !slices.ContainsFunc(instances, func(i Instance) bool { return i.PID == p.pid && i.program == p.fingerprint() })
+	})
+	return slices.DeleteFunc(withDescendants(first, table), func(p listed) bool { return p.pid == os.Getpid() || r.OwnerOf(s, p.pid) != Nobody })
+}
+
+// AdoptInstances makes the instances and their descendants part of the scope. It returns their fingerprints, or nil if
+// none could be adopted.
+func (r *Runner) AdoptInstances(s Scope, instances []Instance) (programs []string) {
+	if family := r.family(s, instances); len(family) == 0 || on().adopt(r, s, family) == 0 {
+		return nil
+	}
+	for _, i := range instances {
+		if !slices.Contains(programs, i.program) && len(programs) < maxPrograms {
+			programs = append(programs, i.program)
+		}
+	}
+	return programs
+}
+
+// EndInstances ends the instances and their descendants.
+func (r *Runner) EndInstances(ctx context.Context, s Scope, instances []Instance) error {
+	left := signalAndWait(ctx, r.family(s, instances), syscall.SIGTERM, evictGrace)
+	if left = signalAndWait(ctx, left, syscall.SIGKILL, r.o.KillWait); len(left) > 0 {
+		return fmt.Errorf("processes %v: %w", pidsOf(left), ErrStuck)
+	}
+	return nil
+}

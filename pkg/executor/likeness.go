@@ -1,0 +1,187 @@
+package executor
+
+import (
+	"fmt"
+	"hash/fnv"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A Likeness describes one of the first processes that an application's start has left, so that another instance can be
+// recognised on any node. It holds only digests, because an argument or a variable may be a password. It is stored and
+// travels between daemons, so its JSON must stay compatible.
+type Likeness struct {
+	Line    string   `json:"line"`              // the fingerprint of its user and all its arguments
+	Program string   `json:"program,omitempty"` // its user and the name of its program; empty if it is only presumed to be the application's
+	File    string   `json:"file,omitempty"`    // the file of that program, unless it is an interpreter or unknown
+	Words   []string `json:"words,omitempty"`   // its arguments
+	Names   []string `json:"names,omitempty"`   // those that say what it runs, and on which data
+	Dir     string   `json:"dir,omitempty"`     // its working directory, unless that is / or unknown
+	// Settings are its variables by name, without those that any login or service has.
+	Settings map[string]string `json:"settings,omitempty"`
+}
+
+// LinesOf returns the fingerprints in the likenesses.
+func LinesOf(list []Likeness) (lines []string) {
+	for _, l := range list {
+		lines = append(lines, l.Line)
+	}
+	return lines
+}
+
+// A Kinship says how surely a process is an instance of an application.
+type Kinship int
+
+// The kinships; a later one is closer.
+const (
+	Unrelated Kinship = iota
+	// Kin runs the same program on the same files, with other options. It is the application only if somebody has just
+	// replaced that by hand.
+	Kin
+	// Alike differs only by further flags, or the system does not show its surroundings.
+	Alike
+	// Same has the same user, program, arguments, directory and settings, so it works on the same data. Or it is kin,
+	// and a monitor's PID file names it.
+	Same
+)
+
+// surroundings are what decides, besides its arguments, on which data a process works.
+type surroundings struct {
+	known    bool
+	enclosed bool // it runs in a container
+	dir, exe string
+	env      []string
+}
+
+const (
+	maxWords    = 256
+	maxSettings = 64
+)
+
+var (
+	interpreter = regexp.MustCompile(`^(python|perl|ruby|php|node|java|lua|tclsh|expect)[0-9.]*$`)
+	// commonVariable differs between logins, services and the daemon's commands.
+	commonVariable = regexp.MustCompile(`^(_|_?_?(HOLDFAST|LC|XDG|DBUS|SUDO|SSH|SYSTEMD|HIST|MOTD|LESS).*|(OLD)?PWD|PATH|HOME|SHELL|SHLVL|TZ|ODMDIR|` +
+		`LANG(UAGE)?|(LOG|GROUP|LOCALNODE|HOST)NAME|USER|MAIL|TERM|LS_COLORS|TMPDIR)$`)
+	// choosingVariable may select other data, even where the application's own start leaves it unset.
+	choosingVariable = regexp.MustCompile(`(DATA|DIR|CONF|CONFIG|PORT|SID|INSTANCE|ENV|PROFILE|DB)$`)
+	bareFlag         = regexp.MustCompile(`^--?[A-Za-z][A-Za-z_-]*$`)
+)
+
+func digest(text string) string {
+	h := fnv.New64a()
+	fmt.Fprint(h, text)
+	return fmt.Sprintf("%016x", h.Sum64())
+}
+
+func interprets(program string) bool {
+	return isShell(program) || interpreter.MatchString(filepath.Base(program))
+}
+
+// program does not tell two versions of an interpreter apart.
+func (p listed) program() string {
+	name := filepath.Base(p.args()[0])
+	if isShell(name) {
+		name = "sh"
+	} else if interprets(name) {
+		name = strings.TrimRight(name, "0123456789.")
+	}
+	return digest(p.user + "|" + name)
+}
+
+// likeness is false for an interpreter without a script, which anybody may run.
+func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
+	l = Likeness{Line: p.fingerprint(), Program: p.program(), Settings: map[string]string{}}
+	if in.dir != "/" && in.known {
+		l.Dir = digest(in.dir)
+	}
+	args := p.args()
+	lacksScript := interprets(args[0])
+	if !lacksScript && in.known {
+		l.File = digest(in.exe)
+	}
+	for i := 1; i < min(len(args), maxWords); i++ {
+		word, option := args[i], strings.HasPrefix(args[i], "-")
+		names := strings.Contains(word, "/") || !option && (lacksScript || strings.Contains(word, ".") || !strings.HasPrefix(args[i-1], "-"))
+		if lacksScript && !option {
+			if lacksScript = false; l.Dir != "" && !filepath.IsAbs(word) {
+				word = filepath.Join(in.dir, word)
+			}
+		}
+		if l.Words = append(l.Words, digest(word)); names {
+			l.Names = append(l.Names, digest(word))
+		}
+	}
+	for _, v := range in.env {
+		if name, value, set := strings.Cut(v, "="); set && !commonVariable.MatchString(name) && len(l.Settings) < maxSettings {
+			l.Settings[digest(name)] = digest(value)
+		}
+	}
+	return l, l.Line != "" && !lacksScript
+}
+
+// byCommand compares only the user, the program and the arguments.
+func (l *Likeness) byCommand(p listed, in surroundings) Kinship {
+	if p.program() != l.Program || l.File != "" && l.File != digest(in.exe) {
+		return Unrelated
+	}
+	var words []string
+	onlyFlags := true
+	for _, word := range p.args()[1:] {
+		forms := []string{digest(word), digest(filepath.Join(in.dir, word))}
+		words = append(words, forms...)
+		onlyFlags = onlyFlags && (bareFlag.MatchString(word) || slices.Contains(l.Words, forms[0]) || slices.Contains(l.Words, forms[1]))
+	}
+	has := func(wanted []string) bool {
+		return !slices.ContainsFunc(wanted, func(w string) bool { return !slices.Contains(words, w) })
+	}
+	switch {
+	case !has(l.Names):
+		return Unrelated
+	case p.fingerprint() == l.Line:
+		return Same
+	case onlyFlags && has(l.Words):
+		return Alike
+	}
+	return Kin
+}
+
+// bySurroundings returns the closest kinship that a process's directory and variables allow.
+func (l *Likeness) bySurroundings(in surroundings) Kinship {
+	if !in.known {
+		return Alike
+	}
+	most, set := Same, 0
+	for _, v := range in.env {
+		name, value, _ := strings.Cut(v, "=")
+		switch ours, has := l.Settings[digest(name)]; {
+		case has && ours != digest(value):
+			return Unrelated
+		case has:
+			set++
+		case choosingVariable.MatchString(name) && !commonVariable.MatchString(name):
+			most = Alike
+		}
+	}
+	if set < len(l.Settings) || l.Dir != "" && l.Dir != digest(in.dir) {
+		return Kin
+	}
+	return most
+}
+
+// Likenesses describes the scope's first processes.
+func (r *Runner) Likenesses(s Scope) (list []Likeness) {
+	own := r.own(s)
+	for _, p := range own {
+		if len(list) == maxPrograms || slices.ContainsFunc(own, func(parent listed) bool { return parent.pid == p.parent }) ||
+			slices.ContainsFunc(list, func(l Likeness) bool { return l.Line == p.fingerprint() }) {
+			continue
+		}
+		if l, ok := p.likeness(on().surroundings(p.pid)); ok {
+			list = append(list, l)
+		}
+	}
+	return list
+}
