@@ -120,6 +120,7 @@ func (gs *Groups) checkVolumeGroup(ctx context.Context, x executor.Watcher, r ex
 	var watch vgWatch
 	var repair vgRepair
 	var unmounted unmountedWatch
+	var guarded uint64 // the version of the definition, which may bring new file systems
 	defer repair.wait()
 	defer gs.Losses.unanswered.forget(func(o executor.Resource) bool { return lookKey(o) == lookKey(r) })
 	timer := time.NewTimer(vgLookEvery)
@@ -153,6 +154,10 @@ func (gs *Groups) checkVolumeGroup(ctx context.Context, x executor.Watcher, r ex
 		}
 		if is == vgWell {
 			repair.err = nil
+		}
+		if version := gs.View().DefinitionVersion; is == vgWell && version != guarded {
+			guarded = version
+			gs.guardMounts(ctx, r)
 		}
 		found := findingsOf(r, gs.Name(), is, res, mirrors, repair.err)
 		if found.generation = generation; is != vgLost {

@@ -17,8 +17,7 @@ import (
 // On AIX each node has its own description of a volume group, and a flag lets any node vary it on. So a standby checks
 // that it is off here, and compares its disks and its table with what the holder uses now.
 //
-// A volume group that is on here is reported, not stopped. A stop of the group would run the applications' stop scripts,
-// which write to a file system that two nodes have mounted.
+// A volume group that is in use here is released, like anything else of a group that another node runs.
 
 const (
 	rpcLayout    = "volume-group-layout"
@@ -88,10 +87,24 @@ func (s *layoutChecks) round(ctx context.Context, c *Checker, view *state.State)
 		}
 		if s.m.otherHolder(s.m.View(), it.Group) == holder { // else the group has moved meanwhile, perhaps here
 			known[keyOf(it.Resource)], found = now, append(found, now.findings...)
+			s.release(it, now)
 		}
 	}
 	s.known = known
 	return found
+}
+
+// release requests the stop of a volume group that is in use here too, unless that might hit another group.
+func (s *layoutChecks) release(it item, seen layoutResult) {
+	twice, view := slices.ContainsFunc(seen.findings, func(f Finding) bool { return f.Kind == InUseTwice }), s.m.View()
+	if !twice || seen.timesOn == 0 || s.m.needs.FoundRunning == nil || !s.m.standsBy(view, it.Group) {
+		return
+	}
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	if s.m.protected(view, it.Group) == "" {
+		s.m.needs.FoundRunning(it.Resource, "volume group "+it.Name+" is in use on this node too", seen.probed)
+	}
 }
 
 // check runs the checks that are due for one volume group.

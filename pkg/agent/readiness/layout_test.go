@@ -3,6 +3,7 @@ package readiness
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -49,7 +51,9 @@ func withLayouts(t *testing.T, change func(*state.State), test func(s standby, h
 			x := &aixNode{machine: m, layout: l}
 			x.entries(appEntry)
 			executors[executor.KindVolumeGroup] = x
-			return x, New(c.Member(name), Needs{Executors: executors})
+			return x, New(c.Member(name), Needs{Executors: executors, FoundRunning: func(r executor.Resource, _ string, _ lease.Instant) {
+				x.change(func() { x.stopped = append(x.stopped, r.Name) })
+			}})
 		}
 		holder, _ := node("n1", executor.Layout{Active: true, Disks: []string{"a"}})
 		here, n2 := node("n2", executor.Layout{Visible: []string{"a"}, Release: "varyoffvg vg"})
@@ -67,6 +71,9 @@ func TestVolumeGroupOnAtStandbyIsCritical(t *testing.T) {
 			holder.change(func() { holder.fails = refusal })
 			s.set("vg", executor.Running)
 			s.after(40*time.Second, "vg_in_use_twice vg blocks critical")
+			if !slices.Contains(s.stopped, "vg") {
+				t.Error("nothing releases it")
+			}
 			s.set("vg", executor.Stopped)
 			s.after(10 * time.Second)
 		})
@@ -78,6 +85,9 @@ func TestSuspendedVolumeGroupMayBeOnAtOneNode(t *testing.T) {
 	withLayouts(t, func(v *state.State) { v.Groups["shop"].Suspended = true }, func(s standby, holder, _ *aixNode) {
 		s.set("vg", executor.Running)
 		s.after(40*time.Second, "vg_in_use_twice vg blocks critical")
+		if len(s.stopped) > 0 {
+			t.Error("it is released during the maintenance")
+		}
 		holder.change(func() { holder.layout.Active = false })
 		s.after(30 * time.Second)
 	})

@@ -51,6 +51,9 @@ func (rd *Readiness) quickRound(ctx context.Context, c *Checker, view *state.Sta
 		found = append(found, c.ofReport(it, report)...)
 		rd.saw(view, it.Resource, report, began)
 	}
+	if stuck == nil {
+		rd.guardStarts(ctx, view, units, reports)
+	}
 	return found
 }
 

@@ -37,7 +37,9 @@ type Needs struct {
 	Disks Disks
 	// AIX means that checking an address or a disk takes a command, so it is done less often.
 	AIX bool
-	// FoundRunning requests the stop of an application that runs here although another node holds its group. It must
+	// Identity is a path that exists for as long as this node belongs to its cluster. If it is empty, no start is guarded.
+	Identity string
+	// FoundRunning requests the stop of a resource that runs here although another node holds its group. It must
 	// not block.
 	FoundRunning func(r executor.Resource, detail string, seen lease.Instant)
 }
@@ -49,6 +51,8 @@ type Readiness struct {
 	needs Needs
 	disks identities
 	stuck sync.Map // the checks that have not returned, by name
+
+	guardsFail bool // only the quick lane uses it
 
 	mu        sync.Mutex
 	findings  map[string][]Finding // by the lane that found them

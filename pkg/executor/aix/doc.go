@@ -6,7 +6,7 @@
 // takes their answers to be comes from published texts. It matches message ids, not words, and what it cannot read is Unknown.
 //
 // It promises what executor.Executor says. It does not promise that a disk or a file system is in use on no other machine: that
-// is the lease's and the fence's. Mount guard, where it is on, is a second lock that it respects.
+// is the lease's and the fence's. Mount guard is a second lock, which the holder switches on.
 //
 // # Choices
 //

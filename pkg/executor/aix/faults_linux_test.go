@@ -448,7 +448,7 @@ func TestSubsystemThatDoesNotStop(t *testing.T) {
 		w.ODM.Subsystems["app0"].Path = script(t, "trap '' TERM; while :; do sleep 0.1; done")
 	})
 	x, r := m.sys.Subsystems(), src(0)
-	r.App.StopTimeout = 12 * time.Second // the last quarter is for the cancel, in which SRC waits for a second
+	r.App.StopTimeout = 12 * time.Second // another quarter is for the cancel, in which SRC waits for a second
 	started(t, x, r)
 	stopped(t, x, r) // cancelled, and then killed by SRC
 	r = src(1)

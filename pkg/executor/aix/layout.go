@@ -2,6 +2,7 @@ package aix
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -126,6 +127,19 @@ func (x *VolumeGroups) Unguarded(ctx context.Context, r executor.Resource) ([]st
 		}
 	}
 	return out, nil
+}
+
+var _ executor.MountGuard = (*VolumeGroups)(nil)
+
+// GuardMounts implements executor.MountGuard.
+func (x *VolumeGroups) GuardMounts(ctx context.Context, r executor.Resource) ([]string, error) {
+	points, err := x.Unguarded(ctx, r)
+	for _, point := range points {
+		if o := x.sys.do(ctx, r, "chfs", "chfs", "-a", "mountguard=yes", point); o.Err != nil {
+			err = errors.Join(err, fmt.Errorf("guard %s: %w", point, failed(o)))
+		}
+	}
+	return points, err
 }
 
 // withoutStale leaves one stanza for each logical volume. After another node has renamed a mount point, importvg -L may

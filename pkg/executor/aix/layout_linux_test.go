@@ -45,7 +45,14 @@ func TestLayoutShowsUseAndHowToEndIt(t *testing.T) {
 	if points, err := m.sys.VolumeGroups().Unguarded(t.Context(), vg(0)); err != nil || !slices.Equal(points, []string{outer + "/in"}) {
 		t.Errorf("without a guard: %v, %v", points, err)
 	}
-	if m.typed("chvg -u vg0 && " + l.Release); m.variedOn("vg0") {
+	m.typed("chvg -u vg0")
+	if _, err := m.sys.VolumeGroups().GuardMounts(t.Context(), vg(0)); err != nil {
+		t.Error(err)
+	}
+	if points, err := m.sys.VolumeGroups().Unguarded(t.Context(), vg(0)); err != nil || len(points) > 0 {
+		t.Errorf("still without a guard: %v, %v", points, err)
+	}
+	if m.typed(l.Release); m.variedOn("vg0") {
 		t.Errorf("it is still varied on after: %s", l.Release)
 	}
 }

@@ -180,15 +180,19 @@ func TestMountUsersAreKilledBeforeUnmount(t *testing.T) {
 	for _, stubborn := range []bool{false, true} {
 		r := tmpfs(t)
 		if stubborn {
-			r.FileSystem.StopTimeout = 6 * time.Second // it is killed after half of that
+			r.FileSystem.StopTimeout = 6 * time.Second
 		}
 		x := started(t, r)
 		cmd := holder(t, r.FileSystem.MountPoint, stubborn)
 		file, err := os.Create(filepath.Join(r.FileSystem.MountPoint, "f"))
 		check(t, err)
 		check(t, file.Close())
+		began := time.Now()
 		if res := x.Stop(t.Context(), r); res.Status != executor.Stopped || res.Err != nil || mounted(t, r) {
 			t.Fatalf("stop, holder stubborn %v: %+v", stubborn, res)
+		}
+		if took := time.Since(began); stubborn && took < r.FileSystem.StopTimeout {
+			t.Errorf("the holder was killed after %v", took)
 		}
 		_ = cmd.Wait()
 		ws := cmd.ProcessState.Sys().(syscall.WaitStatus)

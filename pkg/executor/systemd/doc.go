@@ -20,5 +20,5 @@
 // refused only if no node can.
 //
 // The drop-in 50-holdfast.conf below /run/systemd/system disables Restart=, and makes a shutdown stop cluster services
-// first.
+// first. A unit that would start at boot also gets 50-holdfast-guard.conf below /etc/systemd/system.control.
 package systemd

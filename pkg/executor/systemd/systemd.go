@@ -3,6 +3,7 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -105,6 +106,7 @@ func (x *Units) Probe(ctx context.Context, r executor.Resource) executor.Result 
 // keep takes over a unit that runs or is about to. The unit works without that, so a failure is only logged.
 func (x *Units) keep(ctx context.Context, r executor.Resource, name string) {
 	if err := x.takeOver(ctx, r, name); err != nil {
+		err = errors.Join(err, x.dropGuard(ctx, r, name))
 		x.log.Warn("systemd may restart a unit by itself", "unit", name, "cause", err.Error())
 	}
 }

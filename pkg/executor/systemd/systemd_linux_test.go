@@ -29,7 +29,8 @@ done
 mount -n -t proc proc /proc
 mount -n -t cgroup2 cgroup2 /sys/fs/cgroup
 mount -n -t tmpfs tmpfs /run
-mount -n -t tmpfs tmpfs /etc/systemd/system
+mount -n -t tmpfs tmpfs /etc/systemd
+mkdir /etc/systemd/system
 # This systemd shares the host's root. A unit with default dependencies would boot it, and tmpfiles would empty /tmp.
 for wants in /lib/systemd/system/sysinit.target.wants /lib/systemd/system/local-fs.target.wants; do
   [ ! -d $wants ] || mount -t tmpfs tmpfs $wants
