@@ -29,7 +29,7 @@ var harmless = map[string]string{
 	"Repository":            "Name Device UUID Site",
 	"ResourceGroup": "Name Nodes Startup Fallover Fallback NodePriorityPolicy NodePriorityScript FallbackAt ServiceIPs VolumeGroups " +
 		"FileSystems RawDisks NFSExports Applications Network RecoveryMethod After Serial Parallel OnReleaseFailure Conditions " +
-		"MirroredDisks SitePolicy SiteFailure WritesReach",
+		"MirroredDisks SitePolicy SiteFailure WritesReach NFSState",
 	"Dependency":     "Parent Child Start Stop After SameNode Apart SameSite",
 	"DifferentNodes": "High Intermediate Low",
 	"FallbackTimer":  "Name Repeats TimeZone",

@@ -77,8 +77,9 @@ func (s Screen) withoutQuotes(text string) string {
 		}
 		end := closingQuote(text, open)
 		switch {
-		case open > 0 && !strings.ContainsRune(" =:([{,'", rune(text[open-1])): // it closes, so nobody can tell what is inside
-			return out.String() + mark
+		case open > 0 && !strings.ContainsRune(" =:([{,'", rune(text[open-1])),
+			end < 0 && (open+1 == len(text) || strings.ContainsRune(" ;,.)", rune(text[open+1]))):
+			return out.String() + mark // the mark closes a quote, so nobody can tell where that began
 		case end < 0:
 			return out.String() + text[:open] + mark
 		case text[open+1:end] == Masked, strings.Contains(s.Asked, text[open+1:end]):

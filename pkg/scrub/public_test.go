@@ -20,6 +20,7 @@ func TestScreenKeepsOnlyOurOwnWords(t *testing.T) {
 		`http://me@db:81/a?b=c: no answer`:                    "http://db:81/" + stars + ": no answer",
 		`http://db/ answers 500`:                              `http://db/ answers 500`,
 		`it said "half`:                                       "it said " + stars,
+		`half:"; repair it`:                                   stars,
 		`half" was said`:                                      stars,
 	} {
 		if got := screen.Message(text); got != want || screen.Message(got) != want {

@@ -80,9 +80,9 @@ func sharesCause(reason, quoted string) bool {
 func withoutEchoes(reason string) string {
 	var texts []string
 	subjects := map[string][]string{}
-	for clause := range strings.SplitSeq(reason, "; ") {
+	for _, clause := range clauses(reason) {
 		subject, text, ok := strings.Cut(clause, ": ")
-		if !ok {
+		if !ok || strings.Contains(subject, `"`) {
 			subject, text = "", clause
 		}
 		texts, subjects[text] = union(texts, text), union(subjects[text], subject)
@@ -93,6 +93,19 @@ func withoutEchoes(reason string) string {
 		}
 	}
 	return strings.Join(texts, "; ")
+}
+
+var quoteOrSemicolon = regexp.MustCompile(`"(?:[^"\\]|\\.)*"?|; `)
+
+// clauses splits a reason at its semicolons. A quote stays whole, because only its marks hide it from viewers.
+func clauses(reason string) (list []string) {
+	from := 0
+	for _, at := range quoteOrSemicolon.FindAllStringIndex(reason, -1) {
+		if reason[at[0]] == ';' {
+			list, from = append(list, reason[from:at[0]]), at[1]
+		}
+	}
+	return append(list, reason[from:])
 }
 
 // longCause matches a cause in brackets, which may have others in it.

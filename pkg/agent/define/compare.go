@@ -95,10 +95,10 @@ func (defs *Definitions) proposed(who api.Caller, view *state.State, text api.De
 func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.Definition, tried conditionFailures) api.Diff {
 	d = d.Clone()
 	refusal := defs.needs.KeepVolumeIDs(view.Definition, d) // a file may omit the volume ids
-	from, to := view.Definition, d
+	from, to, partly := view.Definition, d, false
 	if !who.Role.Allows(api.RoleAdmin) {
 		from, to = from.Public(), to.Public()
-		d = to.Clone()
+		d, partly = to.Clone(), !to.Equal(d)
 		d.Unmask(view.Definition)
 	}
 	out := api.Diff{Version: view.DefinitionVersion}
@@ -106,7 +106,9 @@ func (defs *Definitions) diffFor(who api.Caller, view *state.State, d *cluster.D
 		out.Changes = append(out.Changes, api.Change{Op: c.Op, Class: c.Class, Name: c.Name, Attr: c.Attribute, From: c.Old, To: c.New})
 	}
 	out.Same = len(out.Changes) == 0
-	out.Effects, out.Stops = effectsOf(view, d)
+	if out.Effects, out.Stops = effectsOf(view, d); partly {
+		out.Effects = append(out.Effects, "arguments and parameters were not compared, because only administrators see them")
+	}
 	if refusal == nil {
 		refusal = defs.admissible(view, d)
 	}

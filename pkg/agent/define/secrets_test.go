@@ -87,7 +87,7 @@ func TestPlanShowsAViewerNoSecret(t *testing.T) {
 		d := decoded(t, strings.NewReplacer(edit...).Replace(withSecrets))
 		return all["n1"].diffFor(api.Caller{User: "mary", UID: 1001, Role: api.RoleView}, view, d, nil)
 	}
-	if right, wrong := plan(), plan("MARK", "GUESS"); !right.Same || !reflect.DeepEqual(right, wrong) {
+	if right, wrong := plan(), plan("MARK", "GUESS"); !right.Same || !strings.Contains(fmt.Sprint(right.Effects), "not compared") || !reflect.DeepEqual(right, wrong) {
 		t.Errorf("a viewer can tell right secrets from wrong ones:\n%+v\n%+v", right, wrong)
 	}
 	changed := plan("/bin/redis-cli", "/bin/echo", "MARK6", `"***"`, "user=rep", "user=x", "/s,", "/start,", "vers=3.0", "vers=2.0")

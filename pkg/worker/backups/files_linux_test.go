@@ -180,7 +180,7 @@ func TestCommandOutputAndLeftoverChildrenAreReported(t *testing.T) {
 		err = (&task{Backup: orders.Backup{Do: "take", Command: program}}).run(t.Context(), nil, &r, nil)
 		return r, err
 	}
-	if _, err := run("echo no tape; exit 12"); err == nil || !strings.Contains(err.Error(), "12: no tape") {
+	if _, err := run("echo no tape; exit 12"); err == nil || !strings.Contains(err.Error(), "12: \"no tape\"") {
 		t.Error(err)
 	}
 	if r, err := run("while echo; do sleep 1; done &"); err != nil || !strings.Contains(r.Notes, "left a process") {
