@@ -91,7 +91,7 @@ func zooFile(all []beast) string {
 	}
 	p("application_controllers:")
 	for _, x := range all {
-		p("  - {name: %s, start_script: %s/%s.start, stop_script: %s/%s.stop, monitors: [%s_mon]}", x.name, zooBin, x.name, zooBin, x.name, x.name)
+		p("  - {name: %s, start_script: %s/%s.start, stop_script: %s/%s.stop, stop_timeout: 5s, monitors: [%s_mon]}", x.name, zooBin, x.name, zooBin, x.name, x.name)
 	}
 	p("application_monitors:")
 	for _, x := range all {

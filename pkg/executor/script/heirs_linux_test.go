@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
@@ -51,6 +52,7 @@ func TestDaemonWithoutMarksOnlyDescribesTheApplication(t *testing.T) {
 	})
 	// Root's backup uses the disks too, and the listener does not.
 	r := w.app(t, "db", launch("db", 4711, 1)+launch("listener", 4711, 2)+launch("backup", 0, 3), "exit 0")
+	r.App.StopTimeout = 2 * time.Second
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
 	described := func() []int { return w.run.Describe(executor.ScopeOf(r)).Processes() }
 	server := w.instances(r)
@@ -64,7 +66,11 @@ func TestDaemonWithoutMarksOnlyDescribesTheApplication(t *testing.T) {
 		t.Fatalf("after a restart of the daemon, monitors see %v, and it is described by %v instead of %v", got, described(), server)
 	}
 	must(t, w.x.Cleanup(t.Context(), r, ""))
+	began := time.Now()
 	if expect(t, w.x.Stop(t.Context(), r), executor.Stopped, ""); len(all()) != 4 {
 		t.Errorf("of four processes that nothing proves to be the application's, only %v run", all())
+	}
+	if took := time.Since(began); took < r.App.StopTimeout {
+		t.Errorf("the server got only %v before the unmount", took)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
 	"github.com/holdfast-ha/holdfast/pkg/executor/script"
 )
 
@@ -30,7 +31,7 @@ func TestPlannedStopLetsTheApplicationSave(t *testing.T) {
 	}{
 		"it sleeps, and a second signal would abort it": {"trap - TERM; sleep 6 && : >saved; exit", "sleep 1000 &", "kill $(cat pid)", 14 * time.Second},
 		"it leaves the work to a child":                 {"(sleep 2 && : >saved) & exit", "", "kill $(cat pid)", time.Minute},
-		"the stop script tells it nothing":              {"sleep 1 && : >saved; exit", "", "exit 0", 6 * time.Second},
+		"the stop script tells it nothing":              {"sleep 1 && : >saved; exit", "", "rm pid", 6 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBothSystems(t, func(t *testing.T, w world) {
@@ -57,6 +58,17 @@ func TestStopDoesNotWaitForProcessesThatNobodyHasTold(t *testing.T) {
 			t.Errorf("the stop has waited for %q", beside)
 		}
 		cancel()
+	}
+}
+
+func TestEmptyStopScriptLeavesTheSignalToTheCluster(t *testing.T) {
+	w := newWorld(t, "", nil)
+	r := w.saver(t, ": >saved; exit", "", "")
+	r.App.StopScript, r.App.StopTimeout = executortest.Script(t, w.dir, "empty", "# nothing to do\nexit 0"), time.Hour
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if expect(t, w.x.Stop(ctx, r), executor.Stopped, ""); !w.saved() {
+		t.Error("it got no SIGTERM")
 	}
 }
 
