@@ -36,6 +36,8 @@ type Clues struct {
 	// Filed has the processes that the monitors' PID files name. The time says when the file was written, and is zero
 	// unless that was certainly on this machine and in this boot.
 	Filed map[int]time.Time
+	// Others lists the node's applications of the same kind. It may be nil.
+	Others func() []Resource
 	// Age is how old the list of processes may be. Whoever acts on the result leaves it at 0.
 	Age time.Duration
 }

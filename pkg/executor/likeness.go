@@ -67,7 +67,9 @@ var (
 		`LANG(UAGE)?|(LOG|GROUP|LOCALNODE|HOST)NAME|USER|MAIL|TERM|LS_COLORS|TMPDIR)$`)
 	// choosingVariable may select other data, even where the application's own start leaves it unset.
 	choosingVariable = regexp.MustCompile(`(DATA|DIR|CONF|CONFIG|PORT|SID|INSTANCE|ENV|PROFILE|DB)$`)
-	bareFlag         = regexp.MustCompile(`^--?[A-Za-z][A-Za-z_-]*$`)
+	// plainTools serve nobody, although a start script may leave them.
+	plainTools = []string{"sleep", "tail", "cat", "tee", "logger"}
+	bareFlag   = regexp.MustCompile(`^--?[A-Za-z][A-Za-z_-]*$`)
 )
 
 func digest(text string) string {
@@ -91,7 +93,7 @@ func (p listed) program() string {
 	return digest(p.user + "|" + name)
 }
 
-// likeness is false for an interpreter without a script, which anybody may run.
+// likeness is false for a plain tool and for an interpreter without a script, because anybody may run those.
 func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 	l = Likeness{Line: p.fingerprint(), Program: p.program(), Settings: map[string]string{}}
 	if in.dir != "/" && in.known {
@@ -119,7 +121,7 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 			l.Settings[digest(name)] = digest(value)
 		}
 	}
-	return l, l.Line != "" && !lacksScript
+	return l, l.Line != "" && !lacksScript && !slices.Contains(plainTools, filepath.Base(args[0]))
 }
 
 // byCommand compares only the user, the program and the arguments.

@@ -38,6 +38,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/executor/systemd/survey.go":    "the same",
 	"pkg/executor/systemd/unit.go":      "the same",
 	"pkg/executor/systemd/lengthen.go":  "the same",
+	"pkg/executor/systemd/bootguard.go": "the same",
 	"pkg/executor/locale.go":            "the files of both systems that name the locale; a missing one is skipped",
 	"pkg/scheduler/rework/uses.go":      "the names of logical volumes on both systems",
 	"pkg/agent/readiness/absent.go":     "a list of volatile directories; it opens none of them",

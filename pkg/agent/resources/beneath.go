@@ -31,7 +31,7 @@ func (wk *Worker) settleStray(ctx context.Context, t Target, r executor.Resource
 		return nil
 	}
 	defer wk.awaitEnding(r)()
-	clues := cluesOf(ctx, t.Definition, r)
+	clues := wk.cluesOf(ctx, t.Definition, r)
 	switch found := x.Seek(r, clues); {
 	case len(found) == 0:
 	case !diskless():

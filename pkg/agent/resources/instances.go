@@ -46,12 +46,13 @@ func (wk *Worker) seekerOf(r executor.Resource) (executor.Seeker, bool) {
 	return x, ok && r.App != nil
 }
 
-func cluesOf(ctx context.Context, d *cluster.Definition, r executor.Resource) executor.Clues {
+func (wk *Worker) cluesOf(ctx context.Context, d *cluster.Definition, r executor.Resource) executor.Clues {
 	if d == nil {
 		return executor.Clues{}
 	}
 	monitors := d.MonitorsOf(r.App)
-	return executor.Clues{Filed: monitor.Filed(ctx, monitors), Named: func(pid int) bool { return monitor.Names(monitors, pid) }}
+	return executor.Clues{Filed: monitor.Filed(ctx, monitors), Named: func(pid int) bool { return monitor.Names(monitors, pid) },
+		Others: func() []executor.Resource { return wk.sought(wk.View()) }}
 }
 
 // adopt makes an instance that somebody else has started the application, unless that has processes.
@@ -61,7 +62,7 @@ func (wk *Worker) adopt(ctx context.Context, d *cluster.Definition, r executor.R
 		return
 	}
 	defer wk.awaitEnding(r)()
-	if err := x.Adopt(r, cluesOf(ctx, d, r), least); err != nil { // the step that follows meets the same fault
+	if err := x.Adopt(r, wk.cluesOf(ctx, d, r), least); err != nil { // the step that follows meets the same fault
 		wk.Log().Warn("cannot adopt an application that runs already", "application", r.Name, "cause", err.Error())
 	}
 }
@@ -142,7 +143,7 @@ func (wk *Worker) seekOnce(ctx context.Context, r executor.Resource, last instan
 	if !ok || !StandsBy(view, r.Group, wk.Name()) && (!holds || view.Group(r.Group).Suspended) {
 		return now, nil
 	}
-	clues := cluesOf(ctx, view.Definition, r)
+	clues := wk.cluesOf(ctx, view.Definition, r)
 	if host.OnAIX() && (holds || len(clues.Filed) == 0) { // each look starts ps, and package evidence compares the command lines
 		return now, nil
 	}

@@ -104,10 +104,23 @@ func (x *Applications) Seek(r executor.Resource, clues executor.Clues) []executo
 	}
 	known := x.Likenesses(r)
 	found := x.run.Seek(executor.ScopeOf(r), known, clues)
-	if lines := executor.LinesOf(known); len(found) > 0 && len(x.distinct(r, lines)) < len(lines) {
-		return nil // they may belong to another application
+	if len(found) == 0 || !x.hasDouble(r, known, clues) {
+		return found
 	}
-	return found
+	return slices.DeleteFunc(found, func(i executor.Instance) bool {
+		_, filed := clues.Filed[i.PID]
+		return !filed
+	})
+}
+
+// hasDouble reports whether another application looks the same, so that an instance could belong to either.
+func (x *Applications) hasDouble(r executor.Resource, known []executor.Likeness, clues executor.Clues) bool {
+	return clues.Others != nil && slices.ContainsFunc(clues.Others(), func(other executor.Resource) bool {
+		theirs := x.Likenesses(other)
+		return other.Name != r.Name && !slices.ContainsFunc(known, func(ours executor.Likeness) bool {
+			return !slices.ContainsFunc(theirs, func(l executor.Likeness) bool { return reflect.DeepEqual(l, ours) })
+		})
+	})
 }
 
 // Adopt implements executor.Seeker. An instance that is older than the last start here cannot have replaced it.

@@ -97,6 +97,28 @@ func TestHelperAloneIsNoInstance(t *testing.T) {
 	}
 }
 
+func TestPlainToolIsNoPartOfTheLikeness(t *testing.T) {
+	w := newWorld(t, "", nil)
+	r, program := w.shop(t, "sleep 1000 & until grep -qz '^sleep$' /proc/$!/cmdline; do sleep 0.01; done")
+	cmd := w.byHand(t, "STORE=/srv/shop", program, "run", "--workers", "4")
+	if found := w.x.Seek(r, executor.Clues{}); kinshipOf(found, cmd) != executor.Same || len(w.x.Likenesses(r)) != 1 {
+		t.Errorf("the server alone is found as %+v", found)
+	}
+}
+
+func TestInstanceThatFitsTwoApplicationsBelongsToNeither(t *testing.T) {
+	w := newWorld(t, "", nil)
+	r, program := w.shop(t, "")
+	double := w.app(t, "double", "exit 0", "exit 0")
+	clues := executor.Clues{Others: func() []executor.Resource { return []executor.Resource{r, double} }}
+	w.byHand(t, "STORE=/srv/shop", program, "run", "--workers", "4")
+	before := w.x.Seek(r, clues)
+	must(t, w.x.Learn(double, w.x.Likenesses(r)))
+	if found := w.x.Seek(r, clues); len(before) == 0 || len(found) > 0 {
+		t.Errorf("alone it has the instances %+v, and with a double %+v", before, found)
+	}
+}
+
 func TestStartAdoptsWhatRunsAlready(t *testing.T) {
 	onBothSystems(t, func(t *testing.T, w world) {
 		r, program := w.shop(t, "")
