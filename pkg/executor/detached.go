@@ -47,7 +47,7 @@ func CheckWrappedOwners(node, path string, args []string) error {
 		if info, err := os.Stat(p.Name); err != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		if err := CheckOwners(p.Name); err != nil && !errors.As(err, new(absentError)) {
+		if _, err := checkPathBy(p.Name, checkUnchangeable); err != nil && !errors.As(err, new(absentError)) {
 			return err
 		}
 	}

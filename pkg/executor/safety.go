@@ -82,7 +82,18 @@ func checkAllowedOwners(path string) error {
 }
 
 // checkPath checks every component, those behind symbolic links too, and returns the path without links.
-func checkPath(path string) (string, error) {
+func checkPath(path string) (string, error) { return checkPathBy(path, checkRights) }
+
+// checkUnchangeable is like checkRights, but lets a sticky directory pass. Others can add files there, but cannot replace
+// one of root's.
+func checkUnchangeable(path string, info os.FileInfo) error {
+	if info.IsDir() && info.Mode()&os.ModeSticky != 0 {
+		return checkUID(path, info)
+	}
+	return checkRights(path, info)
+}
+
+func checkPathBy(path string, check func(string, os.FileInfo) error) (string, error) {
 	todo := splitPath(path)
 	at := "/"
 	if err := checkOwner(at); err != nil {
@@ -96,7 +107,7 @@ func checkPath(path string) (string, error) {
 			return "", missing(path, next, err)
 		}
 		if info.Mode()&os.ModeSymlink == 0 {
-			if err := checkRights(next, info); err != nil {
+			if err := check(next, info); err != nil {
 				return "", err
 			}
 			at = next

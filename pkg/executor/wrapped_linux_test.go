@@ -30,4 +30,15 @@ func TestScriptThatOthersCanChangeIsRefusedBehindAWrapper(t *testing.T) {
 	if o := run("/bin/sh", "-c", "/bin/cat "+script+"; "+dir+"/absent || /bin/true"); o.Err != nil {
 		t.Errorf("a command that runs no such file: %v", o.Err)
 	}
+	if err := os.Chmod(script, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for mode, safe := range map[os.FileMode]bool{0o777: false, 0o777 | os.ModeSticky: true, 0o755: true} {
+		if err := os.Chmod(dir, mode); err != nil {
+			t.Fatal(err)
+		}
+		if o := run("/bin/sh", script); o.Executed != safe {
+			t.Errorf("in a directory of mode %v: %+v", mode, o)
+		}
+	}
 }
