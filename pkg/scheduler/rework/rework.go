@@ -126,7 +126,7 @@ func withGone(parts, former []*Part, p *Part) []*Part {
 }
 
 func plan(parts []*Part, g *cluster.ResourceGroup) Plan {
-	r := relations{group: g, readdressed: readdressed(parts)}
+	r := relations{group: g, readdressed: readdressed(parts), parts: parts}
 	for i, p := range parts {
 		for k, o := range parts {
 			if i != k && r.uses(p, o, k < i) {

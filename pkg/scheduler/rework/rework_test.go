@@ -63,7 +63,7 @@ func TestUsersOfChangedResourceAreRestarted(t *testing.T) {
 		{"a second address", func(d def) { d.Group("g").ServiceIPs = []string{"ip", "ip2"} }, "", "ip2", false},
 		{"an address goes", func(d def) { d.Group("g").ServiceIPs = nil }, "ip", "", false},
 		{"another label", func(d def) { d.ServiceIP("ip").Name, d.Group("g").ServiceIPs = "new", []string{"new"} }, "ip", "new", false},
-		{"other clients of an export", func(d def) { d.NFSExport("share").Clients = []string{"a"} }, "share", "share", false},
+		{"other clients of an export", func(d def) { d.NFSExport("share").Clients = []string{"a"} }, "ip share", "share ip", false},
 		{"another unit", func(d def) { d.ApplicationController("db").Agent = "systemd:pg" }, "db", "db", true},
 		{"another unit, with something after it", func(d def) {
 			d.ApplicationController("db").Agent, d.Group("g").After = "systemd:pg", map[string][]string{"web": {"db"}}

@@ -56,6 +56,7 @@ func (p *Part) isStorage() bool {
 type relations struct {
 	group       *cluster.ResourceGroup
 	readdressed bool // an address takes the place of another
+	parts       []*Part
 }
 
 // uses reports whether p needs o, which the group acquires earlier or later. The definition does not say which files an application opens,
@@ -68,8 +69,17 @@ func (r relations) uses(p, o *Part, earlier bool) bool {
 		return true
 	case p.isApplication() && o.step.Class == classAddress && o.Fate != Kept && earlier && r.readdressed:
 		return true
+	case p.step.Class == classAddress && earlier && r.isExportedAnew(o):
+		return true // a client that finds the address without the export is told that its files are gone
 	}
 	return r.ordered(p, o)
+}
+
+// isExportedAnew reports whether the part is the old or the new export of a directory that stays exported.
+func (r relations) isExportedAnew(p *Part) bool {
+	return p.export != nil && p.Fate != Kept && slices.ContainsFunc(r.parts, func(o *Part) bool {
+		return o.export != nil && o.Fate != Kept && o.Fate != p.Fate && o.export.Directory == p.export.Directory
+	})
 }
 
 // readdressed reports whether the group loses one address and gains another. Applications bind to addresses when they
