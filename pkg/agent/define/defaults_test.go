@@ -209,3 +209,12 @@ func TestNFSServerHasOneRecord(t *testing.T) {
 		t.Errorf("two groups that stay apart:\n%s", exported(t, d))
 	}
 }
+
+func TestRunningExportIsMendedWithoutStoppingItsApplication(t *testing.T) {
+	defs := databaseOnN1(t, true)
+	diff, err := defs.Diff(t.Context(), api.Caller{Role: api.RoleAdmin},
+		api.DefinitionText{YAML: defs.edited(t, func(d *cluster.Definition) { d.Group("db").NFSState = "/data/.nfs_state" })})
+	if err != nil || diff.Refused != "" || len(diff.Stops) > 0 || !strings.Contains(strings.Join(diff.Effects, "\n"), "db_nfs_state of group db is acquired") {
+		t.Errorf("%+v, %v", diff, err)
+	}
+}
