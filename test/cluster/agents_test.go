@@ -30,6 +30,9 @@ func (a *ocfAgent) Monitor(ctx context.Context, r executor.Resource, _ int) exec
 }
 
 func (a *ocfAgent) Start(ctx context.Context, r executor.Resource) executor.Result {
+	if h, ok := a.Executor.(*hand); ok && r.Name == "g1_app" {
+		h.p.m.byHand.Store(false) // the cluster adopts it, which the ledger must see as a start
+	}
 	switch before := a.Probe(ctx, r); before.Status {
 	case executor.Stopped:
 	case executor.Degraded:

@@ -57,7 +57,7 @@ func (h *hand) Probe(ctx context.Context, r executor.Resource) executor.Result {
 	if err := h.pass(ctx, "probe", r); err != nil {
 		return failedProbe(err)
 	}
-	if r.Name == "g1_ip" && h.p.stray.Load() {
+	if r.Name == "g1_ip" && h.p.stray.Load() || r.Name == "g1_app" && h.p.m.byHand.Load() {
 		return executor.Result{Status: executor.Running}
 	}
 	return h.inner.Probe(ctx, r)
@@ -114,6 +114,9 @@ func (h *hand) Stop(ctx context.Context, r executor.Resource) executor.Result {
 	defer m.mu.Unlock()
 	res := h.inner.Stop(context.WithoutCancel(ctx), r)
 	m.r.ledger.give(m.name, r)
+	if r.Name == "g1_app" && m.byHand.Swap(false) {
+		m.r.ledger.say("%s ends the instance that was started by hand", m.name)
+	}
 	return res
 }
 

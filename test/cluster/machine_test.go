@@ -82,6 +82,7 @@ type machine struct {
 	// that the fence device asks.
 	otherDisk, otherHost atomic.Bool
 	mountedOther         atomic.Bool
+	byHand               atomic.Bool // somebody has started g1's agent here, and the ledger does not blame the cluster for it
 
 	mu     sync.Mutex
 	on     bool

@@ -28,6 +28,7 @@ type storm struct {
 	lastHolder   string
 	suspects     map[string]bool      // the nodes that the cluster has not seen to be rid of the first group
 	sickSince    map[string]time.Time // when a node's monitor began to fail, or its daemon started since
+	handStarts   map[string]time.Time // since when a node could have ended an instance that was started by hand
 	crashed      time.Time            // when the application last did
 	lieUnchecked time.Time            // until when the cluster may still believe the fence device
 	lastRestore  time.Time
@@ -99,7 +100,8 @@ func play(t *testing.T, st story) (res result) {
 		quiet := &quietTest{TB: t}
 		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
 			defects: map[int][]fact{}, rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
-			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
+			handStarts: map[string]time.Time{},
+			backups:    map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
 			result: result{excused: map[string]bool{}, followed: map[string]bool{}}}
 		done := make(chan struct{})
 		go func() { // a fatal error ends only this goroutine
@@ -279,6 +281,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.askHolders()
 		s.askRows()
 		s.askData()
+		s.askByHand()
 		s.askServices()
 		if s.over {
 			runtime.Goexit()

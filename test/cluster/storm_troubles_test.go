@@ -63,6 +63,8 @@ var troubles = []*trouble{
 	{key: "holder-hangs", words: "the holder's stop and monitor hang", costs: hungActions, unfolds: 2 * monitorInterval,
 		begin: func(s *storm) func() { return s.hangs(s.holder(), opStop, opMonitor) }},
 	{key: "application-crashes", words: "the application crashes", begin: (*storm).crashApplication},
+	{key: "standby-runs-it-too", words: "somebody starts a second instance on the standby", in: withAgent,
+		unfolds: standbyFaultShows + 2*monitorInterval, begin: (*storm).startByHand},
 
 	{key: "holder-disk-full", words: "the holder's state disk is full",
 		begin: func(s *storm) func() { return s.fillDisk(s.holder()) }},
