@@ -15,17 +15,22 @@ type NewUpdate struct {
 	DryRun  bool    `json:"dry_run,omitempty"` // only check, and report the order of the nodes
 	// LPPSource is an lpp_source of NIM, or a directory on all nodes, with updates of AIX. Command is empty then.
 	LPPSource string `json:"lpp_source,omitempty"`
-	// Disks names the disks that get the copies of rootvg, each as NODE:DISK, or as DISK for all other nodes. The disk "none"
-	// means no copy. A node without one uses the disk that still has the copy of an earlier update.
-	Disks []string `json:"disks,omitempty"`
+	// Disks names the disks that get the copies of rootvg, with commas between them: each as NODE:DISK, or as DISK for all
+	// other nodes. The disk "none" means no copy. A node without one uses the disk that still has the copy of an earlier update.
+	Disks string `json:"disks,omitempty"`
 }
 
 // NoDisk in place of a disk's name updates a node without a copy of rootvg.
 const NoDisk = "none"
 
+// NamedDisks returns the entries of Disks.
+func (u *NewUpdate) NamedDisks() []string {
+	return strings.FieldsFunc(u.Disks, func(c rune) bool { return c == ',' })
+}
+
 // DiskOf returns the disk that is named for a node, or "".
 func (u *NewUpdate) DiskOf(node string) (disk string) {
-	for _, d := range u.Disks {
+	for _, d := range u.NamedDisks() {
 		if own, found := strings.CutPrefix(d, node+":"); found {
 			return own
 		} else if !strings.Contains(d, ":") {
@@ -39,7 +44,7 @@ var namedDisk = regexp.MustCompile(`^([\w.-]{1,64}:)?\w{1,64}$`)
 
 func (u *NewUpdate) checkDisks() error {
 	seen := map[string]bool{}
-	for _, d := range u.Disks {
+	for _, d := range u.NamedDisks() {
 		m := namedDisk.FindStringSubmatch(d)
 		if m == nil || seen[m[1]] {
 			return Errorf(CodeInvalid, "DISK takes one disk for each node, as in DISK=node1:hdisk1,node2:hdisk3, so %q does not fit", bounded(d, 200))
@@ -63,7 +68,7 @@ func (u *NewUpdate) Check() error {
 		return Errorf(CodeInvalid, "COMMAND and LPP_SOURCE cannot be used together")
 	case lppSource.MatchString(u.LPPSource):
 		return u.checkDisks()
-	case u.LPPSource == "" && len(u.Disks) > 0:
+	case u.LPPSource == "" && u.Disks != "":
 		return Errorf(CodeInvalid, "DISK needs LPP_SOURCE, because only that update copies rootvg")
 	case u.LPPSource != "":
 		return Errorf(CodeInvalid, "LPP_SOURCE must be the name of an lpp_source or an absolute path, not %q",

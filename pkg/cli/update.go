@@ -55,9 +55,9 @@ const soakDefault = time.Minute
 func updateCluster(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	q := api.NewUpdate{Soak: soakDefault.Seconds(), LPPSource: take(s, "LPP_SOURCE")}
 	q.Command, _ = s.Take("COMMAND")
-	q.Disks = cluster.SplitList(take(s, "DISK"))
+	q.Disks = strings.Join(cluster.SplitList(take(s, "DISK")), ",")
 	switch {
-	case q.LPPSource != "" || len(q.Disks) > 0:
+	case q.LPPSource != "" || q.Disks != "":
 		if err := q.Check(); err != nil {
 			return exit.Fail(exit.Incorrect, "%s: %v", t.What(), err)
 		}

@@ -45,9 +45,11 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/backup/baseline.go", "Mounted", "the prefix of a stored key"},
 	{"pkg/config/size.go", "Mark", "the mark of a file that we own"},
 	{"pkg/executor/systemd/", "orderText", "the mark of a file that we own"},
+	{"pkg/server/mask.go", "freeCommand", "the kind of a stored audit record"},
 	{"pkg/peer/relay.go", "viaRelay", "the prefix of an address"},
 
 	// The search only shapes the text that is printed.
+	{"pkg/scrub/released.go", "(text,", "stored events have programs' output without quotes, after words that cannot change"},
 	{"pkg/agent/preflight/node.go", "strings.Trim", "the name and the fix have their own places"},
 	{"pkg/agent/readiness/finding.go", "executor.ThisNode", "other nodes show the node's name"},
 	{"pkg/agent/status/concerns.go", "p.What, c.Node", "the node is named once"},

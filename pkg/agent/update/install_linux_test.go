@@ -91,7 +91,7 @@ func (r *rig) aix(node string, changes ...func(*fake.State)) (now *fake.State) {
 }
 
 func (r *rig) install(name string, dry bool, disks ...string) api.Reply {
-	q := api.Request{ID: rand.Text(), Update: &api.NewUpdate{LPPSource: name, DryRun: dry, Disks: disks}}
+	q := api.Request{ID: rand.Text(), Update: &api.NewUpdate{LPPSource: name, DryRun: dry, Disks: strings.Join(disks, ",")}}
 	reply, err := r.nodes[r.Member("n2").Leader()].Begin(r.t.Context(), api.Caller{User: "root"}, q)
 	must(r.t, err)
 	return reply

@@ -28,7 +28,7 @@ func (u *Updates) plan(ctx context.Context, r *rules.Run, want *api.NewUpdate) (
 	defer cancel()
 	view := u.View()
 	nodes := view.Definition.ServingNodes()
-	for _, d := range want.Disks {
+	for _, d := range want.NamedDisks() {
 		if node, _, found := strings.Cut(d, ":"); found && !slices.Contains(nodes, node) {
 			return nil, fmt.Sprintf("DISK=%s names no node of the update; they are %s", d, strings.Join(nodes, ", "))
 		}
@@ -77,7 +77,7 @@ func (u *Updates) plan(ctx context.Context, r *rules.Run, want *api.NewUpdate) (
 	if len(unnamed) > 0 {
 		return nil, fmt.Sprintf("the update needs a disk for the copy of rootvg. These look free: %s. If no machine outside the cluster uses "+
 			"them, repeat the command with DISK=%s. To update without a copy, use DISK=%s",
-			strings.Join(unnamed, ", "), strings.Join(slices.Concat(want.Disks, unnamed), ","), api.NoDisk)
+			strings.Join(unnamed, ", "), strings.Join(slices.Concat(want.NamedDisks(), unnamed), ","), api.NoDisk)
 	}
 	return warnings, ""
 }
