@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,11 +74,11 @@ func (d *Definition) nfsStatePlace(g *ResourceGroup) (dir, obstacle string) {
 	for _, name := range g.FileSystems {
 		f := d.FileSystem(name)
 		if f != nil && f.Type != "tmpfs" && !slices.Contains(sharedTypes, f.Type) && !slices.Contains(strings.Split(f.Options, ","), "ro") {
-			return path.Join(f.MountPoint, NFSStateDir), ""
+			return cleanPath(f.MountPoint + "/" + NFSStateDir), ""
 		}
 	}
 	if e := d.NFSExport(g.NFSExports[0]); e != nil && g.AllFileSystems { // only the nodes know the mount points
-		return path.Join(e.Directory, NFSStateDir), ""
+		return cleanPath(e.Directory + "/" + NFSStateDir), ""
 	}
 	return "", "it has no file system for the NFS server's record of clients"
 }
@@ -97,8 +96,8 @@ func (d *Definition) defaultNFSStates(onAIX bool, stored []*Definition) (notes [
 	var silent []*ResourceGroup
 	for i := range d.ResourceGroups {
 		switch g := &d.ResourceGroups[i]; {
-		case path.IsAbs(g.NFSState):
-			d.keepLocks(g, path.Clean(g.NFSState))
+		case strings.HasPrefix(g.NFSState, "/"):
+			d.keepLocks(g, cleanPath(g.NFSState))
 			g.NFSState = ""
 		case g.NFSState == "" && !onAIX && d.leavesLocks(g) && !slices.ContainsFunc(stored, func(s *Definition) bool { return s.leftLocksOf(d, g) }):
 			silent = append(silent, g)
@@ -209,8 +208,8 @@ func (v resourceRules) nfsStates() {
 		case g.NFSState == NoNFSState && a != nil:
 			v.add(p, "leave it out, or remove that application", "group %s shall keep no NFSv4 locks, but its application %s keeps them", g.Name, a.Name)
 		case g.NFSState == NoNFSState:
-		case !path.IsAbs(g.NFSState):
-			v.add(p, "an absolute path, or "+NoNFSState, "the directory %q is not valid", g.NFSState)
+		case !strings.HasPrefix(g.NFSState, "/") || cleanPath(g.NFSState) == "/":
+			v.add(p, "the absolute path of a directory of its own, or "+NoNFSState, "the directory %q is not valid", g.NFSState)
 		case len(g.NFSExports) == 0:
 			v.add(p, "leave it out, or give the group an export", "group %s exports nothing", g.Name)
 		case g.Concurrent():

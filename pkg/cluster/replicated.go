@@ -71,6 +71,11 @@ func (a *ApplicationController) silentRepMode() string {
 	return RepAsync
 }
 
+// NamesForeignRepMode reports whether a promotable application has ParamRepMode, although its agent does not know that.
+func (a *ApplicationController) NamesForeignRepMode() bool {
+	return a.Promotable && a.Agent != AgentPgsql && a.Params[ParamRepMode] != ""
+}
+
 // IsToldItsPrimary reports whether Holdfast, and not a setting, decides where a standby looks for its primary.
 func (a *ApplicationController) IsToldItsPrimary() bool {
 	return a.Promotable && a.Agent == AgentPgsql && a.Params["master_ip"] == ""

@@ -276,7 +276,7 @@ func TestAddAGroup(t *testing.T) {
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	for range 28 { // skip the fields of the short forms
+	for range 27 { // skip the fields of the short forms
 		x.press(tcell.KeyDown)
 	}
 	x.until("[OHN")

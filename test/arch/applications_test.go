@@ -20,7 +20,6 @@ var namesAnApplication = map[string]string{
 	"pkg/verify/check_promotable.go":     "the verification of PostgreSQL's executor",
 	"pkg/cluster/replicated.go":          "the names of the agents that this executor replaces",
 	"pkg/cluster/validate_replicated.go": "the same",
-	"pkg/state/formats/formats.go":       "one of them, whose parameter needs a format",
 	"pkg/scrub/released.go":              "the programs whose output stored events have without quotes",
 	"pkg/verify/collect/databases.go":    "what the verification asks that executor",
 	"pkg/scheduler/replicas/dispute.go":  "a command in the advice about that executor's copies",

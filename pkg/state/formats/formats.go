@@ -11,9 +11,7 @@ func OfDefinition(d *cluster.Definition) int {
 	if d == nil {
 		return 1
 	}
-	if slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool {
-		return a.Promotable && a.Agent == cluster.AgentPgsqlms && a.Params[cluster.ParamRepMode] != ""
-	}) {
+	if slices.ContainsFunc(d.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() }) {
 		return 14 // an older daemon would not wait for a standby
 	}
 	if slices.ContainsFunc(d.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny }) {
