@@ -1,0 +1,112 @@
+//go:build linux
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
+)
+
+const (
+	// The server needs 2 s to save, and a second signal would abort that.
+	saverScript = `case $1 in
+start) setsid /bin/sh $0 run </dev/null >/dev/null 2>&1 & echo $! >/run/shop.pid ;;
+stop) kill $(cat /run/shop.pid) ;;
+run) trap 'trap - TERM; sleep 2 && : >/data/saved; exit' TERM; while :; do sleep 0.2; done ;;
+other) while :; do sleep 0.2; done ;;
+esac
+`
+	saverGroup = `
+file_systems:
+  - {name: data, device: /shared/app.img, mount_point: /data, type: ext4, options: loop}
+resource_groups:
+  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB, file_systems: [data]}
+`
+)
+
+// An application with scripts is started by hand on a standby, before a move, and during a suspension. It never ends up
+// running twice, and it saves its data at each planned stop.
+func TestScriptedApplicationRunsOnceAndSaves(t *testing.T) {
+	t.Parallel()
+	long(t)
+	need(t, "mkfs.ext4")
+	w := begin(t, setup{body: saverGroup, share: map[string]string{"shop.sh": saverScript}})
+	for _, node := range w.up() {
+		w.must(node, "install", "/shared/shop.sh", "/etc/holdfast")
+	}
+	w.onlineOn("shop", "node1")
+	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
+	w.clmgr("node1", "modify", "resource_group", "shop", "APPLICATIONS=shop")
+	running := func(node, verb string) []string { // a shell's forks have its command line, but not its session's number
+		return strings.Fields(w.must(node, "sh", "-c", `ps -eo pid=,sid=,args= | awk '$1 == $2 && $4 == "/etc/holdfast/shop.sh" && $5 == "`+verb+`" { print $1 }'`))
+	}
+	runs := func(node string, want int) {
+		t.Helper()
+		w.await(fmt.Sprint(want, " instances run on ", node), func() string {
+			if pids := running(node, "run"); len(pids) != want {
+				return fmt.Sprint(pids)
+			}
+			return ""
+		})
+	}
+	byHand := func(node, words string) {
+		w.must(node, "sh", "-c", "env -i setsid /bin/sh /etc/holdfast/shop.sh "+words+" </dev/null >/dev/null 2>&1 & echo $! >/run/shop.pid")
+	}
+	byHand("node2", "other")
+	byHand("node2", "run")
+	w.awaitHistory("although another node has group shop")
+	runs("node2", 0)
+
+	byHand("node2", "run")
+	runs("node2", 1)
+	stray := running("node2", "run")[0]
+	w.clmgr("node1", "move", "resource_group", "shop", "NODE=node2")
+	if now := running("node2", "run"); len(now) != 1 || now[0] == stray {
+		t.Errorf("after the move %v run, and %s ran without the disk", now, stray)
+	}
+	w.must("node2", "test", "-e", "/data/saved")
+
+	w.clmgr("node2", "suspend", "resource_group", "shop")
+	w.must("node2", "/bin/sh", "/etc/holdfast/shop.sh", "stop")
+	runs("node2", 0)
+	byHand("node2", "run --level debug")
+	runs("node2", 1)
+	w.clmgr("node2", "resume", "resource_group", "shop")
+	w.awaitHistory("adopts the processes [" + running("node2", "run")[0] + "]")
+	if len(running("node2", "other")) != 1 {
+		t.Error("another use of the same script was ended")
+	}
+}
+
+func (w *world) awaitHistory(words string) {
+	w.t.Helper()
+	w.await("the history says "+words, func() string {
+		if out := w.clmgr("node1", "query", "events"); !strings.Contains(out, words) {
+			return out
+		}
+		return ""
+	})
+}
+
+func TestHolderSwitchesMountGuardOn(t *testing.T) {
+	t.Parallel()
+	long(t)
+	w := beginAIX(t, setup{networks: 1, fence: true, allFileSystems: true})
+	w.complete("node1")
+	w.emulated("node1", "chfs", "-a", "mountguard=no", "/app")
+	w.place("node2")
+	w.await("the guard is on", func() (missing string) {
+		w.storage("node2", func(x *fake.World) {
+			for _, g := range x.Shared.Groups {
+				if g.Name == aixVG && !g.Volumes["datalv"].Guard {
+					missing = "it is off"
+				}
+			}
+		})
+		return missing
+	})
+	w.judgeStorage()
+}
