@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
@@ -22,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/internal/unset"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/notify"
+	"github.com/holdfast-ha/holdfast/pkg/scrub"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
@@ -38,6 +40,7 @@ type Notices struct {
 	sender     *notify.Sender
 	dispatcher *notify.Dispatcher
 	ledger     *ledger.Ledger
+	screen     atomic.Pointer[definedScreen]
 }
 
 // Needs holds the dependencies of notices on the rest of the daemon.
@@ -86,14 +89,31 @@ func (n *Notices) follow(ctx context.Context) {
 func (n *Notices) History(after uint64) notify.View {
 	view, led := n.View(), n.Term()
 	v := notify.View{Definition: view.Definition, Last: view.LastEvent(), Ready: led != nil && led.Ready()}
-	if v.Last == after {
+	if v.Last == after || v.Definition == nil {
 		return v
 	}
+	screen := n.screenOf(v.Definition)
 	for _, e := range view.Events(after + 1) {
 		v.Events = append(v.Events, notify.Event{ID: e.ID, At: e.At, Name: e.Name, Node: e.Node, Group: e.Group,
-			Sentence: e.Sentence, Planned: planned(view, e.Name, e.Node)})
+			Sentence: screen.Message(e.Sentence), Planned: planned(view, e.Name, e.Node)})
 	}
 	return v
+}
+
+// A definedScreen is the screen of one definition.
+type definedScreen struct {
+	of *cluster.Definition
+	scrub.Screen
+}
+
+// screenOf returns what hides arguments, parameters and output, because whoever gets a mail or a chat message has no role.
+func (n *Notices) screenOf(d *cluster.Definition) scrub.Screen {
+	s := n.screen.Load()
+	if s == nil || s.of != d {
+		s = &definedScreen{d, scrub.NewScreen(d.PrivateValues())}
+		n.screen.Store(s)
+	}
+	return s.Screen
 }
 
 // planned reports whether an event is the silence of a node that an operator has taken out of the cluster's work.

@@ -28,6 +28,19 @@ func (c counter) Run(context.Context, executor.Command) executor.Outcome {
 	return executor.Outcome{}
 }
 
+func TestNotificationsHaveNoOutputAndNoArguments(t *testing.T) {
+	c, d := membertest.New(t, "n1"), membertest.Definition("n1")
+	d.ApplicationControllers = []cluster.ApplicationController{{Name: "db", StartScript: "/start", StartArgs: []string{"Lion-4711"}, StopScript: "/stop"}}
+	n := New(c.Member("n1"), Needs{ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"), Runner: counter{}})
+	c.Found(d)
+	last := n.View().LastEvent()
+	c.Commit(&state.Command{Note: &state.Note{Event: state.EventNotify, Sentence: `/start Lion-4711 has failed: exit status 1: "Tiger-0815"`}})
+	got := n.History(last).Events[0].Sentence
+	if strings.Contains(got, "Lion") || strings.Contains(got, "Tiger") || !strings.Contains(got, "has failed: exit status 1") {
+		t.Errorf("it would send: %s", got)
+	}
+}
+
 func TestOnlyLeaderSendsAndFollowerKeepsCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := membertest.New(t, "n1", "n2")
