@@ -90,6 +90,18 @@ func TestGroupStartsOnlyOnTheDataThatLastServed(t *testing.T) {
 	})
 }
 
+// The leader is another node for at least one of these holders.
+func TestEachHolderTellsItsData(t *testing.T) {
+	for holder, standby := range map[string]string{"n1": "n2", "n2": "n1"} {
+		inBubble(t, options{seed: 1403, groups: []string{"g1 " + holder + " " + standby}}, func(r *rig) {
+			r.awaitG1(holder)
+			r.machines[standby].otherDisk.Store(true)
+			r.machines[holder].crash()
+			r.refusesOtherData(standby)
+		})
+	}
+}
+
 func TestConsentToNewDataIsForOneNode(t *testing.T) {
 	inBubble(t, twoForData, func(r *rig) {
 		r.awaitG1("n1")

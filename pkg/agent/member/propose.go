@@ -196,6 +196,8 @@ func subjectOf(c *state.Command) string {
 		return c.ConditionState.Node
 	case c.Routed != nil:
 		return c.Routed.Node
+	case c.Serves != nil:
+		return c.Serves.Node
 	case c.Measure != nil:
 		return c.Measure.Node
 	case c.BootRandom != nil:

@@ -12,7 +12,7 @@ import (
 // about itself.
 var leaders = []string{"Migrate", "SetMember", "NodeBoot", "NodeServices", "NodeLost", "NodeFound", "Proof", "Fence", "Acquire", "Release", "GiveUp", "ResetNode", "TimerFired",
 	"MoveGroup", "OnlineGroup", "OfflineGroup", "ClearNode", "TokenAdd", "TokenUse", "LocksEnd", "FenceCheck", "Rebuild", "RebuildNews", "PowerOn",
-	"Absent", "TakeTurn", "EndTurn"}
+	"Absent", "TakeTurn", "EndTurn", "SeenOn", "AcceptData"}
 
 // Every fact that a node reports about itself is accepted by a remote leader: a command about a node is either reserved
 // for the leader or known to subjectOf.
