@@ -377,7 +377,8 @@ func (c *Class) assign(d *cluster.Definition, name string, set []Assignment) err
 			continue
 		}
 		v := values[a.Name]
-		if v == "" && a.Required && (a.Unless == "" || values[a.Unless] == "" && c.Attribute(a.Unless).get(d, name) == "") {
+		empty := v == "" || a.Kind == KindList && len(cluster.SplitList(v)) == 0
+		if empty && a.Required && (a.Unless == "" || values[a.Unless] == "" && c.Attribute(a.Unless).get(d, name) == "") {
 			bad = append(bad, because(ErrMissing, "%s %s: %s cannot be empty", c.Name, name, a.Name))
 			continue
 		}

@@ -98,7 +98,7 @@ func TestBadGrammar(t *testing.T) {
 		{[]string{"export", "x"}, exit.Incorrect, "does not take a name"},
 		{[]string{"explain"}, exit.Missing, "explain needs a name"},
 		{[]string{"explain", "a", "b", "c"}, exit.Incorrect, "unexpected word"},
-		{[]string{"confirm", "node_up", "x"}, exit.NotFound, "use one of: data_loss, node_down"},
+		{[]string{"confirm", "node_up", "x"}, exit.NotFound, "use one of: data_loss, new_data, node_down"},
 		{[]string{"move", "rg", "a\x00b", "NODE=n"}, exit.Incorrect, "invalid characters"},
 	} {
 		got := l.run(tc.args...)

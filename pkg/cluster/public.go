@@ -93,7 +93,7 @@ func eachTextOf(v reflect.Value, class string, f func(*text)) {
 
 // visit calls f with the words of a value. It returns false if the value is of another kind.
 func (t text) visit(v reflect.Value, set func(reflect.Value), f func(*text)) bool {
-	switch list, isList := v.Interface().([]string); {
+	switch list, isList := reflect.TypeAssert[[]string](v); {
 	case v.Kind() == reflect.String:
 		t.words, t.set = []string{v.String()}, func(words []string) { set(reflect.ValueOf(words[0]).Convert(v.Type())) }
 	case isList:

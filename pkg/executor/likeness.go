@@ -64,7 +64,7 @@ var (
 	interpreter = regexp.MustCompile(`^(python|perl|ruby|php|node|java|lua|tclsh|expect)[0-9.]*$`)
 	// commonVariable differs between logins, services and the daemon's commands.
 	commonVariable = regexp.MustCompile(`^(_|_?_?(HOLDFAST|LC|XDG|DBUS|SUDO|SSH|SYSTEMD|HIST|MOTD|LESS).*|(OLD)?PWD|PATH|HOME|SHELL|SHLVL|TZ|ODMDIR|` +
-		`LANG(UAGE)?|(LOG|GROUP|LOCALNODE|HOST)NAME|USER|MAIL|TERM|LS_COLORS|TMPDIR)$`)
+		`LANG(UAGE)?|(LOG|GROUP|LOCALNODE|HOST)NAME|USER|MAIL|TERM|LS_.*|TMPDIR)$`)
 	// choosingVariable may select other data, even where the application's own start leaves it unset.
 	choosingVariable = regexp.MustCompile(`(DATA|DIR|CONF|CONFIG|PORT|SID|INSTANCE|ENV|PROFILE|DB)$`)
 	// plainTools serve nobody, although a start script may leave them.
