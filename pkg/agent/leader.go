@@ -53,6 +53,7 @@ func (m *member) leading() *leadership {
 func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant) {
 	m.heartbeats.LookAtSuspects(now)
 	m.fencing.CallOff(led.fencing, view)
+	m.fencing.AskAboutBoots(led.fencing, view, now)
 	m.nics.Lead(led.Term, view)
 	if now.Sub(led.voters) > time.Second {
 		led.voters = now

@@ -98,7 +98,7 @@
 //   - The node gives its account. It names the groups that it has started or adopted in this boot and not seen stopped
 //     since, and those that the log or a grant lets it start. Those that the log's own proofs do not cover stay blocked
 //     until it has stopped them. An isolated node answers by mail.
-//   - Its machine is off. Its power switch says so, or it was fenced, or an operator confirms it.
+//   - Its machine is off. A power switch has seen it on and switched it off, or an operator confirms it.
 //   - The longest lease has passed. It counts from t0, or from the node's last grant in this term. It is that of the
 //     definition, or of any armed node if that is longer.
 //

@@ -230,10 +230,11 @@ var notFollowed = map[string]string{
 	"they need real programs, files or ports, which fake time has not": `assistant_warns clients_refused commits_unflushed condition_leaves_processes
 		data_outside file_system_full not_reloaded notification_failing port_blocked port_closed port_shut program_gone script_syntax
 		service_certificate service_silent service_unreachable standby_differs start_in_doubt start_loses_data start_stays unsynced`,
-	"they need days to pass":                     "access_expired access_expiring",
-	"they need a backup store and its worker":    "backup_after_failed backup_failed backup_overdue image_damaged image_missing",
-	"they need hardware that the rig has not":    "disks_taken interface_lossy lease_too_short path_drops_large routing_differs vg_not_mounted",
-	"their command is only a part of the repair": "disk_silent link_lossy not_configured site_address start_timed_out state_damaged",
+	"they need a database or an export, which this rig has not": "asynchronous copies_in_one_site export_open nfs_locks_stay",
+	"they need days to pass":                                    "access_expired access_expiring",
+	"they need a backup store and its worker":                   "backup_after_failed backup_failed backup_overdue image_damaged image_missing",
+	"they need hardware that the rig has not":                   "disks_taken interface_lossy lease_too_short path_drops_large routing_differs vg_not_mounted",
+	"their command is only a part of the repair":                "disk_silent link_lossy not_configured site_address start_timed_out state_damaged",
 }
 
 func TestEachAdvisedCommandIsFollowedOrListed(t *testing.T) {

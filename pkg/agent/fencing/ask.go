@@ -23,6 +23,9 @@ func (fe *Fencing) askSwitches(led *Lead, aim leader.Shot) {
 		fe.OnLoop(func() {
 			led.Mu.Lock()
 			defer led.Mu.Unlock()
+			if power == fence.Off && !off { // no order follows that would tell
+				fe.noteInterrupted(led, aim)
+			}
 			if power == fence.On {
 				led.duties.ToldOn(aim, fe.Now())
 			} else {

@@ -152,9 +152,6 @@ func (fe *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant)
 		}
 	}
 	fe.doubted = nil
-	for _, q := range led.checks.Boots(view, fe.Name(), now) {
-		fe.Go(func(context.Context) { fe.askAboutBoot(led, &q) })
-	}
 	probe := led.checks.Due(view, fe.Name(), now)
 	if probe == nil {
 		return
@@ -174,6 +171,17 @@ func (fe *Fencing) runCheck(led *Lead, c *leader.Check) fenceAnswer {
 		return fenceAnswer{Void: err.Error()}
 	}
 	return a
+}
+
+// AskAboutBoots asks the power switches about the boots that they have not reported as on. Call it in each pass of the
+// leader's loop, because a crash before the answer costs a whole lease.
+func (fe *Fencing) AskAboutBoots(led *Lead, view *state.State, now lease.Instant) {
+	if _, ok := fe.needs.Fencer.(Asker); !ok || view.Definition == nil {
+		return
+	}
+	for _, q := range led.checks.Boots(view, fe.Name(), now) {
+		fe.Go(func(context.Context) { fe.askAboutBoot(led, &q) })
+	}
 }
 
 // askAboutBoot records "on", and a false "off". It leaves other failures to the regular check, which also sees them end.

@@ -126,8 +126,7 @@ func nameDevices(aim leader.Shot) string {
 // disks: the agent requires that, and disks without any registration accept writes from anyone.
 func (fe *Fencing) switchOff(ctx context.Context, led *Lead, aim leader.Shot) (string, error) {
 	s := aim.Subject
-	earlier := fe.View().Node(s.Node)
-	interrupted := earlier != nil && earlier.Fencing != nil && earlier.Fencing.Running && earlier.SwitchedOff == nil
+	interrupted := wasInterrupted(fe.View().Node(s.Node))
 	r, err := fe.Commit(ctx, &state.Command{Term: led.Number, Fence: &state.Fence{Node: s.Node, Incarnation: s.Incarnation, Device: nameDevices(aim)}})
 	if err != nil { // a stalled log is not the devices' failure, so they keep their turn
 		return "", calledOff("the intent could not be committed: " + err.Error())

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
+	"github.com/holdfast-ha/holdfast/pkg/leader"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -123,6 +124,19 @@ func (fe *Fencing) foundOffAfterInterruption(s lease.Subject) {
 	if fe.switched[s] == nil {
 		fe.staysOff(s.Node, "its first fencing was interrupted, so it is not known whether the device or a person switched it off")
 	}
+}
+
+// noteInterrupted is for switches that say "off" and are not believed. Call it from the loop, with led.Mu held.
+func (fe *Fencing) noteInterrupted(led *Lead, aim leader.Shot) {
+	n := fe.View().Node(aim.Subject.Node)
+	if wasInterrupted(n) && led.attempts[n.Name] == nil && slices.ContainsFunc(aim.Devices, func(d cluster.FenceDevice) bool { return d.PowerOn }) {
+		fe.foundOffAfterInterruption(lease.Subject{Node: n.Name, Incarnation: n.Incarnation})
+	}
+}
+
+// wasInterrupted reports whether the log has an order to switch the node off, and no outcome.
+func wasInterrupted(n *state.Node) bool {
+	return n != nil && n.Fencing != nil && n.Fencing.Running && n.SwitchedOff == nil
 }
 
 func (fe *Fencing) staysOff(node, why string) {
