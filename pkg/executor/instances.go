@@ -12,7 +12,7 @@ import (
 
 // Nothing is started beside an instance that somebody else has started, and no standby keeps one. Runner.Seek is the
 // look for those, before a start, at a handover, on a standby and on the holder alike. What a caller does with an
-// instance depends on its Kinship: only Same is ever ended for it.
+// instance depends on its Kinship: a standby ends only Same, and a start also what has SameData.
 
 // A Seeker is an Executor whose Probe sees only the instances that this node has started or adopted.
 type Seeker interface {
@@ -50,6 +50,8 @@ type Instance struct {
 	// Apart means that it ran beside the cluster's own instance, or that a service manager runs it. So it is no
 	// replacement for that, and is neither adopted nor ended.
 	Apart bool
+	// SameData means that it has all the application's arguments, its directory and its settings, and at most more flags.
+	SameData bool
 	// Shown means that Twins has reported it.
 	Shown   bool
 	program string
@@ -118,8 +120,9 @@ func grade(p listed, known []Likeness, clues Clues) Instance {
 	}
 	written, filed := clues.Filed[p.pid]
 	for _, l := range known {
-		command := l.byCommand(p, in)
-		if i.Kinship = max(i.Kinship, min(command, l.bySurroundings(in))); filed && command != Unrelated {
+		command, around := l.byCommand(p, in), l.bySurroundings(in)
+		i.SameData = i.SameData || command >= Alike && around == Same
+		if i.Kinship = max(i.Kinship, min(command, around)); filed && command != Unrelated {
 			i.Kinship = Same
 		}
 	}

@@ -78,6 +78,17 @@ func digest(text string) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
+// digestOfWord gives each spelling of a path the same digest: /data, /data/ and --dir=/data.
+func digestOfWord(word string) string {
+	if _, value, set := strings.Cut(word, "="); set && strings.HasPrefix(word, "-") && filepath.IsAbs(value) {
+		word = value
+	}
+	if strings.Contains(word, "/") {
+		word = filepath.Clean(word)
+	}
+	return digest(word)
+}
+
 func interprets(program string) bool {
 	return isShell(program) || interpreter.MatchString(filepath.Base(program))
 }
@@ -112,8 +123,8 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 				word = filepath.Join(in.dir, word)
 			}
 		}
-		if l.Words = append(l.Words, digest(word)); names {
-			l.Names = append(l.Names, digest(word))
+		if l.Words = append(l.Words, digestOfWord(word)); names {
+			l.Names = append(l.Names, digestOfWord(word))
 		}
 	}
 	for _, v := range in.env {
@@ -132,7 +143,7 @@ func (l *Likeness) byCommand(p listed, in surroundings) Kinship {
 	var words []string
 	onlyFlags := true
 	for _, word := range p.args()[1:] {
-		forms := []string{digest(word), digest(filepath.Join(in.dir, word))}
+		forms := []string{digestOfWord(word), digest(filepath.Join(in.dir, word))}
 		words = append(words, forms...)
 		onlyFlags = onlyFlags && (bareFlag.MatchString(word) || slices.Contains(l.Words, forms[0]) || slices.Contains(l.Words, forms[1]))
 	}

@@ -95,6 +95,13 @@ func certain(found []executor.Instance) []executor.Instance {
 	return slices.DeleteFunc(slices.Clone(found), func(i executor.Instance) bool { return i.Kinship != executor.Same || i.Apart })
 }
 
+// rivals keeps the instances that would use the group's data once it is here.
+func rivals(found []executor.Instance) []executor.Instance {
+	return slices.DeleteFunc(slices.Clone(found), func(i executor.Instance) bool {
+		return i.Apart || i.Kinship != executor.Same && (i.Kinship != executor.Alike || !i.SameData)
+	})
+}
+
 // An instanceWatch is what the looks for one application's other instances have found.
 type instanceWatch struct {
 	seen  []int // at the last look

@@ -17,7 +17,7 @@ var facts = []*cause.Kind{
 // aboutNode is advice against the node that gives it, and aboutGroup against any start away from the holder.
 var (
 	aboutNode = []*cause.Kind{cause.StandbyDiffers, cause.ConfigDiffers, cause.PortBlocked, cause.NotReloaded,
-		cause.ProgramGone, cause.ScriptSyntax, cause.VolumeNameTaken}
+		cause.ProgramGone, cause.ScriptSyntax, cause.VolumeNameTaken, cause.RunsTwice}
 	aboutGroup = []*cause.Kind{cause.DataOutside, cause.StartInDoubt}
 )
 

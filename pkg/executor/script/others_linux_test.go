@@ -86,6 +86,34 @@ func TestOnlyFactsMakeAProcessAnInstance(t *testing.T) {
 	}
 }
 
+func TestEachSpellingOfAPathNamesTheSameData(t *testing.T) {
+	w := newWorld(t, "", nil)
+	program := executortest.Script(t, w.dir, "shop", serverText)
+	r := w.app(t, "shop", program+" --dir /data >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\nuntil [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done",
+		"kill $(cat "+w.dir+"/pid)")
+	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+	must(t, w.x.Remember(r))
+	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+	for _, c := range []struct {
+		env, args string
+		want      executor.Kinship
+		sameData  bool
+	}{
+		{"", "--dir /data/", executor.Alike, true},
+		{"", "--verbose --dir //data/.", executor.Alike, true},
+		{"SHOP_PORT=81", "--dir /data", executor.Alike, false},
+		{"", "--dir=/data/", executor.Kin, false},
+		{"", "--dir /data2", executor.Unrelated, false},
+	} {
+		cmd := w.byHand(t, c.env, append([]string{program}, strings.Fields(c.args)...)...)
+		found := w.x.Seek(r, executor.Clues{})
+		if kinshipOf(found, cmd) != c.want || slices.ContainsFunc(found, func(i executor.Instance) bool { return i.SameData }) != c.sameData {
+			t.Errorf("%s %s: %+v", c.env, c.args, found)
+		}
+		endedBy(cmd)
+	}
+}
+
 // The start script also leaves a helper, and somebody else runs the same.
 func TestHelperAloneIsNoInstance(t *testing.T) {
 	w := newWorld(t, "", nil)
