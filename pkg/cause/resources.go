@@ -136,7 +136,7 @@ var (
 		Meaning: "A device name leads to another file system on a node than the one that last served. The group cannot start there.",
 		Remedy:  "Correct the device's name on that node. If the file system was made anew, accept it with clmgr confirm new_data.",
 		What:    "{node} has the wrong disk for {group}, and would not start it",
-		Advice:  "Correct the device names on {node}, or name the device by its id. Then check the cluster", Command: "clmgr verify cluster"})
+		Advice:  "Make the name lead to the right disk on {node}. Then check the cluster", Command: "clmgr verify cluster"})
 
 	ReadinessUnknown = declare(Kind{Code: "readiness_unknown", Severity: Warning,
 		Meaning: "The check of whether a node could start a group has timed out.",

@@ -57,6 +57,9 @@ func applyServes(t *tx, c *Serves) {
 	}
 	t.s.Served = copyMap(t.s.Served)
 	for _, key := range t.s.Definition.DataOf(d) {
+		if _, named := c.IDs[key]; named && t.s.Served[key].Accepted == c.Node {
+			forgetRefusals(t, d)
+		}
 		switch id, named := c.IDs[key]; {
 		case id != "":
 			t.s.Served[key] = Served{ID: bounded(id)}
@@ -65,6 +68,15 @@ func applyServes(t *tx, c *Serves) {
 		}
 	}
 	dropIfEmpty(&t.s.Served)
+}
+
+// forgetRefusals lets the nodes be tried again that have compared their disks with the old data.
+func forgetRefusals(t *tx, d *cluster.ResourceGroup) {
+	for _, node := range d.Nodes {
+		if m := t.s.Groups[d.Name].Marks[node]; m != nil && m.Kind == MarkAcquisition {
+			t.unmark(d.Name, node)
+		}
+	}
 }
 
 func applyAcceptData(t *tx, c *AcceptData) {

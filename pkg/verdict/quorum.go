@@ -64,7 +64,7 @@ func harmOfForce(st *api.Status) string {
 		notes = append(notes, "this resets "+join(reset)+", which must then join again")
 	}
 	if len(st.Fences) > 0 {
-		notes = append(notes, "it switches the named nodes off; if their fence devices are lost too, add FENCE=no")
+		notes = append(notes, "it switches the named nodes off; if their fence devices are lost too, or have not seen them on, add FENCE=no")
 	}
 	return brackets(strings.Join(notes, "; "))
 }

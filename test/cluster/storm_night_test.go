@@ -209,7 +209,7 @@ func (w *shift) obey(sc *screen, p *api.Problem) {
 		w.facts.note(wasForced, "")
 		w.beforeRestore(w.names)
 		args = append(args, "CONFIRM="+strings.NewReplacer("DEAD=", "", "LOST=", "").Replace(strings.Join(args[2:], ",")))
-		if strings.Contains(p.Advice, "FENCE=no") && w.fenceProvesNothing() {
+		if strings.Contains(p.Advice, "FENCE=no") && (w.fenceProvesNothing() || w.facts.anywhere(wasReverted, wasCold)) {
 			args = append(args, "FENCE=no")
 		}
 	case "confirm data_loss":

@@ -43,6 +43,7 @@ func TestTwoNodesCrash(t *testing.T) {
 					r.machines[v].boot()
 					r.recover(time.Minute)
 					r.await(30*time.Second, "all vote", r.allVote)
+					time.Sleep(time.Second) // until it is admitted, the next crash is a cold start, which waits for the lease
 				}
 				t.Logf("crashes of: %v; the longest outage %v", places, r.watch.longest(""))
 			})
