@@ -84,10 +84,13 @@ func LossOfSite(v *state.State, site string, now time.Time, unfit Unfit) (fates 
 	})
 	for i := range end.last.groups {
 		was, g := &f.before.groups[i], &end.last.groups[i]
-		if was.def.Concurrent() || was.holder < 0 || was.st.Offline || end.nodeOf(g) == was.holder || was.status == unmanaged && g.status == unmanaged && g.inst.Held {
+		if was.def.Concurrent() || was.holder < 0 || was.st.Offline || end.nodeOf(g) == was.holder {
 			continue
 		}
 		fate := Fate{Group: g.def.Name, From: f.before.nodes[was.holder].name, Awaits: end.last.sites.awaited(g)}
+		if was.status == unmanaged && g.status == unmanaged && g.inst.Held && d.SiteOf(fate.From) != site { // it runs on, with or without a daemon
+			continue
+		}
 		if fate.To, fate.Why = end.place(g.def.Name); fate.To == "" {
 			fate.Placeable = slices.ContainsFunc(g.list, func(k int) bool { o, _ := f.obstacle(end.last, g, k); return o.bar == barNone })
 			gap, _ := f.explain(end.last, g, lost...)

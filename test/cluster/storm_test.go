@@ -28,6 +28,7 @@ var lessons = []string{
 	"fence:1:holder-returns-elsewhere+250ms,holder-cut",
 	"fence:1:holder-returns-elsewhere,others-reverted-cut",
 	"rooms:1:standby-runs-it-too",
+	"rooms:5329:unmanage,holder-disk-hangs",
 	"disk:1:standby-disk-swapped,power-cut,holder-off",
 	"database:1:holder-hangs,others-reverted-cut",
 	"fence:1:standby-monitor-fails,daemons-restart,holder-off",
