@@ -38,6 +38,8 @@ type Clues struct {
 	Filed map[int]time.Time
 	// Others lists the node's applications of the same kind. It may be nil.
 	Others func() []Resource
+	// Mounts lists the mount points of the group. It may be nil.
+	Mounts func() []string
 	// Age is how old the list of processes may be. Whoever acts on the result leaves it at 0.
 	Age time.Duration
 }
@@ -50,7 +52,7 @@ type Instance struct {
 	// Apart means that it ran beside the cluster's own instance, or that a service manager runs it. So it is no
 	// replacement for that, and is neither adopted nor ended.
 	Apart bool
-	// SameData means that it has all the application's arguments, its directory and its settings, and at most more flags.
+	// SameData means that it has all the application's arguments, at most more flags, and nothing that chooses other data.
 	SameData bool
 	// Shown means that Twins has reported it.
 	Shown   bool
@@ -87,7 +89,8 @@ func (r *Runner) Seek(s Scope, known []Likeness, clues Clues) (found []Instance)
 	for _, p := range candidates {
 		in := on().surroundings(p.pid)
 		for i := range known {
-			best[i] = max(best[i], min(known[i].byCommand(p, in), known[i].bySurroundings(in)))
+			kinship, _ := known[i].judge(p, in, clues.Mounts)
+			best[i] = max(best[i], kinship)
 		}
 	}
 	whole := slices.Min(append(best, Same))
@@ -120,9 +123,8 @@ func grade(p listed, known []Likeness, clues Clues) Instance {
 	}
 	written, filed := clues.Filed[p.pid]
 	for _, l := range known {
-		command, around := l.byCommand(p, in), l.bySurroundings(in)
-		i.SameData = i.SameData || command >= Alike && around == Same
-		if i.Kinship = max(i.Kinship, min(command, around)); filed && command != Unrelated {
+		kinship, sameData := l.judge(p, in, clues.Mounts)
+		if i.Kinship, i.SameData = max(i.Kinship, kinship), i.SameData || sameData; filed && l.byCommand(p, in) != Unrelated {
 			i.Kinship = Same
 		}
 	}

@@ -78,16 +78,18 @@ func digest(text string) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-// digestOfWord gives each spelling of a path the same digest: /data, /data/ and --dir=/data.
-func digestOfWord(word string) string {
+// plainWord gives each spelling of a path one form: /data, /data/ and --dir=/data.
+func plainWord(word string) string {
 	if _, value, set := strings.Cut(word, "="); set && strings.HasPrefix(word, "-") && filepath.IsAbs(value) {
 		word = value
 	}
 	if strings.Contains(word, "/") {
 		word = filepath.Clean(word)
 	}
-	return digest(word)
+	return word
 }
+
+func digestOfWord(word string) string { return digest(plainWord(word)) }
 
 func interprets(program string) bool {
 	return isShell(program) || interpreter.MatchString(filepath.Base(program))
@@ -133,6 +135,28 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 		}
 	}
 	return l, l.Line != "" && !lacksScript && !slices.Contains(plainTools, filepath.Base(args[0]))
+}
+
+// judge returns a process's kinship, and whether it works on the application's data. Its directory and variables choose
+// no other data if the application's own arguments name a place on the group's disks. mounts may be nil.
+func (l *Likeness) judge(p listed, in surroundings, mounts func() []string) (_ Kinship, sameData bool) {
+	command, around := l.byCommand(p, in), l.bySurroundings(in)
+	switch {
+	case command < Alike || around == Unrelated:
+	case around == Same:
+		return command, true
+	case mounts != nil && l.namesPlaceOn(p, mounts()):
+		return Alike, true
+	}
+	return min(command, around), false
+}
+
+func (l *Likeness) namesPlaceOn(p listed, mounts []string) bool {
+	return slices.ContainsFunc(p.args()[1:], func(word string) bool {
+		return slices.Contains(l.Names, digestOfWord(word)) && slices.ContainsFunc(mounts, func(point string) bool {
+			return strings.HasPrefix(plainWord(word)+"/", filepath.Clean(point)+"/")
+		})
+	})
 }
 
 // byCommand compares only the user, the program and the arguments.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cause"
@@ -51,7 +52,8 @@ func (wk *Worker) cluesOf(ctx context.Context, d *cluster.Definition, r executor
 		return executor.Clues{}
 	}
 	monitors := d.MonitorsOf(r.App)
-	return executor.Clues{Filed: monitor.Filed(ctx, monitors), Named: func(pid int) bool { return monitor.Names(monitors, pid) },
+	return executor.Clues{Mounts: sync.OnceValue(func() []string { return wk.mountPoints(d, r.Group) }),
+		Filed: monitor.Filed(ctx, monitors), Named: func(pid int) bool { return monitor.Names(monitors, pid) },
 		Others: func() []executor.Resource { return wk.sought(wk.View()) }}
 }
 
@@ -117,7 +119,7 @@ func (wk *Worker) WatchInstances(ctx context.Context) {
 		watches, pause = map[string]instanceWatch{}, seekEvery
 		for _, r := range wk.sought(view) {
 			now, shown := wk.seekOnce(ctx, r, last[r.Name])
-			if watches[r.Name], list = now, append(list, shown...); len(now.seen) > 0 && len(last[r.Name].seen) == 0 {
+			if watches[r.Name], list = now, append(list, shown...); len(now.seen) > 0 { // to confirm it, and to see it go
 				pause = seekAgain
 			}
 		}

@@ -114,6 +114,23 @@ func TestEachSpellingOfAPathNamesTheSameData(t *testing.T) {
 	}
 }
 
+func TestAnotherDirectoryChoosesNoOtherDataThanTheArgumentsName(t *testing.T) {
+	w := newWorld(t, "", nil)
+	program := executortest.Script(t, w.dir, "shop", serverText)
+	r := w.app(t, "shop", "cd /usr; "+program+" --dir /data/shop >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\n"+
+		"until [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done", "kill $(cat "+w.dir+"/pid)")
+	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+	must(t, w.x.Remember(r))
+	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+	cmd := w.byHand(t, "", program, "--verbose", "--dir", "/data/shop")
+	for point, want := range map[string]executor.Kinship{"/data": executor.Alike, "/data/shop": executor.Alike, "/dat": executor.Kin} {
+		found := w.x.Seek(r, executor.Clues{Mounts: func() []string { return []string{point} }})
+		if kinshipOf(found, cmd) != want || found[0].SameData != (want == executor.Alike) {
+			t.Errorf("with a disk at %s: %+v", point, found)
+		}
+	}
+}
+
 // The start script also leaves a helper, and somebody else runs the same.
 func TestHelperAloneIsNoInstance(t *testing.T) {
 	w := newWorld(t, "", nil)
