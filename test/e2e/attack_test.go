@@ -426,7 +426,7 @@ func (w *world) starts(prefix string) []string {
 func TestA9LateFence(t *testing.T) {
 	long(t)
 	t.Parallel()
-	w := begin(t, setup{fence: true, fenceDelay: 6 * time.Second}) // even a busy host must boot the node in this time
+	w := begin(t, setup{fence: true})
 	w.ask()
 	since := w.lastEvent()
 	for range 2 {
@@ -434,10 +434,14 @@ func TestA9LateFence(t *testing.T) {
 		victim := w.other(w.leader())
 		w.place(victim)
 		before := w.lastEvent()
+		// The switch is slow only now, because one that has never reported this boot as on gets no order.
+		check(t, w.PowerDelay(w.ctx(), 6*time.Second)) // even a busy host must boot the node in this time
 		check(t, w.Crash(w.ctx(), victim))
 		w.happened(before, "node_fence", victim) // the order has been sent, and the switch is slow
 		check(t, w.Boot(w.ctx(), victim))
 		boots := w.boots(victim)
+		w.happened(before, "node_boot", victim)
+		check(t, w.PowerDelay(w.ctx(), 0)) // the order that it has taken stays late
 		w.await("the order hits the new boot", func() string {
 			if n := w.lookAt(victim); n.State != lab.StateOff || n.Boots != boots {
 				return fmt.Sprintf("%s is %s in boot %d", victim, n.State, n.Boots)

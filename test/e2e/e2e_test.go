@@ -109,10 +109,9 @@ type setup struct {
 	// settings, and more to the whole file. They are YAML in flow style ("key: value, key: value"), except for more,
 	// which is an unindented block.
 	app, monitor, rg, more, settings string
-	units                            []unit   // more groups
-	start, stop                      []string // replace the application's programs, with arguments
-	nodeOrder                        []string // of the group; default all
-	fenceDelay                       time.Duration
+	units                            []unit            // more groups
+	start, stop                      []string          // replace the application's programs, with arguments
+	nodeOrder                        []string          // of the group; default all
 	share                            map[string]string // files below /shared, by name
 	content                          map[string]string // files in the group's file system, by name
 	files                            []string          // more files and directories for /shared
@@ -172,7 +171,7 @@ func begin(t testing.TB, s setup) *world {
 	opt := lab.Options{Binary: filepath.Join(cmp.Or(s.programs, *binDir), "cllab"), Name: fmt.Sprintf("%s-%d-%d", *labPrefix, os.Getpid(), labs.Add(1)),
 		Nodes: s.nodes, Witness: s.witness, Networks: s.networks, Links: s.links, Profile: s.profile, Subnet: s.subnet,
 		Fence: s.fence, Bare: s.bare, NoDaemons: s.noDaemons, NoAutoBoot: s.noAutoBoot, RebootDelay: 500 * time.Millisecond,
-		FenceDelay: s.fenceDelay, System: s.system, CommandDir: s.commandDir, Share: slices.Clone(s.files)}
+		System: s.system, CommandDir: s.commandDir, Share: slices.Clone(s.files)}
 	if s.rooms {
 		if _, err := os.Stat("/dev/net/tun"); err != nil {
 			t.Skip("not installed: the kernel's module tun")
