@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -257,4 +258,38 @@ func TestAIXPackageCoexistsWithPowerHA(t *testing.T) {
 // The packaged node file shows the defaults for AIX.
 func TestAIXNodeFileMatchesDefaults(t *testing.T) {
 	sameNode(t, "aix/node.yaml", "system: aix\n"+read(t, "aix/node.yaml"), "system: aix\n")
+}
+
+// The installed programs and /proc are stand-ins. Their answers are those of the releases, which the lab tests use.
+func TestAIXPackageRefusesOlderMembersAndDeadmen(t *testing.T) {
+	const lastRelease, turns = "OWNER", `{"cluster": {"knows_turns": true}}`
+	for name, c := range map[string]struct{ help, status, deadman, says string }{
+		"the last release":        {lastRelease, turns, "installed", ""},
+		"an older member":         {lastRelease, "{}", "installed", "a member that is older than 0.1.2934"},
+		"its older deadman":       {lastRelease, turns, "older", "stopsrc -s hfdeadman"},
+		"only an older deadman":   {"", "", "installed", "stopsrc -g holdfast"},
+		"an older one, stopped":   {"", "", "", ""},
+		"this release, once more": {"new_data", "{}", "older", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := newLPAR(t, "sh")
+			write(t, l.root+"/opt/holdfast/bin/clmgr", "#!/bin/sh\n[ $1 = help ] && exec echo "+c.help+"\necho '"+c.status+"'\n", 0o755)
+			write(t, l.root+"/opt/holdfast/sbin/cldeadman", "installed", 0o755)
+			if c.status != "" {
+				write(t, l.root+"/var/run/holdfast/clstrmgrd.sock", "", 0o600)
+			}
+			if c.deadman != "" {
+				write(t, fmt.Sprint(l.root, "/proc/", os.Getpid(), "/object/a.out"), c.deadman, 0o644)
+				l.run(false, "-c", "mkssys -s hfdeadman -p /opt/holdfast/sbin/cldeadman -u 0 -S -n 15 -f 9")
+				change(t, l.cfg, func(w *fake.World) { w.Run.Running["hfdeadman"] = fake.Process{PID: os.Getpid(), Status: "active"} })
+			}
+			l.pack("1.0")
+			before := l.files()
+			out := l.run(c.says != "", filepath.Join(l.unpack("holdfast"), "install.sh"), "install")
+			if !strings.Contains(out, c.says) || (l.files() == before) != (c.says != "") {
+				t.Errorf("%s\nThe files are: %s", out, l.files())
+			}
+		})
+	}
 }

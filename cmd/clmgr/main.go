@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cli"
 	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/executor/promotable/standin"
 	"github.com/holdfast-ha/holdfast/pkg/host"
 	"github.com/holdfast-ha/holdfast/pkg/interrupt"
 	"github.com/holdfast-ha/holdfast/pkg/smit"
@@ -23,9 +22,6 @@ import (
 var version string
 
 func main() {
-	if standin.Called(os.Args[0]) {
-		os.Exit(standin.Main(os.Args, os.Stdout, os.Stderr))
-	}
 	debug.SetGCPercent(300) // reading a large definition makes much garbage, and the process soon ends
 	host.UseTimeZone()
 	os.Exit(run())

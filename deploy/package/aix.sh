@@ -24,7 +24,7 @@ put() {
 for package in holdfast holdfast-client; do
     name=$package-$version
     top=$work/$name
-    put 755 deploy/aix/install.sh "$top"
+    put 755 deploy/aix/install.sh deploy/package/preinstall "$top"
     put 755 "$bin/clmgr" "$bin/clstat" "$top/bin"
     put 644 docs/man/*.1 deploy/man/clstat.1 "$top/man/man1"
     put 644 LICENSE CHANGELOG.md docs/guides/aix-first-run.md "$top"

@@ -23,5 +23,6 @@ ${LINKS}
   - {dst: /usr/share/holdfast, type: dir, file_info: {mode: 0755}}
   - {src: docs/reference/cluster.schema.json, dst: /usr/share/holdfast/cluster.schema.json, file_info: {mode: 0644}}
 scripts:
+  preinstall: deploy/package/preinstall
   postinstall: deploy/package/client-postinstall
   preremove: deploy/package/client-preremove

@@ -122,6 +122,7 @@ contents:
   - {dst: /usr/share/doc/holdfast/recipes, type: dir, file_info: {mode: 0755}}
   - {src: ../guides/recipes/mirrored-disk.md, dst: /usr/share/doc/holdfast/recipes/mirrored-disk.md, type: symlink}
 scripts:
+  preinstall: deploy/package/preinstall
   postinstall: deploy/package/postinstall
   preremove: deploy/package/preremove
   postremove: deploy/package/postremove

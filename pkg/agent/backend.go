@@ -58,8 +58,8 @@ func (a *Agent) Answers() []api.Answer {
 			h.Role = who.Role
 			return h, nil
 		}),
-		api.CallState.Of(a.oldestState),
-		api.CallStateUpTo.Of(a.stateUpTo),
+		api.CallState.Of(func(context.Context, api.Nothing) (api.State, error) { return a.encodedState() }),
+		api.CallStateUpTo.Of(func(context.Context, api.StateQuery) (api.State, error) { return a.encodedState() }),
 		api.CallAudit.Of(a.audit),
 
 		api.CallDefinition.By(by(a, definitions, (*define.Definitions).Show)),
@@ -253,4 +253,13 @@ func (a *Agent) Health() api.Health {
 	}
 	h.Problems = append(h.Problems, m.shown.Local().Warnings...)
 	return h
+}
+
+func (a *Agent) encodedState() (api.State, error) {
+	m, err := a.configured()
+	if err != nil {
+		return api.State{}, err
+	}
+	b, err := m.View().Encode()
+	return api.State{Encoded: b}, err
 }

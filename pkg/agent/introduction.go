@@ -16,10 +16,10 @@ const deadmanPatience = 2 * time.Second
 // openIntroduction wires up package introduction.
 func (m *member) openIntroduction() {
 	m.introduction = introduction.New(m.Member, introduction.Needs{Version: m.opt.Version, Life: m.life,
-		Newcomer: boots{m}, Leader: boots{m}})
+		Newcomer: boots{m}, Leader: boots{m}, Members: boots{m}})
 }
 
-// boots implements introduction.Newcomer and introduction.Leader.
+// boots implements the interfaces of introduction.Needs.
 type boots struct{ m *member }
 
 func (b boots) FormerEnd() (introduction.FormerEnd, bool) {
@@ -60,3 +60,13 @@ func (b boots) ComesBack(t *base.Term, view *state.State, node, bootID, life str
 	}
 	return b.m.fencing.ComesBack(led.fencing, view, node, bootID, life)
 }
+
+func (b boots) Daemons(ctx context.Context, nodes []string) map[string]introduction.Daemon {
+	out := map[string]introduction.Daemon{}
+	for name, f := range b.m.inspection.Facts(ctx, nodes) {
+		out[name] = introduction.Daemon{Version: f.Version, Format: f.Format}
+	}
+	return out
+}
+
+func (b boots) GiveWay(why error) { b.m.a.fail(why) }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/keys"
-	"github.com/holdfast-ha/holdfast/pkg/agent/voter"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/server"
@@ -13,18 +12,7 @@ import (
 // openKeys wires up package keys.
 func (m *member) openKeys() {
 	m.keys = keys.New(m.Member, keys.Needs{Identity: m.id, StateDir: m.opt.Node.StateDir, Port: m.addresses.Port(),
-		VoterOutlives: voter.OrphanLimit, Links: &m.links, Log: &m.raft, Rings: &m.rings, Survey: daemonSurvey{m}})
-}
-
-// daemonSurvey implements keys.Survey.
-type daemonSurvey struct{ m *member }
-
-func (s daemonSurvey) Daemons(ctx context.Context, nodes []string) map[string]keys.Daemon {
-	out := map[string]keys.Daemon{}
-	for name, f := range s.m.inspection.Facts(ctx, nodes) {
-		out[name] = keys.Daemon{Version: f.Version, Format: f.Format}
-	}
-	return out
+		Links: &m.links, Log: &m.raft, Rings: &m.rings})
 }
 
 // serveClients starts serving clients on the cluster's own port.

@@ -179,7 +179,7 @@ func (m *member) watchLeadership(ctx context.Context) {
 			return
 		case l := <-m.raft.Leads():
 			led := m.newLeadership(l)
-			if !m.decisions.Open(led.Term) {
+			if !m.introduction.MayLead(led.Context) || !m.decisions.Open(led.Term) {
 				continue
 			}
 			led.Began = m.Now()

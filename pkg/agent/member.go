@@ -288,7 +288,6 @@ func (m *member) openLog(again bool) error {
 			}
 			return m.links.Dial(ctx, base.NodeOf(server), peer.ProtoRaft)
 		},
-		WritesOften: func() bool { return len(m.View().BehindFormat(13)) > 0 },
 		Detour: func(server string) consensus.Call {
 			node := base.NodeOf(server)
 			if !m.links.ByDatagram(node) || m.recovery.MayTalk(node) != nil {
@@ -300,7 +299,7 @@ func (m *member) openLog(again bool) error {
 		},
 		Listener: m.recovery.Listener(m.links.Listener(peer.ProtoRaft)), Ask: m.voters.AskConfirm, Costly: base.IsRepository, Params: m.Params(), FSM: m.fsm, Clock: m.opt.Clock, Logger: m.Log(),
 		Ahead: m.recovery.Ahead, Restored: m.recovery.Restored, Continues: m.recovery.Continues, OnParted: m.recovery.Parted,
-		EraClock: func() time.Time { return base.EraClock(m.View(), m.Wall()) },
+		EraClock: m.Wall,
 		Exit:     m.opt.Exit, Witness: m.opt.Node.Witness, IsWitness: m.IsWitness, Hosts: m.volume.Hosts, HoldsBack: m.loss.HoldsBack,
 		Limits: m.timings.Limits, RoundTrip: func(server string) time.Duration { return m.RoundTrip(base.NodeOf(server)) },
 	}

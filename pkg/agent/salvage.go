@@ -135,7 +135,7 @@ func (m *member) openSalvage(lifeLost bool) {
 	m.Go(func(ctx context.Context) { follower.Follow(ctx, m.addresses.Members, show) })
 }
 
-// startSalvage begins to renew the lease once a member has sent its state. Older daemons send none, and groups that
+// startSalvage begins to renew the lease once a member has sent its state. It waits for that, because groups that
 // nobody watches or could stop must not stay under a lease. The repository volume is left alone, because the record of
 // what this node has seen there is in the state directory.
 func (m *member) startSalvage() {

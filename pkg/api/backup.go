@@ -166,7 +166,7 @@ type ImageRestored struct {
 	Content []ImageFile `json:"content,omitempty"`
 	More    int64       `json:"more,omitempty"`
 
-	Signature string `json:"signature,omitempty"` // as in BackupImage; empty from an older node, which checks none
+	Signature string `json:"signature,omitempty"` // as in BackupImage
 	Signer    string `json:"signer,omitempty"`
 	// Warnings report anything unknown about the image, and attributes that files have lost, such as ACLs.
 	Warnings []string `json:"warnings,omitempty"`

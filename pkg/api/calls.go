@@ -30,7 +30,7 @@ var (
 	CallMetrics = declare[Nothing, string](Call{Method: http.MethodGet, Path: PathMetrics, Role: RoleView, Summary: "The metrics of this node, for Prometheus",
 		Text: "The text format of Prometheus, or OpenMetrics if the header Accept asks for it."})
 	CallState = declare[Nothing, State](Call{Method: http.MethodGet, Path: PathState, Role: RoleAdmin, Confirmable: true,
-		Summary: "The replicated state in format 8, which every release reads; for simulation"})
+		Summary: "The replicated state, for simulation"})
 	CallNotifications = declare[Nothing, NotificationList](Call{Method: http.MethodGet, Path: PathNotices, Heavy: true, Role: RoleView,
 		Summary: "Notifications about events: those that wait for delivery, and the newest results",
 		Notes:   "The leader has the list. If it cannot be asked, the answer is this node's copy."})

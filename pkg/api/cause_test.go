@@ -14,7 +14,7 @@ func TestKindOfErrorReachesClient(t *testing.T) {
 	coded, _ := json.Marshal((&PreviewRequest{Op: "x"}).Check())
 	for answer, want := range map[string]bool{
 		string(coded): true,
-		`{"message": "there is no preview of the operation"}`:                   true,
+		`{"message": "there is no preview of the operation"}`:                   false,
 		`{"message": "there is no preview of the operation", "cause": "other"}`: false,
 		`{"message": "there is no group"}`:                                      false,
 	} {

@@ -7,7 +7,7 @@ const MigrationLimit = 20 * time.Second
 
 // Patience describes which outages the cluster tolerates and how long its takeovers take, for its worst node.
 type Patience struct {
-	ToleranceSeconds float64 `json:"tolerance_seconds"` // 0: the profile has none, or an older daemon takes part
+	ToleranceSeconds float64 `json:"tolerance_seconds"` // 0: the profile has none
 	PauseSeconds     float64 `json:"pause_seconds"`     // how long one node may stall or be cut off
 	BlackoutSeconds  float64 `json:"blackout_seconds"`  // for how long there may be no majority
 	ByTimeSeconds    float64 `json:"by_time_seconds"`   // when silence alone frees a node's groups, where it can

@@ -53,7 +53,7 @@ type CollectionSync struct {
 	Files []string `json:"files,omitempty"`
 	// Parts says what each node takes of Files. Without any, each takes the content of all.
 	Parts []CopyPart `json:"parts,omitempty"`
-	// Overwrite also replaces a file with an accepted difference, and one on a node whose daemon is too old to keep its attributes.
+	// Overwrite also replaces a file with an accepted difference.
 	Overwrite bool `json:"overwrite,omitempty"`
 }
 

@@ -210,7 +210,7 @@ type Diff struct {
 	// Untried names the new or edited conditions of running groups that have not been tried. Disruptive lacks what
 	// their failure would do.
 	Untried []string `json:"untried,omitempty"`
-	// Stops has the entries of Disruptive, for programs. A released daemon sends none.
+	// Stops has the entries of Disruptive, for programs.
 	Stops []Stop `json:"stops,omitempty"`
 	// Refused says why the change would be refused without force. Only a trial asks the nodes for their reasons.
 	Refused string `json:"refused,omitempty"`

@@ -90,7 +90,6 @@ type Status struct {
 	Fences   []FenceDevice `json:"fence_devices,omitempty"` // in the definition's order
 	Pending  []PendingStep `json:"pending,omitempty"`       // steps in progress
 	// Severity is the state of the cluster as a whole: SeverityOK, SeverityWarning, SeverityError or SeverityUnknown.
-	// Older daemons leave it empty.
 	Severity Severity `json:"severity,omitempty"`
 	// Problems are the reasons, the worst first, then information (SeverityInfo).
 	Problems []Problem `json:"problems,omitempty"`
@@ -99,7 +98,7 @@ type Status struct {
 	Concerns []Problem `json:"concerns,omitempty"`
 	// Conditions are in the definition's order.
 	Conditions []Condition `json:"conditions,omitempty"`
-	// Dependencies are in the definition's order. Older daemons leave them out.
+	// Dependencies are in the definition's order.
 	Dependencies []Dependency `json:"dependencies,omitempty"`
 	// Sites are in the definition's order.
 	Sites []Site `json:"sites,omitempty"`
@@ -182,20 +181,18 @@ type Cluster struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Remarks are those Warnings that are about the protection of the answering node. They need no action now.
 	Remarks []string `json:"remarks,omitempty"`
-	// Findings has Quorum.Risk, and those Warnings that no other field shows, as problems. It is nil only if the daemon
-	// is too old to fill it, or Group.Obstacles.
+	// Findings has Quorum.Risk, and those Warnings that no other field shows, as problems.
 	Findings []Problem `json:"findings,omitzero"`
 	// CutOff means that no network reaches the answering node, while the leader still renews its lease through the
 	// repository volume.
 	CutOff bool `json:"cut_off,omitempty"`
-	// Patience is nil without a definition, and from older daemons.
+	// Patience is nil without a definition.
 	Patience *Patience `json:"patience,omitempty"`
 	// LeftOutBy is set on a node that belongs to no cluster, because the configuration was forced without it. It names a
 	// member.
 	LeftOutBy string `json:"left_out_by,omitempty"`
-	// KnowsTurns means that the daemons of all members are new enough for OpStartTurn. Turn is nil while nobody has it.
-	KnowsTurns bool  `json:"knows_turns,omitempty"`
-	Turn       *Turn `json:"turn,omitempty"`
+	// Turn is nil while nobody has it.
+	Turn *Turn `json:"turn,omitempty"`
 }
 
 // An Authority is the cluster's CA and the progress of its rotation.
@@ -296,7 +293,7 @@ type Quorum struct {
 	RefusedBy []string `json:"refused_by,omitempty"`
 	// Bridge is the member through which alone the other voters reach each other, so its failure is not survived.
 	Bridge string `json:"bridge,omitempty"`
-	// Standstill is set while Have is false. Older daemons leave it out.
+	// Standstill is set while Have is false.
 	Standstill *Standstill `json:"standstill,omitempty"`
 }
 
@@ -406,7 +403,7 @@ type Group struct {
 	Suspended    bool          `json:"suspended,omitempty"`
 	Sentence     string        `json:"sentence,omitempty"` // of the last decision about it
 	// Wanted is GroupOnline, or GroupOffline if an operator took the group offline or stopped cluster services on all
-	// its nodes. Older daemons leave it empty.
+	// its nodes.
 	Wanted string `json:"wanted,omitempty"`
 	// Why is the reason why a group that should be online does not run on any node.
 	Why string `json:"why,omitempty"`

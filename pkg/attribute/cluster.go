@@ -134,7 +134,7 @@ func clusterClass() Class {
 			Doc: "powerha: clmgr and its tools use PowerHA's layouts and defaults where ours differ"},
 			func(d *cluster.Definition) *string { return &d.Settings.Dialect }, map[string]string{"holdfast": ""}),
 		enum(Attribute{Name: "BAD_LINK", Values: []string{"auto", cluster.BadLinkMove, cluster.BadLinkAdvise}, Default: "auto",
-			Doc: "whether addresses and groups leave a link that loses packets; auto: move, but advise in a cluster that 0.1.2416 or an earlier release has created"},
+			Doc: "whether addresses and groups leave a link that loses packets; auto is move"},
 			func(d *cluster.Definition) *string { return &d.Settings.BadLink }, map[string]string{"auto": ""}),
 		siteFailure())
 	c := Class{Name: "cluster", Aliases: []string{"cl"}, Singleton: true, Doc: "the cluster itself"}

@@ -300,7 +300,7 @@ func timeZone[T any](of string, at func(*T) *string) field[T] {
 		if err != nil {
 			return err
 		}
-		if *at(o) = z.String(); *at(o) == "UTC" { // older daemons understand that
+		if *at(o) = z.String(); *at(o) == "UTC" { // the default is stored as empty
 			*at(o) = ""
 		}
 		return nil

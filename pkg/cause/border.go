@@ -1,7 +1,6 @@
 package cause
 
 import (
-	"cmp"
 	"errors"
 )
 
@@ -23,14 +22,11 @@ func CodeOf(err error) string {
 
 // Received returns the error that another process has sent, so that errors.Is finds its kind again.
 func Received(code, text string) error {
-	if code = cmp.Or(code, releasedCode(text)); code == "" {
+	if code == "" {
 		return errors.New(text)
 	}
 	return &received{code, text}
 }
-
-// Matches reports whether what another process has sent, or a record holds, is of this kind.
-func (k *Kind) Matches(code, text string) bool { return errors.Is(Received(code, text), k) }
 
 type received struct{ sentCode, text string }
 

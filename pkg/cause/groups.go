@@ -74,8 +74,7 @@ var (
 		Meaning: "A group should run, but no node can take it: each is down, or lacks a network, a condition, a parent or current data.",
 		What:    "{object} runs on no node",
 		Advice:  "Find out why no node can run it", Command: "clmgr explain {object}"})
-	GroupPerhapsUnwanted = GroupNowhere.variant(Kind{Severity: Warning})
-	GroupStartsSoon      = GroupNowhere.variant(Kind{Severity: Warning,
+	GroupStartsSoon = GroupNowhere.variant(Kind{Severity: Warning,
 		Advice: "Wait: {forecast}", Command: "clmgr explain {object}"})
 	StartBlocked     = GroupNowhere.variant(Kind{What: "{object} runs on no node, and its start on {node} cannot begin"})
 	SuspendedNowhere = GroupNowhere.variant(Kind{Advice: "The cluster does not start it while it is suspended. If the maintenance is over",

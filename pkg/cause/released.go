@@ -2,85 +2,13 @@ package cause
 
 import (
 	"regexp"
-	"slices"
 	"strings"
-	"unicode"
 )
-
-// Daemons up to commit 2439e28b send sentences without codes, and their logs and records hold such sentences. This is
-// the only file that reads them. Its phrases are what those daemons wrote, so they do not follow the catalogue.
-
-var releasedPhrases = []struct {
-	phrase string
-	kind   *Kind
-}{
-	{ReleasedFalseOff, FalseOff},
-	{ReleasedFeatureStopped, FeatureStopped},
-	{"another process of this machine uses the repository volume in this role", VolumeLocked},
-	{"there is no preview", NoPreview},
-	{"this is not a store, or its file system is not mounted", NoStore},
-	{"is marked as damaged", ImageMarked},
-	{"the image is encrypted", ImageEncrypted},
-	{"only the program that wrote the image can restore it", ImageOpaque},
-	{"it is not known who made the image", ImageUntrusted},
-	{"the image is damaged", ImageCorrupt}, // after the refusals, which may quote it
-	{"the join token is not known", TokenRefused},
-	{"the join token was used", TokenRefused},
-	{"the join token is for node", TokenRefused},
-	{"the join token expired", TokenRefused},
-	{"loaded without nowayout", WatchdogStoppable},
-	{"measure it (timing.md)", WatchdogUntested},
-	{"a software watchdog that", WatchdogInSoftware},
-}
-
-func releasedCode(sentence string) string {
-	for _, r := range releasedPhrases {
-		if strings.Contains(sentence, r.phrase) {
-			return r.kind.Code
-		}
-	}
-	return ""
-}
-
-// ForReleased returns an error's text for a reader that may know no codes. If the catalogue no longer has the phrase
-// that such a reader looks for, the phrase is put first, where shortening does not remove it.
-func ForReleased(err error) string {
-	code, text := CodeOf(err), err.Error()
-	for _, r := range releasedPhrases {
-		if r.kind.Code == code && releasedCode(text) != code {
-			return r.phrase + ": " + text
-		}
-	}
-	return text
-}
-
-// SplitReleasedRisk separates the advice from the risk to the votes, which a released daemon sends as one text.
-func SplitReleasedRisk(risk, command string) (what, advice string) {
-	if k := strings.LastIndex(risk, ". "); k > 0 {
-		return risk[:k], strings.TrimSuffix(risk[k+2:], ": "+command)
-	}
-	return risk, ""
-}
-
-// ReleasedMentions reports whether a released daemon's sentence has a name among its words.
-func ReleasedMentions(sentence, name string) bool {
-	words := strings.FieldsFunc(sentence, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_-.", r)
-	})
-	return slices.Contains(words, name) || slices.Contains(words, name+".")
-}
-
-// ReleasedObstacle returns what keeps a released daemon from taking a request for now, or "".
-func ReleasedObstacle(message string) string {
-	_, why, _ := strings.Cut(message, "nothing was done, because ")
-	return why
-}
 
 // These words are part of a released format: released programs look for them, and most stand in a record or an
 // interface that has no place for a code. Their writers take them from here. Never reword them.
 const (
 	ReleasedFalseOff       = "as off, but that node answers"
-	ReleasedFeatureStopped = " feature has stopped on node "
 	ReleasedFoundOff       = " was already off"
 	ReleasedStoreStalls    = "the store of this server stalls"
 	ReleasedStopFailed     = "its release failed: "
@@ -90,6 +18,9 @@ const (
 	ReleasedMethodRemoved  = "the method was removed"
 	ReleasedContactRemoved = "the contact was removed"
 )
+
+// IsFalseOff reports whether a stored check of a fence device says that it called a running node off.
+func IsFalseOff(sentence string) bool { return strings.Contains(sentence, ReleasedFalseOff) }
 
 // IsFoundOff reports whether a fencer's proof says that the node was off before.
 func IsFoundOff(proof string) bool { return strings.HasSuffix(proof, ReleasedFoundOff) }

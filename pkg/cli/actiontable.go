@@ -56,7 +56,7 @@ func actions() []grammar.Action {
 		// The definition.
 		{Name: "add", Aliases: []string{"a", "create", "make", "mk"}, Doc: "define an object", AnyClass: &grammar.Operation{
 			Usage: "NAME ATTR=VALUE ...", Names: grammar.NamesOptional, Doc: "define an object. The change is active at once on all nodes", Run: define.AddObject}},
-		{Name: "query", Aliases: []string{"q", "ls", "get", "list", "show"}, Doc: "show objects and their state", AnyClass: &grammar.Operation{
+		{Name: "query", Aliases: []string{"q", "qu", "ls", "get", "list", "show"}, Doc: "show objects and their state", AnyClass: &grammar.Operation{
 			Usage: "[NAME[,NAME]] [ATTR=VALUE ...]", Names: grammar.NamesListOpt, Run: queryObjects,
 			Doc: "without a name, list the names of all objects; with -v, -a or a condition, show the objects. ATTR=VALUE shows only objects that match"}},
 		{Name: "modify", Aliases: []string{"mod", "ch", "change"}, Doc: "change an object", AnyClass: &grammar.Operation{
@@ -82,12 +82,12 @@ func actions() []grammar.Action {
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
 		imports.Action(),
 		{Name: "compare", Doc: "compare snapshots, or the nodes of a group"},
-		{Name: "accept", Since: grammar.Release5, Doc: "accept differences between the nodes of a group"},
+		{Name: "accept", Doc: "accept differences between the nodes of a group"},
 
 		// Inspect.
 		statusAction(),
 		check.Action(),
-		{Name: "describe", Since: grammar.Release3, Doc: "show an agent with its parameters"},
+		{Name: "describe", Doc: "show an agent with its parameters"},
 		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE] | NODE", Names: grammar.NamesUpToTwo, Run: explainGroupOrCode,
 			Doc: "show why a group runs where it does. With NODE, show why it does or does not run on that node. " +
 				"With a node alone, show what it runs and what its failure would do. " +
@@ -101,8 +101,8 @@ func actions() []grammar.Action {
 		{Name: "move", Aliases: []string{"mv"}, Doc: "move groups"},
 		restartAction(),
 		{Name: "clear", Doc: "clear errors"},
-		{Name: "recover", Since: grammar.Release5, Doc: "clear the errors of all groups"},
-		{Name: "discover", Since: grammar.Release5, Doc: "nothing, because the nodes are always asked"},
+		{Name: "recover", Doc: "clear the errors of all groups"},
+		{Name: "discover", Doc: "nothing, because the nodes are always asked"},
 		{Name: "suspend", Doc: "maintenance of single groups"},
 		{Name: "resume", Doc: "end the maintenance of single groups"},
 		{Name: "unmanage", Doc: "stop managing groups, but leave them running"},
@@ -110,7 +110,7 @@ func actions() []grammar.Action {
 		{Name: "trigger", Doc: "trigger an event of your own"},
 
 		// Verify and test.
-		{Name: "verify", Aliases: []string{"ve"}, Doc: "verify the definition"},
+		{Name: "verify", Aliases: []string{"ve", "ver"}, Doc: "verify the definition"},
 		{Name: "test", Doc: "test failovers, deadmen and notifications"},
 		drill.QualifyAction(),
 		{Name: "simulate", Doc: "show what the cluster would decide", Bare: &grammar.Operation{Usage: "FILE ['STEP'...] | --live 'STEP'...", Names: grammar.NamesAll, Run: simulate,
@@ -121,16 +121,16 @@ func actions() []grammar.Action {
 		{Name: "join", Doc: "join a cluster"},
 		{Name: "leave", Doc: "leave the cluster"},
 		{Name: "confirm", Doc: "confirm that nodes are down, or that data is lost"},
-		{Name: "discard", Since: grammar.Release3, Doc: "let a kept copy of replicated data be overwritten"},
+		{Name: "discard", Doc: "let a kept copy of replicated data be overwritten"},
 		{Name: "format", Doc: "format a repository volume or a mirrored disk"},
 		{Name: "replace", Aliases: []string{"rep", "switch", "swap"}, Doc: "replace the repository in use"},
 		{Name: "rotate", Doc: "renew certificates and keys while the cluster runs"},
 
 		// Update and restore systems.
-		{Name: "update", Since: grammar.Release2, Doc: "update the nodes one after another"},
-		{Name: "restore", Since: grammar.Release2, Doc: "restore files from a backup, or undo a sync"},
-		{Name: "rebuild", Since: grammar.Release2, Doc: "restore a dead node from its image"},
-		{Name: "install", Since: grammar.Release2, Doc: "install AIX machines with NIM"},
+		{Name: "update", Doc: "update the nodes one after another"},
+		{Name: "restore", Doc: "restore files from a backup, or undo a sync"},
+		{Name: "rebuild", Doc: "restore a dead node from its image"},
+		{Name: "install", Doc: "install AIX machines with NIM"},
 
 		// Locks.
 		{Name: "lock", Doc: "run a command under a cluster-wide lock", Bare: &grammar.Operation{
@@ -140,7 +140,7 @@ func actions() []grammar.Action {
 				"this), 125 clmgr could not request the lock, 126 the command cannot be run, 127 the command was not found"}},
 		{Name: "release", Doc: "release a lock by force"},
 
-		{Name: "version", Since: grammar.Release5, Doc: "the version of clmgr", Bare: &grammar.Operation{Names: grammar.NamesNone,
+		{Name: "version", Doc: "the version of clmgr", Bare: &grammar.Operation{Names: grammar.NamesNone,
 			Run: grammar.ShowVersion, Doc: "print the version of clmgr, as --version does"}},
 
 		// Shells and menus.

@@ -21,15 +21,15 @@ import (
 func backupCommands() commands {
 	return commands{
 		"online": {
-			{Class: "backup", Since: grammar.Release2, Usage: "NAME", Names: grammar.NamesOne, Run: startBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "backup", Usage: "NAME", Names: grammar.NamesOne, Run: startBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "run a backup now, and wait for its end. If you interrupt clmgr, the backup goes on"},
 		},
 		"offline": {
-			{Class: "backup", Since: grammar.Release2, Usage: "NAME", Names: grammar.NamesOne, Run: stopBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "backup", Usage: "NAME", Names: grammar.NamesOne, Run: stopBackup, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "stop a backup that runs now. Images that are complete are kept"},
 		},
 		"query": {
-			{Class: "backup", Since: grammar.Release2, Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryBackups, Sets: true,
+			{Class: "backup", Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryBackups, Sets: true,
 				Doc: "the newest good backup of each node, the next one, and the result of the last. With -v, -a or a condition, show the attributes of the jobs instead"},
 		},
 	}

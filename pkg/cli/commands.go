@@ -157,17 +157,17 @@ func agentCommands() commands {
 	agents, fenceAgents := []string{"agents"}, []string{"fence_agents"}
 	return commands{
 		"query": {
-			{Class: discover.AgentClass, Since: grammar.Release3, Aliases: agents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
+			{Class: discover.AgentClass, Aliases: agents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
 				Doc: "the OCF agents, systemd services and resource types on this machine. With TEXT, only those that have it " +
 					"in their name or description. This needs neither a cluster nor root"},
-			{Class: discover.FenceAgentClass, Since: grammar.Release3, Aliases: fenceAgents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
+			{Class: discover.FenceAgentClass, Aliases: fenceAgents, Usage: "[TEXT]", Names: grammar.NamesOptional, Run: here.Query,
 				Doc: "the fence agents on this machine. With TEXT, only those that have it in their name or description"},
 		},
 		"describe": {
-			{Class: discover.AgentClass, Since: grammar.Release3, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
+			{Class: discover.AgentClass, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
 				Doc: "show the parameters and time limits of an agent on this machine, whether Holdfast can use it, and an example. " +
 					"NAME is ocf:heartbeat:pgsql, systemd:nginx or just pgsql"},
-			{Class: discover.FenceAgentClass, Since: grammar.Release3, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
+			{Class: discover.FenceAgentClass, Usage: "NAME", Names: grammar.NamesOne, Run: here.Describe,
 				Doc: "show the parameters of a fence agent on this machine, whether Holdfast can use it, and an example. " +
 					"NAME is fence_ipmilan, ipmilan or a path"},
 		},
@@ -345,9 +345,9 @@ func accessCommands() commands {
 			{Class: "client", Aliases: clientWords, Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryClients,
 				Doc: "the clients that may use the cluster over the network. With -v or a name, also their roles, when they expire, who added them, " +
 					"and their last calls"},
-			{Class: "timeline", Since: grammar.Release4, Usage: "[GROUP]", Names: grammar.NamesOptional, Run: queryTimeline,
+			{Class: "timeline", Usage: "[GROUP]", Names: grammar.NamesOptional, Run: queryTimeline,
 				Doc: "where each group ran in the last week, and how long its outages were"},
-			{Class: "takeover", Aliases: []string{"takeovers"}, Since: grammar.Release5, Names: grammar.NamesNone, Run: queryTakeover,
+			{Class: "takeover", Aliases: []string{"takeovers"}, Names: grammar.NamesNone, Run: queryTakeover,
 				Doc: "where the seconds went in the last takeover from a failed node. With -v, in the last 20"},
 			{Class: "audit", Names: grammar.NamesNone, Run: queryAudit, Doc: "all changes: who made them, on which node, and with which result. " +
 				"Refused attempts are included",
@@ -410,7 +410,7 @@ func systemCommands() commands {
 				Doc:   "copy the files of collections from their source to all other nodes, and report each node where this failed"},
 		},
 		"restore": {
-			{Class: "file", Since: grammar.Release6, Usage: "PATH NODE=node", Names: grammar.NamesOne, Run: cspoc.RestoreFile,
+			{Class: "file", Usage: "PATH NODE=node", Names: grammar.NamesOne, Run: cspoc.RestoreFile,
 				Doc:   "undo the last sync of a file on one node: put its content, owner, mode, access list and extended attributes back, or remove it if it was new",
 				Attrs: []grammar.Argument{{"NODE", "node", "the node on which the file was replaced"}, grammar.TimeoutAttr}},
 		},

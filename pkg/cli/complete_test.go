@@ -21,7 +21,7 @@ func TestCompletion(t *testing.T) {
 		words []string
 		want  []string // exactly these; a leading + means that these are among them
 	}{
-		{[]string{"qu"}, []string{"query"}},
+		{[]string{"que"}, []string{"query"}},
 		{[]string{"com"}, []string{"compare", "completion"}},
 		{[]string{"query", "resource"}, []string{"resource_group"}},
 		{[]string{"move", ""}, []string{"resource_group"}},
@@ -144,7 +144,7 @@ func TestShells(t *testing.T) {
 		}
 		l := newLab(t)
 		lines := map[string]string{
-			"clmgr qu":                        "query",
+			"clmgr que":                       "query",
 			"clmgr move rg ":                  "rg1 rg2 NODE= SITE= CHILDREN= TIMEOUT=",
 			"clmgr add rg x STARTUP=OF":       "STARTUP=OFAN",
 			"clmgr add rg x NODES=node1,":     "NODES=node1,node2 NODES=node1,node3",

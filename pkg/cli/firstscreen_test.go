@@ -77,7 +77,7 @@ func TestHelpForClasses(t *testing.T) {
 	l := newLab(t)
 	for line, want := range map[string]string{
 		"help rg": "resource_group (", "help RESOURCE_GROUP": "NODES=node[,node]", "help application_c": "Example: clmgr add application_controller db",
-		"help snapshot": "clmgr manage snapshot", "help classes": "service_ip (", "help actions": "verify (ve)", "help options": "--no-wait",
+		"help snapshot": "clmgr manage snapshot", "help classes": "service_ip (", "help actions": "verify (ve, ver)", "help options": "--no-wait",
 		"help rg fallback": "FALLBACK=", "help ac start_script": "STARTSCRIPT=", "": "clmgr help classes",
 	} {
 		if got := l.run(strings.Fields(line)...); got.status != 0 || !strings.Contains(got.out, want) {

@@ -39,41 +39,41 @@ func imageCommands() commands {
 	reading := func(own ...grammar.Argument) []grammar.Argument { return slices.Concat(own, imageAttrs) }
 	return commands{
 		"query": {
-			{Class: "image", Since: grammar.Release2, Usage: "[JOB|IMAGE] [STORE=directory]", Names: grammar.NamesOptional, Run: queryImages,
+			{Class: "image", Usage: "[JOB|IMAGE] [STORE=directory]", Names: grammar.NamesOptional, Run: queryImages,
 				Attrs: storeAttrs, Doc: "the images of backups in all stores, as this node sees them"},
 		},
 		"modify": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE KEEP=yes|no | ACCEPT=yes", Names: grammar.NamesOne, Run: modifyImage,
+			{Class: "image", Usage: "IMAGE KEEP=yes|no | ACCEPT=yes", Names: grammar.NamesOne, Run: modifyImage,
 				Doc: "keep an image, or accept its changes",
 				Attrs: []grammar.Argument{{"KEEP", "yes|no", "yes: never delete this image automatically"},
 					{"ACCEPT", "yes", "it is far smaller than earlier images, or most files have changed, and that is right. Older images may be deleted again"}, grammar.TimeoutAttr, imageStore}},
 		},
 		"delete": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE[,IMAGE]", Names: grammar.NamesList, Run: deleteImages, Attrs: []grammar.Argument{grammar.TimeoutAttr, imageStore},
+			{Class: "image", Usage: "IMAGE[,IMAGE]", Names: grammar.NamesList, Run: deleteImages, Attrs: []grammar.Argument{grammar.TimeoutAttr, imageStore},
 				Doc: "delete images of backups from their store (asks, or needs -f)"},
 		},
 		"verify": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE [SIGNER=fingerprint]", Names: grammar.NamesOne, Run: verifyImage,
+			{Class: "image", Usage: "IMAGE [SIGNER=fingerprint]", Names: grammar.NamesOne, Run: verifyImage,
 				Doc: "read an image, and check its signature and digests. This needs no room, and no private key", Attrs: reading(imageNode)},
 		},
 		"test": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE [TO=directory] [NODE=node]", Names: grammar.NamesOne, Run: testImage,
+			{Class: "image", Usage: "IMAGE [TO=directory] [NODE=node]", Names: grammar.NamesOne, Run: testImage,
 				Doc:   "restore an image into a new directory, compare all files with their owners, modes and attributes, and remove them again. The image is called proven then",
 				Attrs: reading(grammar.Argument{"TO", "directory", "a directory with room for all files of the image (default /var/tmp)"}, imageNode)},
 		},
 		"view": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE [FILES=path,...]", Names: grammar.NamesOne, Run: viewImage, Doc: "list the files in an image",
+			{Class: "image", Usage: "IMAGE [FILES=path,...]", Names: grammar.NamesOne, Run: viewImage, Doc: "list the files in an image",
 				Attrs: reading(grammar.Argument{"FILES", "path,...", "only these files and directories, for example /etc/*.conf (default: all)"})},
 		},
 		"restore": {
-			{Class: "image", Since: grammar.Release2, Usage: "IMAGE TO=directory [FILES=path,...] [NODE=node] [OVERWRITE=yes]", Names: grammar.NamesOne, Run: restoreImage,
+			{Class: "image", Usage: "IMAGE TO=directory [FILES=path,...] [NODE=node] [OVERWRITE=yes]", Names: grammar.NamesOne, Run: restoreImage,
 				Doc: "restore files of an image into a directory. Nothing is restored if the image is damaged, or if a file exists there already and you do not set OVERWRITE=yes. clmgr query image shows the names of images",
 				Attrs: reading(grammar.Argument{"TO", "directory", "where to restore them, for example /tmp/old"},
 					grammar.Argument{"FILES", "path,...", "only these files and directories, for example /etc/hosts (default: all)"},
 					imageNode, grammar.Argument{"OVERWRITE", "yes|no", "replace files that exist (default no)"})},
 		},
 		"manage": {
-			{Class: "store", Since: grammar.Release2, Usage: "NAME [SIGNER=fingerprint,...]", Names: grammar.NamesOne, Run: adoptStore,
+			{Class: "store", Usage: "NAME [SIGNER=fingerprint,...]", Names: grammar.NamesOne, Run: adoptStore,
 				Doc:   "take over the store of a cluster that is gone for good, so that backups can be written there (asks, or needs -f)",
 				Attrs: []grammar.Argument{{"SIGNER", "fingerprint,...", "the CAs of the old cluster. Its images are checked against them from now on"}, grammar.TimeoutAttr}},
 		},
@@ -163,9 +163,6 @@ func readImage(ctx context.Context, s *session.Session, t *grammar.Target, q api
 		err = exit.Fail(exit.Incorrect, "with STORE=%s, clmgr works on this machine; leave NODE= out", here.Where)
 	default:
 		out, err = here.Restore(ctx, q)
-	}
-	if err == nil && out.Signature == "" {
-		s.Warn("node %s runs an older version, which checks no signature", out.Node)
 	}
 	for _, w := range out.Warnings {
 		s.Warn("%s", console.Printable(w))

@@ -21,7 +21,7 @@ const addConsole = "clmgr add client NAME ROLE=console URL=https://HOST:8443"
 
 // loginAddition returns the clmgr add login operation.
 func loginAddition() grammar.Operation {
-	return grammar.Operation{Class: "login", Since: grammar.Release2, Usage: "NAME ROLE=view|operate|admin [TTL=12h] [CONSOLE=name]",
+	return grammar.Operation{Class: "login", Usage: "NAME ROLE=view|operate|admin [TTL=12h] [CONSOLE=name]",
 		Names: grammar.NamesOne, Run: addLogin,
 		Doc: "let a person use the shared console. The command prints a link, on a terminal also as a QR code. The " +
 			"link works once, within an hour. clmgr query client lists logins, and clmgr delete client ends them",

@@ -12,13 +12,13 @@ import (
 func migrationCommands() commands {
 	return commands{
 		"online": {
-			{Class: "migration", Since: grammar.Release2, Usage: "[NODE]", Names: grammar.NamesOptional,
+			{Class: "migration", Usage: "[NODE]", Names: grammar.NamesOptional,
 				Run: migrate(api.OpStartMigration), Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "announce a live migration of a node (default: this one), so that it may stand still for two minutes. Returns when that is in force. " +
 					"It ends after 10 minutes, unless it is announced again"},
 		},
 		"offline": {
-			{Class: "migration", Since: grammar.Release2, Usage: "[NODE]", Names: grammar.NamesOptional,
+			{Class: "migration", Usage: "[NODE]", Names: grammar.NamesOptional,
 				Run: migrate(api.OpStopMigration), Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "give a node (default: this one) its usual timings again after its live migration, and check that its power switch still finds it"},
 		},

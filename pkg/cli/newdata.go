@@ -13,7 +13,7 @@ import (
 )
 
 func newDataCommands() map[string][]grammar.Operation {
-	return map[string][]grammar.Operation{"confirm": {{Class: "new_data", Since: grammar.Release7, Usage: "RG NODE=node", Names: grammar.NamesOne,
+	return map[string][]grammar.Operation{"confirm": {{Class: "new_data", Usage: "RG NODE=node", Names: grammar.NamesOne,
 		Run: confirmNewData,
 		Doc: "let a group start on other file systems or volume groups than those that last served, as after mkfs or a restore to new disks. " +
 			"This holds for one node, until the group has run again. It also clears the group's errors. See docs/tasks/storage.md",

@@ -41,56 +41,56 @@ func nimCommands() commands {
 	one, list := grammar.NamesOne, grammar.NamesList
 	return commands{
 		"verify": {
-			{Class: "nim", Since: grammar.Release2, Names: grammar.NamesNone, Run: verifyNIM, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "nim", Names: grammar.NamesNone, Run: verifyNIM, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "check whether AIX machines can be installed over the network: daemons, ports, names, levels, free room, a real read by TFTP. It also lists what it cannot check. " +
 					anywhere + ". The exit status is 1 if there is an error"},
 		},
 		"query": {
-			{Class: "nim_resource", Since: grammar.Release2, Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryNIM,
+			{Class: "nim_resource", Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryNIM,
 				Doc: "the resources of a NIM master: images, SPOTs, installation sources. " +
 					"With -v or -a, all their attributes. " + anywhere},
-			{Class: "nim_client", Since: grammar.Release2, Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryNIM,
+			{Class: "nim_client", Usage: "[NAME[,NAME]]", Names: grammar.NamesListOpt, Run: queryNIM,
 				Doc: "the machines that a NIM master can install, and what is done on them now. " +
 					"With -v or -a, all their attributes. " + anywhere},
 		},
 		"add": {
-			{Class: "nim_resource", Since: grammar.Release2, Usage: "NAME FROM=AIX.iso | NAME TYPE=type LOCATION=path [SOURCE=source]", Names: one, Run: addNIMResource,
+			{Class: "nim_resource", Usage: "NAME FROM=AIX.iso | NAME TYPE=type LOCATION=path [SOURCE=source]", Names: one, Run: addNIMResource,
 				Doc: "define a resource. FROM= makes an lpp_source and a SPOT (NAME_spot) of installation media, after checking their level and the free room. If a step fails, nothing is left" + on,
 				Attrs: []grammar.Argument{{"FROM", "path[,path]", "ISO files of AIX, the first volume first"},
 					{"TYPE", "lpp_source|spot|" + strings.Join(nim.FileTypes, "|"), "the type of a resource that is made of something else"},
 					{"LOCATION", "path", "the file, or the directory of an lpp_source. With FROM= or TYPE=spot, the directory below which new ones are made (default " + nim.DefaultDir + ")"},
 					{"SOURCE", "path|name", "for an lpp_source: a directory or ISO file whose images are copied to LOCATION. For a SPOT: an lpp_source or mksysb"},
 					{"COMMENTS", "text", "a remark, which NIM shows"}, endAttr}},
-			{Class: "nim_client", Since: grammar.Release2, Usage: "NAME [HOST=name] [MAC=address]", Names: one, Run: addNIMClient,
+			{Class: "nim_client", Usage: "NAME [HOST=name] [MAC=address]", Names: one, Run: addNIMClient,
 				Doc:   "define a machine that NIM can install. Its host name must resolve in both directions" + on,
 				Attrs: []grammar.Argument{{"HOST", "name", "its host name (default: NAME)"}, {"MAC", "address", "of its network adapter, for example 0A1B2C3D4E5F; only needed if it boots by broadcast"}, endAttr}},
 		},
 		"modify": {
-			{Class: "nim_resource", Since: grammar.Release2, Usage: "NAME SOURCE=directory | LPP_SOURCE=name [FILESETS=name,...] | COMMENTS=text", Names: one, Run: modifyNIMResource,
+			{Class: "nim_resource", Usage: "NAME SOURCE=directory | LPP_SOURCE=name [FILESETS=name,...] | COMMENTS=text", Names: one, Run: modifyNIMResource,
 				Doc: "add installation images to an lpp_source, or install updates in a SPOT. Refused while a client uses the resource" + on,
 				Attrs: []grammar.Argument{{"SOURCE", "directory", "for an lpp_source: add the installation images in this directory or ISO file"},
 					{"LPP_SOURCE", "name", "for a SPOT: install the updates of this lpp_source"}, {"FILESETS", "name,...", "only these filesets or interim fixes"},
 					{"COMMENTS", "text", "a remark, which NIM shows"}, endAttr}},
 		},
 		"delete": {
-			{Class: "nim_resource", Since: grammar.Release2, Usage: "NAME[,NAME] [FILES=yes]", Names: list, Run: deleteNIMResources,
+			{Class: "nim_resource", Usage: "NAME[,NAME] [FILES=yes]", Names: list, Run: deleteNIMResources,
 				Doc:   "delete resources (asks, or needs -f). Refused while a client uses them, and for the last SPOT that can restore an image" + on,
 				Attrs: []grammar.Argument{{"FILES", "yes|no", "also delete the images on the disk (default no; the files of a SPOT always go)"}, endAttr}},
-			{Class: "nim_client", Since: grammar.Release2, Usage: "NAME[,NAME]", Names: list, Run: deleteNIMClients, Attrs: []grammar.Argument{endAttr},
+			{Class: "nim_client", Usage: "NAME[,NAME]", Names: list, Run: deleteNIMClients, Attrs: []grammar.Argument{endAttr},
 				Doc: "remove machines from NIM (asks, or needs -f). The machines themselves keep running" + on},
 		},
 		"clear": {
-			{Class: "nim_client", Since: grammar.Release2, Usage: "NAME", Names: one, Run: clearNIMClient, Attrs: []grammar.Argument{nodeAttr, memberAttr, endAttr},
+			{Class: "nim_client", Usage: "NAME", Names: one, Run: clearNIMClient, Attrs: []grammar.Argument{nodeAttr, memberAttr, endAttr},
 				Doc: "end what NIM believes to run on a machine, and free its resources. Also takes back a prepared installation. Refused if the machine holds resource groups" + on},
 		},
 		"update": {
-			{Class: "nim_client", Since: grammar.Release2, Usage: "NAME LPP_SOURCE=name [FILESETS=name,...] [DISK=hdiskN]", Names: one, Run: updateNIMClient,
+			{Class: "nim_client", Usage: "NAME LPP_SOURCE=name [FILESETS=name,...] [DISK=hdiskN]", Names: one, Run: updateNIMClient,
 				Doc: "install updates on a machine, and wait for the end. With DISK=, update a copy of its system on a free disk. Refused if the machine holds resource groups" + on,
 				Attrs: []grammar.Argument{{"LPP_SOURCE", "name", "the lpp_source with the updates"}, {"FILESETS", "name,...", "only these filesets (default: all updates)"},
 					{"DISK", "hdiskN", "copy the system to this free disk and update the copy. The boot list stays as it is"}, nodeAttr, memberAttr, endAttr}},
 		},
 		"install": {
-			{Class: "nim_client", Since: grammar.Release2, Usage: "NAME IMAGE=mksysb | LPP_SOURCE=name [SPOT=name] [BOSINST_DATA=name] ...", Names: one, Run: installNIMClient,
+			{Class: "nim_client", Usage: "NAME IMAGE=mksysb | LPP_SOURCE=name [SPOT=name] [BOSINST_DATA=name] ...", Names: one, Run: installNIMClient,
 				Doc: "prepare the installation of a machine. It begins when the machine next boots from the network, and overwrites its system disk. Refused if the machine holds resource groups, " +
 					"or if the SPOT is older than the image (asks, or needs -f)" + on,
 				Attrs: []grammar.Argument{{"IMAGE", "name", "restore this mksysb"}, {"LPP_SOURCE", "name", "install a new system from this lpp_source"},

@@ -20,21 +20,21 @@ import (
 func nimOutpostCommands() commands {
 	return commands{
 		"online": {
-			{Class: "nim_outpost", Since: grammar.Release2, Usage: "[ADDRESS=[host]:port]", Run: serveOutpost,
+			{Class: "nim_outpost", Usage: "[ADDRESS=[host]:port]", Run: serveOutpost,
 				Verbatim: true,
 				Doc:      "on a NIM master: answer its peers, and print a log, until clmgr is ended. See docs/tasks/nim.md",
 				Attrs: []grammar.Argument{{"ADDRESS", "[host]:port",
 					"where to listen (default :" + outpost.DefaultPort + ")"}}},
 		},
 		"join": {
-			{Class: "nim_outpost", Since: grammar.Release2, Usage: "[TOKEN=token]", Run: joinOutpost,
+			{Class: "nim_outpost", Usage: "[TOKEN=token]", Run: joinOutpost,
 				Doc: "send the NIM commands of this node to the outpost on a NIM master from now on. clmgr reads the token " +
 					"that add nim_peer printed from standard input",
 				Attrs: []grammar.Argument{{"TOKEN", "token",
 					"the token itself. Other users can then see it in the process list"}}},
 		},
 		"leave": {
-			{Class: "nim_outpost", Since: grammar.Release2, Run: leaveOutpost,
+			{Class: "nim_outpost", Run: leaveOutpost,
 				Doc: "delete this node's key for the outpost on a NIM master (asks, or needs -f)"},
 		},
 	}

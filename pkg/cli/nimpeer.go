@@ -28,20 +28,20 @@ func nimPeerCommands() commands {
 	one := grammar.NamesOne
 	return commands{
 		"add": {
-			{Class: class, Since: grammar.Release2, Usage: usage, Names: one, Run: addNIMPeer, Verbatim: true,
+			{Class: class, Usage: usage, Names: one, Run: addNIMPeer, Verbatim: true,
 				Attrs: append(rights, address),
 				Doc:   "on a NIM master: let a node use the outpost, and print its token. Each peer may verify and query"},
 		},
 		"modify": {
-			{Class: class, Since: grammar.Release2, Usage: usage, Names: one, Run: modifyNIMPeer, Attrs: rights,
+			{Class: class, Usage: usage, Names: one, Run: modifyNIMPeer, Attrs: rights,
 				Doc: "on a NIM master: change what a node may do through the outpost"},
 		},
 		"delete": {
-			{Class: class, Since: grammar.Release2, Usage: "NAME", Names: one, Run: deleteNIMPeer,
+			{Class: class, Usage: "NAME", Names: one, Run: deleteNIMPeer,
 				Doc: "on a NIM master: shut a node out of the outpost. An operation that it has begun goes on"},
 		},
 		"query": {
-			{Class: class, Since: grammar.Release2, Run: queryNIMPeers,
+			{Class: class, Run: queryNIMPeers,
 				Doc: "on a NIM master: the nodes that may use the outpost, and what they may do"},
 		},
 	}

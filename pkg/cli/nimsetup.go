@@ -18,7 +18,7 @@ import (
 func nimSetupCommands() commands {
 	return commands{
 		"add": {
-			{Class: "nim_master", Since: grammar.Release2, Names: grammar.NamesNone, Run: addNIMMaster,
+			{Class: "nim_master", Names: grammar.NamesNone, Run: addNIMMaster,
 				Usage: "FROM=AIX.iso [INTERFACE=enN] [DRY_RUN=yes]",
 				Doc: "make this AIX machine a NIM master with a first lpp_source and SPOT. It shows the steps first (asks, " +
 					"or needs -f). After a failure, the same command goes on with the step that has failed",

@@ -19,13 +19,13 @@ import (
 func rebuildCommands() commands {
 	return commands{
 		"add": {
-			{Class: "rescue_iso", Since: grammar.Release2, Usage: "NODE[,NODE] [STORE=name]", Names: grammar.NamesList, Run: addRescueISO,
+			{Class: "rescue_iso", Usage: "NODE[,NODE] [STORE=name]", Names: grammar.NamesList, Run: addRescueISO,
 				Doc: "make the rescue ISO of nodes, and put it into the store with their images. It restores a node after its system disk was lost. Make it while the node is well, " +
 					"and again when its disks or network interfaces have changed. Needs the package rear on the node (Linux)",
 				Attrs: []grammar.Argument{{"STORE", "name", "another store (default: the one with the node's images)"}, grammar.TimeoutAttr}},
 		},
 		"rebuild": {
-			{Class: "node", Since: grammar.Release2, Usage: "NODE CODE=code [DISK=serial] [IMAGE=image] [UNSIGNED=yes]", Names: grammar.NamesOne, Run: rebuildNode,
+			{Class: "node", Usage: "NODE CODE=code [DISK=serial] [IMAGE=image] [UNSIGNED=yes]", Names: grammar.NamesOne, Run: rebuildNode,
 				Doc: "restore the system of a node that is down, and wait until the node is a member again. Boot the node from its rescue ISO first: it shows the code. If you interrupt clmgr, the rebuild goes on",
 				Attrs: []grammar.Argument{{"CODE", "code", "what the rescue system shows on the node's console"},
 					{"DISK", "serial", "the serial number or WWN of a new disk, if the old system disk was replaced"},
@@ -34,13 +34,13 @@ func rebuildCommands() commands {
 					grammar.TimeoutAttr}},
 		},
 		"online": {
-			{Class: "network_boot", Since: grammar.Release2, Usage: "NODE [STORE=name]", Names: grammar.NamesOne, Run: networkBoot,
+			{Class: "network_boot", Usage: "NODE [STORE=name]", Names: grammar.NamesOne, Run: networkBoot,
 				Doc: "let a dead node boot its rescue system over the network instead of from the ISO. This node answers only that machine, until you run clmgr rebuild node or interrupt clmgr, " +
 					"and for 30 minutes at most",
 				Attrs: []grammar.Argument{{"STORE", "name", "the store with the node's rescue ISO (default: the one with its images)"}, grammar.TimeoutAttr}},
 		},
 		"query": {
-			{Class: "rebuild", Since: grammar.Release2, Usage: "[NODE[,NODE]]", Names: grammar.NamesListOpt, Run: queryRebuilds,
+			{Class: "rebuild", Usage: "[NODE[,NODE]]", Names: grammar.NamesListOpt, Run: queryRebuilds,
 				Doc: "how far the newest rebuild of each node is"},
 		},
 	}
@@ -120,10 +120,7 @@ func rebuildNode(ctx context.Context, s *session.Session, t *grammar.Target) err
 			return exit.Fail(exit.Incorrect, "UNSIGNED: %v", err)
 		}
 	}
-	if s.Force { // an older daemon refuses the field, and has no replicated data
-		st, err := s.Client.Status(ctx)
-		q.Force = err == nil && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Copies.On(q.Node) != nil })
-	}
+	q.Force = s.Force
 	now, err := s.Client.RebuildNode(ctx, q)
 	if err != nil {
 		return err

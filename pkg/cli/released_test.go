@@ -17,8 +17,8 @@ import (
 )
 
 // Scripts written for a release keep working. testdata/released.txt lists what they may use: words and their
-// abbreviations, attributes with their values, options, exit statuses, and the keys of -o json/1. Lines are only ever
-// added to it.
+// abbreviations, attributes with their values, options, exit statuses, and the keys of -o json/1. A new word that takes an
+// abbreviation away needs an alias for it. A line leaves only with an upgrade step in the changelog.
 
 var recordRelease = flag.Bool("record-release", false, "add the words of this version to testdata/released.txt")
 

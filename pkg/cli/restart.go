@@ -14,7 +14,7 @@ import (
 
 // restartAction returns the clmgr restart action.
 func restartAction() grammar.Action {
-	return grammar.Action{Name: "restart", Since: grammar.Release2, Doc: "restart applications where they run", Operations: []grammar.Operation{
+	return grammar.Action{Name: "restart", Doc: "restart applications where they run", Operations: []grammar.Operation{
 		{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: restartGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 			Doc: "stop the applications of the group and start them again on the same node. Addresses, file systems and disks are not touched"},
 		{Class: "application_controller", Usage: "NAME", Names: grammar.NamesOne, Run: restartApplications, Attrs: []grammar.Argument{grammar.TimeoutAttr},

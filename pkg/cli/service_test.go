@@ -161,7 +161,6 @@ func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		found api.Preflight
-		err   error
 		force bool
 		added bool
 		says  string
@@ -171,12 +170,11 @@ func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
 		"by force": {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", false)}}, force: true, added: true, says: "left to do"},
 		"only a doubt": {found: api.Preflight{Steps: []api.PreflightStep{{Node: "node1", Problem: "odd"}, {Node: "node2", Problem: "odd"}}},
 			added: true, says: "WARNING: node1 and node2: odd\n"},
-		"a disk in use":   {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", true)}}, force: true, says: "-f does not apply"},
-		"a node is down":  {found: api.Preflight{Unchecked: map[string]string{"node3": "it is down"}}, added: true, says: "node3 was not checked"},
-		"an older daemon": {err: api.Errorf(api.CodeNotFound, "unknown call"), added: true, says: "this daemon is older"},
+		"a disk in use":  {found: api.Preflight{Steps: []api.PreflightStep{stop("node1", true)}}, force: true, says: "-f does not apply"},
+		"a node is down": {found: api.Preflight{Unchecked: map[string]string{"node3": "it is down"}}, added: true, says: "node3 was not checked"},
 	} {
 		l := newLab(t)
-		l.backend.Own = []api.Answer{api.CallPreflight.Of(func(context.Context, api.PreflightRequest) (api.Preflight, error) { return c.found, c.err })}
+		l.backend.Own = []api.Answer{api.CallPreflight.Of(func(context.Context, api.PreflightRequest) (api.Preflight, error) { return c.found, nil })}
 		args := []string{"add", "rg", "web", "AGENT=systemd:nginx"}
 		if c.force {
 			args = append(args, "-f")

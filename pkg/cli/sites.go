@@ -16,9 +16,9 @@ import (
 // siteCommands start and stop the cluster services of whole sites.
 func siteCommands() commands {
 	return commands{
-		"online": {{Class: "site", Since: grammar.Release5, Usage: "SITE[,SITE]", Names: grammar.NamesList, Run: startServices,
+		"online": {{Class: "site", Usage: "SITE[,SITE]", Names: grammar.NamesList, Run: startServices,
 			Doc: "start cluster services on the nodes of sites", Attrs: startAttrs(), Options: startOptions}},
-		"offline": {{Class: "site", Since: grammar.Release5, Usage: "SITE[,SITE]", Names: grammar.NamesList, Run: stopServices,
+		"offline": {{Class: "site", Usage: "SITE[,SITE]", Names: grammar.NamesList, Run: stopServices,
 			Doc: "stop cluster services on the nodes of sites. With MANAGE=move, their groups go to another site", Attrs: stopAttrs(), Options: stopOptions}},
 	}
 }

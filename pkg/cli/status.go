@@ -15,7 +15,7 @@ import (
 )
 
 func statusAction() grammar.Action {
-	return grammar.Action{Name: "status", Since: grammar.Release5, Doc: "the whole cluster on one screen", Bare: &grammar.Operation{
+	return grammar.Action{Name: "status", Doc: "the whole cluster on one screen", Bare: &grammar.Operation{
 		Names: grammar.NamesNone, Run: showStatus,
 		Doc: "show the groups, nodes, votes and fencing, and each problem with its cause and the next step. With many groups, only " +
 			"those in trouble have a row; -v shows all. The exit status is 0 whenever there is an answer; for scripts, use clmgr check"}}

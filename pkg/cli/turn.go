@@ -14,7 +14,7 @@ import (
 func turnCommands() commands {
 	return commands{
 		"online": {
-			{Class: "turn", Since: grammar.Release6, Usage: "[NODE] [OWNER=name] [MAY_STOP=RG,...]", Names: grammar.NamesOptional, Run: startTurn,
+			{Class: "turn", Usage: "[NODE] [OWNER=name] [MAY_STOP=RG,...]", Names: grammar.NamesOptional, Run: startTurn,
 				Doc: "ask for the turn to take a machine (default: this one) out for maintenance. It is refused during another turn or a rolling update and, " +
 					"without -f, unless the majority and every service would survive. It moves and stops nothing, and lasts until it is ended",
 				Attrs: []grammar.Argument{
@@ -24,7 +24,7 @@ func turnCommands() commands {
 					grammar.TimeoutAttr}},
 		},
 		"offline": {
-			{Class: "turn", Since: grammar.Release6, Usage: "[NODE] [OWNER=name]", Names: grammar.NamesOptional, Run: stopTurn,
+			{Class: "turn", Usage: "[NODE] [OWNER=name]", Names: grammar.NamesOptional, Run: stopTurn,
 				Doc:   "end the turn for the maintenance of a machine (default: of any), so that the next can begin. It starts nothing",
 				Attrs: []grammar.Argument{{"OWNER", "name", "end it only if it is this owner's"}, grammar.TimeoutAttr}},
 		},

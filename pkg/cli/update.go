@@ -20,7 +20,7 @@ import (
 func updateCommands() commands {
 	return commands{
 		"update": {
-			{Class: "cluster", Since: grammar.Release2, Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [DISK=[node:]hdiskN,...] [SOAK=seconds] [DRY_RUN=yes]",
+			{Class: "cluster", Usage: "COMMAND=/path/to/program | LPP_SOURCE=name [DISK=[node:]hdiskN,...] [SOAK=seconds] [DRY_RUN=yes]",
 				Names: grammar.NamesNone, Run: updateCluster,
 				Doc: "run a program of yours on each node, one node after another and the leader last. Before that, the groups of the node move away and its cluster services stop; " +
 					"if a group does not stay healthy elsewhere, it comes back and the node is not touched. " +
@@ -35,15 +35,15 @@ func updateCommands() commands {
 					grammar.TimeoutAttr}},
 		},
 		"query": {
-			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: queryUpdate,
+			{Class: "update", Names: grammar.NamesNone, Run: queryUpdate,
 				Doc: "how far the newest update of the cluster is, and after a failure how to go on and how to go back"},
 		},
 		"online": {
-			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: resumeUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "update", Names: grammar.NamesNone, Run: resumeUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "go on with an update that was stopped or has failed, and wait for its end"},
 		},
 		"offline": {
-			{Class: "update", Since: grammar.Release2, Names: grammar.NamesNone, Run: stopUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "update", Names: grammar.NamesNone, Run: stopUpdate, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "stop the update as soon as the node that is being updated is done. After a failure: give the update up, which ends the warning about it"},
 		},
 	}

@@ -19,7 +19,7 @@ import (
 
 // consoleAction returns the clmgr console action.
 func consoleAction() grammar.Action {
-	return grammar.Action{Name: "console", Since: grammar.Release2, Doc: "show the cluster in a browser", Bare: &grammar.Operation{
+	return grammar.Action{Name: "console", Doc: "show the cluster in a browser", Bare: &grammar.Operation{
 		Usage: "[ACCESS_FILE ...] [PORT=port] [LISTEN=:port CERTIFICATE=path KEY=path]",
 		Names: grammar.NamesAll, Run: runConsole,
 		Doc: "show in a browser whether the services run, what is wrong, why, and the next command. Operations can be started there; each page first " +

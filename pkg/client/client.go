@@ -269,7 +269,7 @@ func (c *Client) Images(ctx context.Context, job string) (api.ImageList, error) 
 	return invoke(ctx, c, api.CallImages, api.ImagesQuery{Job: job})
 }
 
-// ImageSigners returns the fingerprints of the CAs whose images the cluster trusts. An older daemon returns none.
+// ImageSigners returns the fingerprints of the CAs whose images the cluster trusts.
 func (c *Client) ImageSigners(ctx context.Context) ([]string, error) {
 	list, err := invoke(ctx, c, api.CallImages, api.ImagesQuery{Only: api.OnlySigners})
 	return list.Signers, err
@@ -350,18 +350,14 @@ func (c *Client) Health(ctx context.Context) (api.Health, error) {
 	return invoke(ctx, c, api.CallHealth, api.Nothing{})
 }
 
-// State reads the replicated state as the local node has it, in the format of the first release.
+// State reads the replicated state as the local node has it.
 func (c *Client) State(ctx context.Context) (api.State, error) {
 	return invoke(ctx, c, api.CallState, api.Nothing{})
 }
 
-// StateUpTo is State for a caller that reads every format up to the given one.
+// StateUpTo is State for a caller that names the newest format it reads. The last release leaves out what is newer.
 func (c *Client) StateUpTo(ctx context.Context, format uint64) (api.State, error) {
-	s, err := invoke(ctx, c, api.CallStateUpTo, api.StateQuery{Format: format})
-	if api.CodeOf(err) == api.CodeNotFound { // an older daemon, which answers in its own format
-		return c.State(ctx)
-	}
-	return s, err
+	return invoke(ctx, c, api.CallStateUpTo, api.StateQuery{Format: format})
 }
 
 // Do sends an operator's command. It generates an ID if none is set.

@@ -58,7 +58,7 @@ const (
 func (d *Definition) Defaults() {
 	for i := range d.FenceDevices {
 		if f := &d.FenceDevices[i]; f.CheckInterval != nil && *f.CheckInterval == DefaultFenceCheck {
-			f.CheckInterval = nil // left empty, so that older daemons understand the definition
+			f.CheckInterval = nil // stored definitions have the default as empty
 		}
 	}
 	for i := range d.ResourceGroups {
@@ -69,7 +69,7 @@ func (d *Definition) Defaults() {
 			unset.Default(&g.Fallback, NeverFallback)
 		}
 		g.defaultPolicies()
-		drop(&g.SitePolicy, "ignore") // left empty, so that older daemons understand the definition
+		drop(&g.SitePolicy, "ignore") // stored definitions have the default as empty
 		if g.WritesReach == WritesReachAny && d.Replicated(g) == nil {
 			g.WritesReach = "" // there is nothing to choose yet
 		}
@@ -275,7 +275,7 @@ func (g *ResourceGroup) defaultPolicies() {
 	}
 	unset.Default(&g.Fallover, FalloverToNextPriority)
 	unset.Default(&g.Fallback, FallbackToHigherPriority)
-	drop(&g.RecoveryMethod, RecoverInParallel) // empty means the same, and older daemons can read it
+	drop(&g.RecoveryMethod, RecoverInParallel) // empty means the same
 }
 
 func drop[T comparable](p *T, v T) {

@@ -8,8 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 )
 
-// ToleranceOrDefault returns how long a node's silence is tolerated once all daemons support that. With 0, the
-// profile's timings decide.
+// ToleranceOrDefault returns how long a node's silence is tolerated. With 0, the profile's timings decide.
 func (s *Settings) ToleranceOrDefault() time.Duration {
 	if s.Tolerance == 0 && cmp.Or(s.Profile, DefaultProfile) == DefaultProfile {
 		return lease.DefaultTolerance
@@ -25,7 +24,7 @@ func AllSwitched(d *Definition) bool {
 	})
 }
 
-// TimingChoice returns the inputs for the definition's timings, once all daemons support the tolerance.
+// TimingChoice returns the inputs for the definition's timings.
 func TimingChoice(d *Definition) lease.Choice {
 	s := &d.Settings
 	return lease.Choice{Profile: s.Profile, Single: s.Timings, Tolerance: s.ToleranceOrDefault(), Implied: s.Tolerance == 0,

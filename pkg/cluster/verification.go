@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// Defaults does not fill in VerificationInterval and Changes, so that older daemons can read a definition that does not
-// use them.
+// Defaults does not fill in VerificationInterval and Changes, because stored definitions leave them empty.
 
 // LooksEvery returns how often the cluster checks its nodes for changes.
 func (s *Settings) LooksEvery() time.Duration {

@@ -40,7 +40,7 @@ func (n *Node) screenPreVote(rpc raft.RPC, req *raft.RequestPreVoteRequest) bool
 }
 
 // screenVote answers a request for a vote that raft must not grant, and reports whether it did. A candidate that needs
-// a new era is told the term before it, which is also what an older daemon understands.
+// a new era is told the term before it.
 func (n *Node) screenVote(rpc raft.RPC, req *raft.RequestVoteRequest) bool {
 	answer := func(term uint64) { rpc.Respond(&raft.RequestVoteResponse{RPCHeader: n.header(), Term: term}, nil) }
 	switch {
@@ -117,21 +117,8 @@ func (t *transport) raiseTerm(term uint64) bool {
 // followEra takes the term of a follower that has answered from a later era. Raft only steps down for such an answer.
 // With a nearer voter it would then win and lose each of the billions of terms in between.
 func (t *transport) followEra(own, answered uint64) {
-	if t.node != nil && !t.node.cfg.followsNoEra && era.Of(answered) > era.Of(own) {
+	if t.node != nil && era.Of(answered) > era.Of(own) {
 		go t.raiseTerm(answered) // it ends with the transport
-	}
-}
-
-// leadIntoEra does for a leader of an older release what followEra does for ours. That one takes a term only from a
-// candidate, so this server stands once it has heard leaders of two terms from an era before its own.
-func (n *Node) leadIntoEra(heard uint64) {
-	r := n.raft.Load()
-	if r == nil || era.Of(heard) >= era.Of(n.terms.highest()) {
-		return
-	}
-	if before := n.heardBehind.Swap(heard); before != heard && before != 0 && era.Of(before) == era.Of(heard) {
-		term := r.CurrentTerm()
-		n.standSoon(voting.LeaderLags, term, term+1) // a candidate ignores the order to stand, and a new term makes it a follower
 	}
 }
 

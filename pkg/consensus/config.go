@@ -57,9 +57,6 @@ type Config struct {
 	// HoldsBack reports whether this server should leave elections to the others for the moment; by default it never
 	// does. It becomes voting.Yields. It must not block.
 	HoldsBack func() bool
-	// WritesOften, if set, makes an idle leader write every second. Older daemons count entries to see that they were restored.
-	// It must not block.
-	WritesOften func() bool
 	// Detour, if set, returns the Call that replaces the streams to a server for the moment, or nil. It must not block.
 	Detour func(serverID string) Call
 	// Witness makes this server a witness (see witness.go): it votes and keeps the log, but never delivers a Lead.
@@ -114,8 +111,7 @@ type Config struct {
 	// SnapshotInterval is how often the threshold is checked; default 60 s.
 	SnapshotInterval time.Duration
 
-	logs         func(raft.LogStore) raft.LogStore // tests: a faulty store below the guard
-	followsNoEra bool                              // tests: a leader of an older release
+	logs func(raft.LogStore) raft.LogStore // tests: a faulty store below the guard
 }
 
 // ExitStatus is the exit status used by the default Exit.

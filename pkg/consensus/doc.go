@@ -50,8 +50,7 @@
 // request is also sent to the other members, whomever raft names as leader.
 //
 // Handing over. An election needs disks. So a leader that cannot commit asks all voters for a test write, once a
-// second, and asks one to stand only if a majority without itself has just passed. An older daemon passes by answering,
-// because it exits when a write hangs.
+// second, and asks one to stand only if a majority without itself has just passed.
 //
 // The limit. A failed store ends the daemon, and a slow one does not. A stalled one ends it after 65 s in which a
 // majority without it could write. Only that time counts, because disks that stall together return one by one. The

@@ -257,14 +257,9 @@ func TestOnlyASnapshotWaitsForRepetitions(t *testing.T) {
 
 // A member that is cut off may open an era that nobody joins. After its return, the leader won each next term with the
 // nearer voter, and lost it to that member's first answer.
-func TestLeaderFollowsFarMemberIntoItsEra(t *testing.T) { meetInLaterEra(t, false) }
-
-func TestFarMemberLeadsOlderLeaderIntoItsEra(t *testing.T) { meetInLaterEra(t, true) }
-
-func meetInLaterEra(t *testing.T, olderLeader bool) {
+func TestLeaderFollowsFarMemberIntoItsEra(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.tune = func(cfg *Config) { cfg.followsNoEra = olderLeader && cfg.ID != "c" }
 		defer c.close()
 		old := c.form("a", "b", "c")
 		c.lan.SetDistance("c", 10*time.Millisecond)

@@ -47,7 +47,7 @@ func (n *Node) keepChecking() {
 // is in doubt whether one could be committed.
 func (l *Lead) keepCommitting() {
 	n, r := l.node, l.node.raft.Load()
-	due := time.Since(l.stamp.at) >= writeEvery-checkEvery/2 || n.cfg.WritesOften != nil && n.cfg.WritesOften()
+	due := time.Since(l.stamp.at) >= writeEvery-checkEvery/2
 	if due || r.LastIndex() != l.stamp.index || n.Unanswered() || len(n.Stalls().Stores) > 0 {
 		committed := r.CommitIndex()
 		f, err := n.await(l.Ctx, func() raft.Future { return r.Barrier(checkEvery) })

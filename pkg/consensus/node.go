@@ -43,7 +43,6 @@ type Node struct {
 	parted      atomic.Bool   // see parted.go
 	transfers   failedTransfers
 	leftTerm    atomic.Uint64 // one more than the last term that this server has left for a new era
-	heardBehind atomic.Uint64 // the term of the last leader that was heard from an earlier era
 
 	ctx     context.Context
 	cancel  context.CancelCauseFunc

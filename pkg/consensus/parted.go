@@ -22,7 +22,7 @@ import (
 // and casts no vote, until its owner has closed and renewed it.
 
 // stamp notes in each empty entry how far the log is committed, because raft forgets that at every start. Those entries
-// follow each command within a second (idle.go). Older daemons ignore the note.
+// follow each command within a second (idle.go).
 func (n *Node) stamp(logs []*raft.Log) {
 	r := n.raft.Load()
 	for _, l := range logs {
@@ -32,7 +32,7 @@ func (n *Node) stamp(logs []*raft.Log) {
 	}
 }
 
-// maxUnstamped bounds the search for a stamp in a log that an older daemon has written.
+// maxUnstamped bounds the search for a stamp in a stored log from before the stamps.
 const maxUnstamped = 1024
 
 // stamped returns the newest stamp in the log, or 0.
@@ -78,7 +78,7 @@ func (n *Node) screen(rpc raft.RPC) bool {
 	case *raft.RequestVoteRequest:
 		return n.screenVote(rpc, req)
 	case *raft.AppendEntriesRequest:
-		if n.leadIntoEra(req.Term); heartbeat(req) {
+		if heartbeat(req) {
 			return false
 		}
 		term = req.Term

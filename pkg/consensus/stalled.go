@@ -54,7 +54,7 @@ func (n *Node) newWatch() *stall.Watch {
 	})
 }
 
-// probe sends a probe as a confirmation request without a term, which older daemons also answer.
+// probe sends a probe as a confirmation request without a term.
 func (n *Node) probe(ctx context.Context, server string, p stall.Probe) (*stall.Result, error) {
 	reply, err := n.cfg.Ask(ctx, server, ConfirmRequest{ClusterID: n.cfg.ClusterID, Leader: n.cfg.ID, Probe: &p})
 	if err == nil && (reply.ServerID != server || reply.Term == 0) {

@@ -167,17 +167,3 @@ func TestStaggeredDiskRecoveryIsTolerated(t *testing.T) {
 		}
 	})
 }
-
-// Older daemons answer a probe like a confirmation, and leadership is still handed over to them.
-func TestStalledLeaderHandsOverToOlderDaemons(t *testing.T) {
-	withDisks(t, func(t *testing.T, d *disks, _ *Lead) {
-		d.mu.Lock()
-		d.intercept = func(_, to string, req ConfirmRequest, _ func() (ConfirmReply, error)) (ConfirmReply, error) {
-			req.Probe = nil
-			return d.server(to).node.Confirm(req), nil
-		}
-		d.mu.Unlock()
-		d.stall("a")
-		d.anyLead(3*time.Second, "b", "c")
-	})
-}

@@ -20,7 +20,7 @@ type ConfirmRequest struct {
 	Round     uint64 `json:"round"`  // echoed in the answer, so that an answer to an earlier round does not count in a later one
 	// Probe is sent with Term 0, which confirms nothing. Leader then names the sender, whether or not it is the leader.
 	Probe *stall.Probe `json:"probe,omitempty"`
-	// Eras says that the leader admits voters (package era), which older daemons do not. Admits is for this voter.
+	// Eras is always true. Without it, a voter of the last release would admit itself. Admits is for this voter.
 	Eras   bool           `json:"eras,omitempty"`
 	Admits *era.Admission `json:"admits,omitempty"`
 }
@@ -37,7 +37,7 @@ type ConfirmReply struct {
 	// Age is an upper bound on how long ago the voter last confirmed a term older than the requester's. It is
 	// conservative for a reader with a different clock (lease.Confirmations).
 	Age time.Duration `json:"age"`
-	// Probe is the answer to a probe. Older daemons omit it.
+	// Probe is the answer to a probe.
 	Probe *stall.Result `json:"probe,omitempty"`
 	// Newcomer names the voter's process until it is admitted. Its answer then counts only if it is Hosted: that of a
 	// repository voter on the leader's own machine.
@@ -169,14 +169,10 @@ func (t *terms) confirm(req ConfirmRequest, stalled bool) ConfirmReply {
 		return reply
 	}
 	now := t.clock.Now()
-	switch {
-	case req.Term == 0 || req.Term < t.top:
-	case !req.Eras:
-		t.voter.Follow(req.Term)
-	case req.Admits != nil:
-		t.voter.Take(*req.Admits)
-	}
-	if req.Eras {
+	if req.Term != 0 {
+		if req.Term >= t.top && req.Admits != nil {
+			t.voter.Take(*req.Admits)
+		}
 		reply.Newcomer = t.voter.Newcomer(req.Term)
 	}
 	if stalled && t.top > 0 && req.Term > t.top {

@@ -316,8 +316,6 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 		if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && t.steady(req.Term) {
 			handle(rpc)
 			return
-		} else if ok && t.node != nil {
-			t.node.leadIntoEra(req.Term)
 		}
 		if !t.offer(rpc) {
 			rpc.Respond(nil, raft.ErrTransportShutdown)

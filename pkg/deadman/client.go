@@ -38,13 +38,8 @@ type Info struct {
 	TakenOver bool          // the device was inherited from a dead deadman: armed until Disarm, whatever runs here
 	NoWayOut  bool          // the device cannot be stopped
 	Fired     bool          // the device reports that it caused the last reset
-	// ResetsAfterPause is true for an older deadman, which resets the node as soon as its clocks have lost time.
-	ResetsAfterPause bool
 	// Slack is how long after Watchdog the device may fire.
 	Slack lease.Slack
-	// WithholdLate is true for an older deadman that would pet for a late grant, although its device may keep the full
-	// timeout then. The agent must drop such grants.
-	WithholdLate bool
 }
 
 // Deadman returns what a lease.Pacer needs to know.
@@ -83,6 +78,7 @@ type Status struct {
 var (
 	ErrClosed   = errors.New("the connection to the deadman has ended")
 	ErrNoAnswer = errors.New("the deadman did not answer in time")
+	ErrOutdated = errors.New("the running deadman is of a release that is too old. Replace it with: systemctl kill --signal=KILL holdfast-deadman")
 )
 
 // An AnswerError is a refusal by the deadman.
@@ -110,8 +106,6 @@ type Client struct {
 	state   wire.State
 	known   chan struct{} // closed at the first Info
 	figures wire.Figures
-
-	unreported []wire.Warning // what an older deadman does not know of its driver
 }
 
 // Connect connects to the deadman on the socket and sends it the settings, which must fit its watchdog. If the deadman
@@ -148,9 +142,6 @@ func Attach(ctx context.Context, conn net.Conn, s Settings) (*Client, error) {
 func (c *Client) awaitInfo(ctx context.Context) error {
 	select {
 	case <-c.known:
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.unreported = watchdog.Unreported(c.state)
 		return nil
 	case <-c.done:
 		return c.Err()
@@ -191,18 +182,20 @@ func DeviceRefused(err error) bool {
 // Info returns the deadman's latest description of itself.
 func (c *Client) Info() Info {
 	c.mu.Lock()
-	s, unreported := c.state, c.unreported
+	s := c.state
 	c.mu.Unlock()
-	notes := append(s.Warnings[:], unreported...)
+	notes := s.Warnings[:]
 	i := Info{
 		Class: lease.Process, Watchdog: s.Watchdog, Mode: lease.ModeReset, Armed: s.Armed, Pid: int(s.Pid), Started: s.Started,
 		ArmedAt: s.ArmedAt, Device: s.Watchdog, Held: s.Held, TakenOver: s.TakenOver, NoWayOut: s.NoWayOut,
-		Fired: s.Fired, ResetsAfterPause: !s.Has(wire.BearsPauses),
+		Fired: s.Fired,
 	}
 	if s.ModeEvent {
 		i.Mode = lease.ModeEvent
 	}
-	if s.Independent {
+	if outdated(s) { // nobody knows when its device fires, so time proves nothing
+		i.Warnings = []string{ErrOutdated.Error()}
+	} else if s.Independent {
 		i.Class = lease.Independent
 		i.Slack = wire.SlackOf(notes)
 		if !s.Held { // the deadman's death closes the device, and closing pets it once more
@@ -212,7 +205,6 @@ func (c *Client) Info() Info {
 		if slices.Contains(notes, wire.CountsTwice.Warning()) {
 			i.Watchdog *= 2
 		}
-		i.WithholdLate = s.Armed && !s.ModeEvent && slices.Contains(unreported, wire.TimelyOnly.Warning())
 	}
 	for _, w := range notes {
 		if text := w.Text(); text != "" {
@@ -220,6 +212,12 @@ func (c *Client) Info() Info {
 		}
 	}
 	return i
+}
+
+// outdated reports whether the deadman drives a real watchdog without knowing how late its driver may fire. An upgrade
+// leaves the deadman running, so it may be older than the last release.
+func outdated(s wire.State) bool {
+	return s.Independent && !s.Has(wire.ByLab) && !s.Has(wire.KnowsHabits)
 }
 
 // ResetNode resets the node without the deadman, using the method that the deadman reported. It is for an agent whose
@@ -262,8 +260,14 @@ func (c *Client) Grant(nonce lease.Nonce, leaderBoot string, leaderTime lease.In
 }
 
 // Arm makes the deadman pet only under grants that it requests from now on. Arming an armed deadman changes nothing; in
-// particular, it does not extend the lease.
+// particular, it does not extend the lease. An outdated deadman is not armed.
 func (c *Client) Arm(ctx context.Context) error {
+	c.mu.Lock()
+	s := c.state
+	c.mu.Unlock()
+	if outdated(s) && !s.Armed {
+		return fmt.Errorf("arm the deadman: %w", ErrOutdated)
+	}
 	return c.call(ctx, "arm the deadman", wire.Message{Kind: wire.Arm})
 }
 

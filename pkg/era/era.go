@@ -30,7 +30,7 @@ func Opens(term uint64) bool { return term != 0 && term%length == 0 }
 func Next(term, random uint64) uint64 { return (Of(term) + 2 + random%choices) * length }
 
 // NextAt is like Next, but an era that opens later gets a higher number, also in another history. A clock that is plainly
-// wrong, or zero, is left out. Any other wrong clock only changes which of two histories is given up.
+// wrong is left out. Any other wrong clock only changes which of two histories is given up.
 func NextAt(term uint64, wall time.Time, random uint64) uint64 {
 	since, least := wall.Sub(time.Unix(clockZero, 0)), Of(term)+2
 	byClock := uint64(max(since, 0) / tick)

@@ -37,9 +37,6 @@ func (v *Voter) Take(a Admission) {
 	}
 }
 
-// Follow admits the process to the era of a leader that admits nobody, because its daemon is older.
-func (v *Voter) Follow(term uint64) { v.Take(Admission{Start: v.start, Floor: Position{Term: term}}) }
-
 func (v *Voter) admit(term uint64, floor Position) {
 	v.unused, v.admitted, v.era, v.floor = false, true, Of(term), floor
 }

@@ -39,7 +39,7 @@ type TableEntry struct {
 	Point  string `json:"point"`
 	Type   string `json:"type,omitempty"`
 	AtBoot bool   `json:"at_boot,omitempty"`
-	// Options are those of the table that matter to an application, sorted. Only an older daemon leaves them empty.
+	// Options are those of the table that matter to an application, sorted.
 	Options string `json:"options,omitempty"`
 	// ReadOnly is set only for what is mounted.
 	ReadOnly bool `json:"-"`

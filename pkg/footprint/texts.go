@@ -49,7 +49,7 @@ func (l *Look) shownText(e *entry, evenPrivate bool) look.Text {
 	if public || evenPrivate {
 		t.Content = secret.MaskConfiguration(string(text))
 	} else {
-		t.Withheld = "not every user may read it" // for an older daemon, which knows no other field
+		t.Withheld = "not every user may read it"
 	}
 	if !t.Unnumbered {
 		for line := range bytes.Lines(text) {

@@ -9,7 +9,7 @@ import (
 )
 
 // Send sends one packet to a member on each network that both use, also if the member counts as down. It reports
-// whether one of them can carry it. An older daemon ignores the message.
+// whether one of them can carry it.
 func (g *Gossip) Send(node string, message []byte) (known bool) {
 	for _, r := range *g.running.Load() {
 		if tried, err := r.send(node, message); tried {

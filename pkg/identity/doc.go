@@ -53,10 +53,8 @@
 //   - The CA is rotated: all nodes renew as usual.
 //   - The configuration is forced: the list survives, and nodes left behind can still ask for the epoch.
 //
-// No key is listed until all daemons have known format 9 for ten seconds, because an old daemon's voter outlives it by
-// five. The leader first asks all living members for their formats and corrects the log, because a daemon that was
-// downgraded to 0.1.719 without a reboot does not report its own format. With a repository volume, a renewed key's
-// predecessor stays valid for three seconds, since the voter looks for a new key once a second.
+// With a repository volume, a renewed key's predecessor stays valid for three seconds, since the voter looks for a new
+// key once a second.
 //
 // # Why every member keeps the CA's key
 //

@@ -147,7 +147,7 @@ type JoinReply struct {
 	Epoch       uint64              `json:"epoch,omitempty"`      // the cluster's epoch, which the new node's links must use; 0 means the first
 	TrustedAt   uint64              `json:"trusted_at,omitempty"` // the entry that admitted it; earlier CA entries are obsolete
 	Keys        *Keyring            `json:"keys,omitempty"`       // the members' keys, until the newcomer has the log
-	Witness     bool                `json:"witness,omitempty"`    // it was admitted as a witness
+	Witness     bool                `json:"witness,omitempty"`    // as requested; a newcomer of the last release compares it
 }
 
 // DecodeJoinRequest parses a request from the wire. The caller must limit its size.

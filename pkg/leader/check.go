@@ -123,13 +123,6 @@ func otherNode(view *state.State, self string) string {
 	return ""
 }
 
-// NodeAnswers is part of the failure text of a device that has reported a running node as off. Released daemons write
-// the same words.
-const NodeAnswers = cause.ReleasedFalseOff
-
-// Lies reports whether a failure that has no code is that of a device that reported a running node as off.
-func Lies(failed string) bool { return cause.FalseOff.Matches("", failed) }
-
 // isSilent reports whether a node is silent but not proven dead, and so may be fenced at any moment.
 func isSilent(view *state.State, node string) bool {
 	n := view.Node(node)
@@ -145,16 +138,11 @@ func anySilent(view *state.State) bool {
 	return false
 }
 
-// Answered is like Record, for a failure that has no code.
-func (c *Checks) Answered(view *state.State, probe *Check, failed string, void bool, now lease.Instant) *state.Command {
-	return c.Record(view, probe, "", failed, void, now)
-}
-
 // Record records a probe's outcome. code and failed say why the device could not do its work, and are empty if it could.
 // void means that the probe was aborted or that no node could run it, which says nothing about the device. It returns
 // the command that records a change, or nil if nothing changed.
 func (c *Checks) Record(view *state.State, probe *Check, code, failed string, void bool, now lease.Instant) *state.Command {
-	lies := cause.FalseOff.Matches(code, failed)
+	lies := code == cause.FalseOff.Code
 	name, every := probe.Device.Name, probe.Device.CheckEvery()
 	old, asked := view.FenceChecks[name]
 	was, plan := c.plans[name], checkPlan{at: now.Add(every), device: probe.Device}
@@ -173,12 +161,8 @@ func (c *Checks) Record(view *state.State, probe *Check, code, failed string, vo
 	case failed != "":
 		plan.at = now.Add(min(brokenCheck, every))
 	}
-	if asked && (failed == "") == (old.Failed == "") && (cause.FalseOff.Matches(old.Cause, old.Failed) || !lies) {
+	if asked && (failed == "") == (old.Failed == "") && (old.FalseOff() || !lies) {
 		return nil
 	}
-	news := &state.Command{FenceCheck: &state.FenceCheck{Device: name, Failed: failed, Cause: code}}
-	if len(view.BehindFormat(news.Needs())) > 0 {
-		news.FenceCheck.Failed, news.FenceCheck.Cause = cause.ForReleased(cause.Received(code, failed)), ""
-	}
-	return news
+	return &state.Command{FenceCheck: &state.FenceCheck{Device: name, Failed: failed, Cause: code}}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
+const falseOff = "it calls n2 off"
+
 // checked advances time until a device is due, and answers the probe.
 func (w *world) checked(c *Checks, most time.Duration, failed string) (*Check, time.Duration) {
 	w.t.Helper()
@@ -24,7 +26,7 @@ func (w *world) checked(c *Checks, most time.Duration, failed string) (*Check, t
 		if c.Due(w.s, "n1", w.now) != nil {
 			w.t.Fatal("two devices are asked at once")
 		}
-		if cmd := c.Answered(w.s, look, failed, false, w.now); cmd != nil {
+		if cmd := c.Record(w.s, look, map[string]string{falseOff: cause.FalseOff.Code}[failed], failed, false, w.now); cmd != nil {
 			w.must(*cmd)
 		}
 		return look, w.now.Sub(began)
@@ -60,8 +62,8 @@ func TestFenceDevicesAreChecked(t *testing.T) {
 
 func TestFalseOffIsReportedOnFirstCheck(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
-	w.checked(c, time.Hour, "it reports node n2 "+NodeAnswers)
-	if !Lies(w.s.FenceChecks["f1"].Failed) {
+	w.checked(c, time.Hour, falseOff)
+	if !w.s.FenceChecks["f1"].FalseOff() {
 		t.Errorf("the log has %+v", w.s.FenceChecks)
 	}
 }
@@ -88,7 +90,7 @@ func TestSlowChecksDoNotStarveDevices(t *testing.T) {
 		}
 		asked[look.Device.Name]++
 		w.now = w.now.Add(3 * time.Minute)
-		c.Answered(w.s, look, "", false, w.now)
+		c.Record(w.s, look, "", "", false, w.now)
 	}
 	if len(asked) != 3 || slices.Max(slices.Collect(maps.Values(asked)))-slices.Min(slices.Collect(maps.Values(asked))) > 1 {
 		t.Errorf("asked: %v", asked)
@@ -102,7 +104,7 @@ func TestInconclusiveChecksAreIgnored(t *testing.T) {
 	for range 5 {
 		w.now = w.now.Add(10 * time.Minute)
 		look := c.Due(w.s, "n1", w.now)
-		if look == nil || c.Answered(w.s, look, "broken off", true, w.now) != nil {
+		if look == nil || c.Record(w.s, look, "", "broken off", true, w.now) != nil {
 			t.Fatalf("asked %v, and a look that was broken off is news", look)
 		}
 	}
@@ -242,9 +244,9 @@ func TestFailedOffKeepsTheDistrustOfAFalseOff(t *testing.T) {
 	w, c := newWorld(t, 1), &Checks{}
 	refused := state.Command{FenceCheck: &state.FenceCheck{Device: "f1", Failed: "denied", Cause: cause.OffFailed.Code}}
 	w.must(refused)
-	w.checked(c, time.Hour, "it reports n2 "+NodeAnswers)
+	w.checked(c, time.Hour, falseOff)
 	w.must(refused)
-	if got := w.s.FenceChecks["f1"]; !cause.FalseOff.Matches(got.Cause, got.Failed) {
+	if got := w.s.FenceChecks["f1"]; !got.FalseOff() {
 		t.Errorf("%+v", got)
 	}
 }

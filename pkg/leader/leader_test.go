@@ -41,6 +41,8 @@ func newWorld(t *testing.T, levels ...int) *world {
 	p.Silence = time.Second // the steps of these tests assume this
 	w := &world{t: t, s: state.New(), now: origin, params: p, det: detector.New(detector.ParamsFor(p), origin), grantor: lease.NewGrantor(1)}
 	def := &cluster.Definition{Name: "demo", Nodes: []cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}
+	def.Settings.Profile = "fast" // it has no tolerance
+	def.Settings.Timings = map[string]time.Duration{"watchdog_timeout": p.Watchdog, "l_hard": p.Hard, "l_soft": p.Soft}
 	for i, l := range levels {
 		def.FenceDevices = append(def.FenceDevices, cluster.FenceDevice{Name: fmt.Sprintf("f%d", i+1), Agent: "/f", Nodes: []string{"n2"}, Levels: []int{l}})
 	}

@@ -14,7 +14,7 @@ import (
 func patient(t *testing.T, levels ...int) *world {
 	w := newWorld(t, levels...)
 	def := w.s.Definition.Clone()
-	def.Settings.Tolerance = 5 * time.Second
+	def.Settings.Profile, def.Settings.Timings = "", nil
 	w.must(state.Command{SetDefinition: &state.SetDefinition{Base: w.s.DefinitionVersion, Definition: def}})
 	w.must(state.Command{Armed: &state.Armed{Arming: "y", Fact: lease.Armed{Node: "n2", Incarnation: 1, Class: lease.Process, Mode: lease.ModeReset,
 		Watchdog: 38 * time.Second, MaxAge: time.Second}}})

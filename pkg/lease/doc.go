@@ -46,9 +46,6 @@
 //     with the settings of its armed deadman.
 //   - Timings that were not set are fitted around those that were. The default T gives way if it would make a valid
 //     definition invalid, or its lease shorter.
-//   - The default T counts only while all daemons understand format 10. An old daemon that returns before the log has
-//     anything of that format takes T away again: deadmen shorten their leases, and the longer facts stand until the
-//     next arming, which is safe. Later it cannot read the log, and stops. A T that was set needs format 10 itself.
 //   - A long lease does not extend how long a status counts as fresh (Params.Stale).
 //
 // # Locks

@@ -23,7 +23,6 @@ type Settings struct {
 //   - Longer settings are given only when the log has a fact of this Pacer that covers them, and whose number is above
 //     that of every proposal that does not. The log refuses lower numbers, so no shorter fact can still land. Numbers
 //     are readings of the boot's clock, and therefore also above those of earlier daemons.
-//   - Beside older daemons there are no numbers, and the log takes no shorter fact within an arming.
 //   - A device may round a timeout up. Until its answer is known, the fact allows for that.
 //   - A break-glass start has no log to ask. It goes by the repository volume, so a longer lease is named there first.
 type Pacer struct {
@@ -60,7 +59,6 @@ type Look struct {
 	Logged   *Armed // the node's fact in the log, or nil
 	Current  bool   // Logged refers to the deadman's current arming
 	Number   uint64 // the newest number of that arming in the log
-	Numbers  bool   // all daemons understand numbered facts
 
 	Volume bool          // a repository volume is in use
 	Named  time.Duration // the lease that this node's heartbeat there is known to show; see Pacer.Lease
@@ -127,10 +125,7 @@ func (p *Pacer) Next(l Look) Step {
 		return p.give(want)
 	}
 	need := Widest(*l.Logged, Widest(p.Fact(l), next))
-	switch {
-	case longer && !l.Numbers && l.Number != 0:
-		return Step{} // a shorter fact may be on its way, and nothing can overtake it
-	case need != *l.Logged, longer && l.Numbers && !p.isNewest(l, need):
+	if need != *l.Logged || longer && !p.isNewest(l, need) {
 		return p.propose(l, need)
 	}
 	return p.give(want)
@@ -155,19 +150,16 @@ func (p *Pacer) isNewest(l Look, fact Armed) bool {
 func (p *Pacer) tell(l Look) Step {
 	fact := p.Fact(l)
 	shorter := fact.Earlier(*l.Logged)
-	if shorter && (!l.Numbers || l.Number == 0) {
+	if shorter && l.Number == 0 {
 		fact = Widest(*l.Logged, fact) // the first number of an arming shortens nothing
 	}
-	if fact == *l.Logged && (!shorter || !l.Numbers) {
+	if fact == *l.Logged && !shorter {
 		return Step{}
 	}
 	return p.propose(l, fact)
 }
 
 func (p *Pacer) propose(l Look, fact Armed) Step {
-	if !l.Numbers {
-		return Step{Propose: &fact}
-	}
 	p.last = max(uint64(l.Now), l.Number+1, p.last+1)
 	if fact != p.proposed || p.since == 0 {
 		p.proposed, p.since = fact, p.last
@@ -216,8 +208,7 @@ func (p *Pacer) fit(s Settings) Settings {
 }
 
 // expect returns the longest timeout that the device may have after it was given s. Drivers round up to a power of two,
-// or to whole minutes. While older daemons are present, the allowance for that stays in the log until the arming or the
-// upgrade ends.
+// or to whole minutes.
 func (p *Pacer) expect(l Look, s Settings) time.Duration {
 	w := WholeSeconds(s.Params.Watchdog)
 	switch answer, known := p.answers[s.Params.Watchdog]; {

@@ -49,7 +49,7 @@ func (c Choice) Params() (Params, error) {
 		return plain, err
 	}
 	plainErr := errors.Join(plain.Validate()...)
-	if c.Tolerance == 0 || c.Implied && plainErr != nil { // older daemons must accept timings without a tolerance
+	if c.Tolerance == 0 || c.Implied && plainErr != nil { // a default must not make faulty timings pass
 		return plain, plainErr
 	}
 	p := c.patient(plain)

@@ -182,7 +182,7 @@ type ToRead struct {
 type Text struct {
 	Content  string `json:"content,omitempty"`
 	Withheld string `json:"withheld,omitempty"`
-	// Public means that every user of the node may read it, and Private that some may not. An older daemon says neither.
+	// Public means that every user of the node may read it, and Private that some may not. Neither is set if it cannot be read.
 	Public  bool `json:"public,omitempty"`
 	Private bool `json:"private,omitempty"`
 	// Lines has a keyed digest of LineDigest bytes for each line, unless Unnumbered is set.

@@ -62,16 +62,16 @@ type File struct {
 	// Digest leaves out the comments of a configuration. Anonymous also leaves out which node it is on.
 	Digest    string `json:"digest,omitempty"`
 	Anonymous string `json:"anonymous,omitempty"`
-	// Outline is empty unless it is a text, and from an older daemon.
+	// Outline is empty unless it is a text.
 	Outline Outline `json:"outline,omitzero"`
-	// Changed is when it got this content, in nanoseconds by its node's clock. An older daemon does not say.
+	// Changed is when it got this content, in nanoseconds by its node's clock.
 	Changed int64 `json:"changed,omitempty"`
 	// Own means that the application may have written it itself.
 	Own bool `json:"own,omitempty"`
 	// Access is what User may do with it, as the bits of a mode. The user is empty for root.
 	User   string `json:"user,omitempty"`
 	Access uint8  `json:"access,omitempty"`
-	// Secrecy is empty if it is not compared, and from an older daemon.
+	// Secrecy is empty if it is not compared.
 	Secrecy Secrecy `json:"secrecy,omitzero"`
 	// Optional means that nothing shows that a start needs it, so a difference is only a note.
 	Optional bool `json:"optional,omitempty"`

@@ -10,7 +10,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/identity"
 )
 
@@ -46,7 +45,7 @@ func (p *Peer) serveImage(c *tls.Conn) {
 	case err != nil && !out.begun:
 		p.log.Warn("an image was refused", "remote", remote, "error", err)
 		c.SetWriteDeadline(time.Now().Add(imageStall))
-		_, _ = c.Write(appendFrame(nil, kindFailure, 0, 0, "", cause.ForReleased(err))) // the rescue system may be old
+		_, _ = c.Write(appendFrame(nil, kindFailure, 0, 0, "", err.Error()))
 		sendCode(&writer{conn: c}, 0, err)
 	case err != nil: // the missing TLS close tells the other side that the image is incomplete
 		p.log.Warn("an image was sent only in part", "remote", remote, "error", err)

@@ -11,8 +11,7 @@ import (
 
 // A member behind a firewall that lets nothing in can still call out. It would keep its lease, but get no log, and so
 // obey no command. Such a member lends lines: it asks the other for a relay to itself, and the other keeps that
-// connection until it needs one. Like any relay a line is only a cable, over which the two make the usual handshake. An
-// older member refuses the request.
+// connection until it needs one. Like any relay a line is only a cable, over which the two make the usual handshake.
 
 const (
 	viaLine = "a line that it has lent" // in place of an address

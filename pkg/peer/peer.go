@@ -41,8 +41,8 @@ var (
 	ErrUnreachable = errors.New("the node cannot be reached")
 	// ErrLost means that the connection broke while the answer was awaited. The request may have been served.
 	ErrLost = errors.New("the connection was lost before the answer came")
-	// ErrUnknownMethod means that the other side has no such method: it is older.
-	ErrUnknownMethod = errors.New("the node does not know this call. It may run an older version")
+	// ErrUnknownMethod means that the other side has no such method: it is starting, or of the last release.
+	ErrUnknownMethod = errors.New("the node does not know this call. Its daemon is starting, or has not been upgraded")
 	// ErrBusy means that the other side is already handling too many of our requests. The request was not served.
 	ErrBusy = errors.New("the node already works on too many requests of this node")
 	// ErrTooLarge means that a body does not fit into a frame. The request was not sent.

@@ -29,7 +29,7 @@ import (
 // A dead daemon's kernel and a firewall that rejects give the same answer. The caller gets that answer at once, and the
 // relays are asked in the background. If one of them reaches the node, the next round of dialling goes through it.
 //
-// The called member needs no knowledge of relays. A member that is too old to relay lacks the protocol.
+// The called member needs no knowledge of relays.
 
 const (
 	protoRelay = "holdfast-relay/1"
@@ -52,8 +52,6 @@ const (
 	// A node that is reached through a relay is tried directly after firstLook, and then at growing intervals of up to
 	// lookDirect. The direct path is used again once it has worked twice in a row.
 	firstLook, lookDirect = 250 * time.Millisecond, 2 * time.Second
-	// oldRelay is how long a member that does not support relaying is skipped.
-	oldRelay = time.Minute
 
 	relayYes, relayNo = '+', '-'
 )
@@ -61,12 +59,11 @@ const (
 // relays holds a Peer's state for using relays and for acting as one.
 type relays struct {
 	mu        sync.Mutex
-	names     []string             // members that may relay or be reached by relay
-	first     int                  // first candidate of the next round
-	old       map[string]time.Time // members found too old to relay, and when
-	returning map[string]bool      // nodes whose direct route is being probed
-	tries     map[failure]*try     // for nodes that no relay has reached
-	passed    map[string]int       // currently relayed connections, by requester
+	names     []string         // members that may relay or be reached by relay
+	first     int              // first candidate of the next round
+	returning map[string]bool  // nodes whose direct route is being probed
+	tries     map[failure]*try // for nodes that no relay has reached
+	passed    map[string]int   // currently relayed connections, by requester
 	all       int
 }
 
@@ -145,7 +142,7 @@ func (r *relays) candidates(own, node, not string) []string {
 	var out []string
 	for i := range r.names {
 		n := r.names[(r.first+i)%len(r.names)]
-		if n != own && n != node && viaRelay+n != not && time.Since(r.old[n]) > oldRelay {
+		if n != own && n != node && viaRelay+n != not {
 			out = append(out, n)
 		}
 	}
@@ -338,9 +335,6 @@ func (p *Peer) dialThrough(ctx context.Context, relay, node, proto string) (net.
 	failed := func(err error) (net.Conn, error) { return nil, fmt.Errorf("%s%s: %w", viaRelay, relay, err) }
 	outer, err := p.dialRelay(ctx, relay)
 	if err != nil {
-		if noProtocol(err) {
-			p.relays.tooOld(relay)
-		}
 		return failed(err)
 	}
 	stop := context.AfterFunc(ctx, func() { closeNow(outer) })
@@ -371,15 +365,6 @@ type cable struct{ net.Conn }
 func (c cable) Close() error {
 	closeNow(c.Conn)
 	return nil
-}
-
-func (r *relays) tooOld(node string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.old == nil {
-		r.old = map[string]time.Time{}
-	}
-	r.old[node] = time.Now()
 }
 
 // lookForDirect starts probing whether a node that needs a relay or a lent line can be reached directly again.

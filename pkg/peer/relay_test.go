@@ -117,33 +117,12 @@ func TestSilentRelayDoesNotDelayDirectWay(t *testing.T) {
 	})
 }
 
-// A member that is too old to relay is skipped, and so is one that cannot reach the node either. The node then counts
-// as unreachable.
+// If no member reaches the node either, it counts as unreachable.
 func TestNoRelay(t *testing.T) {
 	withRelays(t, func(t *testing.T, c *cluster) {
-		server := c.peers["n3"].server
-		today := server.GetConfigForClient
-		server.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			cfg, err := today(hello)
-			if err == nil {
-				cfg = cfg.Clone()
-				cfg.NextProtos = slices.DeleteFunc(cfg.NextProtos, func(p string) bool { return p == protoRelay })
-			}
-			return cfg, err
-		}
-		c.lan.Cut("n1", "n2")
-		if _, err := c.call("n1", "n2", "echo", nil, time.Second); !errors.Is(err, ErrUnreachable) {
-			t.Errorf("through an older member: %v", err)
-		}
-		if list := c.peers["n1"].relays.candidates("n1", "n2", ""); len(list) != 0 {
-			t.Errorf("%v are asked again at once", list)
-		}
-		c.mustCall("n1", "n3", "echo", "a")
-
 		c.lan.Cut("n2", "n3")
-		c.lan.Heal("n1")
 		if _, err := c.call("n3", "n2", "echo", nil, 2*time.Second); err != nil {
-			t.Errorf("the older member's own call through n1: %v", err)
+			t.Errorf("the call through n1: %v", err)
 		}
 		c.lan.Isolate("n2")
 		time.Sleep(5 * time.Second)

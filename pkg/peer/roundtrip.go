@@ -13,7 +13,7 @@ import (
 // slowFrom is the shortest round trip that counts. The limits for a quick network allow for less.
 const slowFrom = 50 * time.Millisecond
 
-// roundTrips times connections, for the nodes of which Ways knows nothing: older daemons, the repository voter, and those
+// roundTrips times connections, for the nodes of which Ways knows nothing: the repository voter, and those
 // that no datagram reaches. A slow way is measured again at once, so a single pause is forgotten with the next answer. It is
 // safe for concurrent use.
 type roundTrips struct {

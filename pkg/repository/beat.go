@@ -32,7 +32,7 @@ type Beat struct {
 	// Mail is the sequence number of the newest mail to each node, by index. WriteBeat fills it in.
 	Mail []uint64 `json:"mail,omitempty"`
 	// Lease is the longest time for which this node's groups may outlive its last grant. A node publishes a lease here
-	// before using it. It is 0 if the daemon is too old to report it.
+	// before using it.
 	Lease time.Duration `json:"lease,omitempty"`
 	// Apart means that this node is one of two voting nodes and cannot hear the other on any network.
 	Apart bool `json:"apart,omitempty"`
@@ -57,7 +57,7 @@ type Reach string
 
 // The values of Reach.
 const (
-	NoTargets Reach = ""        // there are no targets, they did not answer before the cut either, or the daemon is too old
+	NoTargets Reach = ""        // there are no targets, or they did not answer before the cut either
 	Asking    Reach = "asking"  // they answered before the cut, and the result is not in yet
 	Reached   Reach = "reached" // they answer
 	Missed    Reach = "missed"  // they do not answer, but did before the cut, or answer the other node

@@ -16,8 +16,7 @@ import (
 // authenticates the block, which is sealed to the members.
 //
 // A volume is concealed if its header has format 2 or later. Each block records whether it is concealed, so earlier
-// blocks stay readable. Daemons of the first release understand neither, so the leader raises the format only when none
-// of them is left.
+// blocks stay readable. The leader raises the format of a volume that was formatted without it.
 
 const (
 	// concealedFormat is the first header format in which payloads are encrypted.

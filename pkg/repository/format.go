@@ -25,7 +25,7 @@ type FormatOptions struct {
 	// refused.
 	Room    int64
 	Timings Timings
-	// Conceal encrypts the records. Daemons of the first release cannot use such a volume.
+	// Conceal encrypts the records. Only tests leave it out, to get a volume of format 1.
 	Conceal bool
 	// Force overwrites any existing content. Without it, a device with a known signature is refused.
 	Force bool

@@ -33,7 +33,7 @@ func Foresee(st *state.State, now time.Time, commands []*state.Command, among ..
 				proof.Incarnation = w.s.Node(proof.Node).Incarnation
 			}
 		}
-		w.s.SetAnew(&trial)
+		w.s.SetSwitches(&trial)
 		a := scheduler.Admit(w.s, &trial, now, among...)
 		if a.Refused == "" && !a.Already {
 			p.Already = false

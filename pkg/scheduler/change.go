@@ -12,9 +12,6 @@ import (
 // change, and start once it has reported completion. Both sides learn this from the changes that the log keeps with the
 // instance.
 
-// childrenFormat is the format of daemons that stop children for a change. A node must not wait for a leader that would not.
-const childrenFormat = 10
-
 // interrupted reports whether a pending change interrupts the service of a group that has children.
 func interrupted(v *state.State, g *group) bool {
 	return changing(v, g, func(node string, i *state.Instance) bool {
@@ -36,8 +33,7 @@ func changing(v *state.State, g *group, is func(node string, i *state.Instance) 
 	}
 	return slices.ContainsFunc(g.def.Nodes, func(node string) bool {
 		i := g.st.Instances[node]
-		return i != nil && len(i.Changes) > 0 && i.Held && i.State == state.Online && v.Nodes[node].Alive() &&
-			len(v.BehindFormat(childrenFormat)) == 0 && is(node, i)
+		return i != nil && len(i.Changes) > 0 && i.Held && i.State == state.Online && v.Nodes[node].Alive() && is(node, i)
 	})
 }
 

@@ -90,16 +90,11 @@ func TestGroupStaysBehindBadLinkWithoutBetterNode(t *testing.T) {
 	}
 }
 
-func TestBadLinkMovesGroupsOnlyInNewClustersOrByChoice(t *testing.T) {
-	const upgraded, created = "8d77b026-a569-4b09-ba63-92ab85dedd4b", "8d77b026-a569-8b09-ba63-92ab85dedd4b"
-	for _, tc := range []struct {
-		setting, id string
-		want        []string
-	}{{"", upgraded, nil}, {"", created, []string{"release a n1"}}, {cluster.BadLinkAdvise, created, nil}} {
-		w := onLink(t, tc.setting)
-		w.s.ClusterID = tc.id
+func TestBadLinkMovesGroupsUnlessOnlyAdviceIsWanted(t *testing.T) {
+	for setting, want := range map[string][]string{"": {"release a n1"}, cluster.BadLinkAdvise: nil} {
+		w := onLink(t, setting)
 		w.linkOf("n1", linkLossy, linkBetter("n2"))
-		w.want(tc.want...)
+		w.want(want...)
 	}
 }
 

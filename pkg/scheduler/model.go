@@ -28,7 +28,6 @@ type model struct {
 	sets    int     // number of different-nodes sets
 	setOf   [][]int // their members
 	dueNow  map[string]bool
-	old     bool   // some node's daemon does not support retries
 	votes   *Votes // for explanations only; nil if not counted
 
 	lenient leniency
@@ -135,7 +134,7 @@ func newModel(v *state.State, now time.Time) *model {
 			m.sets++
 		}
 	}
-	m.old, m.advice = len(v.BehindFormat(9)) > 0, v.Concerns.Advice()
+	m.advice = v.Concerns.Advice()
 	m.links = linkReports(v)
 	m.indexNodes()
 	m.indexGroups()

@@ -12,12 +12,8 @@ import (
 // full file system. So a group that no node could take is retried automatically with growing pauses, and is in ERROR in
 // between. A retry disturbs nothing: it displaces no group and moves no running member of a same-node set.
 
-// nextRetry returns the retry for a decision to give the group up. It returns nil while some node's daemon would not
-// understand it.
+// nextRetry returns the retry for a decision to give the group up.
 func (m *model) nextRetry(g *group) *state.Retry {
-	if m.old {
-		return nil
-	}
 	r := backoff.After(g.st.Retry, m.now)
 	if backoff.Never(g.def, g.st) {
 		r.At = time.Time{}
@@ -28,7 +24,7 @@ func (m *model) nextRetry(g *group) *state.Retry {
 // giveUpInstance schedules the retry of a concurrent group's failed instance.
 func (m *model) giveUpInstance(g *group, r int) {
 	inst := g.insts[r]
-	if m.old || inst == nil || inst.Held || inst.State != state.Error || inst.Again != nil && !inst.Again.At.IsZero() || g.st.Offline || g.st.Suspended {
+	if inst == nil || inst.Held || inst.State != state.Error || inst.Again != nil && !inst.Again.At.IsZero() || g.st.Offline || g.st.Suspended {
 		return
 	}
 	n := m.nodes[g.list[r]].name
@@ -52,7 +48,7 @@ func (m *model) instanceInError(inst *state.Instance) string {
 // lookAtRetry decides whether a group in ERROR is retried now or, if not, when.
 func (m *model) lookAtRetry(g *group) {
 	var at time.Time
-	if g.retries, at = backoff.Retries(g.def, g.st, m.now, m.old); !at.IsZero() {
+	if g.retries, at = backoff.Retries(g.def, g.st, m.now); !at.IsZero() {
 		g.retries = backoff.HeardAgain(m.v, g.def, g.st)
 		m.wake(at)
 	}

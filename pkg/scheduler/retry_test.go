@@ -40,28 +40,6 @@ func inErrorOn(t *testing.T, format int) *planWorld {
 	return w
 }
 
-// While any daemon is older, nothing is committed that it would not understand, so a group in ERROR waits. Once all are
-// new, a group that an older leader gave up is retried at once.
-func TestRetriesWaitForAllDaemons(t *testing.T) {
-	w := inErrorOn(t, 8)
-	if w.s.Groups["a"].Retry != nil {
-		t.Fatal("an older daemon would stop at this")
-	}
-	for _, later := range []time.Duration{0, time.Minute, 24 * time.Hour} {
-		if p := Plan(w.s, start.Add(later)); len(p.Decisions) != 0 || !p.Next.IsZero() {
-			t.Errorf("after %v: %+v", later, p)
-		}
-	}
-	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n1", BootID: "n1-boot", Format: 9}})
-	if p := Plan(w.s, start); len(p.Decisions) != 0 {
-		t.Errorf("with one new daemon: %+v", p)
-	}
-	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "n2-boot", Format: 9}})
-	if p := Plan(w.s, start); len(p.Decisions) != 1 || p.Decisions[0].Op != OpAcquire {
-		t.Errorf("with all new: %+v", p)
-	}
-}
-
 // The planner asks to be run again when the retry is due, and not before.
 func TestRetryWakesPlanner(t *testing.T) {
 	w := inErrorOn(t, 9)

@@ -187,9 +187,6 @@ func TestStaleReportDoesNotReleaseAddedResources(t *testing.T) {
 	l.ok(l.says("a", "n1", "")) // it is mounted; then the daemon is killed, and the node cut off
 	r := l.report("a", "n1", OutcomeReleased)
 	r.Report.Applied, r.Report.Stale = known, true
-	if got := r.Needs(); got != 5 {
-		t.Errorf("format %d", got)
-	}
 	if why := l.refused(r); !strings.Contains(why, "started again") {
 		t.Error(why)
 	}
@@ -203,27 +200,6 @@ func TestStaleReportDoesNotReleaseAddedResources(t *testing.T) {
 	l.ok(l.define(withThings(map[string][]string{"a": {"ip1", "fs1"}})))
 	again.Stale, again.Applied = true, l.s.Index
 	l.ok(Command{Report: &again})
-}
-
-func TestChangesRequireNewerFormat(t *testing.T) {
-	l := newLog(t, withThings(map[string][]string{"a": {"fs1"}}))
-	l.up("n1", "n2", "n3")
-	l.online("a", "n1")
-	c := l.define(withThings(nil))
-	if got := c.Needs(); got != 5 {
-		t.Errorf("format %d", got)
-	}
-	if before := l.s.needs(); before >= 5 {
-		t.Errorf("format %d before any change", before)
-	}
-	l.ok(c)
-	if got := l.s.needs(); got != 5 {
-		t.Errorf("the state is written in format %d", got)
-	}
-	said := l.says("a", "n1", "")
-	if got := said.Needs(); got != 5 {
-		t.Errorf("format %d", got)
-	}
 }
 
 // TestNoThingIsHeldTwice plays random definitions, moves and deaths with nodes on stale states, and checks what each

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -22,7 +21,7 @@ func TestClients(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	b, err := s.Encode()
-	if err != nil || !bytes.HasPrefix(b, []byte(`{"format":6`)) {
+	if err != nil {
 		t.Fatalf("%v %.40s", err, b)
 	}
 	back, err := Decode(b)
@@ -35,9 +34,6 @@ func TestClients(t *testing.T) {
 	s = apply(Command{ClientDelete: &ClientDelete{Names: []string{"alice"}}}) // entry 3
 	if s.Client("alice") != nil || before.Client("alice") == nil {
 		t.Fatal("the deleted certificate is good still, or an older state was changed")
-	}
-	if b, err := s.Encode(); err != nil || !bytes.HasPrefix(b, []byte(`{"format":1`)) {
-		t.Fatalf("a state without clients is written for older daemons too: %v %.40s", err, b)
 	}
 	if s = apply(add); s.Client("alice").Number != 4 {
 		t.Fatalf("%+v", s.Client("alice"))

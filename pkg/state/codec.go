@@ -33,7 +33,7 @@ func (c *Command) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the command: %w", err)
 	}
-	out, err := json.Marshal(envelope.Envelope{Format: c.Needs(), Command: body})
+	out, err := json.Marshal(envelope.Envelope{Format: formatOf(c), Command: body})
 	if err != nil {
 		return nil, fmt.Errorf("encode the command: %w", err)
 	}
@@ -63,6 +63,7 @@ func DecodeCommand(b []byte) (*Command, error) {
 	if len(c.ID) > 64 {
 		return nil, errors.New("decode the command: its id is longer than 64 bytes")
 	}
+	convertCommand(&c)
 	return &c, nil
 }
 
@@ -79,7 +80,7 @@ func (s *State) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the state: %w", err)
 	}
-	return json.Marshal(envelope.Envelope{Format: s.needs(), State: body})
+	return json.Marshal(envelope.Envelope{Format: formatOf(s), State: body})
 }
 
 // Decode decodes the output of Encode in this or an older format.
@@ -101,6 +102,7 @@ func Decode(b []byte) (*State, error) {
 	if err := in.State.check(); err != nil {
 		return nil, fmt.Errorf("decode the state: %w", err)
 	}
+	convertState(in.State)
 	in.State.Format, in.State.Definition = Format, in.State.Definition.Indexed()
 	in.State.events = ring.Of(in.Events, maxEvents)
 	in.State.applied = ring.Of(in.Applied, maxAppliedIDs)

@@ -61,20 +61,8 @@ type Absent struct {
 	Sentence string `json:"sentence"`
 }
 
-// NeedsCold reports whether a leader of the term must commit Cold before anything starts. An older daemon would not
-// understand it, so a cluster that has one goes without.
-func (s *State) NeedsCold(term uint64) bool {
-	return s.Definition != nil && s.Era != era.Of(term) && len(s.BehindFormat((&Command{Cold: &Cold{}}).Needs())) == 0
-}
-
-// usesEras reports whether the state contains anything that needs format 12 for restored snapshots.
-func (s *State) usesEras() bool {
-	uses := s.Era != 0
-	for _, n := range s.Nodes {
-		uses = uses || n.Forgotten != nil
-	}
-	return uses
-}
+// NeedsCold reports whether a leader of the term must commit Cold before anything starts.
+func (s *State) NeedsCold(term uint64) bool { return s.Definition != nil && s.Era != era.Of(term) }
 
 // Awaited lists the nodes that keep a group from starting, in the definition's order. The empty name asks for the nodes
 // that may run anything.

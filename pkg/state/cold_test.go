@@ -47,9 +47,6 @@ func TestNothingStartsUntilEveryNodeIsAccountedFor(t *testing.T) {
 	l.ok(l.acquire("c", "n1")) // it may run everywhere at once
 	l.ok(Command{Absent: &Absent{Node: "n2", Sentence: "it is off"}})
 	l.ok(l.acquire("a", "n1"))
-	if l.s.needs() != 12 {
-		t.Errorf("the state is written in format %d", l.s.needs())
-	}
 }
 
 func TestMachineThatIsOffIsAccountedFor(t *testing.T) {

@@ -70,9 +70,6 @@ func TestStaleReportOfConditionIsRefused(t *testing.T) {
 	if _, known := l.condition("proxy", "a"); known {
 		t.Error("it is known on a dead node")
 	}
-	if c := proxyOn("a", true, ""); c.Needs() != 10 {
-		t.Errorf("the report needs format %d", c.Needs())
-	}
 }
 
 func TestReportOutlivesOnlyEditsThatKeepCheck(t *testing.T) {
@@ -121,9 +118,6 @@ func TestReportsEndWithBoot(t *testing.T) {
 	l := newLog(t, withConditions(nil))
 	l.up("a", "b")
 	l.ok(proxyOn("a", true, ""))
-	if l.s.needs() != 10 {
-		t.Errorf("a state with a report needs format %d", l.s.needs())
-	}
 	l.boot("a", "a-boot2", 1, true)
 	if _, known := l.condition("proxy", "a"); known {
 		t.Error("the report of the last boot still counts")

@@ -39,23 +39,7 @@ func copyStory() []func(*State) Command {
 	}
 }
 
-func TestCopiesAreWithheldFromOlderDaemons(t *testing.T) {
-	for name, c := range map[string]Command{
-		"a command":          {Copy: &copies.Command{Group: "a", Discard: &copies.Discard{Node: "n1"}}},
-		"a new cluster":      {Create: &Create{Definition: replicated()}},
-		"a change":           {SetDefinition: &SetDefinition{Definition: replicated(), Keep: true}},
-		"a staged change":    {Stage: &Stage{Definition: replicated(), Base: 1}},
-		"a disk of no group": {SetDefinition: &SetDefinition{Definition: &cluster.Definition{MirroredDisks: []cluster.MirroredDisk{{Name: "m"}}}}},
-	} {
-		if c.Needs() != 10 {
-			t.Errorf("%s needs format %d", name, c.Needs())
-		}
-	}
-	if got := newLog(t, replicated()).s.needs(); got != 10 {
-		t.Errorf("a state with copies needs format %d", got)
-	}
-
-	// Without a replicated group, nothing that could change copies leaves a trace of them.
+func TestGroupsWithoutCopiesGetNoRecordOfThem(t *testing.T) {
 	l := newLog(t, three())
 	l.up("n1", "n2", "n3")
 	l.ok(Command{SetMember: &SetMember{Node: "n2", RaftID: "first"}})
@@ -64,25 +48,7 @@ func TestCopiesAreWithheldFromOlderDaemons(t *testing.T) {
 	l.ok(Command{UnmanageGroup: &UnmanageGroup{Group: "a"}})
 	l.ok(Command{SetMember: &SetMember{Node: "n2", RaftID: "second"}})
 	l.ok(Command{NewEpoch: &NewEpoch{Epoch: 2, Dead: []string{"n1"}}})
-	if b := mustEncode(t, l.s); l.s.needs() > 9 || bytes.Contains(b, []byte("cop")) {
-		t.Errorf("format %d: %s", l.s.needs(), b)
+	if b := mustEncode(t, l.s); bytes.Contains(b, []byte("cop")) {
+		t.Errorf("%s", b)
 	}
-}
-
-func TestStateOfFormat9GainsCopies(t *testing.T) {
-	l := newLog(t, three())
-	l.up("n1", "n2", "n3")
-	l.ok(Command{GiveUp: &GiveUp{Group: "a", Node: "n1", Retry: &Retry{Tries: 1, Failed: t0}}})
-	old := mustEncode(t, l.s)
-	if !bytes.HasPrefix(old, []byte(`{"format":9,`)) {
-		t.Fatalf("%s", old)
-	}
-	var err error
-	if l.s, err = Decode(old); err != nil {
-		t.Fatal(err)
-	}
-	l.ok(Command{SetDefinition: &SetDefinition{Base: 1, Definition: replicated()}})
-	l.refused(l.acquire("a", "n1"))
-	l.ok(Command{OnlineGroup: &OnlineGroup{Group: "a", Node: "n1"}})
-	l.online("a", "n1")
 }

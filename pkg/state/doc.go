@@ -85,8 +85,7 @@
 //
 // Moving a resource between running groups takes two commands, unlike PowerHA's DARE, because a failure between the two
 // nodes' steps would leave it nowhere. The rules take UUID= and /dev/... for two devices; V0413 and each start compare
-// what is behind them. Persistent addresses are not covered, but an address that answers is not taken. The log tracks
-// none of this while a node of format 4 takes part.
+// what is behind them. Persistent addresses are not covered, but an address that answers is not taken.
 //
 // # Unaccounted nodes in a new era
 //

@@ -18,6 +18,8 @@ type FenceCheck struct {
 	Device string `json:"device"`
 	Failed string `json:"failed,omitempty"` // why not, in one sentence; empty if it answers
 	Cause  string `json:"cause,omitempty"`  // the code of Failed, if it has one
+
+	uncodedFalseOff bool // see stored.go
 }
 
 // A FenceState is the result of the last check that changed a fence device's status.
@@ -25,7 +27,12 @@ type FenceState struct {
 	Failed string    `json:"failed,omitempty"` // empty if it answers
 	Cause  string    `json:"cause,omitempty"`
 	Since  time.Time `json:"since"`
+
+	uncodedFalseOff bool // see stored.go
 }
+
+// FalseOff reports whether the device has called a running node off.
+func (f FenceState) FalseOff() bool { return f.Cause == cause.FalseOff.Code || f.uncodedFalseOff }
 
 // Events of fence devices.
 const (
@@ -43,7 +50,7 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 	if known && old.Failed == failed && old.Cause == c.Cause {
 		return
 	}
-	if c.Cause == cause.OffFailed.Code && cause.FalseOff.Matches(old.Cause, old.Failed) { // the distrust must stay
+	if c.Cause == cause.OffFailed.Code && old.FalseOff() { // the distrust must stay
 		return
 	}
 	since := t.at()
@@ -51,7 +58,7 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 		since = old.Since // same outage, different reason
 	}
 	t.s.FenceChecks = copyMap(t.s.FenceChecks)
-	t.s.FenceChecks[c.Device] = FenceState{Failed: failed, Cause: c.Cause, Since: since}
+	t.s.FenceChecks[c.Device] = FenceState{Failed: failed, Cause: c.Cause, Since: since, uncodedFalseOff: c.uncodedFalseOff}
 	t.fences = true
 	if c.Cause == cause.FalseOff.Code {
 		forgetSeenOn(t, func(device, _ string) bool { return device == c.Device })
@@ -67,7 +74,7 @@ func (t *tx) fenceCheck(c *FenceCheck) {
 }
 
 // fitFenceChecks drops the results of devices that were removed or changed. A false "off" stays until a check has
-// passed, because the change may not have mended it. Only format 11 has its code, so older daemons compute the same.
+// passed, because the change may not have mended it.
 func (t *tx) fitFenceChecks(old, d *cluster.Definition) {
 	if len(t.s.FenceChecks) == 0 {
 		return

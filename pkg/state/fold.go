@@ -15,8 +15,7 @@ const (
 	foldFor   = 6 * time.Hour // after that, each event is recorded once in this period
 )
 
-// folds reports whether an event is omitted. It depends on Group.Retry, which no daemon before format 9 can have, so
-// all replicas omit the same events.
+// folds reports whether an event is omitted.
 func (t *tx) folds(e *Event) bool {
 	if !slices.Contains(retryEvents, e.Name) {
 		return false

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
 
 // One table gives the severity and advice for every event that can enter the history.
@@ -44,15 +43,6 @@ func TestEveryEventIsKnown(t *testing.T) {
 	for _, k := range cluster.KnownEvents() {
 		if k.Kind == cluster.EventOfCluster && cluster.FindHappening(k.Name) == nil {
 			t.Errorf("the event %s has commands, and is not in the table of happenings", k.Name)
-		}
-	}
-}
-
-func TestNotifyingOnNewEventRequiresNewFormat(t *testing.T) {
-	for event, want := range map[string]int{"node_dead": 5, "problem_found": 10, "node_paused": 10, "decisions_lost": 12, "site_up_complete": 13} {
-		d := &cluster.Definition{Methods: []cluster.Method{{Name: "mail", Type: cluster.MethodNotify, Events: []string{event}}}}
-		if got := formats.OfDefinition(d); got != want {
-			t.Errorf("%s needs format %d, want %d", event, got, want)
 		}
 	}
 }

@@ -8,7 +8,7 @@ package state
 // floor rather than the number of the one valid certificate because a node that was away and has an older log must
 // still accept newer certificates, or no peer could ever bring it the newer log.
 //
-// Since format 9 the log also lists the digest of each member's key, so the CA's key, which is on every member and
+// The log also lists the digest of each member's key, so the CA's key, which is on every member and
 // every copy of its disk, grants no access by itself (pkg/identity/doc.go says how a node with an older
 // log still recognises the others).
 //
@@ -186,8 +186,8 @@ func (c *Certs) useKey(node, key string) {
 	c.Keys[node] = key
 }
 
-// revoke permanently voids the certificates of a removed node; a node that reuses the name gets a higher number. Until
-// some certificate has been numbered, there may be daemons that do not support this, and all must reach the same state.
+// revoke permanently voids the certificates of a removed node; a node that reuses the name gets a higher number. It does
+// nothing until some certificate has been numbered, because stored logs were applied that way.
 func (t *tx) revoke(name string) {
 	if t.s.Certs == nil {
 		return

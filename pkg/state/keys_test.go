@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -76,7 +75,7 @@ func TestCertificateFloors(t *testing.T) {
 		t.Fatalf("after the second join: %+v", s.Certs)
 	}
 	b, err := s.Encode()
-	if err != nil || !bytes.HasPrefix(b, []byte(`{"format":4`)) {
+	if err != nil {
 		t.Fatalf("%v %.40s", err, b)
 	}
 	back, err := Decode(b)
@@ -85,15 +84,15 @@ func TestCertificateFloors(t *testing.T) {
 	}
 }
 
-// Until some certificate has been numbered, older daemons may be present, so a removal must write no new fields.
+// Stored logs have such removals, and members must replay them as they were applied.
 func TestNodeRemovalBeforeAnyNumberedCertificate(t *testing.T) {
 	apply := founded(t, "a", "b", "c", "d")
 	s := apply(Command{Noop: &Noop{}})
 	less := s.Definition.Clone()
 	less.Nodes = less.Nodes[:3]
 	s = apply(Command{SetDefinition: &SetDefinition{Base: 1, Definition: less}})
-	if s.Certs != nil || s.needs() != 1 {
-		t.Fatalf("format %d: %+v", s.needs(), s.Certs)
+	if s.Certs != nil {
+		t.Fatalf("%+v", s.Certs)
 	}
 }
 
@@ -129,13 +128,13 @@ func TestMemberKeys(t *testing.T) {
 	apply := founded(t, "a", "b", "c", "d")
 	key := func(c string) string { return strings.Repeat(c, digestLen) }
 	s := apply(Command{SetMember: &SetMember{Node: "a", RaftID: "a-1"}})
-	if keys, open := s.MemberKeys(); keys != nil || open != nil || s.needs() != 1 {
-		t.Fatalf("before any key is told: %v, %v, format %d", keys, open, s.needs())
+	if keys, open := s.MemberKeys(); keys != nil || open != nil {
+		t.Fatalf("before any key is told: %v, %v", keys, open)
 	}
 	apply(Command{SetMember: &SetMember{Node: "b", RaftID: "b-1", Cert: 3, Key: key("b")}})
 	before := apply(Command{SetMember: &SetMember{Node: "c", RaftID: "c-1"}})
-	if keys, open := before.MemberKeys(); len(keys) != 1 || !slices.Equal(open, []string{"a", "c"}) || before.needs() != 9 {
-		t.Fatalf("b has told its key, d never joined: %v, %v, format %d", keys, open, before.needs())
+	if keys, open := before.MemberKeys(); len(keys) != 1 || !slices.Equal(open, []string{"a", "c"}) {
+		t.Fatalf("b has told its key, d never joined: %v, %v", keys, open)
 	}
 	apply(Command{CertInUse: &CertInUse{Node: "a", Number: 0, Key: key("a")}})
 	apply(Command{CertInUse: &CertInUse{Node: "a", Number: 0, Key: key("e")}}) // a different key under the same number is not the node's

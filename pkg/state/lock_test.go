@@ -427,22 +427,6 @@ func (m *lockModel) broken(before, after *State, c *Command, res Result) string 
 	return ""
 }
 
-func TestLocksRequireNewerFormat(t *testing.T) {
-	l := newLog(t, three())
-	l.up("n1", "n2", "n3")
-	if l.s.needs() >= 3 {
-		t.Fatal("a state without locks is written in the format of locks")
-	}
-	c := acquire("n1", 1, "db", LockExclusive, false)
-	if b, err := c.Encode(); err != nil || !bytes.HasPrefix(b, []byte(`{"format":3`)) {
-		t.Fatalf("%s %v", b, err)
-	}
-	l.open("n1", 1)
-	if l.s.needs() != 3 {
-		t.Fatal("a state with locks is written in a format that does not have them")
-	}
-}
-
 func TestDecodeRefusesBrokenLocks(t *testing.T) {
 	l := locksOf(t)
 	l.ok(acquire("n1", 1, "db", LockExclusive, false))

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 	"time"
@@ -34,21 +33,5 @@ func TestLoginLinkIsSingleUseAndExpiresAfterAnHour(t *testing.T) {
 		if _, r := Apply(tc.s, Entry{Index: tc.s.Index + 1, Term: 1, Command: c}); r.Refused == "" {
 			t.Errorf("%s opens the login", what)
 		}
-	}
-}
-
-func TestOlderDaemonsGetNoLogins(t *testing.T) {
-	for _, add := range []*ClientAdd{consoleAdd, loginAdd} {
-		c := Command{ClientAdd: add}
-		b, err := founded(t, "a")(c).Encode()
-		if err != nil || c.Needs() != 9 || !bytes.HasPrefix(b, []byte(`{"format":9`)) {
-			t.Fatalf("%s: %v, command of format %d, state %.20s", add.Name, err, c.Needs(), b)
-		}
-		if _, err := Decode(b); err != nil {
-			t.Error(err)
-		}
-	}
-	if got := (&Command{LoginOpen: loginOpen}).Needs(); got != 9 {
-		t.Errorf("using a link needs format %d", got)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state/envelope"
 )
 
 // Every later version must read the data stored by released versions without loss. testdata/released was written by the
@@ -88,6 +87,14 @@ func sameAfter(t *testing.T, old string, now []byte) {
 	}
 }
 
+func storedFormat(t *testing.T, line string) int {
+	var head struct{ Format int }
+	if err := json.Unmarshal([]byte(line), &head); err != nil {
+		t.Fatal(err)
+	}
+	return head.Format
+}
+
 func TestReleasedCommandsAreRead(t *testing.T) {
 	formats := map[int]bool{}
 	for _, line := range lines(t, "commands.jsonl") {
@@ -96,7 +103,7 @@ func TestReleasedCommandsAreRead(t *testing.T) {
 			t.Errorf("%v: %.300s", err, line)
 			continue
 		}
-		formats[c.Needs()] = true
+		formats[storedFormat(t, line)] = true
 		again, err := c.Encode()
 		if err != nil {
 			t.Errorf("%v: %.300s", err, line)
@@ -114,11 +121,7 @@ func TestReleasedCommandsAreRead(t *testing.T) {
 func TestReleasedStatesAreRead(t *testing.T) {
 	formats := map[int]bool{}
 	for _, line := range lines(t, "states.jsonl") {
-		var head envelope.Envelope
-		if err := json.Unmarshal([]byte(line), &head); err != nil {
-			t.Fatal(err)
-		}
-		formats[head.Format] = true
+		formats[storedFormat(t, line)] = true
 		s, err := Decode([]byte(line))
 		if err != nil {
 			t.Errorf("%v: %.300s", err, line)
@@ -149,7 +152,7 @@ func TestReleasedSamplesHaveAllKeysOfFormat11(t *testing.T) { samplesHaveAllKeys
 func TestReleasedSamplesHaveAllKeysOfFormat12(t *testing.T) { samplesHaveAllKeys(t, 12) }
 
 func samplesHaveAllKeys(t *testing.T, format int) {
-	text, err := os.ReadFile(filepath.Join("downgrade", "keys.txt"))
+	text, err := os.ReadFile(filepath.Join("testdata", "keys.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,14 +194,14 @@ func keysOf(t reflect.Type, path string, above []reflect.Type, out map[string]bo
 }
 
 // A key that was ever stored must not be renamed or removed, because the decoder refuses unknown keys. Older daemons
-// refuse a new key in the same way, so it needs its own format, which Needs and needs must report, or a half-upgraded
-// cluster stops. When you add a key, add it to downgrade/keys.txt too, with the format that introduced it.
+// refuse a new key in the same way, so it needs its own format, which isNew must report, or a half-upgraded
+// cluster stops. When you add a key, add it to testdata/keys.txt too, with the format that introduced it.
 func TestStoredKeys(t *testing.T) {
 	now := map[string]bool{}
 	keysOf(reflect.TypeFor[cluster.Definition](), "definition", nil, now)
 	keysOf(reflect.TypeFor[Command](), "command", []reflect.Type{reflect.TypeFor[cluster.Definition]()}, now)
 	keysOf(reflect.TypeFor[snapshot](), "state", []reflect.Type{reflect.TypeFor[cluster.Definition]()}, now)
-	text, err := os.ReadFile(filepath.Join("downgrade", "keys.txt"))
+	text, err := os.ReadFile(filepath.Join("testdata", "keys.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,8 +219,8 @@ func TestStoredKeys(t *testing.T) {
 	}
 	for key := range now {
 		if !stored[key] {
-			t.Errorf("the key %s is new: daemons before it refuse an entry that has it. Let Needs and needs ask for a newer format, and add the key "+
-				"to downgrade/keys.txt with that format", key)
+			t.Errorf("the key %s is new: daemons before it refuse an entry that has it. Let isNew report it, and add the key "+
+				"to testdata/keys.txt with format %d", key, Format)
 		}
 	}
 }

@@ -21,8 +21,8 @@ func TestRetryStatePersistsAcrossFailures(t *testing.T) {
 			Retry: &Retry{Tries: tries, Failed: l.at, At: l.at.Add(time.Minute)}}})
 	}
 	giveUp(1)
-	if r := l.s.Groups["a"].Retry; r == nil || r.Tries != 1 || r.At.IsZero() || l.s.needs() != 9 {
-		t.Fatalf("%+v, format %d", r, l.s.needs())
+	if r := l.s.Groups["a"].Retry; r == nil || r.Tries != 1 || r.At.IsZero() {
+		t.Fatalf("%+v", r)
 	}
 	l.state("a", "n1", Error)
 	if _, err := Decode(mustEncode(t, l.s)); err != nil {
@@ -44,24 +44,6 @@ func TestRetryStatePersistsAcrossFailures(t *testing.T) {
 		l.ok(c)
 		if r := l.s.Groups["a"].Retry; r != nil {
 			t.Errorf("after %s: %+v", what, r)
-		}
-	}
-}
-
-// Data that an older daemon does not know is written in the newest format, and everything else in the older one.
-func TestRetriesAndFormerBootsNeedFormat9(t *testing.T) {
-	for want, list := range map[int][]Command{
-		9: {{GiveUp: &GiveUp{Retry: &Retry{}}}, {Report: &Report{Former: 1}}},
-		1: {{GiveUp: &GiveUp{}}, {Report: &Report{Outcome: OutcomeFoundStopped}}},
-	} {
-		for _, c := range list {
-			b, err := c.Encode()
-			if err != nil || c.Needs() != want {
-				t.Errorf("%s: format %d, %v", b, c.Needs(), err)
-			}
-			if want == 1 && (strings.Contains(string(b), "retry") || strings.Contains(string(b), "former")) {
-				t.Errorf("an older daemon does not know a word of %s", b)
-			}
 		}
 	}
 }

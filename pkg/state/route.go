@@ -6,9 +6,6 @@ const (
 	EventRouteFailed = "route_failed"
 )
 
-// RouteFormat is the first format that has Routed.
-const RouteFormat = 13
-
 // Routed is a holder's report on the agents of its group's ROUTED_BY: all have succeeded, or one has kept failing.
 type Routed struct {
 	Node        string `json:"node"`

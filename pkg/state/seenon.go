@@ -3,7 +3,6 @@ package state
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 )
 
@@ -12,9 +11,6 @@ import (
 //
 // This only takes proofs away, so it cannot give a group two holders. The leader obeys it, and Apply does not check it,
 // because the log also has the proofs of releases that did not ask.
-
-// SeenOnFormat is the format that brought SeenOn.
-const SeenOnFormat = 14
 
 // SeenOn records that a power switch has reported a boot of a node as on.
 type SeenOn struct {
@@ -30,7 +26,7 @@ type SeenOn struct {
 func (s *State) NewSeenOn(d *cluster.FenceDevice, node string) *Command {
 	n := s.Nodes[node]
 	if n == nil || n.Incarnation == 0 || n.Migration != nil || d.Storage || !d.Switches() || slices.Contains(n.SeenOnBy, d.Name) ||
-		s.callsRunningNodesOff(d.Name) || len(s.BehindFormat(SeenOnFormat)) > 0 {
+		s.FenceChecks[d.Name].FalseOff() || !s.Upgraded() {
 		return nil
 	}
 	return &Command{SeenOn: &SeenOn{Device: d.Name, Node: node, BootID: n.BootID, Version: s.DefinitionVersion}}
@@ -39,19 +35,14 @@ func (s *State) NewSeenOn(d *cluster.FenceDevice, node string) *Command {
 // DoubtsOff returns why the "off" of a power switch does not show that the node is off, or "" if it does.
 func (s *State) DoubtsOff(device, node string) string {
 	switch n := s.Nodes[node]; {
-	case s.callsRunningNodesOff(device):
+	case s.FenceChecks[device].FalseOff():
 		return "has called a running node off"
 	case n != nil && n.Unaccounted != nil: // the log may have forgotten a boot
 		return "has not reported node " + node + " as on since the cluster started"
-	case n != nil && slices.Contains(n.SeenOnBy, device), len(s.BehindFormat(SeenOnFormat)) > 0: // an older member keeps the answers out of the log
+	case n != nil && slices.Contains(n.SeenOnBy, device), !s.Upgraded(): // a member of the last release keeps the answers out of the log
 		return ""
 	}
 	return "has not reported node " + node + " as on since that node booted or migrated"
-}
-
-func (s *State) callsRunningNodesOff(device string) bool {
-	last := s.FenceChecks[device]
-	return cause.FalseOff.Matches(last.Cause, last.Failed)
 }
 
 func applySeenOn(t *tx, c *SeenOn) {

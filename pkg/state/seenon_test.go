@@ -58,8 +58,8 @@ func TestOffIsBelievedOnlyOfWhatWasSeenOn(t *testing.T) {
 			t.Fatal("a device that was never asked is believed")
 		}
 		commands(*l.s.NewSeenOn(&l.s.Definition.FenceDevices[0], "n1"))(l)
-		if l.s.DoubtsOff("sw", "n2") == "" || l.s.needs() != SeenOnFormat {
-			t.Fatalf("the answer counts for another node, or in format %d", l.s.needs())
+		if l.s.DoubtsOff("sw", "n2") == "" || formatOf(l.s) != Format {
+			t.Fatalf("the answer counts for another node, or in format %d", formatOf(l.s))
 		}
 		c.then(l)
 		if doubt := l.s.DoubtsOff("sw", "n1"); (doubt == "") != c.believed {

@@ -13,9 +13,6 @@ import (
 //
 // No lease, proof or Acquire reads this. It can only make a start fail, so it cannot give a group two holders.
 
-// ServedFormat is the format that brought Served.
-const ServedFormat = 14
-
 // Served is the identity of the data that a resource had when it last served.
 type Served struct {
 	ID string `json:"id"`

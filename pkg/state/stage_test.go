@@ -103,10 +103,6 @@ func TestStageRefusesStaleBase(t *testing.T) {
 	x.do(&Command{SetDefinition: &SetDefinition{Base: v, Definition: live}}, "")
 	x.do(&Command{Stage: &Stage{Base: v, Definition: mine}}, "was made from version 1, the newest is 2")
 	x.do(&Command{Stage: &Stage{Base: v + 1, Definition: x.changed("later")}}, "")
-	c := &Command{Stage: &Stage{Base: v, Definition: mine}}
-	if without := (&Command{Stage: &Stage{Definition: mine}}); c.Needs() != 6 || without.Needs() != 2 {
-		t.Errorf("they need the formats %d and %d", c.Needs(), without.Needs())
-	}
 }
 
 func TestUndo(t *testing.T) {

@@ -11,30 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/ring"
 )
 
-// Format is the newest version of the snapshot and command encoding that this code writes. It reads all older ones, and writes
-// the oldest that can say what is to be said (format.go), so that nodes of two versions go on together.
-//
-//	1  the first
-//	2  definitions with volume groups, exports, a repository, agents, methods, waivers, and settings of the verification and of staging; staged definitions
-//	3  locks and their sessions
-//	4  a repository volume that is lost, and the backup that takes its place; what becomes of a node that was taken for dead; commands around events;
-//	   numbers of certificates, their rotation and that of the gossip key; file collections and free commands
-//	5  what running groups have gained and lost with a definition, until their nodes have done it; methods that tell of events; critical volume groups
-//	6  a staged change names the version of the active definition that it was made from; clients' certificates
-//	7  whether fence devices answer; fence devices that take disks away, and proofs that say that they did; events of the administrator's own;
-//	   the rotation of the CA; an order of groups; groups with all file systems of their volume groups, and with raw disks
-//	8  a group that is being released to stay offline is started after that, if the operator wants it by then
-//	9  a group that nobody could take is tried again by itself; a node that has booted frees what its earlier boot held group by group;
-//	   applications that do not run as they should, and their restart where they are; the keys of members
-//	10 known failures that nodes report (package concern); the tolerance, migrations, numbered Armed facts;
-//	   conditions, witnesses, groups that stay apart; the copies of replicated resources
-//	11 a node has its own copy kept; groups that move away wait for a silent node
-//	12 nodes that are not accounted for since a cold start; decisions that a restored snapshot has lost;
-//	   nodes that are to be switched on again; the setting for bad links; sites
-//	13 the turn for the maintenance of a machine; the events that complete those of sites
-//	14 the data that last served; the boots that power switches have reported as on
-const Format = 14
-
 // A State is everything that the log has decided. It is immutable: Apply returns a new State that shares the unchanged
 // parts. It is safe for concurrent use. The zero value (or New) is the state before the first entry.
 type State struct {

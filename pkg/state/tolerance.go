@@ -8,7 +8,7 @@ import (
 )
 
 // Tolerance returns how long the node's silence is tolerated. An empty name stands for any node that is not migrating.
-// The result is 0 in profiles without a tolerance, and while an older daemon is in the cluster.
+// The result is 0 in profiles without a tolerance.
 func Tolerance(s *State, node string) time.Duration {
 	if Migrating(s, node) {
 		return max(timingChoice(s).Tolerance, lease.MigrationTolerance)
@@ -42,18 +42,11 @@ func InForce(s *State, node string) lease.Params {
 	return Timings(s, node)
 }
 
-// NumbersFacts reports whether all daemons understand the tolerance, and with it numbered Armed facts.
-func NumbersFacts(s *State) bool { return len(s.BehindFormat(10)) == 0 }
-
 func timingChoice(s *State) lease.Choice {
 	if s.Definition == nil {
 		return lease.Choice{}
 	}
-	c := cluster.TimingChoice(s.Definition)
-	if c.Implied && !NumbersFacts(s) { // an explicit tolerance keeps older daemons out
-		c.Tolerance = 0
-	}
-	return c
+	return cluster.TimingChoice(s.Definition)
 }
 
 // SessionSoft returns the longest time that a node keeps the lock session without a grant.
@@ -101,18 +94,4 @@ func applyMigrate(t *tx, c *Migrate) {
 		t.node(c.Node).SeenOnBy = nil
 		t.event(EventMigration, c.Node, "", "%s has announced a live migration of node %s", t.by(), c.Node)
 	}
-}
-
-// usesTolerance reports whether the state uses any feature of this file that older daemons cannot read.
-func usesTolerance(s *State) bool {
-	uses := false
-	for _, n := range s.Nodes {
-		uses = uses || n.Migration != nil || n.ArmedNumber != 0
-	}
-	if s.Locks != nil {
-		for _, x := range s.Locks.Sessions {
-			uses = uses || x.Soft != 0
-		}
-	}
-	return uses
 }

@@ -35,7 +35,7 @@ func (l *timedLog) runs(node string, format int) {
 	l.do(Command{NodeBoot: &NodeBoot{Node: node, BootID: "b", AllStopped: true, Format: format}})
 }
 
-func TestDefaultToleranceWaitsForAllDaemons(t *testing.T) {
+func TestOnlyAMigrationChangesTheDefaultTolerance(t *testing.T) {
 	l := newTimedLog()
 	has := func(when string, tolerance, watchdog time.Duration) {
 		t.Helper()
@@ -44,9 +44,8 @@ func TestDefaultToleranceWaitsForAllDaemons(t *testing.T) {
 		}
 	}
 	has("all are new", 5*time.Second, 7*time.Second)
-	l.runs("n2", 9)
-	has("an old daemon is back", 0, 5*time.Second)
-	l.runs("n2", Format)
+	l.runs("n2", 9) // as after an upgrade of all nodes at once, until it has booted
+	has("the log names an old format", 5*time.Second, 7*time.Second)
 	l.do(Command{Migrate: &Migrate{Node: "n2"}})
 	has("another node migrates", 5*time.Second, 7*time.Second)
 	l.do(Command{Migrate: &Migrate{Node: "n1"}})
@@ -99,7 +98,7 @@ func (n *pacedNode) look() lease.Look {
 	n.now++
 	return lease.Look{Now: n.now, Want: n.want, Subject: lease.Subject{Node: "n1", Incarnation: 1}, CaughtUp: true, Current: true,
 		Deadman: lease.Deadman{Armed: true, Class: lease.Independent, Device: n.device, Counted: n.device},
-		Logged:  self.Armed, Number: self.ArmedNumber, Numbers: true}
+		Logged:  self.Armed, Number: self.ArmedNumber}
 }
 
 func (n *pacedNode) pass() {

@@ -1,12 +1,8 @@
 package state
 
 import (
-	"strings"
 	"time"
 )
-
-// TurnFormat is the format that brought turns.
-const TurnFormat = 13
 
 // A Turn lets one owner take one machine out for maintenance. The cluster has at most one, and only EndTurn or the
 // node's removal ends it: neither a boot nor a silence says that the work on the machine is over.
@@ -37,14 +33,6 @@ func (t *Turn) Is(node, owner string) bool { return t != nil && t.Node == node &
 // Obstacle says whose turn it is, and how to end it.
 func (t *Turn) Obstacle() string {
 	return t.Owner + " has the turn for the maintenance of " + t.Node + ". Wait for its end. If that work is over, run: clmgr stop turn " + t.Node
-}
-
-// TooOldForTurns names the daemons that know no turns, or returns "".
-func (s *State) TooOldForTurns() string {
-	if behind := s.BehindFormat(TurnFormat); len(behind) > 0 {
-		return "the daemon of " + strings.Join(behind, ", ") + " is too old for turns: upgrade it first"
-	}
-	return ""
 }
 
 // RefusesTurn returns why the log would refuse the command, or "".

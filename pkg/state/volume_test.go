@@ -70,8 +70,4 @@ func TestReplaceVolume(t *testing.T) {
 	off.Settings.NoRepositoryReplacement = true
 	do(Command{SetDefinition: &SetDefinition{Base: s.DefinitionVersion, Definition: off}}, "")
 	do(replace(two, tri, 3), "REPOSITORY_AUTO_REPLACE is false")
-	c := replace(two, tri, 3)
-	if c.Needs() != 4 || s.needs() != 4 {
-		t.Errorf("an older daemon is given what it does not understand: %d, %d", c.Needs(), s.needs())
-	}
 }

@@ -138,7 +138,7 @@ func lacks(st *api.Status, p *api.Problem, class, name string) bool {
 	case cause.GroupsTogether.Code:
 		return listed(g.Name) || slices.ContainsFunc(g.ApartFrom, listed)
 	case cause.GroupRecovering.Code:
-		return g.Recovery != nil && !g.Recovery.Again && hinders(st, g, p.Why, class, name)
+		return g.Recovery != nil && !g.Recovery.Again && hinders(g, class, name)
 	case cause.GroupNowhere.Code:
 		if LacksData(st, g) != nil {
 			return !g.Copies.LacksSource() && listed(g.Name)
@@ -147,18 +147,15 @@ func lacks(st *api.Status, p *api.Problem, class, name string) bool {
 		if bar != nil {
 			return class == aGroup && bar.Kind == api.ConditionGroup && slices.Contains(bar.Checks, name)
 		}
-		return hinders(st, g, p.Why, class, name)
+		return hinders(g, class, name)
 	case cause.NoTakeover.Code:
-		return hinders(st, g, p.Why, class, name)
+		return hinders(g, class, name)
 	}
 	return false
 }
 
-// hinders reports whether an object is among the obstacles of a group. An older daemon names them only in its reason.
-func hinders(st *api.Status, g *api.Group, reason, class, name string) bool {
-	if st.Cluster.Findings == nil {
-		return cause.ReleasedMentions(reason, name)
-	}
+// hinders reports whether an object is among the obstacles of a group.
+func hinders(g *api.Group, class, name string) bool {
 	return slices.Contains(g.Obstacles, api.Obstacle{Class: class, Name: name})
 }
 

@@ -20,6 +20,13 @@ func TestCausesGroupProblems(t *testing.T) {
 		return api.Problem{Code: "network_down", Severity: api.SeverityWarning, Object: name, Node: node}
 	}
 	votes := api.Problem{Code: "quorum_risk", Severity: api.SeverityWarning, Object: "votes"}
+	obstacles := map[string][2][]api.Obstacle{ // of a and b
+		"two crashes":                      {{{Class: aNode, Name: "n10"}}},
+		"a failed start has its own cause": {{{Class: aNode, Name: "n1"}}, {{Class: aNode, Name: "n1"}}},
+		"a child and its parent":           {nil, {{Class: aGroup, Name: "a"}}},
+		"groups that name each other":      {{{Class: aGroup, Name: "b"}}, {{Class: aGroup, Name: "a"}}},
+		"networks":                         {{{Class: aNetwork, Name: "lan"}}},
+	}
 	for _, tc := range []struct {
 		name     string
 		problems []api.Problem
@@ -36,6 +43,7 @@ func TestCausesGroupProblems(t *testing.T) {
 		{"the same reason", []api.Problem{group("group_error", "a", "n1", "no disk"), group("group_error", "b", "n1", "no disk"),
 			group("group_error", "c", "n1", "no script")}, "a+b c"},
 	} {
+		st.Groups[0].Obstacles, st.Groups[1].Obstacles = obstacles[tc.name][0], obstacles[tc.name][1]
 		var got []string
 		for _, c := range Causes(st, tc.problems) {
 			names := c.Root.Object

@@ -109,7 +109,7 @@ func conditionFailed(j *judge) {
 // onlyStandbyFails reports whether a warning about a condition already says that a group has lost its only standby.
 func (j *judge) onlyStandbyFails(g *api.Group) bool {
 	return len(g.Nodes) == 2 && slices.ContainsFunc(j.also[subject{aGroup, g.Name}], func(p api.Problem) bool {
-		return p.Code == cause.ConditionFailed.Code && hinders(j.st, g, g.NoTakeover.Why, aCondition, p.Object)
+		return p.Code == cause.ConditionFailed.Code && hinders(g, aCondition, p.Object)
 	})
 }
 

@@ -91,6 +91,7 @@ func TestFailedConditionCountsForItsGroupAndNodeOnly(t *testing.T) {
 	st := well()
 	fails(proxied(st), time.Minute, "node2")
 	st.Groups[0].NoTakeover = &api.NoTakeover{Node: "node1", Why: "proxy has failed on node2", Command: queryProxy} // it would only repeat that
+	st.Groups[0].Obstacles = []api.Obstacle{{Class: aCondition, Name: "proxy"}}
 	v := Judge(st)
 	for s, want := range map[subject]int{{aGroup, "app_rg"}: 1, {aNode, "node2"}: 1, {aCondition, "proxy"}: 1, {aGroup, "db_rg"}: 0, {aNode, "node1"}: 0} {
 		if got := v.About(s.class, s.name); len(got) != want {

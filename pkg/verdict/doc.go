@@ -17,7 +17,7 @@
 // and verdict.ProblemOf turn the value into the released forms for the log, the executors and the API.
 //
 // Two roads lead to `clmgr check`: the typed fields of the status, which the rules of pkg/verdict read, and the
-// concerns. Warnings and Quorum.Risk repeat some of that as text, for older clients.
+// concerns. Warnings and Quorum.Risk repeat some of that as text, for scripts.
 //
 // verdict.Entries joins the problems that have one cause, and those that differ only in the names of their groups.
 // `check -v`, the console and pkg/verdict/overview (for `clmgr status` and `clstat`) show these entries. Each forecast

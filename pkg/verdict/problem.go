@@ -34,29 +34,3 @@ func WarningOf(c *api.Cluster, text string) api.Problem {
 func takeRemedy(p, behind *api.Problem) {
 	p.Why, p.Advice, p.Command, p.Risky = behind.Why, behind.Advice, behind.Command, behind.Risky
 }
-
-// findingsOf returns the daemon's own findings. An older daemon sends only their sentences.
-func findingsOf(st *api.Status) (out []api.Problem) {
-	c := &st.Cluster
-	if c.Findings != nil {
-		return c.Findings
-	}
-	if q := &c.Quorum; q.Risk != "" {
-		what, advice := cause.SplitReleasedRisk(q.Risk, q.Command)
-		out = append(out, api.Problem{Code: cause.QuorumRisk.Code, Severity: api.SeverityWarning, Class: aCluster, Object: c.Name,
-			What: what, Advice: advice, Command: q.Command})
-	}
-	shown := []string{c.Quorum.Warning()}
-	for i := range st.Fences {
-		shown = append(shown, st.Fences[i].Warning())
-	}
-	for i := range c.Backups {
-		shown = append(shown, c.Backups[i].Warning())
-	}
-	for _, w := range c.Warnings {
-		if !slices.Contains(shown, w) {
-			out = append(out, WarningOf(c, w))
-		}
-	}
-	return out
-}

@@ -47,8 +47,7 @@ func cutOff(j *judge) {
 	}
 }
 
-// starting comes before noQuorum, because a daemon without the definition watches no node, and so hears none. It also
-// covers an older daemon, which calls its empty state current.
+// starting comes before noQuorum, because a daemon without the definition watches no node, and so hears none.
 func starting(j *judge) {
 	if c := &j.st.Cluster; len(j.st.Nodes) == 0 && c.Leader != "" && len(c.Quorum.RefusedBy) == 0 {
 		j.add(j.ofCluster(cause.StateUnread))
@@ -246,10 +245,8 @@ func groupNowhere(j *judge) {
 			c.Kind = cause.GroupHeldUp
 		case g.Forecast != "":
 			c = c.OfKind(cause.GroupStartsSoon).With("forecast", g.Forecast)
-		case g.Suspended && g.Wanted != "":
+		case g.Suspended:
 			c.Kind = cause.SuspendedNowhere
-		case g.Wanted == "": // an older daemon does not say whether the operator wants it so
-			c.Kind = cause.GroupPerhapsUnwanted
 		}
 		j.add(c)
 	})

@@ -18,7 +18,7 @@ func noTakeover(j *judge) {
 // there is no better node.
 func (j *judge) lastResort(g *api.Group) bool {
 	return slices.ContainsFunc(j.st.Conditions, func(c api.Condition) bool {
-		return !c.Required && len(c.Where(api.ConditionFails)) > 0 && hinders(j.st, g, g.NoTakeover.Why, aCondition, c.Name)
+		return !c.Required && len(c.Where(api.ConditionFails)) > 0 && hinders(g, aCondition, c.Name)
 	})
 }
 

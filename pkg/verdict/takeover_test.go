@@ -12,6 +12,7 @@ func TestStandbyOfLastResortIsNotDenied(t *testing.T) {
 		st := well()
 		st.Conditions = []api.Condition{{Name: "gw", Required: required, Nodes: []api.ConditionResult{{Node: "node2", State: api.ConditionFails}}}}
 		st.Groups[0].NoTakeover = &api.NoTakeover{Node: "node1", Why: "gw fails on node2"}
+		st.Groups[0].Obstacles = []api.Obstacle{{Class: aCondition, Name: "gw"}}
 		var what string
 		for _, p := range Judge(st).Problems {
 			if p.Code == "no_takeover" {

@@ -273,7 +273,7 @@ type judge struct {
 }
 
 func newJudge(st *api.Status) *judge {
-	return &judge{st: st, findings: findingsOf(st), seen: map[string]bool{}, also: map[subject][]api.Problem{}}
+	return &judge{st: st, findings: st.Cluster.Findings, seen: map[string]bool{}, also: map[subject][]api.Problem{}}
 }
 
 // alsoAbout lets About find a problem under an object that it does not name as its own.

@@ -192,8 +192,7 @@ var scenarios = []scenario{
 		"Services run, with a warning: node3 is down (and 1 more problem)", "clmgr query node node3"},
 	{"node stopped by the operator", func(st *api.Status) { st.Nodes[2].State = api.NodeOffline }, api.SeverityOK, "node_stopped", "All is well", "clmgr online node node3"},
 	{"volume unformatted", func(st *api.Status) {
-		st.Cluster.Quorum.Risk, st.Cluster.Quorum.Command = "the volume is not formatted: if node1 fails, nothing moves. Format it", "clmgr format repository repo"
-		st.Cluster.Warnings = []string{st.Cluster.Quorum.Risk}
+		st.Cluster.Findings = []api.Problem{unformatted}
 	}, api.SeverityWarning, "quorum_risk", "if node1 fails, nothing moves", "clmgr format repository repo"},
 	{"fence device broken", func(st *api.Status) {
 		st.Fences[0].State = api.FenceDown
@@ -208,11 +207,13 @@ var scenarios = []scenario{
 		st.Cluster.Warnings = []string{st.Cluster.Backups[0].Warning()}
 	}, api.SeverityWarning, "backup_unusable", "the backup repository spare", "clmgr query repository spare"},
 	{"network down", func(st *api.Status) { st.Nodes[1].Networks[0].State = api.Down }, api.SeverityWarning, "network_down", "network net1 is down on node2", "clmgr query node node2"},
-	{"a warning of the daemon", func(st *api.Status) { st.Cluster.Warnings = []string{"the deadman cannot be reached"} }, api.SeverityWarning, "warning",
+	{"a warning of the daemon", func(st *api.Status) {
+		st.Cluster.Findings = []api.Problem{WarningOf(&st.Cluster, "the deadman cannot be reached")}
+	}, api.SeverityWarning, "warning",
 		"the deadman cannot be reached", "clmgr verify cluster"},
 	{"a remark of the deadman", func(st *api.Status) {
-		st.Cluster.Warnings = []string{"no memory is locked"}
-		st.Cluster.Remarks = st.Cluster.Warnings
+		st.Cluster.Remarks = []string{"no memory is locked"}
+		st.Cluster.Findings = []api.Problem{WarningOf(&st.Cluster, "no memory is locked")}
 	}, api.SeverityOK, "remark",
 		"All is well", "clmgr verify cluster"},
 	{"staged changes", func(st *api.Status) { st.Cluster.Unsynced = true }, api.SeverityOK, "unsynced", "All is well", "clmgr sync cluster"},
@@ -315,16 +316,6 @@ func TestServicesComeFirst(t *testing.T) {
 	}
 }
 
-// An older daemon does not report what the operator wants, so a group that runs nowhere gets only a warning.
-func TestOfflineGroupOnOlderDaemonIsWarning(t *testing.T) {
-	st := well()
-	offline(&st.Groups[0])
-	st.Groups[0].Wanted = ""
-	if v := Judge(st); v.Severity != api.SeverityWarning {
-		t.Errorf("%+v", v)
-	}
-}
-
 func TestLinesAreWrapped(t *testing.T) {
 	st := well()
 	since := noon.Add(-20 * time.Minute)
@@ -367,9 +358,8 @@ func TestProblemsAreNotDuplicated(t *testing.T) {
 	if v := Judge(st); len(v.Problems) != 1 {
 		t.Errorf("%+v", v.Problems)
 	}
-	st.Cluster.Quorum.Risk, st.Cluster.Quorum.Command = "the volume is not formatted. Format it: clmgr format repository r", "clmgr format repository r"
-	st.Cluster.Warnings = []string{st.Cluster.Quorum.Warning()}
-	if v := Judge(st); len(v.Problems) != 1 || Next(&v.Problems[0]) != "Format it: clmgr format repository r" {
+	st.Cluster.Findings = []api.Problem{unformatted}
+	if v := Judge(st); len(v.Problems) != 1 || Next(&v.Problems[0]) != "Format it: clmgr format repository repo" {
 		t.Errorf("%+v", v.Problems)
 	}
 }
@@ -433,3 +423,6 @@ func TestServiceThatDoesNotAnswerIsNotSaidToRun(t *testing.T) {
 		}
 	}
 }
+
+var unformatted = api.Problem{Code: "quorum_risk", Severity: api.SeverityWarning, Class: aCluster, Object: "c",
+	What: "the volume is not formatted: if node1 fails, nothing moves", Advice: "Format it", Command: "clmgr format repository repo"}

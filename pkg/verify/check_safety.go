@@ -240,7 +240,7 @@ func checkDeadmanWarnings(in *Input, h *hits) {
 		for _, w := range f.Deadman.Warnings {
 			found := h.add(n.Name, "node "+n.Name, "%s", w)
 			for _, k := range []*cause.Kind{cause.WatchdogStoppable, cause.WatchdogUntested, cause.WatchdogInSoftware} {
-				if k.Matches(f.Deadman.Causes[w], w) {
+				if f.Deadman.Causes[w] == k.Code {
 					found.fixed(k.New().On(n.Name).Advice())
 				}
 			}

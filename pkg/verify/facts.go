@@ -37,7 +37,7 @@ type Facts struct {
 	Power      map[string]Power     `json:"power,omitempty"`   // by "device/node": what fence devices answered
 	Methods    map[string]MethodRun `json:"methods,omitempty"` // by the method's name
 	// Targets gives, for each network that is not private, the reason why no probe target answers the node, or "" if
-	// one does. An older daemon leaves it out.
+	// one does.
 	Targets map[string]string `json:"targets,omitempty"`
 	// Agents lists the problems that the node found with the agents and units of its groups.
 	Agents []AgentFinding `json:"agents,omitempty"`
@@ -74,10 +74,10 @@ type Facts struct {
 	// FileSizeLimit is the size in bytes at which the files of the daemon and its children end, or 0.
 	FileSizeLimit uint64 `json:"file_size_limit,omitempty"`
 
-	// Worker says why clworker cannot be run. It is empty if it can, or if the daemon is older.
+	// Worker says why clworker cannot be run. It is empty if it can.
 	Worker string `json:"worker,omitempty"`
 
-	// NodeFile says why a daemon would refuse the node file as it is now. It is empty if the daemon is older.
+	// NodeFile says why a daemon would refuse the node file as it is now.
 	NodeFile string `json:"node_file,omitempty"`
 
 	// Servers has the addresses of the NFS servers from which repository files are mounted, by repository.
@@ -228,7 +228,7 @@ type Deadman struct {
 type Daemon struct {
 	Port, GossipPort int
 	Metrics          string
-	ListensAnywhere  bool            // on all addresses of the machine; older daemons do not report it
+	ListensAnywhere  bool            // on all addresses of the machine
 	Files            map[string]File // its own directories and keys, by purpose
 	Running          []string        // groups that it holds, as far as it knows
 }

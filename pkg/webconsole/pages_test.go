@@ -148,7 +148,7 @@ func TestPagesWorkWithAnOlderDaemon(t *testing.T) {
 		answers(b, api.CallSettings, api.Settings{}, unknown)
 		answers(b, api.CallTimeline, api.Timeline{}, unknown)
 		answers(b, api.CallLastVerification, api.LastVerification{}, unknown)
-		answers(b, api.CallPreview, api.Preview{}, api.Errorf(api.CodeInvalid, `there is no preview of the operation "restart"`))
+		answers(b, api.CallPreview, api.Preview{}, (&api.PreviewRequest{Op: "added later"}).Check())
 	})
 	br.shows("1/", "All is well", "? Verification not known")
 	br.shows("1/group?n=db_rg", "running on node1 10.77.1.100", "The settings are not known", "may be older")

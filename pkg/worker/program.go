@@ -65,7 +65,7 @@ func Unusable(path string, cause error) error {
 }
 
 // Exec replaces this process with clworker, and returns only if that fails. The process keeps its id and its standard
-// input, which the daemons of older versions rely on.
+// input.
 func Exec(args []string) error {
 	path, err := Path()
 	if err != nil {

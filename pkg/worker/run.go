@@ -110,7 +110,7 @@ func Stream(ctx context.Context, w io.Writer, args ...string) error {
 	return nil
 }
 
-// wantsCode is set in the environment by Stream. People and released daemons get only the text.
+// wantsCode is set in the environment by Stream. People get only the text.
 const wantsCode = "CLWORKER_SEND_CODE"
 
 // PrintFailure writes the error with which clworker ends. For Stream, a zero byte and the error's code follow.

@@ -130,7 +130,7 @@ func TestOrderArrivesOnlyOnStandardInput(t *testing.T) {
 }
 
 func TestStreamReportsFailureAfterOutput(t *testing.T) {
-	write(t, beside(t), "#!/bin/sh\necho \"$@\"; echo the image is damaged >&2; exit 1\n", 0o755)
+	write(t, beside(t), "#!/bin/sh\necho \"$@\"; printf 'it is damaged\\n\\000"+cause.ImageCorrupt.Code+"' >&2; exit 1\n", 0o755)
 	var out strings.Builder
 	err := Stream(t.Context(), &out, "rescue", "send")
 	if out.String() != "rescue send\n" || !errors.Is(err, cause.ImageCorrupt) {

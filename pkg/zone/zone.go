@@ -3,7 +3,7 @@
 // database.
 //
 // The table is part of the replicated state's format, because state.Apply computes the times of fallback timers. A zone
-// whose rule changes must be withheld from older daemons, like a new attribute (pkg/state/formats).
+// whose rule changes must be withheld from the last release, like a new attribute (pkg/state/format.go).
 package zone
 
 import (

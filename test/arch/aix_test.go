@@ -62,7 +62,6 @@ var speaksOfBoth = map[string]string{
 	"pkg/executor/promotable/postgres/listen.go":  "the same",
 	"pkg/executor/promotable/postgres/restore.go": "the same",
 	"pkg/executor/promotable/postgres/survey.go":  "the same",
-	"pkg/executor/promotable/standin/main.go":     "the same",
 	"pkg/executor/drbd/files.go":                  "mirrored disks are refused on AIX",
 	"pkg/executor/drbd/kernel.go":                 "the same",
 	"pkg/agent/inspect/mirrors.go":                "the same",

@@ -71,8 +71,6 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"pkg/state/authority", ""},
 	{"pkg/state/locks", ""},
 	{"pkg/state/firing", "pkg/cluster pkg/zone"},
-	{"pkg/state/formats", "pkg/cluster"},
-	{"pkg/state/downgrade", "pkg/cluster pkg/state"},
 	{"pkg/state", "pkg/cluster pkg/era pkg/lease pkg/detector pkg/state/... pkg/zone"},
 	{"pkg/state/ring", ""},
 	{"pkg/state/envelope", ""},
@@ -292,7 +290,7 @@ var mayImport = []struct{ pkg, allowed string }{
 	{"cmd/clworker", "pkg/worker/... pkg/assistant/... pkg/footprint pkg/look pkg/host"},
 	{"cmd/clstrmgrd", "pkg/deadman pkg/agent pkg/agent/backup pkg/agent/feature pkg/agent/notices pkg/agent/machine pkg/agent/rebuild pkg/agent/update pkg/agent/witness pkg/config pkg/logfile pkg/metrics pkg/executor/... pkg/monitor pkg/host pkg/stall pkg/worker"},
 	{"cmd/cldeadman", "pkg/lease pkg/deadman/... pkg/host"},
-	{"cmd/clmgr", "pkg/executor/promotable/standin pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
+	{"cmd/clmgr", "pkg/api pkg/cli pkg/cli/session pkg/client pkg/scenario pkg/scheduler pkg/smit pkg/state pkg/host"},
 	{"cmd/clstat", "pkg/api pkg/client pkg/verdict/... pkg/host"},
 	{"cmd/clsnmp", "pkg/api pkg/client pkg/snmp/..."},
 	{"cmd/cllab", "pkg/lab/... pkg/api pkg/client pkg/cluster pkg/config pkg/lease"},
@@ -349,7 +347,7 @@ var core = []string{"pkg/lvm", "pkg/attribute", "pkg/backup", "pkg/cluster", "pk
 	"pkg/internal/gate", "pkg/scheduler/holdoff", "pkg/scheduler/measure", "pkg/scheduler/nodeplan", "pkg/scheduler/rework", "pkg/cluster/order", "pkg/cluster/condition",
 	"pkg/cluster/endpoint", "pkg/cluster/happening", "pkg/cluster/mirror", "pkg/cluster/shellwords", "pkg/cluster/typo", "pkg/state/copies", "pkg/state/authority",
 	"pkg/state/locks", "pkg/scheduler/decision", "pkg/scheduler/replicas", "pkg/scheduler/services",
-	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/state/formats", "pkg/look/drift", causes + "/objection"}
+	"pkg/state/firing", "pkg/state/clients", "pkg/state/concern", "pkg/look/drift", causes + "/objection"}
 
 // pureImports are the standard packages that the core may use.
 var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
@@ -199,28 +198,25 @@ func TestAnsibleGreenRunLeavesAWholeCluster(t *testing.T) {
 	}
 }
 
-// A released daemon knows no turns, and a patch may be the very upgrade that brings them.
+// A patch may be the upgrade of Holdfast itself.
 func TestAnsiblePatchesAReleasedCluster(t *testing.T) {
 	t.Parallel()
 	long(t)
-	if why := compat.Fifth.Missing(t); why != "" {
+	if why := compat.Newest().Missing(t); why != "" {
 		t.Skip(why)
 	}
 	c := newController(t, 2)
 	c.useShop()
 	node1 := c.all[0]
-	oldPackages(t, compat.Fifth, node1)
+	oldPackages(t, compat.Newest(), node1)
 	must(t, "mv", filepath.Join(node1.dir, "outside", oldVersion), c.path("released"))
 	c.play("site.yml", "-e", "holdfast_packages=released")
 	c.write("patch.yml", "- {hosts: all, become: true, gather_facts: false, roles: [{role: holdfast.ha.patch, holdfast_patch_tasks: updates.yml}]}\n")
 	c.write("updates.yml", "- holdfast.ha.package: {directory: dist, version: "+newVersion+", upgrade: true}\n")
-	for _, old := range []bool{true, false} {
-		out := c.play("patch.yml", "-e", "holdfast_patch_soak=1")
-		if warned := strings.Contains(out, "nothing keeps a second run"); warned != old {
-			t.Errorf("with released daemons: %v, but with a warning: %v\n%s", old, warned, out)
-		}
-		if used := slices.Contains(node1.storedFormats(), state.TurnFormat); used == old || node1.turn() != nil {
-			t.Errorf("with released daemons: %v, turns were used: %v, and %+v is left", old, used, node1.turn())
-		}
+	c.play("patch.yml", "-e", "holdfast_patch_soak=1")
+	events := node1.must("clmgr", "query", "events", "TAIL=1000")
+	if versions := node1.must("clmgr", "-a", "VERSION", "query", "node", "-v"); strings.Contains(versions, compat.Newest().String()) ||
+		strings.Count(events, "has the turn") != 2 || node1.turn() != nil {
+		t.Errorf("the turn %+v is left. The versions are:\n%s\n%s", node1.turn(), versions, events)
 	}
 }

@@ -19,8 +19,8 @@
 // fails unless a test notices.
 //
 // TestReverts puts random members back to snapshots of their disks, in three kinds of clusters (`-reverts 17 -seed n`).
-// TestRevertsDuringUpgrade does so beside a daemon of the newest release, TestRevertsBesideFourthRelease beside one of
-// 0.1.2416, and TestStandbyReverts under a client that writes to PostgreSQL. The lab copies directories, and imitates a
+// TestRevertsDuringUpgrade does so beside a daemon of the newest release, and TestStandbyReverts under a client that writes to
+// PostgreSQL. The lab copies directories, and imitates a
 // hypervisor by hiding that in the files' times.
 //
 // # Methods of the measurements

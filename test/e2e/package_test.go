@@ -17,7 +17,7 @@ import (
 const inherited = `umask; ulimit -c; ulimit -n; ulimit -l; cut -d' ' -f18,19 /proc/self/stat; cat /proc/self/oom_score_adj; grep Seccomp: /proc/self/status`
 
 // The test covers a cluster's life cycle on three machines, with the packages and the units that
-// docs/guides/getting-started.md recommends: install the first release, create the cluster, upgrade, reboot, power off, reload
+// docs/guides/getting-started.md recommends: install the last release, create the cluster, upgrade, reboot, power off, reload
 // the network, lose a machine, and remove. A client queries the service throughout.
 func TestPackages(t *testing.T) {
 	long(t)
@@ -25,7 +25,7 @@ func TestPackages(t *testing.T) {
 	began := time.Now()
 	all := machines(t, 3)
 	n1, n2, n3 := all[0], all[1], all[2]
-	genuine := oldPackages(t, compat.First, all...)
+	genuine := oldPackages(t, compat.Newest(), all...)
 	newPackages(t, all...)
 	prepare(all...)
 	for _, m := range all {
@@ -48,7 +48,7 @@ func TestPackages(t *testing.T) {
 	}
 	phase("the released version runs")
 
-	u := beginUpgrade(t, all, compat.First, genuine)
+	u := beginUpgrade(t, all, compat.Newest(), genuine)
 	u.install(n2)
 	u.install(n3)
 	u.install(n1)
@@ -57,7 +57,6 @@ func TestPackages(t *testing.T) {
 	readGuide(t, "docs/guides/getting-started.md").printed("node1", "clRGinfo", "", n1.terminal("clRGinfo", ""))
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "APPLICATIONS=demo")
-	u.useNewerFormat()
 	shutdowns(t, all)
 	phase("each was rebooted, then all were off together")
 	reloadNetwork(t, n1)

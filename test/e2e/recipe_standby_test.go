@@ -64,15 +64,15 @@ func TestRecipePostgreSQLStandby(t *testing.T) {
 	followStandbyRecipe(t, func(all []*machine) { together(all, func(m *machine) { m.install(newVersion) }) }, (*recipeCluster).useStandby)
 }
 
-// The third release ran the agent's actions. Its servers go on under new daemons, and both kinds hand over to each other.
-func TestStandbyUpgradesFromThirdRelease(t *testing.T) {
+// The servers of the last release go on under new daemons, and both kinds hand over to each other.
+func TestStandbyUpgradesFromNewestRelease(t *testing.T) {
 	t.Parallel()
 	long(t)
-	if why := compat.Third.Missing(t); why != "" {
+	if why := compat.Newest().Missing(t); why != "" {
 		t.Skip(why)
 	}
 	followStandbyRecipe(t, func(all []*machine) {
-		oldPackages(t, compat.Third, all...)
+		oldPackages(t, compat.Newest(), all...)
 		together(all, func(m *machine) { m.install(oldVersion) })
 	}, func(s *recipeCluster, all []*machine) {
 		node1, node2 := all[0], all[1]
@@ -92,7 +92,7 @@ func TestStandbyUpgradesFromThirdRelease(t *testing.T) {
 			s.serves(m)
 		}
 		upgrade(node2)
-		if f := node1.newestStoredFormat(); f > compat.Third.Format {
+		if f := node1.newestStoredFormat(); f > compat.Newest().Format {
 			t.Errorf("the log has format %d, which the witness cannot read", f)
 		}
 		node1.off()

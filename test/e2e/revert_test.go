@@ -64,8 +64,6 @@ type revertRun struct {
 
 	volumeWentBack bool // with them
 	volumeReverts  int
-
-	lacksFormat12 bool // the released daemon keeps lost decisions out of the log
 }
 
 // repositoryDisk is the name of the third member of two nodes.
@@ -126,13 +124,9 @@ func TestReverts(t *testing.T) {
 	})
 }
 
-func TestRevertsDuringUpgrade(t *testing.T) { revertDuringUpgrade(t, compat.Newest()) }
-
-// Beside a daemon of this release, starts wait for nobody.
-func TestRevertsBesideFourthRelease(t *testing.T) { revertDuringUpgrade(t, compat.Fourth) }
-
 // One member still runs the release. Upgraded members that were reverted follow any member that knows more and answers.
-func revertDuringUpgrade(t *testing.T, from compat.Release) {
+func TestRevertsDuringUpgrade(t *testing.T) {
+	from := compat.Newest()
 	t.Parallel()
 	long(t)
 	eachRevertLab(t, func(t *testing.T, seed uint64, s setup) {
@@ -415,29 +409,17 @@ func (r *revertRun) includes(newest, other change) bool {
 	return newest == other
 }
 
-// namesLoss waits for the warning. While a daemon lacks format 12, only the history can tell.
+// namesLoss waits for the warning.
 func (r *revertRun) namesLoss() {
 	r.await("the cluster names the lost decisions", func() string {
-		for _, n := range r.upgraded() {
-			if r.lacksFormat12 && r.historyNamesLoss(n) {
-				return ""
-			}
-		}
 		st := r.seen()
 		return lacks(len(r.knewBetter(st)) > 0, fmt.Sprintf("its problems are %+v", st.Problems))
 	})
-	if !r.lacksFormat12 {
-		r.await("clmgr check names them", func() string {
-			result := r.run("node1", "clmgr", "check", "-v")
-			return lacks(result.Code != 0 && strings.Contains(result.Stdout, "clmgr clear node"), result.Stdout+result.Stderr)
-		})
-		r.t.Log(r.run("node1", "clmgr", "check").Stdout)
-	}
-}
-
-func (r *revertRun) historyNamesLoss(node string) bool {
-	list, err := r.clients[node].Events(r.ctx(), 0, 1000)
-	return err == nil && slices.ContainsFunc(list.Events, func(e api.Event) bool { return e.Kind == state.EventDecisionsLost })
+	r.await("clmgr check names them", func() string {
+		result := r.run("node1", "clmgr", "check", "-v")
+		return lacks(result.Code != 0 && strings.Contains(result.Stdout, "clmgr clear node"), result.Stdout+result.Stderr)
+	})
+	r.t.Log(r.run("node1", "clmgr", "check").Stdout)
 }
 
 // knewBetter lists the nodes that have reported lost decisions since the last revert.

@@ -17,43 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-// While one member runs the fourth release, an upgraded node whose decisions were forgotten still drops its history and
-// says so. The log gets nothing that the release cannot read. After the last upgrade a cold start waits for an absent
-// node, and says for which.
-func TestColdStartsWaitAfterLastUpgrade(t *testing.T) {
-	t.Parallel()
-	long(t)
-	r := beginMixed(t, compat.Fourth, 1, revertLabs["three"], "node1")
-	r.forgetTakeover(isOff) // if it were only cut off, the group could run twice
-	if !r.comesBack() {
-		t.Error("the reverted members have not gone on without node2")
-	}
-	r.storesOnly(compat.Fourth.Format)
-
-	holder := r.online(group)
-	pid := r.appPID(holder)
-	r.upgrade("node1")
-	r.await("the log uses the new format", func() string {
-		return lacks(r.newestFormatOf("node1") > compat.Fourth.Format, "it does not")
-	})
-	if r.online(group) != holder || r.appPID(holder) != pid {
-		t.Error("the last upgrade has restarted the group")
-	}
-
-	r.place("node1")
-	r.crashAll()
-	r.boot("node1")
-	r.boot("node3")
-	r.explains("node1", group, "node2 has not answered since the cluster's start")
-	r.await("node1 serves", func() string { return lacks(r.serves("node1"), "it does not") })
-	r.happened(0, state.EventNodeAbsent, "node2")
-}
-
 // beginMixed starts a cluster with a release, and upgrades all members but one. If none is named, the dice choose it.
 func beginMixed(t *testing.T, from compat.Release, seed uint64, s setup, released string) *revertRun {
 	s.programs = upgradablePrograms(t, from)
 	r := beginReverts(t, seed, s)
-	r.lacksFormat12 = from.Format < compat.Fifth.Format
 	if r.released = released; released == "" {
 		r.released = r.shuffled(r.nodes...)[0]
 	}

@@ -10,16 +10,11 @@ import (
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
-func TestUpgradeUnderWritingClient(t *testing.T) { upgradeUnderWritingClient(t, compat.Newest()) }
-
-func TestUpgradeFromFourthReleaseUnderWritingClient(t *testing.T) {
-	upgradeUnderWritingClient(t, compat.Fourth)
-}
-
 // The release runs the recipe for PostgreSQL on two nodes with a repository disk. Both are upgraded as
 // docs/tasks/upgrade.md says, while a client writes. The node that serves goes first, so that the cluster is mixed while
 // a new daemon holds what an old one has started.
-func upgradeUnderWritingClient(t *testing.T, from compat.Release) {
+func TestUpgradeUnderWritingClient(t *testing.T) {
+	from := compat.Newest()
 	long(t)
 	t.Parallel()
 	if why := from.Missing(t); why != "" {
@@ -33,7 +28,7 @@ func upgradeUnderWritingClient(t *testing.T, from compat.Release) {
 	node1.must("clmgr", "modify", "cluster", "PORT_PROBES=false")
 	s.settled("the release has started the service", node1)
 	definition := node1.must("clmgr", "export")
-	for _, want := range []string{"port: 5432", "pg_hba.conf", "no_port_probes: true"} { // the keys of format 11
+	for _, want := range []string{"port: 5432", "pg_hba.conf", "no_port_probes: true"} {
 		if !strings.Contains(definition, want) {
 			t.Errorf("the definition lacks %q:\n%s", want, definition)
 		}

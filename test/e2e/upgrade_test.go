@@ -25,48 +25,33 @@ const servingSettings = `daemon off; pid /run/demo.pid; events {}
 http { access_log /run/demo.log; server { listen 8070; return 200; } }
 `
 
-// needsFormat10 is a change that needs the third release.
-var needsFormat10 = []string{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45"}
-
-// replicatesData needs the third release. An older leader would start such a group on a stale copy.
-var replicatesData = []string{"clmgr", "-f", "add", "resource_group", "db", "NODES=node2,node3", "ADDRESS=10.78.1.101", "AGENT=ocf:heartbeat:pgsql",
-	"PROMOTABLE=true", "PARAMS=pgdata:/srv/db"}
-
-// needFormat11 are changes that need the fourth release.
-var needFormat11 = [][]string{
-	{"clmgr", "modify", "cluster", "LOST_SERVER=take_disks"},
-	{"clmgr", "modify", "cluster", "PORT_PROBES=false"},
-	{"clmgr", "modify", "application_controller", "demo", "CONFIG=/etc/demo.conf"},
+// lastReleaseChanges use what the later releases have added, so that the new daemons must read it from an old one's log.
+var lastReleaseChanges = [][]string{
+	{"clmgr", "modify", "application_controller", "demo", "MONITOR_TIMEOUT=45", "CONFIG=/etc/demo.conf"},
+	{"clmgr", "modify", "cluster", "LOST_SERVER=take_disks", "PORT_PROBES=false"},
 	{"clmgr", "modify", "resource_group", "demo_rg", "PORT=8070"},
 	{"clmgr", "modify", "resource_group", "demo_rg", "URL=http://localhost:8070/"},
 	{"clmgr", "add", "condition", "limited", "SCRIPT=/usr/bin/true", "TIMEOUT=1"},
 	{"clmgr", "add", "condition", "detached", "SCRIPT=/usr/bin/true", "DETACHED=true"},
 	{"clmgr", "add", "application_controller", "told", "STARTSCRIPT=/usr/bin/true", "STOPSCRIPT=/usr/bin/true", "DETACHED=true", "SEQUENCE=vrrp"},
+	{"clmgr", "modify", "node", "node1", "SITE=north"},
+	{"clmgr", "modify", "node", "node2", "SITE=north"},
+	{"clmgr", "modify", "node", "node3", "SITE=south"},
+	{"clmgr", "modify", "cluster", "DIALECT=powerha", "BAD_LINK=move"},
+	{"clmgr", "add", "site", "north"},
+	{"clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=true", "ASSISTANT=/usr/bin/true", "STANDBY_ASSISTANT=/usr/bin/true"},
 }
 
-// needFormat12 are changes that need the fifth release.
-var needFormat12 = [][]string{
-	{"clmgr", "modify", "cluster", "DIALECT=powerha"},
-	{"clmgr", "modify", "cluster", "BAD_LINK=move"},
-	{"clmgr", "add", "site", "north"},
-	{"clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=true"},
-	{"clmgr", "modify", "application_controller", "demo", "ASSISTANT=/usr/bin/true", "STANDBY_ASSISTANT=/usr/bin/true"},
-}
+// needsUpgrade is a change that the last release cannot read.
+var needsUpgrade = []string{"clmgr", "modify", "resource_group", "demo_rg", "NFS_STATE=none"}
 
 // oldClmgr is the release's clmgr, as on a workstation that is upgraded later.
 const oldClmgr = "/root/old/clmgr"
 
-func TestUpgradeFromNewestRelease(t *testing.T) { upgradeFrom(t, compat.Newest()) }
-
-func TestUpgradeFromFourthRelease(t *testing.T) { upgradeFrom(t, compat.Fourth) }
-
-func TestUpgradeFromThirdRelease(t *testing.T) { upgradeFrom(t, compat.Third) }
-
-func TestUpgradeFromSecondRelease(t *testing.T) { upgradeFrom(t, compat.Second) }
-
-// upgradeFrom upgrades the packages of a release node by node under running groups. In between, old and new daemons
-// hand a group to each other and survive a crash. TestPackages upgrades from the first release.
-func upgradeFrom(t *testing.T, from compat.Release) {
+// The packages of the last release are upgraded node by node under running groups. In between, old and new daemons hand a
+// group to each other and survive a crash.
+func TestUpgradeFromNewestRelease(t *testing.T) {
+	from := compat.Newest()
 	long(t)
 	t.Parallel()
 	if why := from.Missing(t); why != "" {
@@ -87,35 +72,16 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "FALLBACK=NFB", "APPLICATIONS=demo")
 	n2.await("the unit runs", n2.runsDemo)
-	useFormat11 := func() {
-		for _, change := range needFormat11 {
-			n1.must(change...)
-		}
-		n1.mustHaveFormat(compat.Fourth.Format)
-	}
-	hasFormat11 := from.Format >= compat.Fourth.Format
-	if hasFormat11 { // the new daemons must read what the released ones have written
-		useFormat11()
-	}
-	if from.Format >= compat.Fourth.Format { // only a note, until a site has that name
-		for node, site := range map[string]string{"node1": "north", "node2": "north", "node3": "south"} {
-			n1.must("clmgr", "modify", "node", node, "SITE="+site)
-		}
-	}
-	useFormat12 := func() {
-		for _, change := range needFormat12 {
-			n1.must(change...)
-		}
-		n1.mustHaveFormat(compat.Fifth.Format)
-	}
-	hasFormat12 := from.Format >= compat.Fifth.Format
-	if hasFormat12 {
-		useFormat12()
+	for _, change := range lastReleaseChanges {
+		n1.must(change...)
 	}
 	definition := n1.must("clmgr", "export")
 
 	u := beginUpgrade(t, all, from, true)
 	u.install(n2)
+	if out := n2.must("clmgr", "simulate", "--live", "crash node1"); !strings.Contains(out, "shop_rg") {
+		t.Errorf("clmgr simulates: %s", out)
+	}
 	// The new daemon stops a group that the old one has started, and then takes it over from an old daemon that
 	// crashes.
 	n1.must("clmgr", "move", "resource_group", "demo_rg", "NODE=node3")
@@ -128,23 +94,8 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	n3.await("the old node is back", n3.takesPart)
 
 	u.install(n3)
-	var refused [][]string
-	if from.Format < compat.Sixth.Format {
-		refused = append(refused, takesTurn, probesPort)
-	}
-	if !hasFormat12 {
-		refused = append(refused, needFormat12...)
-	}
-	if !hasFormat11 {
-		refused = append(refused, needFormat11...)
-	}
-	if from.Format < compat.Third.Format {
-		refused = append(refused, needsFormat10, replicatesData)
-	}
-	for _, change := range refused {
-		if out, err := n2.try(change...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
-			t.Errorf("%s, which the daemon of node1 would not understand: %v: %s", change, err, out)
-		}
+	if out, err := n2.try(needsUpgrade...); err == nil || !strings.Contains(out, "node1") || !strings.Contains(out, "upgrade") {
+		t.Errorf("a change that the daemon of node1 would not understand: %v: %s", err, out)
 	}
 	u.install(n1)
 	// node1 has been serving since the old release, under the same arming.
@@ -162,7 +113,6 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 		}
 	}
 	n1.must(takesTurn...)
-	n1.mustHaveFormat(state.TurnFormat)
 	n1.must(probesPort...)
 	listener := n1.shell("until curl -sf http://127.0.0.1:62000; do sleep 0.1; done; pgrep -u nobody -f probe-port")
 	n1.must("systemctl", "restart", "holdfast")
@@ -170,17 +120,12 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	if now := n1.must("pgrep", "-u", "nobody", "-f", "probe-port"); now != listener {
 		t.Errorf("the listener of the probe port was %s, and is %s after a restart of the daemon", listener, now)
 	}
-	// No released clmgr reads a definition with a key that it does not know.
-	n1.must("clmgr", "modify", "resource_group", "shop_rg", "PROBE_PORT=")
-	u.useNewerFormat() // the released clmgr reads a state that has a turn
+	n1.must(oldClmgr, "query", "resource_group", "shop_rg")
+	n1.must(needsUpgrade...)
+	n1.mustHaveFormat(state.Format)
 	n2.must("clmgr", "stop", "turn")
 	n2.must("truncate", "-s", "0", "/run/demo.log")
-	if !hasFormat11 {
-		useFormat11()
-	}
-	if hasFormat12 {
-		n1.must("clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=false")
-	}
+	n1.must("clmgr", "modify", "application_controller", "demo", "MONITORS_SUSPENDED=false")
 	n2.await("the monitor asks the unit that runs since the upgrade", func() string {
 		if out := n2.must("cat", "/run/demo.log"); !strings.Contains(out, `"holdfast"`) {
 			return "its log is: " + out
@@ -197,15 +142,11 @@ func upgradeFrom(t *testing.T, from compat.Release) {
 	if got := n2.must("cat", "/run/shop-node"); strings.TrimSpace(got) != "node2 node2" { // its node file has no name
 		t.Errorf("the start script's HOLDFAST_NODE and LOCALNODENAME are %q", got)
 	}
-	if !hasFormat12 {
-		useFormat12()
-	}
 	if twice := n1.twice(); twice != "" {
 		t.Errorf("the application ran twice: %s", twice)
 	}
 }
 
-// These need format 13.
 var (
 	takesTurn  = []string{"clmgr", "start", "turn", "node3"}
 	probesPort = []string{"clmgr", "modify", "resource_group", "shop_rg", "PROBE_PORT=62000"}
@@ -284,29 +225,6 @@ func (u *upgrade) end() {
 	}
 	if r := u.client.report(); r.First != r.Last && r.First.PID != r.Last.PID {
 		u.t.Errorf("the upgrade cost a restart of the application: %+v answered first, %+v last", r.First, r.Last)
-	}
-}
-
-// useNewerFormat makes a change that needs format 10, and tries the release's clmgr before and after it. The
-// cluster must have the application demo.
-func (u *upgrade) useNewerFormat() {
-	u.t.Helper()
-	n1 := u.all[0]
-	n1.must(oldClmgr, "test", "cluster")
-	n1.must(oldClmgr, "query", "resource_group", "shop_rg")
-	n1.must(needsFormat10...)
-	n1.mustHaveFormat(max(compat.Third.Format, u.from.Format))
-	for _, clmgr := range []string{oldClmgr, "clmgr"} {
-		if out := n1.must(clmgr, "simulate", "--live", "crash node1"); !strings.Contains(out, "shop_rg") {
-			u.t.Errorf("%s simulates: %s", clmgr, out)
-		}
-	}
-	if !u.genuine || u.from.Format >= compat.Third.Format {
-		return
-	}
-	// It would write the definition back without the attribute that it does not know.
-	if out, err := n1.try(oldClmgr, "modify", "resource_group", "shop_rg", "PRIORITY=3"); err == nil || !strings.Contains(out, "older than the daemon") {
-		u.t.Errorf("the old clmgr changes a definition that it cannot read: %v: %s", err, out)
 	}
 }
 

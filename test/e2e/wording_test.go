@@ -56,7 +56,7 @@ func TestNonsenseCatalogueChangesNothing(t *testing.T) {
 		t.Run("released daemon on "+released, func(t *testing.T) {
 			programs := garbledPrograms(t)
 			if released != "none" {
-				useReleasedDaemon(t, compat.Third, programs, released)
+				useReleasedDaemon(t, compat.Newest(), programs, released)
 			}
 			t.Parallel() // only now, so that no build runs beside a lab
 			w := begin(t, setup{programs: programs, nodes: 2, fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed,

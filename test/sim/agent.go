@@ -421,9 +421,7 @@ func (a *agent) nodePass(v *state.State, now lease.Instant) {
 	}
 	a.reconcileDeadman(v)
 	if inc := a.knownIncarnation(v); inc != 0 {
-		if a.incarnation = inc; v.Node(a.name).Format != a.n.format {
-			a.once("version", &state.Command{NodeBoot: &state.NodeBoot{Node: a.name, BootID: a.m.bootID, Life: a.life, Format: a.n.format}})
-		}
+		a.incarnation = inc
 	} else if (a.incarnation == 0 || a.unknown) && a.s.parted == 0 {
 		a.beginIntroduction()
 	}

@@ -134,7 +134,7 @@ func (a *agent) follow(node string, theirs rememberReply) {
 
 // ahead returns the end of the longest log that this member must reach before it votes or stands.
 func (a *agent) ahead() (end era.Position) {
-	if a.s.older || a.w.bug.lacks(BugNoAhead) {
+	if a.w.bug.lacks(BugNoAhead) {
 		return end
 	}
 	for _, l := range a.memory.ahead {

@@ -37,7 +37,7 @@ func (s *server) stand(o voting.Occasion) bool {
 func (s *server) lags(end era.Position) bool { return end.Before(s.a.ahead()) }
 
 func (s *server) mayVote(other string, term uint64, end era.Position) bool {
-	return s.older || s.w.bug.lacks(BugAnyVote) || s.isHost(other) || s.voter.MayVote(term, end)
+	return s.w.bug.lacks(BugAnyVote) || s.isHost(other) || s.voter.MayVote(term, end)
 }
 
 // screenVote answers a request for a vote that raft must not grant, and reports whether it did.

@@ -61,7 +61,6 @@ const (
 	BugSilentLocks    = "silence ends lock sessions"
 	BugSettings       = "settings changed under an arming"
 	BugLateFact       = "a late short fact is taken"
-	BugUpgrade        = "an upgrade drops the stored settings"
 	BugOldHost        = "a switch is used during a migration"
 	BugWitnessLeads   = "a witness keeps the lead"
 	BugWitnessNeeded  = "a witness has a node's vote"
@@ -135,8 +134,6 @@ var Bugs = []*Bug{
 	{Name: BugStuckLeader, Attack: "B6", Faults: []string{"loop of the leader"}},
 	{Name: BugLateFact, Attack: "A4", Faults: []string{"late short fact"}, Only: true, Quiet: []string{"armed", "pet"}, Class: lease.Independent,
 		Define: unswitched, Entry: plant.AnyFact},
-	{Name: BugUpgrade, Attack: "A4", Faults: []string{"upgrade"}, Only: true, Quiet: []string{"armed", "pet"}, Class: lease.Independent,
-		Define: unswitched, Nodes: 3},
 	{Name: BugOldHost, Attack: "P1", Faults: []string{"migration"}, Only: true, Class: lease.Independent, Define: switched},
 	{Name: BugWitnessLeads, Faults: []string{"newest entry on the witness"}, Only: true, Nodes: 2, Define: witnessed(false), Check: checkWitness},
 	{Name: "the log takes a witness for a node", Faults: []string{"crash of a holder"}, Only: true, Nodes: 2, Define: witnessed(false),

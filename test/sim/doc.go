@@ -58,7 +58,7 @@
 //     killed; a node's marks reveal an older volume.
 //   - Conditions: fail on one node or on all, flap, are edited; reports that are late, lost or repeated.
 //   - The rest: fence devices that fail, are slow, or call a migrated machine off; operators; changes of the definition
-//     and its timings; an upgrade; wall clocks that jump.
+//     and its timings; wall clocks that jump.
 //
 // # Reverts
 //
@@ -77,7 +77,7 @@
 //   - change of timings or power switches, migration, or watchdog that counts twice or rounds up;
 //   - UNMANAGED group, deadman mode e, or deadman of class process;
 //   - image from before a change of the voters;
-//   - forced configuration, or older daemon.
+//   - forced configuration.
 //
 // # What is checked
 //

@@ -65,10 +65,6 @@ func (a *agent) commit(c *state.Command, done func(state.Result, error)) {
 	if c.At.IsZero() {
 		c.At = a.w.wall(a.n)
 	}
-	if len(a.view().BehindFormat(c.Needs())) > 0 {
-		a.w.post(a.p, a.w.soon(), "too new", func() { done(state.Result{Refused: "an older daemon takes part"}, nil) })
-		return
-	}
 	if p := c.Proof; p != nil && p.Kind == state.ProofOperator && p.Incarnation == 0 {
 		if n := a.view().Node(p.Node); n != nil {
 			copied := *p

@@ -464,7 +464,6 @@ func allFaults() []fault {
 
 		// Timings that change under running groups.
 		{"definition", 5, func(w *world) bool { return w.redefine(draw.Timings(w.fr, w.newest.Definition)) }},
-		{"upgrade", 3, upgrade},
 		{"late short fact", 2, lateShortFact},
 		{"migration", 2, migration},
 

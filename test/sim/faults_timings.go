@@ -69,25 +69,6 @@ func stallAll(w *world, d time.Duration) bool {
 	return true
 }
 
-// upgrade replaces the daemons. The last one restarts again when the new timings are requested, and its node fails
-// before it can record them in the log.
-func upgrade(w *world) bool {
-	last := w.holderNode()
-	if last.format == state.Format {
-		return false
-	}
-	for _, n := range w.nodes {
-		n.format = state.Format
-	}
-	if a := last.current(); a != nil {
-		a.report(&state.Command{NodeBoot: &state.NodeBoot{Node: a.name, BootID: a.m.bootID, Life: a.life, Format: state.Format}},
-			time.Second, func(state.Result, bool) {})
-	}
-	last.m.killAgent("upgrade")
-	abandonAfterRestart(w, last)
-	return true
-}
-
 // abandonAfterRestart makes the node fail soon after its next daemon has connected, while that daemon's first fact is
 // delayed.
 func abandonAfterRestart(w *world, n *node) {

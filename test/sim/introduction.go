@@ -112,7 +112,7 @@ func (a *agent) boot(from string, req bootRequest, reply func(bootReply)) {
 		return
 	}
 	a.commit(&state.Command{By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.bootID, Life: req.life, Replaces: req.replaces,
-		AllStopped: req.allStopped, Anew: req.anew, Reset: req.reset, Format: a.w.byName[from].format, Version: "sim"}}, func(r state.Result, err error) {
+		AllStopped: req.allStopped, Anew: req.anew, Reset: req.reset, Format: state.Format, Version: "sim"}}, func(r state.Result, err error) {
 		switch {
 		case err != nil:
 			reply(bootReply{leader: "?"})

@@ -376,7 +376,7 @@ func (a *agent) leadPass(l *leadership, v *state.State, now lease.Instant) {
 		return
 	}
 	batch := a.findings(l, v, now)
-	if v.NeedsCold(l.term) { // the last older daemon has been upgraded in this term
+	if v.NeedsCold(l.term) { // the cluster was founded in this term
 		batch = append(batch, leader.Proposal{Command: a.cold(l)})
 	}
 	if len(batch) == 0 {
@@ -414,7 +414,7 @@ func (a *agent) plan(l *leadership, v *state.State, now lease.Instant) []leader.
 	var out []leader.Proposal
 	for i := range res.Decisions {
 		c := res.Decisions[i].Command()
-		v.SetAnew(&c)
+		v.SetSwitches(&c)
 		out = append(out, leader.Proposal{Command: &c})
 	}
 	return out

@@ -54,8 +54,8 @@ func TestBadLinkIsLeftWhileTheMembersPortIsShut(t *testing.T) {
 	})
 }
 
-func TestUpgradedClusterOnlyGetsAdvice(t *testing.T) {
-	onSwitch(t, layout{nodes: two, upgraded: true}, 3, func(w *switchboard) {
+func TestClusterThatWantsAdviceMovesNothing(t *testing.T) {
+	onSwitch(t, layout{nodes: two, advises: true}, 3, func(w *switchboard) {
 		w.lose(0.3, "n1")
 		w.expect(2*time.Minute, "n1:link_lossy")
 		if c := w.shown()["n1:link_lossy"]; c.Command != "clmgr move resource_group db NODE=n2" || !strings.Contains(c.Advice, "BAD_LINK=move") {
@@ -225,7 +225,7 @@ func TestNobodyIsBlamedWithoutProof(t *testing.T) {
 		"30 % on all":       {layout{nodes: two}, all(0.3), 10 * time.Minute, "path_lossy"},
 		"a bad router":      {layout{nodes: three}, func(w *switchboard) { w.lose(0.3, "router"); w.loseAll(0.01) }, 10 * time.Minute, ""},
 		"no third party":    {layout{nodes: two, noRouter: true}, set("n1", port{loss: 0.3}), 10 * time.Minute, "path_lossy"},
-		"an older standby":  {layout{nodes: two, older: "n2"}, set("n1", port{loss: 0.3}), 5 * time.Minute, ""}, // it warns itself
+		"a mute standby":    {layout{nodes: two, mute: "n2"}, set("n1", port{loss: 0.3}), 5 * time.Minute, ""}, // it warns itself
 		"a ration on the router": {layout{nodes: two}, func(w *switchboard) {
 			w.ports["router"].gap = time.Second
 			w.lose(0.01, "n1")
@@ -236,7 +236,7 @@ func TestNobodyIsBlamedWithoutProof(t *testing.T) {
 		}, 10 * time.Minute, "path_lossy"},
 		"a firewall that drops pings":       {layout{nodes: three}, set("n1", port{pingLoss: 1}), 20 * time.Minute, ""},
 		"a firewall that rations pings":     {layout{nodes: three}, set("n1", port{pingLoss: 0.5, loss: 0.01}), 20 * time.Minute, ""},
-		"the same, beside an older daemon":  {layout{nodes: three, older: "n2"}, set("n1", port{pingLoss: 0.5}), 10 * time.Minute, ""},
+		"the same, beside a mute daemon":    {layout{nodes: three, mute: "n2"}, set("n1", port{pingLoss: 0.5}), 10 * time.Minute, ""},
 		"a firewall that rations datagrams": {layout{nodes: three, noRouter: true}, set("n1", port{udpLoss: 0.5}), 10 * time.Minute, ""},
 		"a long queue":                      {layout{nodes: three}, set("n1", port{delay: 2 * time.Second, rate: 5e5}), 5 * time.Minute, "path_slow"},
 		"a starved machine":                 {layout{nodes: three, noRouter: true}, set("n1", port{pause: 2 * time.Second}), 10 * time.Minute, ""},
@@ -332,7 +332,7 @@ func TestAddressLeavesBadInterfaceAndGroupStays(t *testing.T) {
 		w.during(2 * time.Minute)
 		w.expect(time.Second, "n1:link_on_trial")
 	})
-	onSwitch(t, layout{nodes: two, second: true, upgraded: true}, 5, func(w *switchboard) {
+	onSwitch(t, layout{nodes: two, second: true, advises: true}, 5, func(w *switchboard) {
 		w.lose(0.3, "eth1")
 		w.expect(3*time.Minute, "n1:interface_lossy")
 	})
@@ -351,11 +351,11 @@ func TestLastingFaultOfAPathIsShownUntilItEnds(t *testing.T) {
 		{"path_slow", port{delay: time.Second}, 20 * time.Second},
 		{"no_direct_path", port{shut: true}, 20 * time.Second},
 	} {
-		for _, older := range []string{"", "n2"} {
-			if older != "" && c.code == "path_lossy" { // that daemon warns itself
+		for _, mute := range []string{"", "n2"} {
+			if mute != "" && c.code == "path_lossy" { // that daemon warns itself
 				continue
 			}
-			onSwitch(t, layout{nodes: two, noRouter: true, older: older}, 3, func(w *switchboard) {
+			onSwitch(t, layout{nodes: two, noRouter: true, mute: mute}, 3, func(w *switchboard) {
 				*w.ports["n2"] = c.fault
 				w.during(c.after)
 				for range 200 {

@@ -50,8 +50,8 @@ type layout struct {
 	noRouter   bool
 	noARP      bool   // as on AIX
 	second     bool   // n1 has a second interface
-	upgraded   bool   // an older release has created the cluster
-	older      string // a node whose daemon returns no datagram, and gives no figures
+	advises    bool   // BAD_LINK=advise
+	mute       string // a node whose daemon returns no datagram, and gives no figures
 	noCounters bool
 	north      int  // that many nodes stand in the site north, with the router, and the others in south
 	third      bool // but the last one stands in a third place, which has links of its own
@@ -109,8 +109,8 @@ func onSwitch(t *testing.T, l layout, seeds uint64, test func(w *switchboard)) {
 		d.Defaults()
 		w.view = &state.State{Definition: d, DefinitionVersion: 1, Nodes: map[string]*state.Node{}, Groups: map[string]*state.Group{
 			"db": {Instances: map[string]*state.Instance{"n1": {Held: true, State: state.Online, Incarnation: 1}}}}}
-		if !l.upgraded {
-			w.view.ClusterID = "8d77b026-a569-8b09-ba63-92ab85dedd4b"
+		if l.advises {
+			d.Settings.BadLink = cluster.BadLinkAdvise
 		}
 		for _, name := range names {
 			w.ports[name], w.view.Nodes[name] = &port{}, &state.Node{Name: name, Incarnation: 1, Format: state.Format, Services: state.ServicesOn}
@@ -185,7 +185,7 @@ func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answere
 	}
 	switch at = w.now.Add(took); p.Kind {
 	case loss.Echo:
-		if at, wait = far.awake(at), time.Hour; p.Party == w.older {
+		if at, wait = far.awake(at), time.Hour; p.Party == w.mute {
 			passes = 0
 		}
 	case loss.Neighbour:
@@ -220,7 +220,7 @@ func (w *switchboard) step() {
 			return d.at <= w.now
 		})
 		second := (int(time.Duration(w.now)/linkStep)+3*i)%10 == 0 || own.pause > 0
-		if second && s.name != w.older {
+		if second && s.name != w.mute {
 			w.judge(s)
 		}
 		if !second && !s.closely {
@@ -251,7 +251,7 @@ func (w *switchboard) judge(s *station) {
 	}
 	f := s.link.Judge(loss.Read(&s.table, n, w.now), w.view, time.Time{})
 	for _, other := range w.stations {
-		if slices.Contains(f.Ask, other.name) && other.name != w.older {
+		if slices.Contains(f.Ask, other.name) && other.name != w.mute {
 			s.link.Heard(other.name, loss.Proof(&other.table, "net1", f.Seconds, w.now), w.now)
 		}
 	}

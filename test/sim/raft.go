@@ -120,7 +120,6 @@ type server struct {
 	shown     uint64 // raft's in-memory term; only a planted fault reads it
 	confirmed *lease.Confirmations
 	voter     *era.Voter
-	older     bool // its daemon knows no eras
 
 	stampAtOpen uint64
 	parted      lease.Instant // when a leader contradicted what is committed here
@@ -139,7 +138,7 @@ func newServer(a *agent) *server {
 	d := &a.n.disk.raft
 	s := &server{a: a, w: a.w, disk: d, top: d.term, shown: d.term, commit: d.snap, view: d.snapOf, started: a.m.clock(),
 		confirmed: lease.NewConfirmations(a.m.clock()), applied: d.at(d.snap), stampAtOpen: d.stamped(),
-		voter: era.NewVoter(a.memory.start, false), older: a.n.format < state.Format && a.n != a.w.volume}
+		voter: era.NewVoter(a.memory.start, false)}
 	if a.w.bug.is(BugVoterAge) {
 		s.confirmed = lease.NewConfirmations(a.m.origin) // anything this process cannot know counts as old as the boot
 	}
@@ -327,7 +326,7 @@ func (s *server) countVote(voter string, pre, ok bool, term, theirs uint64) {
 	stands := s.role == candidate && s.pre == pre && (pre && term == s.disk.term+1 || !pre && term == s.disk.term)
 	switch newEra := !pre && theirs > term && era.Opens(theirs+1); {
 	case newEra && !stands: // raft no longer reads the answers
-	case newEra && !s.older:
+	case newEra:
 		s.openEra(term)
 	case theirs > s.disk.term:
 		s.setTerm(theirs)
@@ -746,17 +745,10 @@ func (s *server) confirm(leader *server, term uint64, admits *era.Admission) con
 	if s.w.bug.is(BugElectionT0) {
 		top = s.shown
 	}
-	switch {
-	case term < top:
-	case leader.older:
-		s.voter.Follow(term)
-	case admits != nil:
+	if term >= top && admits != nil {
 		s.voter.Take(*admits)
 	}
-	reply := confirmReply{server: s.a.name, term: term, hosted: s.isHost(leader.a.name)}
-	if !leader.older && !s.older {
-		reply.newcomer = s.voter.Newcomer(term)
-	}
+	reply := confirmReply{server: s.a.name, term: term, hosted: s.isHost(leader.a.name), newcomer: s.voter.Newcomer(term)}
 	if s.hung && term > top {
 		s.confirmed.Confirm(term, now)
 		return reply

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
@@ -107,7 +106,6 @@ func newWorld(o Options, stats *Stats) *world {
 	}
 	w.history, w.truth, w.ops = &history{newest: state.New(), book: newLedger(w)}, newTruth(w), &operators{w: w}
 	w.histories = []*history{w.history}
-	old := w.fr.IntN(5) == 0 && o.Bug == nil && !w.reverts && formats.OfDefinition(w.def0) <= 9 || o.Bug != nil && slices.Contains(o.Bug.Faults, "upgrade")
 	for i := range w.def0.Nodes {
 		n := &node{w: w, name: w.def0.Nodes[i].Name, index: i, class: lease.Independent, netDown: map[string]bool{}, late: map[string]time.Duration{}, again: map[string]time.Duration{},
 			witness: w.def0.Nodes[i].Witness, failing: map[string]bool{},
@@ -115,12 +113,9 @@ func newWorld(o Options, stats *Stats) *world {
 		if w.fr.IntN(7) == 0 {
 			n.class = lease.Process
 		}
-		n.format, n.longest, n.grain = state.Format, time.Hour, time.Second
+		n.longest, n.grain = time.Hour, time.Second
 		if o.Bug == nil {
 			n.longest, n.grain = draw.Pick(w.fr, time.Hour, time.Hour, 16*time.Second), draw.Pick(w.fr, time.Second, time.Second, time.Second, 4*time.Second)
-		}
-		if old {
-			n.format = 9
 		}
 		if o.Bug != nil && o.Bug.Class != "" {
 			n.class = o.Bug.Class

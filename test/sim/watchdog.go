@@ -18,7 +18,7 @@ import (
 func (a *agent) settingsNow() deadman.Settings {
 	d, want := &a.n.disk, deadman.Settings{Params: a.params, Mode: deadmanMode(a.view())}
 	switch {
-	case a.w.bug.is(BugSettings), a.w.bug.is(BugUpgrade) && d.given == short(d.given) && a.n.format == state.Format:
+	case a.w.bug.is(BugSettings):
 		want.Params = state.Timings(a.w.newest, a.name)
 		want.Mode = deadmanMode(a.w.newest)
 		d.given = want
@@ -102,7 +102,7 @@ func (a *agent) pacerLook(v *state.State) lease.Look {
 	info := a.dm.info()
 	l := lease.Look{Now: a.now(), Want: deadman.Settings{Params: a.params, Mode: deadmanMode(v)}, CaughtUp: a.caughtUp,
 		Deadman: lease.Deadman{Armed: a.armed, Class: info.Class, Device: info.Device, Counted: info.Watchdog},
-		Subject: lease.Subject{Node: a.name, Incarnation: a.incarnation}, Numbers: state.NumbersFacts(v)}
+		Subject: lease.Subject{Node: a.name, Incarnation: a.incarnation}}
 	if a.w.bug.is(BugClassProcess) {
 		l.Deadman.Class = lease.Independent
 	}

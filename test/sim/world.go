@@ -288,7 +288,6 @@ type node struct {
 	exec        execFaults
 	fence       fenceFaults
 	migrated    *machine      // its switch points at the host that this machine has left
-	format      int           // of its daemon
 	longest     time.Duration // the longest timeout that its watchdog accepts
 	grain       time.Duration // its watchdog rounds timeouts up to a multiple of this
 	netDown     map[string]bool

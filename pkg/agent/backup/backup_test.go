@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/archive/catalog"
 	rules "github.com/holdfast-ha/holdfast/pkg/backup"
+	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
@@ -160,6 +161,9 @@ func (r *rig) run(ctx context.Context, node string, c executor.Command) executor
 	}
 	if out.Error = fail; o.Do == "look" && o.Store == "/var" {
 		out.Error = "it is on the file system of the state"
+	}
+	if fail == catalog.ErrNoStore.Error() {
+		out.Cause = cause.NoStore.Code
 	}
 	b, err := json.Marshal(out)
 	if err == nil {

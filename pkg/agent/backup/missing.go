@@ -144,7 +144,7 @@ func (w *storeWatch) count(ctx context.Context, d *cluster.Definition, s *cluste
 // surprising reports whether a listing of the store, or of one job in it, differs from this node's records.
 func (w *storeWatch) surprising(d *cluster.Definition, s *cluster.Store, job string, r *report) bool {
 	if r.Silent != "" {
-		return cause.NoStore.Matches(r.Cause, r.Silent)
+		return r.Cause == cause.NoStore.Code
 	}
 	w.b.mu.Lock()
 	defer w.b.mu.Unlock()

@@ -14,8 +14,7 @@
 //   - O's daemon answers on any of its addresses.
 //   - O answers for the service address, which N probes before taking it.
 //   - Somebody writes a heartbeat, or the repository voter moves, on the volume, which N watches for the longest expiry
-//     that it knows from the definition, the others' Armed facts and their heartbeats. An older daemon names no lease
-//     there, so only the operator covers timings that N never applied.
+//     that it knows from the definition, the others' Armed facts and their heartbeats.
 //
 // With two nodes that window is itself a proof by time. N does not vote, because the command holds daemon.lock. The
 // repository voter promises nothing, because each promise needs a host, and a host writes. So O has no majority, no
@@ -30,8 +29,8 @@
 // O may take it later. O and the volume are a majority that knows nothing of N's start, and in whose log the group is
 // free, or becomes free by a proof that is right about leases. So before its first step N declares the group in its
 // heartbeat (Beat.BreakGlass). The declaration is no sign of life, and does not expire. No daemon starts a group that
-// another node declares, and a daemon's first start waits up to 2 s to read the volume. This check can only refuse. A
-// daemon too old to know the field starts the group. If there is no volume, or O cannot reach it, only the executors'
+// another node declares, and a daemon's first start waits up to 2 s to read the volume. This check can only refuse. If
+// there is no volume, or O cannot reach it, only the executors'
 // own checks remain, and the command says so first.
 //
 // Somebody may start N's own daemon. It refuses to run, because all that it would do is wrong. Its vote could elect a

@@ -199,7 +199,7 @@ func (c *Connections) scanAndReport(view *state.State, held []address) {
 	if !same {
 		news = c.open.see(ips, list)
 	}
-	c.tell(view, slices.DeleteFunc(held, func(a address) bool { return c.moves[a.ip].leaving }), news)
+	c.tell(slices.DeleteFunc(held, func(a address) bool { return c.moves[a.ip].leaving }), news)
 }
 
 // sameAsBefore reports whether a scan would find nothing new. Closed connections do not justify an early scan.

@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
@@ -421,35 +420,6 @@ func TestReceivedConnectionsAreBounded(t *testing.T) {
 			t.Errorf("%+v is taken", m)
 		}
 	}
-}
-
-// A daemon that does not support the call is asked once, and again only after it has been replaced.
-func TestOlderDaemonIsAskedOnlyOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "n1", "n2")
-		var asked, young atomic.Int64
-		w.Intercept = func(_, _, _ string, _ []byte, call func() ([]byte, error)) ([]byte, error) {
-			if asked.Add(1); young.Load() == 0 {
-				return nil, peer.ErrUnknownMethod
-			}
-			return call()
-		}
-		w.start()
-		for i := range 60 {
-			w.nodes["n1"].serve(clients(service4, 0, i)...)
-			time.Sleep(time.Second)
-		}
-		if n := asked.Load(); n != 2 { // for each address
-			t.Errorf("the older daemon was asked %d times", n)
-		}
-		young.Store(1)
-		w.change(func(s *state.State) { s.Nodes["n2"].Version = "3" })
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
-		if n := len(w.nodes["n2"].knows(service4)); n != 59 {
-			t.Errorf("the new daemon knows %d", n)
-		}
-	})
 }
 
 // A node scans only while it has a service IP, lists connections only if there may be new ones, and stays within its

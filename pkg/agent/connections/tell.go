@@ -2,15 +2,11 @@ package connections
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 )
 
@@ -26,25 +22,16 @@ type streamKey struct {
 
 // A stream tracks what has been sent to one node about one address.
 type stream struct {
-	number  uint64    // of the next message
-	whole   bool      // the node has all connections of the last scan
-	busy    bool      // a message is in flight
-	at      time.Time // of the last message
-	after   time.Time // nothing is sent before this time
-	refused string    // the daemon that does not support the call; not asked again
-}
-
-// daemonOf returns an identifier for a node's daemon that changes with its version or boot.
-func daemonOf(view *state.State, node string) string {
-	if n := view.Node(node); n != nil {
-		return fmt.Sprint(n.Incarnation, " ", n.Version)
-	}
-	return ""
+	number uint64    // of the next message
+	whole  bool      // the node has all connections of the last scan
+	busy   bool      // a message is in flight
+	at     time.Time // of the last message
+	after  time.Time // nothing is sent before this time
 }
 
 // tell sends the changes to the nodes that may take the addresses over next. It does not wait. The caller holds the
 // lock.
-func (c *Connections) tell(view *state.State, held []address, news changes) {
+func (c *Connections) tell(held []address, news changes) {
 	current := make(map[streamKey]bool, len(c.streams))
 	for _, a := range held {
 		own := news.of(a.ip)
@@ -56,10 +43,6 @@ func (c *Connections) tell(view *state.State, held []address, news changes) {
 				s = &stream{}
 				c.streams[key] = s
 			}
-			if s.refused != "" && s.refused == daemonOf(view, node) {
-				continue
-			}
-			s.refused = ""
 			c.send(key, s, own)
 		}
 	}
@@ -92,17 +75,13 @@ func (c *Connections) send(key streamKey, s *stream, news changes) {
 	}
 	list := messages(m, news)
 	s.busy, s.whole, s.at, s.number = true, true, time.Now(), s.number+uint64(len(list))
-	daemon := daemonOf(c.View(), key.node)
 	c.Go(func(ctx context.Context) {
 		known, err := c.sendAll(ctx, key.node, list)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		s.busy = false
 		s.whole = s.whole && known
-		switch {
-		case errors.Is(err, peer.ErrUnknownMethod):
-			s.refused = daemon
-		case err != nil:
+		if err != nil {
 			s.after = time.Now().Add(tellAgain)
 		}
 	})

@@ -31,7 +31,6 @@ type fileAsk struct {
 	Facts      fileFacts  `json:"facts"`
 	Content    []byte     `json:"content,omitempty"`
 
-	// An older daemon sends none of these.
 	Source    string `json:"source,omitempty"`
 	Overwrite bool   `json:"overwrite,omitempty"`
 	// Rights means that a group's file takes the owner and the mode too, and NoContent that it takes nothing else. Write
@@ -45,7 +44,7 @@ type fileAnswer struct {
 	File    api.FileResult `json:"file"`
 	Facts   fileFacts      `json:"facts"`
 	Content []byte         `json:"content,omitempty"` // set for a read
-	// Keeps means that the node would keep the file's attributes. An older daemon does not.
+	// Keeps is always true. Without it, the last release sends no file.
 	Keeps bool `json:"keeps,omitempty"`
 }
 
@@ -231,13 +230,6 @@ func (ops *Operations) onAll(nodes []string, do func(string)) {
 func (ops *Operations) offer(ctx context.Context, node string, q fileAsk, content []byte, compare bool) api.FileResult {
 	a, err := callNode[fileAnswer](ctx, ops, node, rpcPutFile, q, ops.agree(node))
 	if err == nil && a.File.State == api.FileDiffers && !compare {
-		if !a.Keeps && (!q.Overwrite || q.NoContent) {
-			return api.FileResult{Path: q.Path, State: api.FileRefused, Detail: "the node's daemon is older, and would drop the file's access list and " +
-				"extended attributes. Update the node first. If the file has none, you can repeat the command with OVERWRITE=yes"}
-		}
-		if !a.Keeps { // it would give the mask of an access list to the file's group
-			q.Facts.Mode = q.Facts.permissions()
-		}
 		if q.Write = true; !q.NoContent {
 			q.Content = content
 		}

@@ -28,7 +28,7 @@ import (
 // The calls between agents.
 const (
 	rpcExtend  = "extend-storage"
-	rpcStorage = "change-storage" // operations that an older daemon does not know
+	rpcStorage = "change-storage"
 )
 
 // extendPause is the delay before retrying a busy group.

@@ -1,7 +1,6 @@
 package cspoc
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -204,12 +203,6 @@ func TestCopyIsRefused(t *testing.T) {
 		"not a regular file": func(w *copyRig) {
 			w.must(os.Rename(w.path("b"), w.path("b")+"2"))
 			w.must(os.Symlink("f2", w.path("b")))
-		},
-		"daemon is older": func(w *copyRig) {
-			w.c.Intercept = func(_, _, _ string, _ []byte, call func() ([]byte, error)) ([]byte, error) {
-				answer, err := call()
-				return bytes.Replace(answer, []byte(`,"keeps":true`), nil, 1), err
-			}
 		},
 	} {
 		forBoth(t, func(w *copyRig, c api.CollectionSync) {

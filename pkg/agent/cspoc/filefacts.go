@@ -22,7 +22,7 @@ type fileFacts struct {
 	Owner  string `json:"owner"`
 	Group  string `json:"group"`
 
-	// Whole means that the rest is known. An older daemon does not send it.
+	// Whole is always true. Without it, the last release ignores the rest.
 	Whole bool `json:"whole,omitempty"`
 	// List is its access list, and Names has the account of each named entry. AIXList means that it has one of AIX.
 	List    *fileattr.List `json:"list,omitempty"`
@@ -70,17 +70,9 @@ func (f *fileFacts) permissions() uint32 {
 	return (&fileattr.Attributes{Mode: f.Mode, List: f.List}).Permissions()
 }
 
-// permissionsFor returns those that another node's copy is to have.
-func (f *fileFacts) permissionsFor(here *fileFacts) uint32 {
-	if !f.Whole && here.List != nil { // the bits for the group may be the mask of a list there too
-		return f.Mode&0o707 | here.permissions()&0o070
-	}
-	return f.permissions()
-}
-
 // otherRights describes how the mode and the owner of the local copy differ.
 func (f *fileFacts) otherRights(here *fileFacts) (out []string) {
-	if want := f.permissionsFor(here); here.permissions() != want {
+	if want := f.permissions(); here.permissions() != want {
 		out = append(out, fmt.Sprintf("mode %04o here, %04o there", here.permissions(), want))
 	}
 	if here.Owner != f.Owner || here.Group != f.Group {
@@ -106,7 +98,7 @@ func (f *fileFacts) giveRights(a *fileattr.Attributes, here *fileFacts) error {
 		return errors.New("the source has an access list of AIX, which Holdfast does not send. Copy the file and its list by hand once")
 	}
 	if a.UID, a.GID = uid, gid; f.List == nil || a.List != nil || a.AIXList != "" {
-		return a.SetPermissions(f.permissionsFor(here) & 0o777)
+		return a.SetPermissions(f.permissions() & 0o777)
 	}
 	if len(f.Names) != len(f.List.Named) {
 		return errUnreadable

@@ -35,8 +35,8 @@ const disksLimit = 20 * time.Second
 
 type disksRequest struct {
 	Disks []string    `json:"disks"`
-	List  bool        `json:"list,omitempty"`  // an older daemon answers that the request names no disks
-	Learn *learnGroup `json:"learn,omitempty"` // likewise
+	List  bool        `json:"list,omitempty"`
+	Learn *learnGroup `json:"learn,omitempty"`
 }
 
 // A diskAnswer is a node's report on one disk.

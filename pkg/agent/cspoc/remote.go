@@ -492,8 +492,6 @@ func (ops *Operations) agree(node string) time.Duration {
 // notAsked sets the result for a node that certainly did nothing, because the request did not reach it.
 func notAsked(r *api.RemoteResult, err error) {
 	switch remote := (*peer.RemoteError)(nil); {
-	case errors.Is(err, peer.ErrUnknownMethod):
-		r.State, r.Detail = api.RemoteRefused, "its daemon is older and does not know this operation"
 	case errors.As(err, &remote):
 		r.State, r.Detail = api.RemoteRefused, remote.Text
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, peer.ErrUnreachable):

@@ -90,7 +90,7 @@ func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence
 	for _, s := range shots {
 		fence(s)
 	}
-	if view.NeedsCold(led.Number) { // the last older daemon has been upgraded in this term
+	if view.NeedsCold(led.Number) { // the cluster was founded in this term
 		batch = append(batch, leader.Proposal{Command: ds.cold(nil)})
 	}
 	if len(batch) == 0 {
@@ -149,7 +149,7 @@ func (ds *Decisions) plan(led *Lead, view *state.State, now lease.Instant) []lea
 	var out []leader.Proposal
 	for _, d := range ds.leaveToSuccessor(led, view, ds.afterLook(led, view, res), now) {
 		c := d.Command()
-		view.SetAnew(&c)
+		view.SetSwitches(&c)
 		ds.Log().Info("decision", "op", d.Op, "group", d.Group, "node", d.Node, "reason", d.Reason)
 		out = append(out, leader.Proposal{Command: &c})
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -55,7 +54,7 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err := defs.keepActive(ctx, view, "before the definition was changed"); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: true}})
 	if err != nil {
 		return api.Reply{}, err
 	}

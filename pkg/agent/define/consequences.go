@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/scheduler"
@@ -46,7 +45,7 @@ func afterOrRefusal(view *state.State, d *cluster.Definition, now time.Time) (*s
 		view = &unstaged
 	}
 	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
-		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}}})
+		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}}})
 	if res.Refused != "" {
 		return nil, res.Refused
 	}

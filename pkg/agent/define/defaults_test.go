@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/formats"
 )
 
 // silent names none of the four settings that decide whether data can be lost.
@@ -147,8 +146,8 @@ func TestStoredDefinitionKeepsItsMeaning(t *testing.T) {
 	}
 	restored := propose(t, propose(t, nil, withClients(t)), string(snapshot))
 	for name, d := range map[string]*cluster.Definition{"stored": old, "renamed": renamed, "staged": staged, "restored": restored} {
-		if got := risksOf(d); got != allRisks || formats.OfDefinition(d) > 13 {
-			t.Errorf("%s: it risks %q, in format %d", name, got, formats.OfDefinition(d))
+		if got := risksOf(d); got != allRisks || needsUpgrade(d) {
+			t.Errorf("%s: it risks %q, or needs an upgrade", name, got)
 		}
 	}
 }
@@ -167,8 +166,8 @@ func TestRiskCanBeChosen(t *testing.T) {
 			t.Errorf("without %s in the file, it still risks %s", edit[1], got)
 		}
 		// An older daemon would drop the choice.
-		if only := decoded(t, edited(t, silent, edit...)); formats.OfDefinition(only) != 14 {
-			t.Errorf("%s needs only format %d", edit[1], formats.OfDefinition(only))
+		if only := decoded(t, edited(t, silent, edit...)); !needsUpgrade(only) {
+			t.Errorf("%s is not kept from the last release", edit[1])
 		}
 	}
 }
@@ -217,4 +216,10 @@ func TestRunningExportIsMendedWithoutStoppingItsApplication(t *testing.T) {
 	if err != nil || diff.Refused != "" || len(diff.Stops) > 0 || !strings.Contains(strings.Join(diff.Effects, "\n"), "db_nfs_state of group db is acquired") {
 		t.Errorf("%+v, %v", diff, err)
 	}
+}
+
+// needsUpgrade reports whether a member of the last release keeps the definition out of the log.
+func needsUpgrade(d *cluster.Definition) bool {
+	s := &state.State{Definition: d, Nodes: map[string]*state.Node{d.Nodes[0].Name: {Incarnation: 1, Format: state.OldestPeer}}}
+	return len(s.CannotRead(&state.Command{SetDefinition: &state.SetDefinition{Definition: d}})) > 0
 }

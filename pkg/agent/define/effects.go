@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/agent/resources"
 	"github.com/holdfast-ha/holdfast/pkg/agent/timings"
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -81,7 +80,7 @@ func sitesOf(view *state.State, d *cluster.Definition, groups []string) (sites [
 // with that definition, or nil if the log would refuse it.
 func planOf(view, after *state.State, d *cluster.Definition, group, node string) rework.Plan {
 	plan := rework.Between(view.Definition, d, group, node)
-	if after != nil && member.KeepsChanges(view) && len(plan.Stop)+len(plan.Start) > 0 {
+	if after != nil && len(plan.Stop)+len(plan.Start) > 0 {
 		return rework.Pending(after, group, node)
 	}
 	return plan

@@ -201,7 +201,7 @@ func (defs *Definitions) Fits(ctx context.Context, c api.DefinitionChange) error
 	// The leader parses the text again. If it runs an older version, it would report a new attribute as a typing
 	// mistake.
 	change := state.Command{SetDefinition: &state.SetDefinition{Definition: d}}
-	if behind := defs.View().BehindFormat(change.Needs()); len(behind) > 0 {
+	if behind := defs.View().CannotRead(&change); len(behind) > 0 {
 		return api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this definition: upgrade it first",
 			strings.Join(behind, ", "))
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // keepSpelling undoes the changes in d that only spell a resource of a running group differently. A resource is
-// identified by its text (cluster.Thing), also in the log and by older daemons, so a new spelling would restart it.
+// identified by its text (cluster.Thing), also in the log, so a new spelling would restart it.
 func keepSpelling(view *state.State, d *cluster.Definition) {
 	old := view.Definition
 	if old == nil {

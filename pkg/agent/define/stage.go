@@ -4,17 +4,12 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Staged changes. The log keeps the one definition that waits for a sync; nothing acts on it.
-
-// stageBaseFormat is the oldest format of the log in which a staged change can name the active version that it was made
-// from.
-const stageBaseFormat = 6
 
 // stage keeps a definition until a sync.
 func (defs *Definitions) stage(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition, view *state.State) (api.Reply, error) {
@@ -25,17 +20,14 @@ func (defs *Definitions) stage(ctx context.Context, who api.Caller, c api.Defini
 	case view.Staged == nil && view.Definition.Equal(d), view.Staged != nil && view.Staged.Definition.Equal(d):
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing changes"}, nil
 	}
-	change := &state.Stage{Version: c.StagedVersion, Definition: d}
-	if len(view.BehindFormat(stageBaseFormat)) == 0 {
-		change.Base = c.BaseVersion
-	} // otherwise a live change between the check above and this entry goes unnoticed, as in older daemons
+	change := &state.Stage{Version: c.StagedVersion, Base: c.BaseVersion, Definition: d}
 	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), Stage: change})
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
 // Sync activates the staged definition, in one entry.
 func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
-	command := &state.Command{ID: r.ID, By: who.String(), Activate: &state.Activate{Version: r.Version}}
+	command := &state.Command{ID: r.ID, By: who.String(), Activate: &state.Activate{Version: r.Version, Keep: true}}
 	view := defs.View()
 	if applied(view, r.ID) {
 		res, err := defs.Commit(ctx, command)
@@ -71,7 +63,6 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 			return api.Reply{}, err
 		}
 	}
-	command.Activate.Keep = member.KeepsChanges(view)
 	res, err := defs.Commit(ctx, command)
 	if view.Staged != nil {
 		res.Refused = explainRefusal(view, view.Staged.Definition, res.Refused)

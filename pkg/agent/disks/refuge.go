@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// That a standby has reported nothing proves nothing: its test may hang, or its daemon may be too old to test. So the
+// That a standby has reported nothing proves nothing: its test may hang. So the
 // holder asks, and the standby tests again before it answers.
 
 const (

@@ -320,7 +320,7 @@ func (k *Keeper) moveFromFullDisk(ctx context.Context, group, node string) bool 
 	return true
 }
 
-// hasRoom asks a node about its disk. An older version that does not support the query is assumed to have space.
+// hasRoom asks a node about its disk. One that fails at once is assumed to have space, because a guess must not keep the log from it.
 func (k *Keeper) hasRoom(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

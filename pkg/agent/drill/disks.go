@@ -132,13 +132,11 @@ func trialNodes(def *cluster.Definition) []string {
 // prepareTrial returns the IDs of the spare disks, if they are unused and the trial can run.
 func (d *Drill) prepareTrial(ctx context.Context, nodes, spare []string) (ids []string, err error) {
 	view := d.View()
-	switch behind := view.BehindFormat((&state.Command{DiskTrial: &state.DiskTrial{}}).Needs()); {
+	switch {
 	case d.needs.Disks == nil:
 		return nil, errNotAIX
 	case len(nodes) < 2:
 		return nil, errors.New("the trial needs two nodes that share disks")
-	case len(behind) > 0:
-		return nil, fmt.Errorf("the daemon of %s is older: upgrade it first", strings.Join(behind, ", "))
 	case view.Definition.VolumeGroup(executor.TrialVolumeGroup) != nil:
 		return nil, fmt.Errorf("the cluster has a volume group %s, and the trial needs that name", executor.TrialVolumeGroup)
 	}

@@ -33,7 +33,7 @@ const (
 
 // LossesOfStop has the nodes look now whether a stop of their groups would lose data, and returns their warnings. groups
 // is indexed by node. A node that does not hold a group says instead what speaks against its start there. A node that
-// does not answer in time, or whose daemon is older, adds nothing.
+// does not answer in time adds nothing.
 func (e *Evidence) LossesOfStop(ctx context.Context, groups map[string][]string) (found concern.Board) {
 	view := e.View()
 	ctx, cancel := context.WithTimeout(ctx, stopWaitsAtMost)

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/look"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/tcpconn"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
@@ -65,19 +64,6 @@ func TestUpgradeAcceptsWhatDiffersThen(t *testing.T) {
 		}
 		n1.write("/etc/shop/new", "today")
 		r.after(within, "n2 config_differs")
-	})
-}
-
-func TestOlderHolderIsNotChecked(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.cluster.Intercept = func(string, string, string, []byte, func() ([]byte, error)) ([]byte, error) {
-			return nil, peer.ErrUnknownMethod
-		}
-	}, func(r *rig, _, n2 *machine) {
-		r.quietFor(5 * time.Minute)
-		if f := n2.fact(api.FactStandby); f.State != api.FactUnknown || !strings.Contains(f.Unchecked[0], "older release") {
-			t.Errorf("%+v", f)
-		}
 	})
 }
 

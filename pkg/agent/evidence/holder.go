@@ -318,8 +318,7 @@ type answer struct {
 	Proofs map[string]monitor.Proof `json:"proofs,omitempty"`
 	// Likenesses describe the processes of its applications with scripts.
 	Likenesses map[string][]executor.Likeness `json:"likenesses,omitempty"`
-	// At is when the holder has looked, and Asked when it got the question, by the clock of its files. An older daemon
-	// sends neither them nor what follows.
+	// At is when the holder has looked, and Asked when it got the question, by the clock of its files.
 	At    int64      `json:"at,omitempty"`
 	Asked int64      `json:"asked,omitempty"`
 	Pair  drift.Pair `json:"pair,omitzero"`

@@ -3,7 +3,6 @@ package evidence
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/verify"
 )
@@ -22,7 +20,6 @@ const (
 	rpcClear = "evidence-clear"
 
 	answerLimit = 2 * time.Second // the nodes answer from memory
-	olderDaemon = "its daemon is of an older release"
 )
 
 // Facts returns what this node has seen itself.
@@ -60,9 +57,7 @@ func (e *Evidence) Ask(ctx context.Context, _ api.Caller, q api.EvidenceQuery) (
 			facts, err := member.Ask[[]api.Fact](ctx, e.Member, node, rpcFacts, q)
 			mu.Lock()
 			defer mu.Unlock()
-			if out.Facts = append(out.Facts, facts...); errors.Is(err, peer.ErrUnknownMethod) {
-				out.Silent[node] = olderDaemon
-			} else if err != nil {
+			if out.Facts = append(out.Facts, facts...); err != nil {
 				out.Silent[node] = member.PlainCause(err)
 			}
 		})

@@ -129,9 +129,6 @@ func (s *standby) compare(sight *sight, d *cluster.Definition, group string, w *
 	switch w.current = err == nil && a.Version != 0 && holder == w.holder; {
 	case holder != w.holder: // the answer has outlasted a takeover, so its times would be judged by the wrong start
 		return false
-	case errors.Is(err, peer.ErrUnknownMethod):
-		s.fail(k, "what it uses on "+w.holder+": "+olderDaemon, true)
-		return false
 	case err != nil:
 		s.fail(k, "what it uses on "+w.holder+" now: "+member.PlainCause(err), errors.Is(err, peer.ErrUnreachable))
 		return false

@@ -17,7 +17,7 @@ import (
 // An administrator sees the lines of a file only if both nodes say that every user may read it, or if the request asks
 // for private files. A node that is not asked so gives out no such line, even to another daemon.
 
-// A textsRequest asks for the content of some files of a group. An older daemon sends neither Standby nor Private.
+// A textsRequest asks for the content of some files of a group.
 type textsRequest struct {
 	Group   string   `json:"group"`
 	Paths   []string `json:"paths"`
@@ -41,18 +41,16 @@ func (e *Evidence) addTexts(ctx context.Context, q textsRequest, holder string, 
 			continue
 		}
 		if d.Withheld = cmp.Or(silent[holder], silent[n.Node]); d.Withheld == "" {
-			show(d, texts[holder][d.Subject], texts[n.Node][d.Subject], q.Private)
+			show(d, texts[holder][d.Subject], texts[n.Node][d.Subject])
 		}
 	}
 }
 
-func show(d *api.Difference, holder, standby look.Text, private bool) {
+func show(d *api.Difference, holder, standby look.Text) {
 	judged := func(t look.Text) bool { return t.Public || t.Private }
 	switch d.Withheld = cmp.Or(holder.Withheld, standby.Withheld); {
-	case d.Withheld == "" && (private || holder.Public && standby.Public):
-		d.Texts = &api.Texts{Holder: holder.Content, Standby: standby.Content}
 	case d.Withheld == "":
-		d.Withheld = "an older daemon does not say who may read it. Use LINES=all to see it"
+		d.Texts = &api.Texts{Holder: holder.Content, Standby: standby.Content}
 	case judged(holder) && judged(standby) && !holder.Unnumbered && !standby.Unnumbered:
 		d.Numbers = differingLines(holder.Lines, standby.Lines)
 	}

@@ -49,15 +49,6 @@ func TestFileThatIsPrivateOnOneNodeShowsOnlyNumbers(t *testing.T) {
 	}
 }
 
-func TestTextOfAnOlderDaemonIsShownOnlyOnRequest(t *testing.T) {
-	for _, asked := range []bool{false, true} {
-		var d api.Difference
-		if show(&d, look.Text{Content: "sesame"}, look.Text{Public: true}, asked); (d.Texts != nil) != asked || (d.Withheld == "") != asked {
-			t.Errorf("%+v", d)
-		}
-	}
-}
-
 func TestNumbersOfDifferingLines(t *testing.T) {
 	digests := func(letters string) (out []byte) {
 		for _, c := range []byte(letters) {

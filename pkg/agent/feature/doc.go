@@ -16,8 +16,4 @@
 // No lease may depend on a feature. So features keep their records outside the log (package ledger), and their heavy
 // work runs in clworker (package worker). Because the loop never calls a feature, a mutex that a panic has left locked
 // blocks nothing in the core.
-//
-// # Older daemons
-//
-// Beside a daemon older than format 10, only the node itself reports a stopped feature.
 package feature

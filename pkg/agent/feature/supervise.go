@@ -103,7 +103,7 @@ func (h *Handle) Failed(err error) error {
 			" away before the restart. ")
 	}
 	h.core.Concerns.Raise(h.source(), []concern.Concern{concern.Of(c)})
-	stopped := cause.Received(CodeStopped, "the "+h.Name+cause.ReleasedFeatureStopped+node)
+	stopped := cause.Received(CodeStopped, "the "+h.Name+" feature has stopped on node "+node)
 	return api.Errorf(api.CodeInternal, "%v (%v). To bring it back, run on %s: %s", stopped, err, node, h.restart)
 }
 

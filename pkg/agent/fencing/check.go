@@ -142,10 +142,6 @@ func (fe *Fencing) CheckDevices(led *Lead, view *state.State, now lease.Instant)
 	if _, ok := fe.needs.Fencer.(Asker); !ok || view.Definition == nil || len(view.Definition.FenceDevices) == 0 {
 		return
 	}
-	news := state.Command{FenceCheck: &state.FenceCheck{}}
-	if len(view.BehindFormat(news.Needs())) > 0 {
-		return // the result could not be reported
-	}
 	for _, name := range fe.doubted {
 		if d := view.Definition.FenceDevice(name); d != nil {
 			led.checks.Doubt(*d)
@@ -244,7 +240,7 @@ func (fe *Fencing) probeDevice(ctx context.Context, q fenceQuestion) fenceAnswer
 				"nor fence another node. Move its groups away "+
 				"and restart its daemon", node)}
 		case power == fence.Off:
-			return fenceAnswer{Failed: cause.ForReleased(cause.FalseOff.About(node)), Cause: cause.FalseOff.Code}
+			return fenceAnswer{Failed: cause.FalseOff.About(node).Error(), Cause: cause.FalseOff.Code}
 		}
 		on = on && power == fence.On
 	}
@@ -280,7 +276,7 @@ func Status(view *state.State) []api.FenceDevice {
 			f.Sentence = "it has not been checked yet"
 		case c.Failed != "":
 			f.State, f.Since, f.Sentence = api.FenceDown, c.Since, c.Failed
-			f.FalseOff = cause.FalseOff.Matches(c.Cause, c.Failed)
+			f.FalseOff = c.FalseOff()
 		case !d.Switches():
 			f.State, f.Since, f.Sentence = api.FenceAnswers, c.Since, "its agent can be run; it has no power state to report"
 		default:

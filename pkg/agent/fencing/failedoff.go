@@ -43,9 +43,7 @@ func (fe *Fencing) noteOff(led *Lead, d cluster.FenceDevice, node, proof string,
 		defer led.asking.Delete(d.Name)
 		why := text.ForLog(text.OneLine(fmt.Sprintf("its last order to switch node %s off failed: %v", node, err)))
 		news := &state.Command{FenceCheck: &state.FenceCheck{Device: d.Name, Failed: why, Cause: cause.OffFailed.Code}}
-		view := fe.View()
-		if view.FenceChecks[d.Name].Cause != cause.OffFailed.Code && len(view.BehindFormat(news.Needs())) == 0 &&
-			fe.stillOn(led.Context, &d, node) {
+		if fe.View().FenceChecks[d.Name].Cause != cause.OffFailed.Code && fe.stillOn(led.Context, &d, node) {
 			fe.Submit(news)
 		}
 	})

@@ -26,7 +26,7 @@ import (
 //
 // A node that the device found already off stays off: someone may have switched it off to work on it, or a hypervisor
 // may have saved it together with its memory. Only the leader that fenced knows the difference, so it puts that into
-// the log for its successors. While an older daemon is a member it cannot, and reports it if the node stays off.
+// the log for its successors. If that fails, it reports a node that stays off.
 
 const (
 	eventPowerOn       = "node_power_on"
@@ -71,12 +71,9 @@ func (fe *Fencing) noteSwitchedOff(led *Lead, s lease.Subject, device string) {
 	})
 }
 
-// logPowerOn commits a state.PowerOn if all daemons understand it, and reports whether it did.
+// logPowerOn commits a state.PowerOn, and reports whether the log took it.
 func (fe *Fencing) logPowerOn(led *Lead, s lease.Subject, device string) bool {
 	c := &state.Command{Term: led.Number, PowerOn: &state.PowerOn{Node: s.Node, Incarnation: s.Incarnation, Device: device}}
-	if len(fe.View().BehindFormat(c.Needs())) > 0 {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(led.Context, recordLimit)
 	defer cancel()
 	r, err := fe.Commit(ctx, c)

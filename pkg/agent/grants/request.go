@@ -167,10 +167,6 @@ func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) boo
 		return false
 	}
 	now := rq.Now()
-	if now.Sub(r.At) >= rq.Params().MaxAge && withholdsLate(dm) {
-		rq.Log().Debug("a late grant is dropped, because the watchdog may not take a shorter timeout")
-		return false
-	}
 	if err := dm.Grant(g.Nonce, g.LeaderBoot, g.LeaderTime, g.Next); err != nil {
 		level := slog.LevelWarn
 		if g.Isolated || rq.leaseIsFresh(now) { // stale mail is normal, and so is a grant that another has overtaken
@@ -182,12 +178,6 @@ func (rq *Requests) takeGrant(dm Deadman, r deadman.Request, g *lease.Grant) boo
 	rq.takenAt.Store(int64(now))
 	rq.needs.Outcomes.Taken(g, r.At, now)
 	return true
-}
-
-// withholdsLate reports whether the deadman must get no late grant. A witness has no watchdog, and so no Info.
-func withholdsLate(dm Deadman) bool {
-	d, ok := dm.(interface{ Info() deadman.Info })
-	return ok && d.Info().WithholdLate
 }
 
 func (rq *Requests) leaseIsFresh(now lease.Instant) bool {

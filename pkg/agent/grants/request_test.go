@@ -74,23 +74,3 @@ func TestRequestWaitsForNextPassOfLoop(t *testing.T) {
 		}
 	})
 }
-
-// olderDeadman has a watchdog that may keep its full timeout when it is asked for a shorter one.
-type olderDeadman struct{ *aDeadman }
-
-func (olderDeadman) Info() deadman.Info { return deadman.Info{WithholdLate: true} }
-
-func TestLateGrantIsWithheldIfTheDeadmanWouldMisuseIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		cluster, _, _ := leading(t, Needs{})
-		m := NewRequests(cluster.Member("n2"), RequestNeeds{Outcomes: &outcomes{}})
-		dm, grant := &aDeadman{granted: make(chan lease.Nonce, 3)}, &lease.Grant{Node: "n2"}
-		timely, late := deadman.Request{At: m.Now()}, deadman.Request{At: m.Now().Add(-m.Params().MaxAge)}
-		if m.takeGrant(olderDeadman{dm}, late, grant) || len(dm.granted) != 0 {
-			t.Error("the late grant has reached the older deadman")
-		}
-		if !m.takeGrant(olderDeadman{dm}, timely, grant) || !m.takeGrant(dm, late, grant) {
-			t.Error("a harmless grant was withheld")
-		}
-	})
-}

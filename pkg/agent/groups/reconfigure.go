@@ -23,9 +23,6 @@ import (
 // until this node reports it done, so nothing is lost if the group is busy or suspended, the daemon restarts, or the
 // first attempt fails. A resource that could not be released stays part of the group for releases and probes. A failed
 // change is retried when the operator clears or restarts the group.
-//
-// While a daemon older than format 5 takes part, the log keeps nothing, and the differences are applied once, when the
-// definition arrives.
 
 // changeRetry is the interval between attempts to release a resource that was removed from a group.
 const changeRetry = 30 * time.Second
@@ -71,9 +68,6 @@ func (cs *Changes) Follow(view *state.State, old *cluster.Definition) {
 		}
 		if resources.ThingsDiffer(old, fresh, name, cs.Name()) {
 			g.SeenAt = 0 // the observation was of other resources
-			if g.Known.Started != 0 && g.Job == "" && view.KeptVersion != view.DefinitionVersion && !suspended(view, name) {
-				cs.begin(view, name, rework.Between(old, fresh, name, cs.Name()), nil)
-			}
 		}
 		if g.Known.Started != 0 && g.Watch != nil { // monitors may have changed as well
 			cs.groups.fitWatch(view, name, nothingStarted)
@@ -168,7 +162,7 @@ func (cs *Changes) comeFirst(view *state.State, group string, wish *state.Restar
 // sayChanges reports results until the log shows them. Their effect on the applications is reported first, so that a
 // change never appears finished while the applications still show their old state.
 func (cs *Changes) sayChanges(view *state.State, name string, g *Group, i state.Instance) {
-	if i.State == state.Online && len(view.BehindFormat(9)) == 0 && slices.ContainsFunc(view.Definition.Group(name).Applications, func(app string) bool {
+	if i.State == state.Online && slices.ContainsFunc(view.Definition.Group(name).Applications, func(app string) bool {
 		return (g.Apps[app] != nil) != (i.Apps[app] != nil)
 	}) {
 		return
@@ -184,8 +178,7 @@ func (cs *Changes) sayChanges(view *state.State, name string, g *Group, i state.
 	}
 }
 
-// begin carries out a plan in another goroutine. changes are the log's changes that it handles, or nil if the log keeps
-// none.
+// begin carries out a plan in another goroutine. changes are the log's changes that it handles.
 func (cs *Changes) begin(view *state.State, name string, plan rework.Plan, changes []state.Change) {
 	g := cs.groups.Get(name)
 	resolved, err := resources.Resolve(plan, name, cs.Name())

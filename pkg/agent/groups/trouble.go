@@ -59,9 +59,6 @@ func (g *Group) Heard(e monitor.Event) {
 // ReconcileApplications reports the faults of the applications here, and the result of a restart, to the log. It repeats
 // each report until the log shows it.
 func (gs *Groups) ReconcileApplications(view *state.State) {
-	if len(view.BehindFormat(9)) > 0 {
-		return
-	}
 	for _, group := range gs.Names() {
 		g, i := gs.groups[group], view.Instance(group, gs.Name())
 		if view.Definition.Group(group) == nil || i.State != state.Online || !i.Held || i.Incarnation != gs.Shared.Incarnation || g.Known.Started != i.Generation {

@@ -89,8 +89,8 @@ func (h *Heartbeats) askJudges(leader string) {
 	})
 }
 
-// silentAt reports whether a voter does not hear the leader. A voter whose version is too old to answer does not count
-// as hearing it. An unreachable voter could not vote either.
+// silentAt reports whether a voter does not hear the leader. One that is still starting, and so lacks the call, does
+// not hear it. An unreachable voter could not vote either.
 func (h *Heartbeats) silentAt(ctx context.Context, node string, p lease.Params) bool {
 	r, err := member.Ask[hearingReply](ctx, h.Member, node, rpcHearing, nil)
 	if err != nil {

@@ -17,7 +17,8 @@ type helloReply struct {
 	Leader   string `json:"leader,omitempty"` // another node is the leader; "?" if none is known
 	Nonce    string `json:"nonce,omitempty"`
 	Replaces uint64 `json:"replaces"`
-	Known    bool   `json:"known,omitempty"` // the log already knows this boot and life
+	Known    bool   `json:"known,omitempty"`   // the log already knows this boot and life
+	Checked  bool   `json:"checked,omitempty"` // the leader has looked for members that are too old (older.go)
 	Cluster
 }
 
@@ -31,8 +32,7 @@ type bootRequest struct {
 	// Anew is as in state.NodeBoot.
 	Anew bool `json:"anew,omitempty"`
 	FormerEnd
-	// Format is the newest format that this daemon understands. Daemons that omit it send 0, which means the first
-	// format.
+	// Format is the newest format that this daemon understands.
 	Format int `json:"format,omitempty"`
 }
 
@@ -64,7 +64,7 @@ func (i *Introduction) hello(from string, req helloRequest) helloReply {
 	i.Heard(from, detector.PathPeer)
 	view := i.View()
 	n := view.Node(from)
-	r := helloReply{Cluster: Cluster{Definition: view.Definition, Generations: map[string]uint64{}}}
+	r := helloReply{Checked: true, Cluster: Cluster{Definition: view.Definition, Generations: map[string]uint64{}}}
 	for name, g := range view.Groups {
 		r.Generations[name] = g.Generation
 	}
@@ -105,9 +105,8 @@ func (i *Introduction) boot(ctx context.Context, from string, req bootRequest) b
 	// A boot message is as good a sign of life as a lease request: the new incarnation must not inherit the old one's
 	// silence.
 	i.Heard(from, detector.PathLease)
-	anew := req.Anew && len(i.View().BehindFormat((&state.Command{NodeBoot: &state.NodeBoot{Anew: true}}).Needs())) == 0
-	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life, Anew: anew,
-		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(i.View().Node(from), req), Format: max(req.Format, 1),
+	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life, Anew: req.Anew,
+		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(i.View().Node(from), req), Format: req.Format,
 		Version: req.Version}})
 	switch {
 	case err != nil:

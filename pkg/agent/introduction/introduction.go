@@ -25,6 +25,7 @@ type Needs struct {
 
 	Newcomer Newcomer
 	Leader   Leader
+	Members  Members
 }
 
 // Newcomer is the node that is being introduced. Its methods are called only from the loop.
@@ -139,6 +140,9 @@ func (i *Introduction) greet(ctx context.Context) (leader string, h helloReply, 
 	leader, h, err = member.AskLeader[helloReply](ctx, i.Member, methodHello, hello)
 	if err == nil && h.Leader != "" {
 		err = member.ErrNoLeader
+	}
+	if err == nil {
+		err = i.mayFollow(ctx, &h)
 	}
 	return leader, h, bootRequest{Nonce: h.Nonce, BootID: hello.BootID, Life: hello.Life, Replaces: h.Replaces, Version: i.needs.Version, Format: state.Format}, err
 }

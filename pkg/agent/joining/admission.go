@@ -111,7 +111,6 @@ func (adm *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken)
 	text, hash := identity.NewToken(id.ClusterName, id.ClusterUUID, id.CAFingerprint(), addresses, t.Node)
 	add := &state.TokenAdd{Hash: hex.EncodeToString(hash[:]), Node: t.Node, Expires: adm.Wall().Add(ttl), Sole: true}
 	command := &state.Command{By: who.String(), TokenAdd: add}
-	add.Sole = len(view.BehindFormat(command.Needs())) == 0
 	r, err := adm.Commit(ctx, command)
 	if err != nil {
 		return nil, 0, err
@@ -241,13 +240,6 @@ func (adm *Admission) addServer(ctx context.Context, node, key string, number ui
 	}
 	server = identity.NewRaftID(node)
 	set := &state.SetMember{Node: node, RaftID: server, Cert: number, Key: key}
-	behind := func() bool { return len(adm.View().BehindFormat((&state.Command{SetMember: set}).Needs())) > 0 }
-	if keys, _ := adm.View().MemberKeys(); keys == nil || behind() {
-		set.Key = "" // an older daemon would not understand it; the node reports it once all do
-	}
-	if behind() {
-		set.Cert = 0 // likewise
-	}
 	if listed, err = adm.commit(ctx, &state.Command{SetMember: set}); err != nil {
 		return "", 0, err
 	}

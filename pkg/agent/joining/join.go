@@ -50,10 +50,6 @@ func (m *Membership) Join(ctx context.Context, _ api.Caller, j api.Join) (api.Re
 	if err := json.Unmarshal(answer, &r); err != nil {
 		return api.Reply{}, fmt.Errorf("join cluster %s: cannot read the answer", t.ClusterName)
 	}
-	if r.Witness != request.Witness { // an older daemon does not compare the kinds
-		return api.Reply{}, api.Errorf(api.CodeRefused, "this daemon runs as a witness, but cluster %s has an older version that knows none: upgrade it first. "+
-			"Node %s needs a new token: clmgr add token %[2]s", t.ClusterName, t.Node)
-	}
 	if err := m.takePart(ctx, joining, &r); err != nil {
 		m.withdraw()
 		return api.Reply{}, fmt.Errorf("join cluster %s: %w", t.ClusterName, err)

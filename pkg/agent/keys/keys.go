@@ -2,7 +2,6 @@ package keys
 
 import (
 	"context"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
@@ -27,8 +26,7 @@ type Keys struct {
 	retry    lease.Instant // earliest retry after a failure
 	checked  lease.Instant
 	trust    trustState
-	certs    *state.Certs  // the log's list of keys when this node last applied it
-	behind   lease.Instant // when a daemon without support for that list was last seen
+	certs    *state.Certs // the log's list of keys when this node last applied it
 
 	ringsLater bool // start the rings once the log is replayed to the trusted entry
 
@@ -36,7 +34,6 @@ type Keys struct {
 	term      *member.Term
 	gossipKey *gossipRotation
 	ca        *caRotation
-	daemons   *daemons
 }
 
 // Links are the connections to other nodes and to clients. *peer.Peer implements it.
@@ -53,13 +50,10 @@ type Needs struct {
 	Identity *identity.Identity
 	StateDir string // holds the clients' last-use times
 	Port     string // on which nodes answer clients
-	// VoterOutlives is how long a repository voter may outlive its daemon.
-	VoterOutlives time.Duration
 
-	Links  Links
-	Log    Log
-	Rings  Rings
-	Survey Survey
+	Links Links
+	Log   Log
+	Rings Rings
 }
 
 // Log is the replicated log, on the leader.
@@ -76,12 +70,6 @@ type Rings interface {
 	SetKeys(keys [][]byte) error
 }
 
-// Survey asks other nodes which daemon they run.
-type Survey interface {
-	// Daemons leaves out the nodes that do not answer.
-	Daemons(ctx context.Context, nodes []string) map[string]Daemon
-}
-
 // VolumeMembers is the leader's list of members on the repository volume.
 type VolumeMembers interface {
 	// LeftOff reports whether the members that a rotation excludes have lost their places on the volume in use.
@@ -90,7 +78,7 @@ type VolumeMembers interface {
 
 // New returns a Keys, loading the times of the clients' last calls to this node.
 func New(own *member.Member, needs Needs) *Keys {
-	m := &Keys{Member: own, needs: needs, id: needs.Identity, gossipKey: &gossipRotation{}, ca: &caRotation{}, daemons: &daemons{}}
+	m := &Keys{Member: own, needs: needs, id: needs.Identity, gossipKey: &gossipRotation{}, ca: &caRotation{}}
 	m.loadClientUses()
 	member.Serve(own, rpcTakeCA, m.serveTakeCA)
 	member.Serve(own, rpcClients, func(context.Context, string, []byte) (map[string]clientUse, error) { return m.clients.all(), nil })
@@ -100,9 +88,8 @@ func New(own *member.Member, needs Needs) *Keys {
 // Lead takes the leader's next step in each rotation. Call it only from the leader's loop goroutine.
 func (ks *Keys) Lead(t *member.Term, volume VolumeMembers, view *state.State, now lease.Instant) {
 	if ks.term != t {
-		ks.term, ks.gossipKey, ks.ca, ks.daemons = t, &gossipRotation{}, &caRotation{}, &daemons{}
+		ks.term, ks.gossipKey, ks.ca = t, &gossipRotation{}, &caRotation{}
 	}
-	ks.reconcileDaemons(t, view, now)
 	ks.reconcileGossipRotation(t, view, now)
 	ks.reconcileCARotation(t, volume, view, now)
 }

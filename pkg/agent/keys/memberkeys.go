@@ -5,23 +5,15 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // The log lists the digest of each member's key (pkg/identity/doc.go). Each node stores and uses the
-// newest list that it has seen. It reports its own key if the log has none, which happens after an upgrade, once all
-// daemons support the list. The leader reports the first key (daemons.go).
+// newest list that it has seen. It reports its own key if the log has none.
 
-const (
-	keysFormat = 9
-	// keysSettle is how long a node waits after the last old daemon is gone, in multiples of the time for which a
-	// repository voter may outlive its daemon. The old daemon's voter lives on, and nobody vouches for its certificate.
-	keysSettle = 2
-	// voterFollows is how long the repository voter has to switch to its host's new key before the old one becomes
-	// invalid.
-	voterFollows = 3 * time.Second
-)
+// voterFollows is how long the repository voter has to switch to its host's new key before the old one becomes
+// invalid.
+const voterFollows = 3 * time.Second
 
 // followMemberKeys makes this node use the keys that the log lists. Call it only from the loop goroutine.
 func (ks *Keys) followMemberKeys(view *state.State) {
@@ -50,21 +42,10 @@ func (ks *Keys) followMemberKeys(view *state.State) {
 
 // untold returns the command that reports this node's certificate, or nil if the log is up to date. Call it only from
 // the loop goroutine.
-func (ks *Keys) untold(view *state.State, now lease.Instant) *state.Command {
-	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number()}
-	newer := c.Number > view.CertFloor(ks.Name())
-	if keys, _ := view.MemberKeys(); newer || keys[ks.Name()] == "" {
-		settled := ks.behind == 0 || now.Sub(ks.behind) >= keysSettle*ks.needs.VoterOutlives
-		switch {
-		case len(view.BehindFormat(keysFormat)) > 0:
-			ks.behind = now
-		case settled && (keys != nil || ks.daemons.understand(now)):
-			c.Key = ks.id.KeyDigest()
-		}
-	}
-	command := &state.Command{CertInUse: c}
-	if !newer && c.Key == "" || len(view.BehindFormat(command.Needs())) > 0 {
+func (ks *Keys) untold(view *state.State) *state.Command {
+	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number(), Key: ks.id.KeyDigest()}
+	if keys, _ := view.MemberKeys(); c.Number <= view.CertFloor(ks.Name()) && keys[ks.Name()] != "" {
 		return nil
 	}
-	return command
+	return &state.Command{CertInUse: c}
 }

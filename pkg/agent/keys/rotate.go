@@ -76,7 +76,7 @@ func (ks *Keys) Pass(view *state.State, now lease.Instant) {
 	case own < view.CertWanted(ks.Name()):
 		ks.renewInTurn(view, now)
 	case ks.said == 0 || now.Sub(ks.said) >= sayAgain:
-		if c := ks.untold(view, now); c != nil {
+		if c := ks.untold(view); c != nil {
 			ks.said = now
 			ks.Submit(c)
 		}

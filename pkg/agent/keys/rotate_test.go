@@ -63,15 +63,8 @@ func newRing(t *testing.T) *ring {
 		if err != nil {
 			t.Fatal(err)
 		}
-		k := New(r.c.Member(name), Needs{Identity: id, StateDir: t.TempDir(), VoterOutlives: 5 * time.Second,
-			Links: ringLinks{r: r, node: name}, Log: ringLinks{r: r}, Rings: ringLinks{r: r, node: name},
-			Survey: surveyFunc(func(nodes []string) map[string]Daemon {
-				out := map[string]Daemon{}
-				for _, n := range nodes {
-					out[n] = Daemon{Format: state.Format}
-				}
-				return out
-			})})
+		k := New(r.c.Member(name), Needs{Identity: id, StateDir: t.TempDir(),
+			Links: ringLinks{r: r, node: name}, Log: ringLinks{r: r}, Rings: ringLinks{r: r, node: name}})
 		if _, err := k.GossipKeys(); err != nil {
 			t.Fatal(err)
 		}
@@ -303,3 +296,14 @@ func (l ringLinks) SetKeys(keys [][]byte) error {
 	l.r.gossip[l.node] += fmt.Sprintf("%d ", len(keys))
 	return nil
 }
+
+// noVolume is the list of members of a cluster without a repository volume.
+type noVolume struct{}
+
+func (noVolume) LeftOff(*state.State) bool { return true }
+
+type noLinks struct{}
+
+func (noLinks) CheckCertificates()            {}
+func (noLinks) CheckClients()                 {}
+func (noLinks) Renewed(context.Context) error { return nil }

@@ -19,7 +19,7 @@ import (
 const (
 	callLimit = 2 * time.Second // for one round of calls
 	readLimit = 3 * time.Second // for the leader's copy, when a user asks
-	// gatherTries is how often a best-effort leader asks a silent node. An older daemon may never answer.
+	// gatherTries is how often a best-effort leader asks a silent node.
 	gatherTries = 10
 )
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
-	"github.com/holdfast-ha/holdfast/pkg/agent/text"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
@@ -235,9 +234,6 @@ func (lk *Locks) endLockSession(ctx context.Context, id string) {
 // proposeLock commits a session's command, and retries while there is no leader; the command is safe to repeat. After
 // an error with api.CodeUncertain, it may have been applied.
 func (lk *Locks) proposeLock(ctx context.Context, c *state.Command) (state.Result, error) {
-	if behind := lk.View().BehindFormat(c.Needs()); len(behind) > 0 {
-		return state.Result{}, api.Errorf(api.CodeRefused, "the daemon of %s is too old for locks: upgrade it first", text.ListOr(behind, ""))
-	}
 	ctx, cancel := context.WithTimeout(ctx, forwardLimit)
 	defer cancel()
 	sent := false
@@ -308,13 +304,8 @@ func (lk *Locks) openSession(ctx context.Context, s *session) error {
 	if inc == 0 {
 		return api.Errorf(api.CodeUnavailable, "the cluster does not know this boot of node %s yet: nothing was done", lk.Name())
 	}
-	c := &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: lk.Name(), Incarnation: inc, Who: s.who, TTL: s.ttl}}
-	if view := lk.View(); state.NumbersFacts(view) {
-		c.LockOpen.Soft = state.Timings(view, "").Soft
-	}
-	if behind := lk.View().BehindFormat(c.Needs()); len(behind) > 0 {
-		return api.Errorf(api.CodeRefused, "the daemon of %s is too old for locks: upgrade it first", text.ListOr(behind, ""))
-	}
+	c := &state.Command{LockOpen: &state.LockOpen{Session: s.id, Node: lk.Name(), Incarnation: inc, Who: s.who, TTL: s.ttl,
+		Soft: state.Timings(lk.View(), "").Soft}}
 	ctx, cancel := context.WithTimeout(ctx, forwardLimit)
 	defer cancel()
 	res, err := lk.Report(ctx, c)

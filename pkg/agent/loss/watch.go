@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
 )
 
-// MethodProof asks a node for its Proof. An older daemon does not know it, and so is never taken for clean.
+// MethodProof asks a node for its Proof.
 const MethodProof = "link-proof"
 
 const (

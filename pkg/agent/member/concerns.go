@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	"github.com/holdfast-ha/holdfast/pkg/state/concern"
@@ -15,14 +14,6 @@ import (
 // inheritFor is how long the concerns of an earlier daemon or leader stay in the log until their source reports on this
 // node. Dropping them at once would show "All is well" after every restart, until the first check has run.
 const inheritFor = 30 * time.Second
-
-// informsFormat returns the first state format whose daemons can show a concern as information. Older ones would warn.
-func informsFormat(c concern.Concern) int {
-	if c.Code == cause.NotReviewed.Code || c.Code == cause.LinkBetter.Code || c.Code == cause.LinkOnTrial.Code {
-		return 12
-	}
-	return 11
-}
 
 // Concerns keeps the log up to date with the failures that the parts of this daemon know of.
 type Concerns struct {
@@ -71,8 +62,7 @@ func (c *Concerns) set(s source, list []concern.Concern) {
 // of dead nodes and of groups that were deleted are left out.
 func (c *Concerns) All(view *state.State) []concern.Raised {
 	board := view.Concerns.OfNodes(func(node string) bool { return view.Node(node) != nil && view.Node(node).Dead == nil })
-	// A follower trusts the leader's list, unless the log cannot carry one.
-	forCluster := c.m.Term() != nil || !carriesConcerns(view)
+	forCluster := c.m.Term() != nil // a follower trusts the leader's list
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s, l := range c.lists {
@@ -86,7 +76,7 @@ func (c *Concerns) All(view *state.State) []concern.Raised {
 // Send reports each list that differs from the log's. The loop calls it in every pass.
 func (c *Concerns) Send(view *state.State, now lease.Instant) {
 	incarnation := c.m.Incarnation(view)
-	if c.m.Leader() == "" || !carriesConcerns(view) {
+	if c.m.Leader() == "" {
 		return
 	}
 	if incarnation == 0 {
@@ -133,14 +123,8 @@ func (c *Concerns) wanted(view *state.State, now lease.Instant) map[source][]con
 		}
 	}
 	for s, l := range c.lists {
-		if len(l.concerns) == 0 {
-			continue
-		}
-		out[s] = l.concerns
-		if slices.ContainsFunc(l.concerns, concern.Concern.Informs) {
-			out[s] = slices.DeleteFunc(slices.Clone(l.concerns), func(x concern.Concern) bool {
-				return x.Informs() && len(view.BehindFormat(informsFormat(x))) > 0
-			})
+		if len(l.concerns) > 0 {
+			out[s] = l.concerns
 		}
 	}
 	return out
@@ -151,9 +135,4 @@ func (c *Concerns) nodeOf(s source) string {
 		return ""
 	}
 	return c.m.Name()
-}
-
-// carriesConcerns reports whether all daemons of the cluster understand a report of concerns.
-func carriesConcerns(view *state.State) bool {
-	return len(view.BehindFormat((&state.Command{Concerns: &concern.Report{}}).Needs())) == 0
 }

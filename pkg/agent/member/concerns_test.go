@@ -93,35 +93,11 @@ func TestInheritedConcernsEndUnlessRaisedAgain(t *testing.T) {
 	})
 }
 
-func TestConcernsAreNotLoggedWithOlderDaemon(t *testing.T) {
-	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
-		c.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "old", Replaces: 1, AllStopped: true, Format: 9}})
-		c.Member("n1").Concerns.RaiseForCluster("backup", overdue)
-		pass()
-		if got := c.Member("n1").View().Concerns; len(got) > 0 {
-			t.Errorf("the log has %v", got)
-		}
-		wantShown(t, c, "n1", "/backup_overdue")
-	})
-}
-
 func TestConcernsFromEarlierBootAreRefused(t *testing.T) {
 	withConcerns(t, func(t *testing.T, c *membertest.Cluster, _ func()) {
 		late := &state.Command{Concerns: &concern.Report{Node: "n2", Incarnation: 7, Source: "backup", List: overdue}}
 		if r, err := c.Member("n1").Commit(t.Context(), late); err != nil || r.Refused == "" {
 			t.Errorf("got %+v, %v", r, err)
 		}
-	})
-}
-
-func TestOlderDaemonGetsNoConcernThatOnlyInforms(t *testing.T) {
-	withConcerns(t, func(t *testing.T, c *membertest.Cluster, pass func()) {
-		c.Member("n1").Concerns.Raise("volume", append([]concern.Concern{{Code: "vote_awaited"}}, overdue...))
-		pass()
-		wantShown(t, c, "n2", "n1/backup_overdue", "n1/vote_awaited")
-		c.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "older", Replaces: 1, AllStopped: true, Format: 10}})
-		pass()
-		wantShown(t, c, "n2", "n1/backup_overdue")
-		wantShown(t, c, "n1", "n1/backup_overdue", "n1/vote_awaited")
 	})
 }

@@ -325,15 +325,6 @@ func RepositoryServer(d *cluster.Definition) string {
 	return RepositoryPrefix + d.Repository().UUID
 }
 
-// EraClock returns the time by which a new era is numbered: now, or zero while a daemon from before the eras shares a
-// repository volume. That one packs the term into 40 bits of the volume's header, and the clock's terms are larger.
-func EraClock(view *state.State, now time.Time) time.Time {
-	if RepositoryServer(view.Definition) != "" && len(view.BehindFormat((&state.Command{Cold: &state.Cold{}}).Needs())) > 0 {
-		return time.Time{}
-	}
-	return now
-}
-
 // IsRepository reports whether a server id, or a connection's authenticated name, belongs to a repository voter.
 func IsRepository(server string) bool {
 	uuid, ok := strings.CutPrefix(server, RepositoryPrefix)

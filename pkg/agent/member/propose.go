@@ -38,7 +38,7 @@ func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, er
 			p.Incarnation = n.Incarnation
 		}
 	}
-	if behind := m.View().BehindFormat(c.Needs()); len(behind) > 0 {
+	if behind := m.View().CannotRead(c); len(behind) > 0 {
 		return state.Result{}, api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this (%s): upgrade it first",
 			strings.Join(behind, ", "), c.Kind())
 	}
@@ -246,9 +246,3 @@ func APIError(err error) *api.Error {
 	}
 	return api.Errorf(api.CodeInternal, "%v", err)
 }
-
-// keepsFormat is the first format of the state that has state.Change.
-const keepsFormat = 5
-
-// KeepsChanges reports whether all nodes support keeping the pending changes of running groups in the log.
-func KeepsChanges(view *state.State) bool { return len(view.BehindFormat(keepsFormat)) == 0 }

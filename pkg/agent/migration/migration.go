@@ -42,7 +42,6 @@ type Lease struct {
 	Limited bool          `json:"limited,omitempty"` // its watchdog has refused the requested timeout
 	Unnamed bool          `json:"unnamed,omitempty"` // it waits until the repository volume shows the longer lease
 	Absent  bool          `json:"absent,omitempty"`  // it has no deadman
-	Old     bool          `json:"old,omitempty"`     // its deadman predates an upgrade, and resets it after a pause
 }
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -91,10 +90,10 @@ func New(own *member.Member, needs Needs) *Migrations {
 // ownLease describes this node's lease, measured against the timings that the state wants.
 func (m *Migrations) ownLease(view *state.State) Lease {
 	t := m.needs.Watchdog.Timings()
-	info, _, _, connected := m.needs.Watchdog.Seen()
+	_, _, _, connected := m.needs.Watchdog.Seen()
 	current := t.Wanted == state.Timings(view, m.Name())
 	return Lease{Index: view.Index, Bears: t.InForce.Bears(), Settled: current && t.Settled, Limited: current && t.Limited,
-		Unnamed: t.Unnamed, Absent: !connected, Old: info.ResetsAfterPause}
+		Unnamed: t.Unnamed, Absent: !connected}
 }
 
 // Begin carries out api.OpStartMigration, on the leader.
@@ -103,19 +102,12 @@ func (m *Migrations) Begin(ctx context.Context, who api.Caller, r api.Request) (
 	if err := known(view, r.Node); err != nil {
 		return api.Reply{}, err
 	}
-	if behind := view.BehindFormat((&state.Command{Migrate: &state.Migrate{}}).Needs()); len(behind) > 0 {
-		return api.Reply{Refused: "the daemon of " + strings.Join(behind, ", ") + " is too old for announced migrations: upgrade it first"}, nil
-	}
 	res, err := m.Commit(ctx, &state.Command{By: who.String(), Migrate: &state.Migrate{Node: r.Node}})
 	if err != nil || res.Refused != "" {
 		return api.Reply{Refused: res.Refused}, err
 	}
 	l, why := m.await(ctx, r.Node, res.Index)
-	switch {
-	case l.Old:
-		why = "it still runs the deadman of an older version. Replace that there: systemctl kill --signal=KILL holdfast-deadman " +
-			"(on AIX, stop cluster services and reboot)"
-	case why == "" && l.Bears < lease.MigrationTolerance:
+	if why == "" && l.Bears < lease.MigrationTolerance {
 		why = "its watchdog cannot count to two minutes. Move its groups away instead: clmgr offline node " + r.Node + " MANAGE=move"
 	}
 	if why != "" {

@@ -8,7 +8,7 @@
 // change nothing. They run in this order:
 //
 //   - disksAnswer refuses if a state disk that the request needs has stalled.
-//   - daemonsKnowIt refuses if it is about a turn, and a daemon is too old for that.
+//   - daemonsKnowIt refuses a request that this release has added, until all members are upgraded.
 //   - followersKeepRunning refuses if another group needs the one that would stop.
 //   - stopCanHelp refuses if a group would stop, and could not start on its next node.
 //   - resumeStopsNothing refuses if the service was started outside its unit.

@@ -128,14 +128,8 @@ func (q *inquiry) disksAnswer(context.Context) answer {
 
 // daemonsKnowIt answers in place of an older leader, which could only say that the request is unknown.
 func (q *inquiry) daemonsKnowIt(context.Context) answer {
-	if behind := q.view.BehindFormat(state.ServedFormat); q.Op == api.OpConfirmData && len(behind) > 0 {
+	if behind := q.view.NotUpgraded(); q.Op == api.OpConfirmData && len(behind) > 0 {
 		return failure(api.Errorf(api.CodeRefused, "the cluster refuses no data until the daemon of %s is upgraded", behind[0]))
-	}
-	if q.Op != api.OpStartTurn && q.Op != api.OpStopTurn || q.view.Turn != nil {
-		return answer{}
-	}
-	if why := q.view.TooOldForTurns(); why != "" {
-		return failure(api.Errorf(api.CodeRefused, "%s", why))
 	}
 	return answer{}
 }
@@ -220,7 +214,7 @@ func (q *inquiry) plannerAndStateAllow(context.Context) answer {
 	view, already, acts := q.view, true, q.purpose&(toAct|toCommit) != 0
 	for i, c := range q.commands {
 		trial := *c
-		view.SetAnew(&trial)
+		view.SetSwitches(&trial)
 		a := scheduler.Admit(view, &trial, q.now, among(view, q.Request, q.now)...)
 		if a.Refused != "" && q.Force {
 			return failure(api.Errorf(api.CodeRefused, "%s (force does not override this)", a.Refused))

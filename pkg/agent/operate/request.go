@@ -61,7 +61,7 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request, 
 				reply.Index = max(reply.Index, view.Index)
 				continue
 			}
-			view.SetAnew(c)
+			view.SetSwitches(c)
 		}
 		reply.Already = false
 		res, err := o.Commit(ctx, c)

@@ -72,7 +72,7 @@ func (o *Operations) awaitSpareCopies(ctx context.Context, r api.Request) answer
 	groups := o.spareCopies(view, r)
 	for _, group := range groups {
 		holder, _ := view.Group(group).Holder()
-		if err := o.needs.Standbys.Prefer(ctx, holder, group, r.Node); err != nil { // it may have an older release
+		if err := o.needs.Standbys.Prefer(ctx, holder, group, r.Node); err != nil {
 			o.Log().Info("the primary was not asked to wait for another standby", "group", group, "node", holder, "error", err)
 			return answer{} // the leader refuses the move
 		}

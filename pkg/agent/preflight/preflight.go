@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
 const (
@@ -87,12 +86,9 @@ func (p *Preflight) Run(ctx context.Context, d *cluster.Definition, group string
 			r, err := member.Ask[report](ctx, p.m, node, rpcCheck, request{Definition: d, Group: group, Node: node, Probe: i == 0})
 			mu.Lock()
 			defer mu.Unlock()
-			switch {
-			case err == nil:
+			if err == nil {
 				reports[node] = r
-			case errors.Is(err, peer.ErrUnknownMethod):
-				unchecked[node] = "its daemon is older"
-			default:
+			} else {
 				unchecked[node] = member.PlainCause(err)
 			}
 		})

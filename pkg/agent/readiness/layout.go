@@ -141,7 +141,7 @@ func (s *layoutChecks) check(ctx context.Context, c *Checker, it item, last layo
 	here, err := m.layoutReader().Layout(ctx, it.Resource)
 	call, stop := context.WithTimeout(ctx, quickLimit)
 	defer stop()
-	there, silent := member.Ask[executor.Layout](call, m.Member, last.holder, rpcLayout, it.Name) // an older daemon refuses
+	there, silent := member.Ask[executor.Layout](call, m.Member, last.holder, rpcLayout, it.Name)
 
 	found := slices.DeleteFunc(slices.Clone(last.findings), func(f Finding) bool { return f.Kind == InUseTwice })
 	if err == nil && silent == nil {

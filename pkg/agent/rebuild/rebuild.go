@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
@@ -45,12 +44,11 @@ const (
 	methodAdmit  = "rescue-admit" // forwards an administrator's approval to the leader
 	methodISO    = "rescue-iso"
 
-	codeLimit    = 10 * time.Second // how long the leader waits for a rescue system with the typed code; a new leader knows none
-	admitLimit   = 25 * time.Second
-	tokenTTL     = 24 * time.Hour
-	leaderPause  = 200 * time.Millisecond
-	neededFormat = 9
-	leastFiles   = 1000 // even a minimal Linux installation has several times as many
+	codeLimit   = 10 * time.Second // how long the leader waits for a rescue system with the typed code; a new leader knows none
+	admitLimit  = 25 * time.Second
+	tokenTTL    = 24 * time.Hour
+	leaderPause = 200 * time.Millisecond
+	leastFiles  = 1000 // even a minimal Linux installation has several times as many
 )
 
 // noImage is why a witness cannot be rebuilt.
@@ -197,9 +195,6 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	}
 	if why := endangersData(view, node); why != "" && !q.Ask.Force {
 		return none, 0, api.Errorf(api.CodeRefused, "%s", why)
-	}
-	if behind := view.BehindFormat(neededFormat); len(behind) > 0 {
-		return none, 0, api.Errorf(api.CodeRefused, "upgrade Holdfast on %s first: the daemons there do not know rebuilds", strings.Join(behind, ", "))
 	}
 	image, err := r.choose(ctx, view.Definition, node, q.Ask.Image)
 	if err != nil {

@@ -44,7 +44,7 @@
 //
 //   - another log has a start of that voter which its store lacks;
 //   - its store lacks more than 16 entries, or those of 11 s, that were written while its node was present. For this an
-//     idle leader writes an empty entry every 12 s, and every second while an older daemon only counts them;
+//     idle leader writes an empty entry every 12 s;
 //   - its directory is a copy, or the log's file was changed after its last write.
 //
 // Then no copy is promoted until every node of the group has given its account, or an operator has named the source. A
@@ -58,28 +58,6 @@
 // and does not run the group, its account takes its copy out of the current ones. The last current copy stays, and so
 // does that of an asynchronous primary. The leader may have committed Cold before it heard of the restore. So a
 // restored standby also gives its copy up by itself, before its account.
-//
-// # Beside older daemons
-//
-// Cold and the report need format 12, so the wait of a new era begins when the last daemon is upgraded. Until then
-// the upgraded members still defer and never merge histories, and lost decisions appear only in the history. An older
-// daemon votes and confirms as if it were admitted, and a process that follows an older leader counts as admitted too.
-// If an older daemon knew better, it keeps its forked state without a warning.
-//
-// Such a daemon packs the term into 40 bits of the repository volume's header, so eras follow no clock while it shares
-// a volume. As the leader it does not follow a member into a later era. That member therefore stands for election once
-// it has heard two terms of the earlier era.
-//
-// A daemon of 0.1.2697 knows Cold, and each of these rules holds as soon as the member that applies it is upgraded:
-//
-//   - The account, applied by the unaccounted node. A daemon of 0.1.2697 goes by a probe. So it omits a group whose stop and
-//     monitor both fail, and names one whose monitor fails on a standby.
-//   - The era's number, applied by the candidate. A daemon of 0.1.2697 draws the step at random, so the restored
-//     history may lose.
-//   - The fence at the end of the wait, applied by the leader. A daemon of 0.1.2697 lets the wait end.
-//
-// Its successor in the same boot finds no record of its starts. That one takes a group for started until it has seen it
-// stopped, if its log or the old account gives it to this node, or if the node has parted.
 //
 // # What a forced configuration changes
 //

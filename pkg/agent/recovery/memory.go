@@ -14,7 +14,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/era"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -73,10 +72,9 @@ type rememberRequest struct {
 type rememberReply struct {
 	Boot    string `json:"boot,omitempty"` // in bootValue's format; empty if unknown
 	Leading bool   `json:"leading,omitempty"`
-	// NotYet means that the log is not open yet. An older daemon never sets it.
-	NotYet bool `json:"not_yet,omitempty"`
-	// Log is nil from an older daemon.
-	Log *logEnd `json:"log,omitempty"`
+	// NotYet means that the log is not open yet.
+	NotYet bool    `json:"not_yet,omitempty"`
+	Log    *logEnd `json:"log,omitempty"`
 }
 
 var errNotYet = errors.New("its log is not open yet")
@@ -219,7 +217,7 @@ func (rec *Recovery) askMemory(ctx context.Context, node string) (leads bool, er
 	} else if ok {
 		return false, outdated{Epoch: other.Epoch, Own: other.Own, Node: node}
 	}
-	if errors.Is(err, peer.ErrUnknownMethod) { // an older version, or just starting: it knows nothing that could count against us
+	if errors.Is(err, peer.ErrUnknownMethod) { // it is just starting, and knows nothing that could count against us
 		rec.Log().Warn("a member cannot answer what the log knows about this store", "member", node, "error", err)
 	} else if err != nil {
 		return false, fmt.Errorf("cannot ask node %s what the log knows about this store: %w", node, err)
@@ -258,11 +256,6 @@ func (rec *Recovery) remember(ctx context.Context, node string) (r rememberReply
 		return r, errors.New("cannot read its answer")
 	case r.NotYet:
 		return r, errNotYet
-	case r.Log == nil: // an older daemon tells how far it is only to a node that is about to force its configuration
-		var s Standing
-		if out, err := rec.needs.Links.Call(ctx, node, rpcStanding, nil); err == nil && json.Unmarshal(out, &s) == nil {
-			r.Log = &logEnd{Position: era.Position{Term: s.Term, Index: s.Index}}
-		}
 	}
 	return r, nil
 }

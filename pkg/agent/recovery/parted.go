@@ -188,12 +188,6 @@ func (rec *Recovery) report(ctx context.Context, lost *state.State) error {
 		}
 	}
 	c := &state.Command{ID: member.NewID(), Forgotten: f}
-	if len(view.BehindFormat(c.Needs())) > 0 { // only the history can tell of it
-		for _, e := range f.Lost.Newest {
-			rec.Note(state.Note{Event: state.EventDecisionsLost, Node: rec.Name(), Group: e.Group, Sentence: "lost: " + e.Sentence})
-		}
-		return nil
-	}
 	for {
 		try, cancel := context.WithTimeout(ctx, lease.Allow(2*rememberOne, 3, rec.RoundTrip(rec.Leader())))
 		r, err := rec.Report(try, c)

@@ -82,7 +82,7 @@ func (wk *Worker) WatchData(ctx context.Context) {
 
 // reportData sends the reports that are due. It returns the last one for each group that is online here.
 func (wk *Worker) reportData(ctx context.Context, view *state.State, last map[string]report) map[string]report {
-	if view.Definition == nil || len(view.BehindFormat(state.ServedFormat)) > 0 {
+	if view.Definition == nil || !view.Upgraded() {
 		return nil
 	}
 	next := map[string]report{}

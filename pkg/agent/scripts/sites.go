@@ -9,9 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// completionsFormat is that of the first daemons that know the events.
-const completionsFormat = 13
-
 // A siteEvent is a site_down or site_up that the history does not show as complete yet. Each node keeps them, because
 // it may become the leader meanwhile.
 type siteEvent struct {
@@ -53,8 +50,7 @@ func (e *siteEvent) completion(site string) *state.Note {
 	return &state.Note{Event: cluster.EventSiteDownComplete, Node: e.Node, Sentence: "site " + site + " is down, and no group is moving any more"}
 }
 
-// completeSites has the leader record the completions that are due, unless an older daemon would not know them. Call it
-// only from the loop goroutine.
+// completeSites has the leader record the completions that are due. Call it only from the loop goroutine.
 func (d *Scripts) completeSites(view *state.State) {
 	now := d.now()
 	for site, open := range d.sites {
@@ -65,7 +61,7 @@ func (d *Scripts) completeSites(view *state.State) {
 		case open.Name == cluster.EventSiteDown && groupsMove(view):
 			open.quiet = now
 		case now.Sub(open.quiet) < settled || now.Sub(open.tried) < settled:
-		case d.Leader() == d.node && len(view.BehindFormat(completionsFormat)) == 0:
+		case d.Leader() == d.node:
 			open.tried = now
 			// All tries of all leaders have the same id, so the log applies only one.
 			c := &state.Command{ID: fmt.Sprint(open.Name, "-", open.Index, "-", open.ID), Note: open.completion(site)}

@@ -89,13 +89,3 @@ func TestSiteEventsCompleteOnce(t *testing.T) {
 		}
 	})
 }
-
-func TestOlderDaemonGetsNoCompletionOfASite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newSiteRig(t)
-		r.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n3", BootID: "boot-n3", Version: "old", Format: 12}})
-		r.expect(state.Online)
-		r.tell(cluster.EventSiteDown)
-		r.expect(state.Online)
-	})
-}

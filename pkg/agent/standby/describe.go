@@ -3,12 +3,10 @@ package standby
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 )
 
 const methodDescribe = "standby-describe"
@@ -29,9 +27,6 @@ type description struct {
 // Description implements replica.Arbiter.
 func (s *Standbys) Description(ctx context.Context, group, node string, behind bool) (json.RawMessage, error) {
 	answer, err := member.Ask[description](ctx, s.own, node, methodDescribe, describeQuestion{group, s.own.View().Index, behind})
-	if errors.Is(err, peer.ErrUnknownMethod) {
-		err = replica.ErrOldDaemon
-	}
 	return answer.Standby, err
 }
 

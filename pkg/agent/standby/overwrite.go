@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/text"
-	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state/copies"
 )
@@ -43,9 +42,6 @@ func (s *Standbys) Overwrite(ctx context.Context, group string, empty bool) (pri
 func (s *Standbys) Keep(ctx context.Context, group, why string) error {
 	view := s.own.View()
 	c := s.command(view, group, 0, copies.Command{Keep: &copies.Keep{Sentence: text.ForLog(text.OneLine(why))}})
-	if len(view.BehindFormat(c.Needs())) > 0 {
-		return replica.ErrOldDaemon
-	}
 	res, err := try(ctx, s.own, c)
 	if err != nil {
 		return err

@@ -212,20 +212,3 @@ func TestChangingSentenceDoesNotFillTheLog(t *testing.T) {
 		t.Error("a new state has to wait")
 	}
 }
-
-// An older daemon would stop at an entry that it does not know.
-func TestNothingIsSentInClusterWithOlderDaemon(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, func(d *cluster.Definition) {
-			d.ResourceGroups = []cluster.ResourceGroup{{Name: "db", Nodes: []string{"a", "b"}}}
-		})
-		b.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "b", BootID: "boot-b", Format: 9}})
-		index := b.view().Index
-		b.Loop("a", func() { b.on["a"].Pass(b.view()) })
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if _, err := b.on["a"].Overwrite(ctx, "db", true); err == nil || !strings.Contains(err.Error(), "is older") || b.view().Index != index {
-			t.Errorf("%d new entries; %v", b.view().Index-index, err)
-		}
-	})
-}

@@ -7,7 +7,7 @@
 // The timeline's 4,000 changes are shared equally among the groups, and a node fills gaps from the others. A node that
 // crashes loses the last minute of its record, which matters only if no other node was running. The leader times a
 // takeover on its own clock, from the last moment at which it heard the node. A takeover shows two seconds after the
-// proof at the latest, and is missing if the leader is an older release. A group counts as not taken over once it is in
+// proof at the latest. A group counts as not taken over once it is in
 // ERROR, or once no group has been starting for 30 s.
 package status
 
@@ -44,7 +44,7 @@ type Local struct {
 	LostNetworks []string
 
 	Timings lease.Params // the deadman's current timings
-	// Repeated are warnings for older clients, which repeat a concern.
+	// Repeated are entries of Cluster.Warnings that repeat a concern.
 	Repeated []string
 }
 

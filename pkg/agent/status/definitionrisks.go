@@ -9,14 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/verdict"
 )
 
-// remedyFormat is the oldest format of the log that can store each remedy.
-const remedyFormat = 14
-
 // addRiskySettings names the settings that can lose data, unless a waiver accepts them. It waits for the end of a rolling
-// upgrade, because a warning would hold that up, and an older daemon refuses the remedy.
+// upgrade, because a warning would hold that up, and the last release refuses the remedy.
 func addRiskySettings(s *api.Status, view *state.State, onAIX bool, now time.Time) {
 	risks := view.Definition.Risks(onAIX)
-	if len(risks) == 0 || len(view.BehindFormat(remedyFormat)) > 0 {
+	if len(risks) == 0 || !view.Upgraded() {
 		return
 	}
 	for _, r := range risks {

@@ -70,7 +70,7 @@ func (bd *Board) voteRisk(view *state.State, q api.Quorum) (c cause.Cause) {
 	return c.With("volume", repo.Name).With("device", repo.Device).With("voter", alone).With("self", bd.Name())
 }
 
-// riskText puts a risk and its remedy into one text, for the history and for older clients.
+// riskText puts a risk and its remedy into one text, for the history and for Quorum.Risk.
 func riskText(c cause.Cause) string {
 	switch c.Kind {
 	case nil:

@@ -92,7 +92,6 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		c.Turn = &api.Turn{Node: t.Node, Owner: t.Owner, Since: t.Since}
 	}
 	if view.Definition != nil {
-		c.KnowsTurns = len(view.BehindFormat(state.TurnFormat)) == 0
 		set := &view.Definition.Settings
 		c.Name, c.SettlingSeconds, c.SlowSeconds = view.Definition.Name, set.SettlingTime.Seconds(), (set.MaxEventTime + set.MaxGroupTime).Seconds()
 	}

@@ -29,7 +29,7 @@ func Keep(stateDir string, p lease.Params) error {
 	return nil
 }
 
-// Of returns the timings of a definition, as they apply once all daemons understand the tolerance.
+// Of returns the timings of a definition.
 func Of(d *cluster.Definition) (lease.Params, error) { return cluster.TimingChoice(d).Params() }
 
 // Timings holds the timings in effect on this node. Any goroutine may read them; only the loop goroutine changes them.

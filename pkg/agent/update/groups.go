@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 	rules "github.com/holdfast-ha/holdfast/pkg/update"
 )
@@ -103,7 +102,7 @@ func (u *Updates) checkHealth(ctx context.Context) {
 	findings := map[string]rules.Finding{}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		found, err := member.Ask[map[string]rules.Finding](ctx, u.Member, node, rpcHealth, byNode[node])
-		if err != nil && !errors.Is(err, peer.ErrUnknownMethod) { // an older daemon reports only through the log
+		if err != nil {
 			for _, group := range byNode[node] {
 				findings[group] = rules.Finding{Node: node, Why: member.PlainCause(err), Is: rules.Unknown}
 			}
@@ -168,7 +167,7 @@ func (u *Updates) health(ctx context.Context, group string) (rules.Health, strin
 func (u *Updates) moveBack(ctx context.Context, r *rules.Run) error {
 	for _, m := range r.Current().Due(&rules.Seen{Groups: groupsOf(u.View())}) {
 		c := &state.Command{By: r.By, MoveGroup: &state.MoveGroup{Group: m.Group, Node: m.Node}}
-		u.View().SetAnew(c)
+		u.View().SetSwitches(c)
 		result, err := u.Commit(ctx, c)
 		if err != nil {
 			return err

@@ -52,7 +52,7 @@ func (u *Updates) StartTurn(ctx context.Context, who api.Caller, r api.Request) 
 	if granted.Already = view.Turn.Is(take.Node, take.Owner); granted.Already {
 		return granted, nil
 	}
-	why := cmp.Or(view.TooOldForTurns(), view.RefusesTurn(take), u.updating())
+	why := cmp.Or(view.RefusesTurn(take), u.updating())
 	if why == "" && !r.Force {
 		if why, err = u.indispensable(ctx, who, r.Node, r.Groups); err != nil {
 			return api.Reply{}, err

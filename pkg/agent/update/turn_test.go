@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // askTurn asks with force, because the rig has no votes. It returns the refusal.
@@ -57,14 +56,4 @@ func TestTurnAndUpdateThatBeginTogether(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestTurnWaitsForTheLastUpgrade(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "n1", "n2")
-		r.Commit(&state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "old", Replaces: 1, AllStopped: true, Format: state.TurnFormat - 1}})
-		if why := r.askTurn("n1", "n1"); !strings.Contains(why, "n2 is too old") {
-			t.Errorf("refusal: %q", why)
-		}
-	})
 }

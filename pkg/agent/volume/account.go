@@ -36,8 +36,8 @@ func meaningOf(d *cluster.Definition, a *state.Account) string {
 }
 
 // understood reports whether an account's groups are the same in the leader's definition. If not, the node stays
-// unaccounted for until it has stopped them, and sends a new account. Older daemons send no meaning.
+// unaccounted for until it has stopped them, and sends a new account.
 func understood(view *state.State, a *state.Account, meaning string) bool {
 	return !slices.ContainsFunc(a.Runs, func(g string) bool { return view.Groups[g] == nil }) &&
-		(meaning == "" || meaning == meaningOf(view.Definition, a))
+		meaning == meaningOf(view.Definition, a)
 }

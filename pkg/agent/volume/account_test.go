@@ -16,20 +16,15 @@ func TestAccountByMailIsIgnoredIfItMeansOtherResources(t *testing.T) {
 	}
 	view := &state.State{Definition: define("db", "pg", "cache"), Groups: map[string]*state.Group{"db": {Name: "db"}}}
 	for what, c := range map[string]struct {
-		theirs      *cluster.Definition
-		older, want bool
+		theirs *cluster.Definition
+		want   bool
 	}{
-		"the same resources":             {theirs: define("db", "cache", "pg"), want: true},
-		"one more resource":              {theirs: define("db", "pg", "cache", "web")},
-		"another name":                   {theirs: define("shop", "pg", "cache")},
-		"an older daemon":                {theirs: define("db", "pg", "cache"), older: true, want: true},
-		"an older daemon's unknown name": {theirs: define("shop", "pg", "cache"), older: true},
+		"the same resources": {theirs: define("db", "cache", "pg"), want: true},
+		"one more resource":  {theirs: define("db", "pg", "cache", "web")},
+		"another name":       {theirs: define("shop", "pg", "cache")},
 	} {
 		a := &state.Account{Node: "n2", Isolated: true, Runs: []string{c.theirs.ResourceGroups[0].Name}}
 		meaning := meaningOf(c.theirs, a)
-		if c.older {
-			meaning = ""
-		}
 		if got := understood(view, a, meaning); got != c.want {
 			t.Errorf("with %s, the account is taken: %v", what, got)
 		}

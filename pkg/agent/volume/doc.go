@@ -98,7 +98,7 @@
 //     The time is 2 min.
 //   - Both reach the targets. The vote moves in the same way. The time is 2 min for the only node with groups, or else
 //     the patience, and at least L_soft.
-//   - No network counts, or the other daemon is older. The vote stays, but returns to the only node with groups if a
+//   - No network counts. The vote stays, but returns to the only node with groups if a
 //     restart there has let it go. The time is the patience.
 //   - More than two nodes vote. The time is the patience.
 //

@@ -44,7 +44,6 @@ func TestFormatAsksOtherNodesAboutDisk(t *testing.T) {
 	}{
 		{"in a volume group", "datavg", nil, "node n2: hdisk5 belongs to volume group datavg"},
 		{"free", "None", nil, ""},
-		{"an older daemon cannot tell", "datavg", peer.ErrUnknownMethod, ""},
 		{"the answer is lost", "datavg", peer.ErrLost, "node n2: it did not say"},
 	} {
 		bin := t.TempDir()

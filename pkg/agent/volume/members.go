@@ -105,10 +105,10 @@ func (m *Members) reconcileMembersOf(led *Lead, view *state.State, repo cluster.
 	if k.busy {
 		return
 	}
-	order := memberOrder{Term: led.Number, Device: repo.Device, UUID: repo.UUID, Conceal: conceals(view)}
+	order := memberOrder{Term: led.Number, Device: repo.Device, UUID: repo.UUID, Conceal: true}
 	ids, alive := map[string]string{}, map[string]bool{}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s %s %v", repo.UUID, repo.Device, order.Conceal)
+	fmt.Fprintf(&text, "%s %s", repo.UUID, repo.Device)
 	for _, name := range view.Definition.ServingNodes() {
 		n := view.Node(name)
 		if n == nil || n.RaftID == "" {

@@ -15,7 +15,7 @@ import (
 
 // The volume's vote answers as long as one node reaches the device, but the node that survives needs the device itself.
 // So each node must show that it does. It knows of its own reads and writes, and the others see its heartbeat on the
-// volume. That needs no report from the node, so it also covers older daemons, and a node that writes to a copy of the
+// volume. That needs no report from the node, so it also covers a node that writes to a copy of the
 // disk.
 
 const (

@@ -20,10 +20,10 @@ func TestVoterOfPreviousDaemonIsNoFaultOfTheDevice(t *testing.T) {
 		want              bool
 	}{
 		{name: "no report yet", want: true},
-		{name: "locked out", ended: locked, want: true},
+		{name: "locked out", ended: locked, code: cause.VolumeLocked.Code, want: true},
 		{name: "locked out in other words", ended: "blorp", code: cause.CodeOf(repository.ErrLocked), want: true},
-		{name: "waits for the claim", ended: locked, report: &voter.Report{State: voter.Waiting}, want: true},
-		{name: "locked out by a process that hangs on the device", ended: locked, trouble: &hung},
+		{name: "waits for the claim", ended: locked, code: cause.VolumeLocked.Code, report: &voter.Report{State: voter.Waiting}, want: true},
+		{name: "locked out by a process that hangs on the device", ended: locked, code: cause.VolumeLocked.Code, trouble: &hung},
 		{name: "ended by the device", ended: hung},
 		{name: "cannot read the host", report: &voter.Report{State: voter.Waiting, Text: hung}},
 	} {

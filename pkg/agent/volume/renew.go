@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/config"
 	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/state"
@@ -165,9 +164,6 @@ func (vo *Volume) askRenewal(ctx context.Context, q renewRequest) (obstacle stri
 }
 
 func unanswered(node string, err error) string {
-	if errors.Is(err, peer.ErrUnknownMethod) {
-		return "node " + node + " must be upgraded first"
-	}
 	return "node " + node + ": " + text.OneLine(member.PlainCause(err))
 }
 
@@ -256,7 +252,7 @@ func (vo *Volume) renew(led *member.Term, view *state.State, why string) error {
 	}
 	repo.UUID = uuid.String()
 	res, err := vo.Commit(led.Context, &state.Command{By: "the cluster",
-		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
 	if err == nil && res.Refused != "" {
 		err = errors.New(res.Refused)
 	}

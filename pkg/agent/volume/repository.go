@@ -23,7 +23,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
 	"github.com/holdfast-ha/holdfast/pkg/durable"
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
@@ -415,7 +414,7 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 		// On AIX only the node that has imported a volume group knows that the disk belongs to it.
 		if name != vo.Name() {
 			why, err := member.Ask[string](ctx, vo.Member, name, rpcDiskFits, repo.Device)
-			if err != nil && !errors.Is(err, peer.ErrUnknownMethod) { // an older daemon cannot tell
+			if err != nil {
 				why = fmt.Sprintf("it did not say whether it uses the disk, so nothing was changed. Repeat the command (%v)", err)
 			}
 			if why != "" {
@@ -452,7 +451,7 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 		return api.Reply{}, fmt.Errorf("node %s: %w", vo.Name(), err)
 	}
 	repo.UUID, repo.Lost = uuid.String(), false
-	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -474,7 +473,7 @@ func (vo *Volume) formatOptions(view *state.State, device string, members []repo
 	encoded, err := view.Encode()
 	return repository.FormatOptions{Path: device, Room: roomBase + roomFactor*int64(len(encoded)), Cluster: vo.needs.Identity.ClusterUUID, Node: vo.Name(),
 		Members: members, Authority: vo.needs.Identity, Timings: repository.TimingsFor(vo.Params().HostTimeout),
-		Lab: vo.needs.Node.Deadman.Backend == config.BackendLab, Conceal: conceals(view)}, err
+		Lab: vo.needs.Node.Deadman.Backend == config.BackendLab, Conceal: true}, err
 }
 
 func repositoryOf(d *cluster.Definition, name string) *cluster.Repository {
@@ -524,7 +523,7 @@ func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (a
 	}
 	d.Repositories = slices.DeleteFunc(d.Repositories, func(o cluster.Repository) bool { return o.UUID == chosen.UUID })
 	d.Repositories = append([]cluster.Repository{chosen}, d.Repositories...)
-	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: member.KeepsChanges(view)}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -546,7 +545,7 @@ func (vo *Volume) cannotReach(ctx context.Context, view *state.State, v cluster.
 		} else {
 			_, err = member.Ask[[]byte](ctx, vo.Member, name, rpcLook, look)
 		}
-		if err != nil && !errors.Is(err, peer.ErrUnknownMethod) {
+		if err != nil {
 			return fmt.Sprintf("node %s cannot use repository %s: %v. The present volume stays in use (-f replaces it anyway)", name, v.Name, err)
 		}
 	}

@@ -82,4 +82,4 @@ func (vo *Volume) Readable(uuid string) bool {
 }
 
 // lockedOut reports whether a voter's process ended because an earlier one still runs on this machine.
-func lockedOut(end voter.Report) bool { return cause.VolumeLocked.Matches(end.Cause, end.Text) }
+func lockedOut(end voter.Report) bool { return end.Cause == cause.VolumeLocked.Code }

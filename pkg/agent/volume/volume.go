@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/internal/wakeup"
 	"github.com/holdfast-ha/holdfast/pkg/lease"
 	"github.com/holdfast-ha/holdfast/pkg/repository"
-	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
 // Calls between nodes.
@@ -109,12 +108,6 @@ type Holder interface {
 
 // Watchdog resets this node. Its method is called only from the loop.
 type Watchdog interface{ Reset(why string) }
-
-// concealFormat is the first state format whose daemons understand encrypted payloads on a volume.
-const concealFormat = 9
-
-// conceals reports whether payloads on a volume are encrypted.
-func conceals(view *state.State) bool { return len(view.BehindFormat(concealFormat)) == 0 }
 
 // Own is the state that this node reports on the volume.
 type Own struct {

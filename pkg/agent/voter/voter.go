@@ -265,7 +265,6 @@ func (p *voterProcess) run(ctx context.Context) error {
 			return v == nil || p.needs.Continues(fsm.View(), v, snapshot)
 		},
 		OnParted: func() { close(parted) },
-		EraClock: func() time.Time { return member.EraClock(fsm.View(), time.Now()) },
 		Ask: func(context.Context, string, consensus.ConfirmRequest) (consensus.ConfirmReply, error) {
 			return consensus.ConfirmReply{}, errors.New("the repository voter asks nobody")
 		},

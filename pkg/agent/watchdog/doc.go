@@ -32,8 +32,7 @@
 // log still has the long fact. If it lengthened now, the short fact could land afterwards. So every lengthening first
 // commits a new number, even with the same fact, and Apply refuses lower numbers. A number is a reading of the boot's
 // clock, not a count: a restarted daemon thereby overtakes what its predecessor had proposed, without knowing of it. An
-// arming's first number shortens nothing, so beside older daemons, where there are no numbers, no short fact can be
-// under way.
+// arming's first number shortens nothing, so no short fact can be under way before there are numbers.
 //
 // Unconfirmed settings, after a lost answer or a restart, count as applied in every fact until the deadman confirms
 // some.
@@ -46,8 +45,7 @@
 //
 //   - Until the device has answered for a timeout W, the fact allows for W + max(W, 60 s), which covers rounding up to
 //     a power of two or to minutes. It is shortened about a second later. A crash within that second costs a late
-//     takeover. Beside older daemons it cannot be shortened, so lengthening during a rolling upgrade delays takeovers
-//     by time by a minute, until the upgrade or the arming ends.
+//     takeover.
 //   - If the device refuses, the node halves the range between what was taken and what was refused, and fits its lease
 //     to the result.
 //   - A device that rounds up even further is committed as soon as it is seen. Until then L_hard and the daemon's own

@@ -98,7 +98,7 @@ func (wd *Watchdog) look(view *state.State, now lease.Instant) lease.Look {
 	incarnation, caughtUp := wd.Shared.Incarnation, wd.Shared.CaughtUp
 	l := lease.Look{Now: now, Want: deadman.Settings{Params: wd.Params(), Mode: wd.needs.Mode(view)}, Deadman: wd.describe(),
 		Subject: lease.Subject{Node: wd.Name(), Incarnation: incarnation}, CaughtUp: caughtUp && wd.Shared.Defined != 0,
-		Waived: view.Definition != nil && view.Definition.Settings.WaiveTimeProof, Numbers: state.NumbersFacts(view)}
+		Waived: view.Definition != nil && view.Definition.Settings.WaiveTimeProof}
 	if self := view.Node(wd.Name()); self != nil {
 		l.Logged, l.Number = self.Armed, self.ArmedNumber
 		l.Current = self.Arming == wd.arming && self.Incarnation == incarnation
@@ -118,11 +118,8 @@ func (wd *Watchdog) describe() lease.Deadman {
 
 func (wd *Watchdog) proposeArmed(view *state.State, fact lease.Armed, number uint64) {
 	c := &state.Command{Armed: &state.Armed{Fact: fact, Arming: wd.arming, Number: number}}
-	if view.Node(wd.Name()) != nil {
-		newest := view.Node(wd.Name()).Arming
-		if c.Armed.After = &newest; len(view.BehindFormat(c.Needs())) > 0 {
-			c.Armed.After = nil // a daemon that does not know the field would judge the fact differently
-		}
+	if self := view.Node(wd.Name()); self != nil {
+		c.Armed.After = new(self.Arming)
 	}
 	wd.Once("armed/"+wd.arming, c)
 }
@@ -194,7 +191,7 @@ type Timings struct {
 func (wd *Watchdog) showTimings(view *state.State, l lease.Look) {
 	t := Timings{InForce: wd.pacer.Given().Params, Wanted: l.Want.Params, Settled: wd.pacer.Settled(l.Want), Lease: wd.pacer.Lease(l)}
 	t.Limited, t.Unnamed = wd.pacer.Limited(l.Want), !t.Settled && wd.pacer.Unnamed(l)
-	if wd.armed && l.Numbers {
+	if wd.armed {
 		t.Settled = t.Settled && l.Current && l.Logged != nil && *l.Logged == wd.pacer.Fact(l)
 	}
 	if old := wd.timings.Load(); old == nil || *old != t {

@@ -38,7 +38,7 @@ var checkedClasses = []string{"cluster", "resource_group", "node", "application_
 
 // Action returns the clmgr check action.
 func Action() grammar.Action {
-	return grammar.Action{Name: "check", Since: grammar.Release2, Doc: "one line and an exit status for monitoring systems", Bare: &grammar.Operation{
+	return grammar.Action{Name: "check", Doc: "one line and an exit status for monitoring systems", Bare: &grammar.Operation{
 		Usage: "[CLASS [NAME]] [NODE=node] [FORMAT=nagios|checkmk]", Names: grammar.NamesAll, Run: check,
 		Doc: "report the state of the cluster, or of one object, to a monitoring system. The exit status is 0 OK, 1 WARNING, 2 CRITICAL or 3 " +
 			"UNKNOWN. It is also 3 for wrong usage, without an answer, and for an answer that is too old. Outside the cluster, an access file " +

@@ -25,7 +25,7 @@ var Reports = []struct{ Name, Tool, doc string }{
 
 // ReportView returns the clmgr view report operation.
 func ReportView() grammar.Operation {
-	return grammar.Operation{Class: "report", Since: grammar.Release2, Aliases: []string{"re"}, Usage: "[NAME]", Names: grammar.NamesOptional, Run: viewReport,
+	return grammar.Operation{Class: "report", Aliases: []string{"re"}, Usage: "[NAME]", Names: grammar.NamesOptional, Run: viewReport,
 		Doc: "show a report, for example status; without a name, list the reports"}
 }
 

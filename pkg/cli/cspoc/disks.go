@@ -24,7 +24,7 @@ import (
 
 // DiskQuery returns the clmgr query physical_volume operation.
 func DiskQuery() grammar.Operation {
-	return grammar.Operation{Class: "physical_volume", Since: grammar.Release2, Aliases: []string{"pv", "disk"}, Usage: "[NAME[,NAME]] [TYPE=available]", Names: grammar.NamesListOpt, Run: queryDisks,
+	return grammar.Operation{Class: "physical_volume", Aliases: []string{"pv", "disk"}, Usage: "[NAME[,NAME]] [TYPE=available]", Names: grammar.NamesListOpt, Run: queryDisks,
 		Doc: "the disks of all nodes. Each disk is shown once, with the identifier that is the same on every node (on AIX the PVID), its " +
 			"volume group, its size, and the nodes that see it. With a name, -v or -a, all details",
 		Attrs: []grammar.Argument{{"TYPE", "all|available", "available: only disks that do not seem to be in use (default all)"}, {"NODES", "node[,node]", "ask only these nodes"}}}

@@ -24,8 +24,7 @@ var CollectionAttrs = []grammar.Argument{
 }
 
 // OverwriteAttr is an argument of the commands that copy files.
-var OverwriteAttr = grammar.Argument{"OVERWRITE", "yes|no", "also replace a file with an accepted difference, and one on a node whose " +
-	"daemon is too old to keep its attributes (default no)"}
+var OverwriteAttr = grammar.Argument{"OVERWRITE", "yes|no", "also replace a file with an accepted difference (default no)"}
 
 // Overwrites takes that argument.
 func Overwrites(s *session.Session) (bool, error) {

@@ -39,7 +39,7 @@ func edit(ctx context.Context, s *session.Session, what string, change func(*clu
 	for {
 		if st, err := s.Client.Status(ctx); err == nil && st.Cluster.DefinitionVersion >= reply.DefinitionVersion {
 			p := st.Cluster.Patience
-			if p == nil { // an older daemon
+			if p == nil { // the node has no definition
 				return reply, "", nil
 			}
 			patience = ". The cluster tolerates " + p.Bears + ". A takeover begins " + p.Takeover + longLeaseTrade(was, is)

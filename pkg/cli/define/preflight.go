@@ -42,10 +42,6 @@ func (v *service) preflight(ctx context.Context, s *session.Session, what string
 		return fmt.Errorf("could not write the definition: %w", err)
 	}
 	found, err := s.Client.Preflight(ctx, api.PreflightRequest{YAML: string(text), Group: v.group, Stage: now.Staged || s.Stage || d.Settings.Staged()})
-	if api.CodeOf(err) == api.CodeNotFound {
-		s.Warn("the nodes were not checked, because this daemon is older. To check them, run: clmgr verify cluster")
-		return nil
-	}
 	if err != nil {
 		return err
 	}

@@ -65,9 +65,6 @@ func request(all *api.Differences, source string, named []string) (api.RemoteReq
 		return api.RemoteRequest{}, exit.Fail(exit.NoMatch, "no file of %s has a warning that a copy from %s would end. To copy one that is not reviewed, name it with FILES=", all.Group, source)
 	}
 	c.Files, targets = slices.Compact(slices.Sorted(slices.Values(c.Files))), slices.Compact(slices.Sorted(slices.Values(targets)))
-	if len(c.Parts) == len(c.Files)*len(targets) && !slices.ContainsFunc(c.Parts, func(p api.CopyPart) bool { return p.Rights }) {
-		c.Parts = nil // it says the same, and an older daemon understands it
-	}
 	return api.RemoteRequest{Nodes: append(targets, source), Collection: c}, nil
 }
 

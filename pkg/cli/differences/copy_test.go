@@ -24,10 +24,10 @@ func TestEachNodeTakesOnlyWhatDiffersThere(t *testing.T) {
 		b, c   []api.Difference
 		want   string
 	}{
-		"the same everywhere":        {"a", nil, []api.Difference{content(warns)}, []api.Difference{content(warns)}, "[b c a] []"},
+		"the same everywhere":        {"a", nil, []api.Difference{content(warns)}, []api.Difference{content(warns)}, "[b c a] [{b /f true false} {c /f true false}]"},
 		"a third node's own version": {"a", nil, []api.Difference{content(warns)}, []api.Difference{content(accepted), other}, "[{b /f true false} {c /g true false}]"},
 		"content and rights":         {"a", nil, []api.Difference{open(warns), content(warns)}, nil, "[{b /f true true}]"},
-		"accepted rights stay":       {"a", named, []api.Difference{open(accepted), content(warns)}, nil, "[b a] []"},
+		"accepted rights stay":       {"a", named, []api.Difference{open(accepted), content(warns)}, nil, "[b a] [{b /f true false}]"},
 		"a node's own key is closed": {"a", named, []api.Difference{open(warns), content(api.DifferenceNote)}, nil, "[{b /f false true}]"},
 		"a key with a list":          {"a", named, []api.Difference{listed, content(api.DifferenceNote)}, nil, "Take the rights away on b"},
 		"open on each":               {"b", named, []api.Difference{listed, {Subject: "/f", State: warns, OpenOn: "a"}}, nil, "Take the rights away on a"},

@@ -21,17 +21,17 @@ import (
 // Commands returns the operations by their action.
 func Commands() map[string][]grammar.Operation {
 	return map[string][]grammar.Operation{
-		"compare": {{Class: "resource_group", Since: grammar.Release5, Usage: "RG [LINES=all]", Names: grammar.NamesOne, Run: compare,
+		"compare": {{Class: "resource_group", Usage: "RG [LINES=all]", Names: grammar.NamesOne, Run: compare,
 			Doc: "show how each standby differs from the node that runs the group, and when the group last started there. Administrators " +
 				"see the lines that differ. With -v, also show what was accepted, and which files are compared",
 			Attrs: []grammar.Argument{{"LINES", "public|all|none", "of which files to show the lines. The default is public: those that every user of " +
 				"both nodes may read. Of the others, it shows the numbers of the lines"}}}},
-		"sync": {{Class: "differences", Since: grammar.Release5, Usage: "RG SOURCE=node [FILES=path,...]", Names: grammar.NamesOne, Run: copyFiles,
+		"sync": {{Class: "differences", Usage: "RG SOURCE=node [FILES=path,...]", Names: grammar.NamesOne, Run: copyFiles,
 			Doc: "copy files that clmgr compare resource_group shows from one node to the others. " +
 				"Each keeps its owner, mode and attributes, unless it is a secret that is too open. clmgr restore file undoes a copy. Nothing is reloaded",
 			Attrs: []grammar.Argument{{"SOURCE", "node", "the node that has the right files"},
 				{"FILES", "path,...", "only these files (default: all that have a warning)"}, cspoc.OverwriteAttr, grammar.TimeoutAttr}}},
-		"accept": {{Class: "differences", Since: grammar.Release5, Usage: "RG [FILES=path,...]", Names: grammar.NamesOne, Run: accept,
+		"accept": {{Class: "differences", Usage: "RG [FILES=path,...]", Names: grammar.NamesOne, Run: accept,
 			Doc:   "accept what clmgr compare resource_group shows. A file is reported again when it changes on one node only",
 			Attrs: []grammar.Argument{{"FILES", "path,...", "only these files, or other subjects (default: all)"}, grammar.TimeoutAttr}}},
 	}

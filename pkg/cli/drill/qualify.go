@@ -24,7 +24,7 @@ import (
 
 // QualifyAction returns the clmgr qualify action.
 func QualifyAction() grammar.Action {
-	return grammar.Action{Name: "qualify", Since: grammar.Release2, Doc: "acceptance test of the cluster on its own machines", Operations: []grammar.Operation{
+	return grammar.Action{Name: "qualify", Doc: "acceptance test of the cluster on its own machines", Operations: []grammar.Operation{
 		{Class: "cluster", Usage: "[NAME] [LENGTH=full|short] [FILE=path] ...", Names: grammar.NamesOptional, Run: qualifyCluster,
 			Doc: "check and measure watchdogs, fence devices, disks and networks. Then really fail over groups and nodes, while a client measures " +
 				"the outage. clmgr first shows what it will do and asks. It stops at the first danger, and moves all groups back in the end. The " +

@@ -29,8 +29,6 @@ type Action struct {
 	AnyClass   *Operation
 	// Bare handles an action without a class (export, explain GROUP). All following words are its names.
 	Bare *Operation
-	// Since is the release that added the action.
-	Since Release
 }
 
 // An Operation is an action applied to a class.
@@ -45,7 +43,6 @@ type Operation struct {
 	Sets    bool // ATTR=VALUE words are the class's own attributes too, as with anyClass
 	// Verbatim means that the output comes from a file or another program, and is never reformatted for a terminal.
 	Verbatim bool
-	Since    Release // the release that added the class to this action
 	Run      func(ctx context.Context, s *session.Session, t *Target) error
 }
 
@@ -115,7 +112,6 @@ func FindAction(word string) (*Action, error) {
 			starts = append(starts, a)
 		}
 	}
-	starts = oldest(starts, func(a *Action) Release { return a.Since })
 	switch len(starts) {
 	case 1:
 		return starts[0], nil
@@ -256,9 +252,9 @@ func (a *Action) Target(words []string) (*Target, error) {
 		return nil, exit.Fail(exit.Missing, "%s needs a class, for example clmgr %s resource_group; clmgr help %s lists the classes", a.Name, a.Name, a.Name)
 	}
 	if err := t.Find(a, words[0]); err != nil {
-		// Only the full name of an old class counts, because a group may have any other, such as app.
-		class, _ := classUpTo(Release2, words[0])
-		if class == strings.ToLower(words[0]) || foreignClass(a, words[0]) != nil || !a.meansGroups(words) || t.bind(a, "resource_group", "") != nil {
+		// Only the full name of a class counts, because a group may have an alias as its name, such as app.
+		w := strings.ToLower(words[0])
+		if class, _ := ownClass(w); class == w && !slices.Contains(likelyGroupNames, w) || foreignClass(a, words[0]) != nil || !a.meansGroups(words) || t.bind(a, "resource_group", "") != nil {
 			return nil, err
 		}
 		words = append([]string{t.Class.Name}, words...)
@@ -266,6 +262,9 @@ func (a *Action) Target(words []string) (*Target, error) {
 	t.Names, t.ClassWord = words[1:], words[0]
 	return t, t.checkNames()
 }
+
+// likelyGroupNames are classes after which a group may well be named.
+var likelyGroupNames = []string{"agent", "condition", "copy", "differences", "file", "script", "site", "takeover", "timeline", "turn"}
 
 // meansGroups reports whether words without a class are about groups: clmgr move db node2, clmgr stop db. A word that
 // is nearly a class is more likely a typing error.
@@ -304,7 +303,6 @@ func (t *Target) Find(a *Action, word string) error {
 			could = append(could, n)
 		}
 	}
-	could = oldest(could, a.classSince)
 	switch len(could) {
 	case 1:
 		return t.bind(a, could[0], word)

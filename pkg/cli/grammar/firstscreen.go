@@ -100,15 +100,6 @@ func withAliases(name string, aliases []string) string {
 
 // ownClass finds a class of any action by its name, an alias or a unique prefix. Otherwise it returns the candidates.
 func ownClass(word string) (name string, could []string) {
-	// Help for a class was added in Release2, so all classes up to that release rank equally.
-	for r := Release2; r <= NewestRelease && name == "" && len(could) == 0; r++ {
-		name, could = classUpTo(r, word)
-	}
-	return name, could
-}
-
-// classUpTo is ownClass among the classes that the release had.
-func classUpTo(r Release, word string) (name string, could []string) {
 	w := strings.ToLower(word)
 	var begin []string
 	consider := func(class string, aliases []string) bool {
@@ -122,13 +113,13 @@ func classUpTo(r Release, word string) (name string, could []string) {
 		return false
 	}
 	for _, c := range attribute.Classes() {
-		if laterClasses[c.Name] <= r && consider(c.Name, c.Aliases) {
+		if consider(c.Name, c.Aliases) {
 			return name, nil
 		}
 	}
 	for i := range Actions {
 		for _, o := range Actions[i].Operations {
-			if max(Actions[i].Since, o.Since) <= r && consider(o.Class, o.Aliases) {
+			if consider(o.Class, o.Aliases) {
 				return name, nil
 			}
 		}

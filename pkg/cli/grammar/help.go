@@ -120,8 +120,8 @@ func ShowHelp(s *session.Session, words []string) error {
 	if err != nil {
 		return helpClass(s, words, err)
 	}
-	if class, _ := ownClass(words[0]); class != "" && a.Since >= Release5 && !strings.EqualFold(words[0], a.Name) {
-		return helpClass(s, words, nil) // the word has meant that class before the action came
+	if w := strings.ToLower(words[0]); isClass(w) && w != a.Name && !slices.Contains(a.Aliases, w) {
+		return helpClass(s, words, nil) // a whole word goes before an abbreviation: ac is not accept
 	}
 	if a.Bare != nil {
 		showOperation(s, a, "", a.Bare, nil)

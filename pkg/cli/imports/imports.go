@@ -22,7 +22,7 @@ const outcome = "The cluster file goes to standard output, and the report to sta
 
 // Action returns the action import.
 func Action() grammar.Action {
-	return grammar.Action{Name: "import", Since: grammar.Release3, Doc: "make a cluster file from Pacemaker's or keepalived's configuration",
+	return grammar.Action{Name: "import", Doc: "make a cluster file from Pacemaker's or keepalived's configuration",
 		Operations: []grammar.Operation{
 			{Class: "pacemaker", Usage: "CIB.xml [corosync.conf]", Names: grammar.NamesUpToTwo, Verbatim: true, Run: command(fromPacemaker),
 				Doc: "translate the output of cibadmin -Q; '-' is standard input. corosync.conf adds the nodes' addresses and the " +

@@ -154,7 +154,10 @@ func (c *Completion) candidates(cmd *session.Command, open, cur string) []string
 	case strings.HasPrefix(cur, "-"):
 		return optionWords(t)
 	case len(words) == 0:
-		out := actionWords(cur)
+		var out []string
+		for _, a := range grammar.Actions {
+			out = append(out, a.Name)
+		}
 		if help {
 			for _, c := range attribute.Classes() {
 				out = append(out, c.Name)
@@ -186,19 +189,6 @@ func (c *Completion) candidates(cmd *session.Command, open, cur string) []string
 		out = c.names(t, cur)
 	}
 	return append(out, c.attributes(t, true)...)
-}
-
-// actionWords returns the actions to offer. A prefix that completed to one action in an earlier release still does.
-func actionWords(cur string) []string {
-	var words []string
-	for r := grammar.Release1; r <= grammar.NewestRelease && len(beginning(words, cur)) != 1; r++ {
-		for _, a := range grammar.Actions {
-			if a.Since == r {
-				words = append(words, a.Name)
-			}
-		}
-	}
-	return words
 }
 
 func takesMore(a grammar.Arity, have int) bool {

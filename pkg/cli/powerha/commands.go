@@ -66,11 +66,6 @@ func Commands() map[string][]grammar.Operation {
 		"recover": {{Class: "cluster", Usage: "[NAME]", Names: grammar.NamesOptional, Run: recoverCluster, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 			Doc: "clear every group that is in ERROR, so that the cluster tries again"}},
 	}
-	for _, list := range all {
-		for i := range list {
-			list[i].Since = grammar.Release5
-		}
-	}
 	return all
 }
 

@@ -19,13 +19,13 @@ import (
 func Commands() map[string][]grammar.Operation {
 	confirm := grammar.Argument{"CONFIRM", "node", "the same name again, for scripts. On a terminal, clmgr asks for it. -f does not replace this"}
 	return map[string][]grammar.Operation{
-		"confirm": {{Class: "data_loss", Since: grammar.Release3, Usage: "RG NODE=node [CONFIRM=node]", Names: grammar.NamesOne,
+		"confirm": {{Class: "data_loss", Usage: "RG NODE=node [CONFIRM=node]", Names: grammar.NamesOne,
 			Run: decision{api.OpConfirmLoss, weighLoss, goal.LossGoal}.run,
 			Doc: "let a group with replicated data go on with a copy that is not current, because the newest data is lost for good. clmgr " +
 				"first says what is given up. The other copies are kept until you run clmgr discard copy. See docs/tasks/replicated-data.md",
 			Attrs: []grammar.Argument{{"NODE", "node", "the node whose copy counts from now on"}, confirm, grammar.TimeoutAttr}}},
 		"format": {formatOperation()},
-		"discard": {{Class: "copy", Since: grammar.Release3, Usage: "RG NODE=node [CONFIRM=node]", Names: grammar.NamesOne,
+		"discard": {{Class: "copy", Usage: "RG NODE=node [CONFIRM=node]", Names: grammar.NamesOne,
 			Run:   decision{api.OpDiscardCopy, weighDiscard, goal.DiscardGoal}.run,
 			Doc:   "let a node's kept copy of replicated data be overwritten from the primary. Whatever only this copy has is lost",
 			Attrs: []grammar.Argument{{"NODE", "node", "the node whose copy is overwritten"}, confirm, grammar.TimeoutAttr}}},

@@ -16,7 +16,7 @@ import (
 
 // formatOperation returns clmgr format mirrored_disk.
 func formatOperation() grammar.Operation {
-	return grammar.Operation{Class: "mirrored_disk", Since: grammar.Release3, Usage: "NAME [FROM=node] [CONFIRM=NAME]", Names: grammar.NamesOne, Run: format,
+	return grammar.Operation{Class: "mirrored_disk", Usage: "NAME [FROM=node] [CONFIRM=NAME]", Names: grammar.NamesOne, Run: format,
 		Doc: "prepare the disks of a mirrored disk on both nodes of its group, and create the group's file system on it. clmgr first " +
 			"checks both disks and says what it erases. See docs/guides/recipes/mirrored-disk.md",
 		Attrs: []grammar.Argument{{"FROM", "node", "keep the data on this node's disk, and copy it to the other. It may be the disk of an existing DRBD device"},

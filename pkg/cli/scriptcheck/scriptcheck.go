@@ -22,7 +22,7 @@ const maxFile = 1 << 20
 
 // Commands returns clmgr verify script, by its action.
 func Commands() map[string][]grammar.Operation {
-	return map[string][]grammar.Operation{"verify": {{Class: "script", Aliases: []string{"scripts"}, Since: grammar.Release5, Usage: "PATH ...",
+	return map[string][]grammar.Operation{"verify": {{Class: "script", Aliases: []string{"scripts"}, Usage: "PATH ...",
 		Names: grammar.NamesAll, Run: run,
 		Doc: "read scripts and playbooks for PowerHA, or directories of them, and list each line that would not work, with its replacement. " +
 			"Nothing is run, and no cluster is needed. The exit status is 1 if there is such a line, or a text over 1 MiB, which is not read"}}}

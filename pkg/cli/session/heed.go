@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -18,9 +17,6 @@ func (s *Session) Heed(ctx context.Context, what string, write func(ctx context.
 	asks := s.answers() && !s.Yes && !s.Strict
 	strict := !s.Force && (asks || s.Strict)
 	reply, err := send(strict)
-	if e, ok := errors.AsType[*api.Error](err); ok && strict && asks && e.Code == api.CodeInvalid && len(e.Faults) == 0 {
-		return send(false) // an older daemon does not know the field, and refuses such a move by itself
-	}
 	if err != nil || !reply.Strict {
 		return reply, err
 	}

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
 	"github.com/holdfast-ha/holdfast/pkg/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/cli/goal"
@@ -163,7 +161,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 // obstacleOf returns what keeps the cluster from taking a request for now, or "".
 func obstacleOf(err error) string {
 	if e, ok := errors.AsType[*api.Error](err); ok {
-		return cmp.Or(e.Obstacle, cause.ReleasedObstacle(e.Message))
+		return e.Obstacle
 	}
 	return ""
 }

@@ -154,21 +154,6 @@ var happeningsOfFormat13 = []Happening{{"site_down_complete", SeverityInfo, ""},
 	{"route_set", SeverityInfo, ""},
 	{"route_failed", SeverityError, "Clients may not reach GROUP. Check the platform's API, and the agent of ROUTED_BY on NODE."}}
 
-// NeedsFormat13 reports whether only daemons of that format know the event.
-func NeedsFormat13(event string) bool {
-	return slices.ContainsFunc(happeningsOfFormat13, func(h Happening) bool { return h.Name == event })
-}
-
-// NeedsFormat12 reports whether only daemons of that format know the event.
-func NeedsFormat12(event string) bool {
-	return slices.ContainsFunc(happeningsOfFormat12, func(h Happening) bool { return h.Name == event })
-}
-
-// NeedsFormat10 reports whether only daemons of that format know the event.
-func NeedsFormat10(event string) bool {
-	return slices.ContainsFunc(happeningsOfFormat10, func(h Happening) bool { return h.Name == event })
-}
-
 // Find finds an event of the history by name. It returns nil if there is none.
 func Find(name string) *Happening {
 	for i := range happenings {

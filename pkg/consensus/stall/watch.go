@@ -61,7 +61,7 @@ type Config struct {
 	Wait time.Duration
 	// Servers returns the servers to notify, and the voters of the latest configuration.
 	Servers func() (all, voters []string)
-	// Ask sends a probe. It returns nil, nil if the answer came from an older daemon that does not support probes.
+	// Ask sends a probe.
 	Ask func(ctx context.Context, server string, p Probe) (*Result, error)
 	// Write performs one test write on this server's store. It may never return.
 	Write func() error
@@ -159,11 +159,8 @@ func (w *Watch) Writers(ctx context.Context, uncommitted time.Duration) []string
 // passes sends the probe and reports whether a test write has completed on the server since then.
 func (w *Watch) passes(ctx context.Context, server string, p Probe) bool {
 	before, err := w.cfg.Ask(ctx, server, p)
-	if err != nil || !p.Write {
+	if err != nil || before == nil || !p.Write {
 		return false
-	}
-	if before == nil {
-		return true // an older daemon exits when a write hangs, so an answer has to suffice
 	}
 	p.Write = false
 	for wait := poll; sleep.For(ctx, wait) == nil; wait += poll {

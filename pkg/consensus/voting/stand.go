@@ -22,8 +22,6 @@ const (
 	LeaderSilent
 	// VoterArrived means that the repository voter has come to this node, which is now a majority without the leader.
 	VoterArrived
-	// LeaderLags means that a leader of an older release keeps to an earlier era. It takes a term only from a candidate.
-	LeaderLags
 	// EraNeeded means that the admitted voters are no majority.
 	EraNeeded
 	// Asked means that the leader hands its role to this server.
@@ -99,7 +97,6 @@ var rules = [Occasions]struct {
 	CandidateFailed: {StandNow, unable | HasLeader},
 	LeaderSilent:    {StandNow, unable | Witness | Yields | LinkExplains},
 	VoterArrived:    {StandNow, unable},
-	LeaderLags:      {StandNow, unable},
 	EraNeeded:       {StandNow, NoVote | HasLeader},
 	Asked:           {StandNow, NoVote},
 }

@@ -22,7 +22,7 @@ func TestWhoStands(t *testing.T) {
 			must(o != Timeout || h&(NoVote|NodesFirst|Yields) != 0 || step == AskFirst, "nothing else may hold the last resort back")
 			must(o != Asked || h&NoVote != 0 || step == StandNow, "a handover must not be refused")
 			must(h&Leads == 0 || step != StandNow || o == EraNeeded || o == Asked, "a leader would depose itself")
-			must(h&HasLeader == 0 || step != StandNow || o == LeaderSilent || o == VoterArrived || o == LeaderLags || o == Asked,
+			must(h&HasLeader == 0 || step != StandNow || o == LeaderSilent || o == VoterArrived || o == Asked,
 				"only news of the leader itself may depose it")
 			must(h&(Yields|NodesFirst) == 0 || step != AskFirst, "it would compete with the server that should win")
 			must(o != LeaderSilent || h&(Witness|Yields|LinkExplains) == 0 || step == Wait, "the leader may live, or is of more use")

@@ -192,7 +192,8 @@ func (d *Deadman) Forget() *Deadman {
 func run(o Options, w *Watchdog, takenOver bool) *Deadman {
 	d := &Deadman{o: o, dog: w, wake: make(chan struct{}, 1)}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
-	options := keeper.Options{Class: o.Class, TakenOver: takenOver, Watchdog: w.timeoutInForce(), Held: !o.Lonely, Fired: o.Fired && !takenOver, Pid: 1}
+	options := keeper.Options{Class: o.Class, TakenOver: takenOver, Watchdog: w.timeoutInForce(), Held: !o.Lonely, Fired: o.Fired && !takenOver, Pid: 1,
+		Warnings: []wire.Warning{wire.KnowsHabits.Warning()}}
 	if o.Twice {
 		options.Warnings = append(options.Warnings, wire.CountsTwice.Warning())
 	}

@@ -59,8 +59,7 @@
 //
 // A grant shows that nobody has taken over, so a clock that lost time before it is only reported. Three grants in a row
 // that show a loss mean a clock that is slower than every proof by time assumes, and reset the node. A suspended
-// machine is still reset at once: its watchdog slept while its lease ran. An upgrade leaves the old deadman running,
-// which resets at the first loss; "start migration" refuses until it was restarted.
+// machine is still reset at once: its watchdog slept while its lease ran.
 //
 // world_test.go checks the bound under seeded pauses, kills and cuts, and must fail when any one defence is removed.
 package keeper

@@ -25,13 +25,8 @@
 //   - IPMI hides the refusal of a timeout, but not that of a pet. So a shorter timeout counts only if the controller
 //     takes a pet right after it, and the next ten pets set it again.
 //
-// During an upgrade:
-//
-//   - Beside an older daemon: it skips the notes on slack, so the deadman also adds the slack to the timeout that it
-//     reports. That daemon may commit a longer timeout a moment late, if it exceeds the last one by no more than the
-//     slack.
-//   - Beside an older deadman: the daemon finds the running drivers in /sys. It adds their slack, drops late grants for
-//     IPMI, and warns of a pretimeout.
+// The deadman sends the slack as notes, and also adds it to the timeout that it reports. The daemon takes it out again. A
+// deadman without the note KnowsHabits gives no proof by time, and is not armed.
 //
 // habits_linux_test.go runs the deadman over a stand-in for each driver. The reset must come after L_soft and before
 // the proof, and each habit must break that when the deadman cannot see it.

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
@@ -47,34 +46,4 @@ func shortestACPITimeout() (shortest time.Duration, ok bool) {
 	}
 	ms := uint64(binary.LittleEndian.Uint32(table[periodAt:])) * uint64(binary.LittleEndian.Uint32(table[minCountAt:]))
 	return time.Duration(min(ms, uint64(time.Hour.Milliseconds()))) * time.Millisecond, true
-}
-
-// Unreported returns the notes that a deadman of an earlier release leaves out, because it does not know the habits of
-// its driver. Such a deadman does not name its device either, so the notes cover every watchdog that is running.
-func Unreported(s wire.State) (notes []wire.Warning) {
-	oldest := !s.Has(wire.BearsPauses) && !s.Has(wire.ByLab) // the first release sends no notes at all
-	if !s.Independent || s.Has(wire.KnowsHabits) || !s.Has(wire.BySystem) && !oldest {
-		return nil
-	}
-	dirs, _ := filepath.Glob(machineRoot + "/sys/class/watchdog/*") // the pattern is valid
-	for _, dir := range dirs {
-		if attribute(dir, "state") == "active" {
-			notes = append(notes, found(attribute(dir, "identity"), dir)...)
-		}
-	}
-	for identity, d := range drivers {
-		if d.module != "" && d.parameter("", identity, "nowayout") != "" { // it is loaded, but does not show whether it runs
-			notes = append(notes, found(identity, "")...)
-		}
-	}
-	return notes
-}
-
-// found returns the notes for a device that another process has open.
-func found(identity, dir string) []wire.Warning {
-	d := drivers[identity]
-	if pretimeout := d.parameter(dir, identity, "pretimeout"); pretimeout != "" && pretimeout != "0" {
-		return append(d.habits(), wire.Pretimeout.Warning())
-	}
-	return d.habits()
 }

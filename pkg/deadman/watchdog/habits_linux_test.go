@@ -3,7 +3,6 @@ package watchdog_test
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -116,24 +115,6 @@ func (n *node) fact() lease.Armed {
 	return pacer.Fact(lease.Look{Deadman: d})
 }
 
-// releasedFact returns the Armed fact of a daemon that knows no note but CountsTwice. It displaces the client.
-func (n *node) releasedFact() lease.Armed {
-	conn, err := n.deadman.Dial()
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer conn.Close()
-	var frame [wire.Size]byte
-	var m wire.Message
-	if _, err := io.ReadFull(conn, frame[:]); err != nil || wire.Decode(&frame, &m) != nil || m.Kind != wire.Info {
-		n.t.Fatalf("the first frame is %+v: %v", m, err)
-	}
-	if m.State.Has(wire.CountsTwice) {
-		m.State.Watchdog *= 2
-	}
-	return lease.Armed{Watchdog: m.State.Watchdog, MaxAge: n.p.MaxAge, Residue: n.p.Residue, Margin: n.p.Margin}
-}
-
 // hang ends the deadman, so that only the device is left. It returns what is wrong with the moment of the reset.
 func (n *node) hang(fact lease.Armed) error {
 	n.deadman.Kill9()
@@ -176,9 +157,6 @@ func TestEachDriverResetsBetweenTheStopAndTheProof(t *testing.T) {
 			if err := hangs(t, h, nil, (*node).fact, fast, usual, switches, longest); err != nil {
 				t.Error(err)
 			}
-			if err := hangs(t, h, nil, (*node).releasedFact, fast, usual, switches, longest); err != nil {
-				t.Errorf("beside an older daemon: %v", err)
-			}
 		})
 	}
 }
@@ -191,11 +169,11 @@ func TestEachHabitDoesHarmIfUnknown(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			h.hidden = true
-			wrap := older
+			wrap := withNotes(wire.BySystem, wire.KnowsHabits)
 			if h.pretimeout != 0 {
 				wrap = nil
 			}
-			err := hangs(t, h, wrap, (*node).releasedFact, fast, usual, switches, longest)
+			err := hangs(t, h, wrap, (*node).fact, fast, usual, switches, longest)
 			if t.Log(err); err == nil {
 				t.Error("nothing went wrong")
 			}
@@ -203,53 +181,43 @@ func TestEachHabitDoesHarmIfUnknown(t *testing.T) {
 	}
 }
 
-// olderDevice reports what the deadman of an earlier release does.
-type olderDevice struct{ watchdog.Device }
-
-func older(d watchdog.Device) watchdog.Device { return olderDevice{d} }
-
-func (olderDevice) Facts() watchdog.Facts {
-	return watchdog.Facts{Warnings: []wire.Warning{wire.BySystem.Warning()}}
+// withNotes makes a device report only these notes.
+func withNotes(notes ...wire.Note) func(watchdog.Device) watchdog.Device {
+	return func(d watchdog.Device) watchdog.Device { return notedDevice{d, notes} }
 }
 
-func TestDaemonAddsTheSlackThatAnOlderDeadmanLeavesOut(t *testing.T) {
-	for _, name := range []string{"wdat_wdt 5.14", "wdat_wdt 6.0 no table", "da9062_wdt", "bd9576_wdt", "i6300esb at 33 MHz"} {
-		t.Run(name, func(t *testing.T) {
-			if err := hangs(t, driverHabits[name], older, (*node).fact, usual, switches, longest); err != nil {
-				t.Error(err)
-			}
-		})
+type notedDevice struct {
+	watchdog.Device
+	notes []wire.Note
+}
+
+func (d notedDevice) Facts() (f watchdog.Facts) {
+	for _, n := range d.notes {
+		f.Warnings = append(f.Warnings, n.Warning())
 	}
+	return f
 }
 
-func TestDaemonSeesWhatElseAnOlderDeadmanGetsWrong(t *testing.T) {
-	for name, want := range map[string]struct{ withholds, warns bool }{
-		"softdog": {}, "hpwdt": {warns: true}, "IPMI": {withholds: true}, "IPMI with pretimeout": {true, true},
-	} {
-		h := driverHabits[name]
-		h.install(t, t.TempDir())
-		for _, old := range []bool{true, false} {
-			wrap := older
-			if !old {
-				wrap = nil
-			}
-			onNode(t, h, switches, wrap, func(n *node) {
-				i := n.client.Info()
-				if warns := slices.Contains(i.Reported, wire.Pretimeout.Warning()); i.WithholdLate != (old && want.withholds) || warns != (old && want.warns) {
-					t.Errorf("%s, older deadman: %t: withholds late grants: %t, warnings %q", name, old, i.WithholdLate, i.Warnings)
-				}
-			})
+// Nobody knows when the device of such a deadman fires, so the others must not take over by time.
+func TestDeadmanThatKnowsNoHabitsIsNotArmedAndProvesNothing(t *testing.T) {
+	h := driverHabits["wdat_wdt 5.14"]
+	h.install(t, t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		old := withNotes(wire.BySystem, wire.BearsPauses)(newDouble(h).device(t, false))
+		dm := deadmantest.Start(deadmantest.Options{Clock: deadmantest.Clock{Origin: time.Now()}, Device: old})
+		defer dm.Close()
+		client, err := dm.Connect(t.Context(), deadman.Settings{Params: usual, Mode: lease.ModeReset})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-}
-
-// A successor that has to open the device anew knows it only from its predecessor's record.
-func TestUnopenedDeviceOfAnOlderDeadmanHasItsSlack(t *testing.T) {
-	driverHabits["wdat_wdt 5.14"].install(t, t.TempDir())
-	left := wire.State{Independent: true, Warnings: [wire.MaxWarnings]wire.Warning{wire.BySystem.Warning(), wire.BearsPauses.Warning()}}
-	if got := wire.SlackOf(watchdog.NewLater(watchdog.Kernel, "", left).Facts().Warnings); got.Fixed != 2400*ms {
-		t.Errorf("slack %+v", got)
-	}
+		defer client.Close()
+		if err := client.Arm(t.Context()); !errors.Is(err, deadman.ErrOutdated) {
+			t.Errorf("arming it: %v", err)
+		}
+		if i := client.Info(); i.Armed || i.Class != lease.Process || !slices.Contains(i.Warnings, deadman.ErrOutdated.Error()) {
+			t.Errorf("%+v", i)
+		}
+	})
 }
 
 func TestWhatEachDriverAddsToATakeover(t *testing.T) {

@@ -54,6 +54,3 @@ func adoptReboot(int) (Device, error)         { return nil, notHere(Reboot) }
 func notHere(backend string) error {
 	return fmt.Errorf("the deadman backend %s: %w; AIX has %s", backend, errors.ErrUnsupported, Halt)
 }
-
-// Unreported returns nothing, because AIX has no watchdog drivers.
-func Unreported(wire.State) []wire.Warning { return nil }

@@ -2,7 +2,6 @@ package watchdog
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
@@ -27,10 +26,6 @@ func NewLater(backend, path string, s wire.State) *Later {
 		facts: Facts{Name: backend + " " + path, Class: lease.Process, NoWayOut: s.NoWayOut, Watches: true}}
 	if s.Independent {
 		l.facts.Class = lease.Independent
-	}
-	if backend == Kernel && !s.Has(wire.KnowsHabits) {
-		ended := func(w wire.Warning) bool { return w.Note() == wire.Pretimeout } // by opening the device
-		l.facts.Warnings = append(slices.DeleteFunc(Unreported(s), ended), wire.KnowsHabits.Warning())
 	}
 	for _, w := range s.Warnings {
 		if w != (wire.Warning{}) {

@@ -45,8 +45,7 @@ var noteText = map[Note]string{
 	Harmless: "the watchdog is configured to do nothing when its timeout ends; load ipmi_watchdog with action=reset",
 	Inexact: "the watchdog's driver (wdrtas) counts in minutes and may report a shorter timeout, so that this node's silence does not prove " +
 		"its reset: use the device of pseries-wdt, or add a fence device",
-	Pretimeout: "the watchdog has a pretimeout, which may panic this machine before its lease ends: load its driver without one, or replace " +
-		"a deadman of an earlier release with: systemctl kill --signal=KILL holdfast-deadman",
+	Pretimeout: "the watchdog has a pretimeout, which may panic this machine before its lease ends: load its driver without one",
 }
 
 // Warning encodes the note as a warning.

@@ -176,7 +176,7 @@ func (m mirror) makeSource(ctx context.Context, t Task) error {
 // label gives a new file system its SELinux label. Only confined services need one, so a failure is left to the
 // verification.
 func (m mirror) label(ctx context.Context, device, point string) {
-	if point == "" || !selinux.Enabled() { // an older leader names no mount point
+	if point == "" || !selinux.Enabled() {
 		return
 	}
 	c := executor.Command{Scope: m.scope, Op: "label", Args: selinux.LabelArgs(device, point)}

@@ -90,7 +90,7 @@ func (l *leader) auditPrimary(ctx context.Context) {
 	})
 }
 
-// holderLosses returns what the holder has announced. A daemon of an earlier release announces nothing.
+// holderLosses returns what the holder has announced.
 func (a app) holderLosses(v replica.View) (lost postgres.Losses, pending bool) {
 	text, _ := a.o.Cluster.Attribute(a.r.Group, v.Holder, lossesAttribute)
 	words := strings.Split(text, "|")

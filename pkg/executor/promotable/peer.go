@@ -133,7 +133,6 @@ func (a app) prove(ctx context.Context, node string) error {
 		return errors.New(toGo(seen.Flushed, reached))
 	}
 	switch d, err := a.descriptionOf(ctx, node); {
-	case errors.Is(err, replica.ErrOldDaemon): // a rolling upgrade must be able to go on
 	case err != nil:
 		return fmt.Errorf("its node does not say what it has: %w", err)
 	case d.contradiction(s.Layout, sender) != "":

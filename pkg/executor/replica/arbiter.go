@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"encoding/json"
-	"errors"
 
 	"github.com/holdfast-ha/holdfast/pkg/executor"
 )
@@ -16,9 +15,6 @@ type Describer interface {
 	// StandbyRisks is like Warner.Risks, for the findings of Follow.
 	StandbyRisks(r executor.Resource) []Risk
 }
-
-// ErrOldDaemon means that a daemon of an earlier release cannot do what was asked.
-var ErrOldDaemon = errors.New("a daemon of an earlier release cannot do that")
 
 // A Keeper is a Cluster for a Replicator that tells its own copy from others.
 type Keeper interface {

@@ -1,5 +1,5 @@
 // Package advice reads an advised command as the request that it makes, so that the gate can be asked about it. Advice
-// travels as a command line, because the log and released daemons keep it so. The package is pure.
+// travels as a command line, because the log stores it so. The package is pure.
 package advice
 
 import (

@@ -10,8 +10,7 @@
 //
 //   - A datagram that the member's daemon returns shows loss, and the round trip with queues and a slow daemon. It is
 //     always sent.
-//   - A ping shows loss, whatever the daemon's release. It is sent beside lost datagrams, to an older daemon, and to
-//     targets.
+//   - A ping shows loss, whatever the daemon does. It is sent beside lost datagrams, and to targets.
 //   - ARP or a neighbour solicitation shows the loss of one interface. It is sent with several interfaces, and to
 //     targets.
 //   - A ping of the interface's full size shows a wrong MTU, if ten are lost while all small ones arrive. It is sent to
@@ -24,7 +23,7 @@
 // in 5 s, until none was lost for as long.
 //
 // The round trip is the shorter of the last two answered datagrams. TCP's answers wait for lost packets, so a
-// connection is timed only where no datagram returns: to an older daemon or the repository voter, or behind a firewall.
+// connection is timed only where no datagram returns: to the repository voter, or behind a firewall.
 //
 // A quiet member is probed every few seconds. An overdue probe or call starts a close look. While a way loses packets,
 // the node asks all members and targets until it has found a member that it reaches without loss. Targets are left

@@ -77,7 +77,7 @@ func (t *Table) Answer(k Key, sent, now lease.Instant) { t.Row(k).answer(sent, n
 // Forget empties a row.
 func (t *Table) Forget(k Key) { delete(t.rows, k) }
 
-// way returns the row by which the way to a member is judged: the pings, if its daemon is too old or gets no datagrams.
+// way returns the row by which the way to a member is judged: the pings, if it returns no datagrams.
 func (t *Table) way(network, node string) *Row {
 	if r := t.Row(Key{Network: network, Party: node, Kind: Echo}); r.Answered != 0 && r.Missed < 2*silentAfter {
 		return r

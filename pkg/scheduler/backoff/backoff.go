@@ -98,15 +98,14 @@ func OldestFirst(v *state.State, groups, nodes []int) []int {
 	return out
 }
 
-// Retries reports whether an exclusive group is being retried. If its retry is still to come, at says when. old means
-// that some daemon does not support retries.
-func Retries(d *cluster.ResourceGroup, g *state.Group, now time.Time, old bool) (retries bool, at time.Time) {
+// Retries reports whether an exclusive group is being retried. If its retry is still to come, at says when.
+func Retries(d *cluster.ResourceGroup, g *state.Group, now time.Time) (retries bool, at time.Time) {
 	switch r := g.Retry; {
 	case d.Concurrent():
 	case g.Phase != state.PhaseError:
 		retries = r != nil && !r.At.IsZero()
-	case r == nil: // given up by a leader without retry support
-		retries = !old && !Never(d, g)
+	case r == nil: // the entry that gave it up set no time
+		retries = !Never(d, g)
 	case r.At.IsZero():
 	case Due(r, now):
 		retries = true

@@ -39,21 +39,17 @@ func TestForeignStopsArePaced(t *testing.T) {
 // A new boot reports separately on each group that an earlier boot held, so a group that cannot be probed does not
 // block the others.
 func TestGroupsOfEarlierBootAreFreedIndividually(t *testing.T) {
-	world := func(format int) *localWorld {
-		w := newLocalWorld(t)
-		w.acquire("n1")
-		w.do(state.Command{Acquire: &state.Acquire{Group: "b", Node: "n1", Incarnation: 1, Reason: "test"}})
-		w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n1", BootID: "boot2", Replaces: 1, Format: format}})
-		w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "other", Format: format}})
-		w.view.BootID, w.view.Incarnation = "boot2", 2
-		w.grant = &lease.Grant{Node: "n1", Incarnation: 2, Term: 1, Applied: w.s.Index}
-		w.view.Groups["b"] = LocalGroup{Seen: SeenUnclear, StopFailed: true}
-		w.view.Armed, w.view.Arming = true, "x"
-		w.do(state.Command{Armed: &state.Armed{Arming: "x", Fact: lease.Armed{Node: "n1", Incarnation: 2, Class: lease.Independent, Mode: lease.ModeReset,
-			Watchdog: time.Second, MaxAge: time.Second}}})
-		return w
-	}
-	w := world(9)
+	w := newLocalWorld(t)
+	w.acquire("n1")
+	w.do(state.Command{Acquire: &state.Acquire{Group: "b", Node: "n1", Incarnation: 1, Reason: "test"}})
+	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n1", BootID: "boot2", Replaces: 1}})
+	w.do(state.Command{NodeBoot: &state.NodeBoot{Node: "n2", BootID: "other"}})
+	w.view.BootID, w.view.Incarnation = "boot2", 2
+	w.grant = &lease.Grant{Node: "n1", Incarnation: 2, Term: 1, Applied: w.s.Index}
+	w.view.Groups["b"] = LocalGroup{Seen: SeenUnclear, StopFailed: true}
+	w.view.Armed, w.view.Arming = true, "x"
+	w.do(state.Command{Armed: &state.Armed{Arming: "x", Fact: lease.Armed{Node: "n1", Incarnation: 2, Class: lease.Independent, Mode: lease.ModeReset,
+		Watchdog: time.Second, MaxAge: time.Second}}})
 	w.want("report a found-stopped", "probe b")
 	for _, a := range Local(w.s, "n1", w.grant, w.view) {
 		if a.Kind == DoReport {
@@ -64,7 +60,6 @@ func TestGroupsOfEarlierBootAreFreedIndividually(t *testing.T) {
 	if w.s.Instance("a", "n1").Held || !w.s.Instance("b", "n1").Held {
 		t.Error("not just a is free")
 	}
-	world(8).want("probe b") // a daemon of another node would not understand it
 }
 
 // The beginning of the log knows only an earlier boot of this node.

@@ -570,7 +570,7 @@ func (l *localPlan) notOurs(name string, g LocalGroup) {
 func (l *localPlan) former(name string) {
 	inst := l.v.Instance(name, l.name)
 	if !l.current || !inst.Held || inst.Incarnation == 0 || inst.Incarnation >= l.view.Incarnation ||
-		l.v.Definition.Node(l.name).PlatformRestart || len(l.v.BehindFormat(9)) > 0 {
+		l.v.Definition.Node(l.name).PlatformRestart {
 		return
 	}
 	l.do(LocalAction{Kind: DoReport, Group: name, Generation: inst.Generation, Outcome: state.OutcomeFoundStopped, Former: inst.Incarnation,

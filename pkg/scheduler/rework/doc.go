@@ -15,7 +15,7 @@
 // leaves applications alone. Scripts, mount options and timeouts count from the next start. Another spelling of the
 // same thing, such as systemd:nginx for systemd:nginx.service, restarts nothing, but a new NAME or another path to the
 // same DEVICE replaces the resource. If an application or export is interrupted, child groups stop first and start
-// afterwards (format 10).
+// afterwards.
 //
 // Checks come first. If the plan stops something, the node checks the devices, scripts and units to be started, both
 // before the definition is accepted and before the first stop. It cannot check what is on storage still to come.

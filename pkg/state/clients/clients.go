@@ -39,8 +39,7 @@ type List map[string]*Client
 
 const digestLength = 64
 
-// goodRole restricts the role console to clients with a URL. An older leader drops the URL, so old and new daemons
-// refuse its entry alike.
+// goodRole restricts the role console to clients with a URL.
 func goodRole(role, url string, login bool) bool {
 	if url != "" {
 		return role == "console" && !login

@@ -446,7 +446,4 @@ func TestNodeKeepsItsOwnCopyUntilItIsDiscarded(t *testing.T) {
 	l.refused(l.overwrite("b", false), "clmgr discard copy")
 	l.ok(state.Command{Copy: &copies.Command{Group: keep().Copy.Group, Discard: &copies.Discard{Node: "b"}}})
 	l.ok(l.overwrite("b", false))
-	if c := keep(); c.Needs() != 11 {
-		t.Errorf("a daemon of format %d would get an entry that it does not know", c.Needs())
-	}
 }

@@ -45,8 +45,7 @@
 //     standby runs.
 //   - Overwrite, from a standby. It is refused for a current copy, for a kept one that has data, and unless the group
 //     is online on a current copy.
-//   - Keep, from a standby. It is refused for a current copy. It needs format 11; until then the node only leaves its
-//     copy alone.
+//   - Keep, from a standby. It is refused for a current copy.
 //   - Source, from an operator. It is refused while the group is held, for a half copied one, and if the version has
 //     changed since it was shown.
 //   - Discard, from an operator. It is never refused, and allows a kept copy to be overwritten.

@@ -21,8 +21,8 @@ type Session struct {
 	At          time.Time     `json:"at"`
 	Seq         uint64        `json:"seq,omitempty"`   // of its newest command; a lower one is late
 	Locks       []string      `json:"locks,omitempty"` // held or waited for, sorted
-	// Soft is the longest that its node keeps the session without a grant, however the timings change. It is 0 if the
-	// session was opened while older daemons were present, which means L_soft without any tolerance.
+	// Soft is the longest that its node keeps the session without a grant, however the timings change. 0 means L_soft
+	// without any tolerance.
 	Soft time.Duration `json:"soft,omitempty"`
 }
 

@@ -89,9 +89,6 @@ func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Bas
 	if left != nil {
 		o.found.notef("%v", left)
 	}
-	if image.Baseline == nil { // a keeper with an older version has dropped both
-		image.Baseline, image.Sum.Bytes = &baseline, o.found.bytes
-	}
 	r.Image = &image
 	return nil
 }

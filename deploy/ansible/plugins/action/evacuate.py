@@ -31,8 +31,6 @@ class ActionModule(NodeAction):
         node = status["cluster"]["local_node"]
         if self.args["take_turn"] and not self.dry:
             unfinished.begin(status, self.host, bool(self.args["witness_of"]))
-            if not status["cluster"].get("knows_turns"):
-                self.warnings.append("nothing keeps a second run from taking another machine out, until Holdfast is upgraded on all of them")
         if self.args["witness_of"] or self.left_empty(status):
             return {"changed": self.set_note("patching", True), "node": node}
         plan = self.plan(node)

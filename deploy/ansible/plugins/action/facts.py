@@ -23,12 +23,18 @@ class ActionModule(NodeAction):
             "version": version,
             "answers": status is not None,
             "member": member,
+            "too_old": status is not None and member and self.has_older_member(status),
             "node": status["cluster"].get("local_node", "") if status else "",
             "status": status if status and member else {},
             "groups": places(status or {}),
             "notes": [note for note in ("unstarted", "patching") if note in listed],
         }
         return {"ansible_facts": {"holdfast": facts}}
+
+    def has_older_member(self, status: Json) -> bool:
+        """The packages ask in the same way before they install: deploy/package/preinstall."""
+        cluster = status["cluster"]
+        return bool(cluster["leader"]) and not cluster.get("knows_turns") and "new_data" not in self.sh("clmgr help confirm").out
 
     def settled_status(self) -> Json | None:
         """A member that has just started needs a moment to find its leader."""

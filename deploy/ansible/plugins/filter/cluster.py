@@ -13,6 +13,8 @@ from ..plugin_utils.values import names, pairs
 
 Hosts = Mapping[str, Seen]
 
+LAST_RELEASE = "0.1.2934"
+
 # A node in one of these states has a daemon that the cluster hears.
 HEARD = ("NORMAL", "UNMANAGED", "JOINING", "LEAVING", "ISOLATED")
 
@@ -35,6 +37,7 @@ def survey(hosts: Hosts, file: Outline, may_format: object) -> Json:
         members = {host: seen for host, seen in hosts.items() if seen["facts"]["member"]}
         if not members:
             return {"ask": founder(hosts, file, may_format), "found": True}
+        check_versions({host: seen["facts"] for host, seen in members.items()})
         check_one_cluster(members, file)
         ask = spokesman(members, file)
         check_no_twin(hosts, members[ask]["facts"]["status"])
@@ -69,6 +72,14 @@ def founder(hosts: Hosts, file: Outline, may_format: object) -> str:
         raise Failed(f"no cluster was created, because its third vote needs the disk {devices[0]} to be formatted. If its data may be "
                      "lost, name it in holdfast_format_disks")
     return by_node[file["nodes"][0]]
+
+
+def check_versions(hosts: Mapping[str, Facts]) -> None:
+    for host, facts in hosts.items():
+        if facts["too_old"]:
+            versions = ", ".join(f"{node['name']} {node.get('version', 'unknown')}" for node in facts["status"]["nodes"])
+            raise Failed(f"nothing was changed, because the cluster of {host} has a member that is older than {LAST_RELEASE}: {versions}. Upgrade to "
+                         f"{LAST_RELEASE} first, with the collection of that release. Or stop the cluster, and upgrade all members by hand: see upgrade.md")
 
 
 def check_one_cluster(members: Hosts, file: Outline) -> None:
@@ -146,6 +157,10 @@ def patch_order(hosts: Mapping[str, Facts]) -> list[str]:
             raise AnsibleFilterError(f"{host} belongs to no cluster. If it is a witness, set holdfast_witness_of to its cluster's name")
         return "patching" not in facts["notes"], sum(facts["node"] in nodes for nodes in facts["groups"].values())
 
+    try:
+        check_versions(hosts)
+    except Failed as failure:
+        raise AnsibleFilterError(str(failure)) from None
     return sorted(hosts, key=rank)
 
 

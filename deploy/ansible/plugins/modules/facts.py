@@ -27,6 +27,7 @@ ansible_facts:
     version: {description: The installed version. It is empty if there is none., type: str}
     answers: {description: The daemon answers., type: bool}
     member: {description: The machine belongs to a cluster., type: bool}
+    too_old: {description: Its cluster has a member that is older than the last release., type: bool}
     node: {description: The name of the node. It is empty if the daemon does not answer., type: str}
     groups: {description: Each group with the nodes on which it is online., type: dict}
     status: {description: The output of C(clmgr query status)., type: dict}

@@ -27,7 +27,7 @@ def problems(action: NodeAction, accept: list[str]) -> list[str]:
 def indispensable(status: Json | None) -> list[str]:
     """Why the cluster could not do without the node that gave this status. No code of a problem excuses these.
 
-    The cluster judges that again when it grants a turn, but older daemons know no turns.
+    The cluster judges that again when it grants a turn, but check mode takes none.
     """
     if not status or not status["cluster"].get("leader"):
         return ["its daemon does not answer, or knows no leader"]

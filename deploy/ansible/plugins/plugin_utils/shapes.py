@@ -13,6 +13,7 @@ class Facts(TypedDict):
     version: str
     answers: bool
     member: bool
+    too_old: bool
     node: str
     status: Json
     groups: dict[str, list[str]]

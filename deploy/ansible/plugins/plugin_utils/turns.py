@@ -105,8 +105,8 @@ class Turn:
                 f"If that work is over, run: clmgr stop turn {turn['node']}"]
 
     def take(self, status: Json, may_stop: object, force: bool = False) -> list[str]:
-        """Asks once, and returns the refusal. A cluster with an older daemon knows no turns, so nothing is asked of it."""
-        if not status["cluster"].get("knows_turns") or self.action.dry:
+        """Asks once, and returns the refusal."""
+        if self.action.dry:
             return []
         allowed = stops.groups_of(may_stop)
         groups = [group["name"] for group in status["groups"] or [] if allowed is True or group["name"] in allowed]

@@ -11,7 +11,7 @@ import (
 )
 
 // An echo is a probe that a member's daemon returns, so a slow daemon counts as a queue does. Gossip encrypts it. It is not
-// signed, and so is no sign of life. An older daemon drops it. Its words are "echo", whether it is returning, when it was sent
+// signed, and so is no sign of life. Its words are "echo", whether it is returning, when it was sent
 // by the prober's clock, the network, and the sender.
 
 const echoWord = "echo"

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/state"
 )
 
-// A Question is a request from a rescue system. Older members mistake it for a join, and refuse it.
+// A Question is a request from a rescue system.
 type Question struct {
 	Node   string `json:"node"`
 	Rescue string `json:"rescue"` // the hash of its secret, which is its key in the log

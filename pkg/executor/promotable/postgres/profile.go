@@ -13,7 +13,7 @@ type Profile struct {
 	Settings map[string]string `json:"settings"`
 	Access   string            `json:"access"`
 	Maps     string            `json:"maps"`
-	// Pending has a digest of the next value of each setting that waits for a restart. Older versions leave it nil.
+	// Pending has a digest of the next value of each setting that waits for a restart.
 	Pending map[string]string `json:"pending"`
 	// NextListen is listen_addresses, if that is one of them.
 	NextListen *string `json:"next_listen,omitempty"`
