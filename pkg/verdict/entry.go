@@ -56,10 +56,16 @@ func (e *Entry) Urgent() *api.Problem {
 	if len(e.Effects) > 0 && e.Effects[0].Severity == api.SeverityError && e.Root.Severity != api.SeverityError {
 		return &e.Effects[0]
 	}
-	if at := slices.IndexFunc(e.Effects, func(p api.Problem) bool { return p.Code == cause.GroupNotRunning.Code }); at >= 0 && e.Root.Code != cause.GroupNotRunning.Code {
-		return &e.Effects[at]
+	return cmp.Or(e.waiting(), &e.Root)
+}
+
+// waiting returns the effect that a group does not run, unless the root says that.
+func (e *Entry) waiting() *api.Problem {
+	at := slices.IndexFunc(e.Effects, func(p api.Problem) bool { return p.Code == cause.GroupNotRunning.Code })
+	if at < 0 || e.Root.Code == cause.GroupNotRunning.Code {
+		return nil
 	}
-	return &e.Root
+	return &e.Effects[at]
 }
 
 // asOne returns the first problem, which names the groups, nodes or resources of the others too. Those of the problems in

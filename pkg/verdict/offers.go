@@ -33,12 +33,17 @@ func followOffers(st *api.Status, problems []api.Problem) {
 // Remedies returns the problems whose advice is shown, the harmless first.
 func (e *Entry) Remedies() []*api.Problem {
 	harms := func(p *api.Problem) bool { return p.Risky || p.Interrupts }
-	switch root, urgent := &e.Root, e.Urgent(); {
+	root, urgent := &e.Root, e.Urgent()
+	all := []*api.Problem{root, urgent}
+	switch {
 	case Next(root) == Next(urgent):
-		return []*api.Problem{root}
+		all = all[:1]
 	case harms(root) && !harms(urgent):
-		return []*api.Problem{urgent, root}
-	default:
-		return []*api.Problem{root, urgent}
+		slices.Reverse(all)
 	}
+	// A group that waits for a word from the operator needs it whatever else is wrong.
+	if waiting := e.waiting(); waiting != nil && !slices.ContainsFunc(all, func(p *api.Problem) bool { return Next(p) == Next(waiting) }) {
+		all = append(all, waiting)
+	}
+	return all
 }

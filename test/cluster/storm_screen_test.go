@@ -84,6 +84,9 @@ func (sc *screen) names(e *verdict.Entry, f fact) bool {
 	case noRepository:
 		place = strings.Contains(text, "repository")
 	case opStart, opStop, opMonitor: // the agent's own error must be there
+		if f.defect == opStop && e.Root.Code == cause.RunsTwice.Code { // it says that the stop has failed, and its command shows the error
+			return place
+		}
 		place = place && (strings.Contains(text, errExit1.Error()) || strings.Contains(text, executor.ErrTimeout.Error()))
 	}
 	return place && e.Severity != api.SeverityInfo && slices.ContainsFunc(append([]api.Problem{e.Root}, e.Effects...), func(p api.Problem) bool {
