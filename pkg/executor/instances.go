@@ -124,7 +124,7 @@ func grade(p listed, known []Likeness, clues Clues) Instance {
 	written, filed := clues.Filed[p.pid]
 	for _, l := range known {
 		kinship, sameData := l.judge(p, in, clues.Mounts)
-		if i.Kinship, i.SameData = max(i.Kinship, kinship), i.SameData || sameData; filed && l.byCommand(p, in) != Unrelated {
+		if i.Kinship, i.SameData = max(i.Kinship, kinship), i.SameData || sameData; filed && l.User == digest(p.user) && l.byCommand(p, in) != Unrelated {
 			i.Kinship = Same
 		}
 	}

@@ -14,11 +14,12 @@ import (
 // travels between daemons, so its JSON must stay compatible.
 type Likeness struct {
 	Line    string   `json:"line"`              // the fingerprint of its user and all its arguments
-	Program string   `json:"program,omitempty"` // its user and the name of its program; empty if it is only presumed to be the application's
-	File    string   `json:"file,omitempty"`    // the file of that program, unless it is an interpreter or unknown
-	Words   []string `json:"words,omitempty"`   // its arguments
-	Names   []string `json:"names,omitempty"`   // those that say what it runs, and on which data
-	Dir     string   `json:"dir,omitempty"`     // its working directory, unless that is / or unknown
+	Program string   `json:"program,omitempty"` // the name of its program; empty if it is only presumed to be the application's
+	User    string   `json:"user,omitempty"`
+	File    string   `json:"file,omitempty"`  // the file of that program, unless it is an interpreter or unknown
+	Words   []string `json:"words,omitempty"` // its arguments
+	Names   []string `json:"names,omitempty"` // those that say what it runs, and on which data
+	Dir     string   `json:"dir,omitempty"`   // its working directory, unless that is / or unknown
 	// Settings are its variables by name, without those that any login or service has.
 	Settings map[string]string `json:"settings,omitempty"`
 }
@@ -40,7 +41,7 @@ const (
 	// Kin runs the same program on the same files, with other options. It is the application only if somebody has just
 	// replaced that by hand.
 	Kin
-	// Alike differs only by further flags, or the system does not show its surroundings.
+	// Alike differs only by further flags or by its user, or the system does not show its surroundings.
 	Alike
 	// Same has the same user, program, arguments, directory and settings, so it works on the same data. Or it is kin,
 	// and a monitor's PID file names it.
@@ -67,9 +68,12 @@ var (
 		`LANG(UAGE)?|(LOG|GROUP|LOCALNODE|HOST)NAME|USER|MAIL|TERM|LS_.*|TMPDIR)$`)
 	// choosingVariable may select other data, even where the application's own start leaves it unset.
 	choosingVariable = regexp.MustCompile(`(DATA|DIR|CONF|CONFIG|PORT|SID|INSTANCE|ENV|PROFILE|DB)$`)
+	relative         = regexp.MustCompile(`^\.\.?(/|$)`)
 	// plainTools serve nobody, although a start script may leave them.
 	plainTools = []string{"sleep", "tail", "cat", "tee", "logger"}
-	bareFlag   = regexp.MustCompile(`^--?[A-Za-z][A-Za-z_-]*$`)
+	// userSwitches stay as the parent of the program that they run.
+	userSwitches = []string{"su", "runuser", "sudo"}
+	bareFlag     = regexp.MustCompile(`^--?[A-Za-z][A-Za-z_-]*$`)
 )
 
 func digest(text string) string {
@@ -103,12 +107,25 @@ func (p listed) program() string {
 	} else if interprets(name) {
 		name = strings.TrimRight(name, "0123456789.")
 	}
-	return digest(p.user + "|" + name)
+	return digest(name)
+}
+
+func (p listed) switchesUser() bool { return slices.Contains(userSwitches, filepath.Base(p.args()[0])) }
+
+// isRoot takes the digest of a user, which Linux lists by number and AIX by name.
+func isRoot(user string) bool { return user == digest("0") || user == digest("root") }
+
+// resolve makes a relative path absolute.
+func (in surroundings) resolve(word string) string {
+	if word = plainWord(word); filepath.IsAbs(word) {
+		return word
+	}
+	return filepath.Join(in.dir, word)
 }
 
 // likeness is false for a plain tool and for an interpreter without a script, because anybody may run those.
 func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
-	l = Likeness{Line: p.fingerprint(), Program: p.program(), Settings: map[string]string{}}
+	l = Likeness{Line: p.fingerprint(), Program: p.program(), User: digest(p.user), Settings: map[string]string{}}
 	if in.dir != "/" && in.known {
 		l.Dir = digest(in.dir)
 	}
@@ -120,10 +137,9 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 	for i := 1; i < min(len(args), maxWords); i++ {
 		word, option := args[i], strings.HasPrefix(args[i], "-")
 		names := strings.Contains(word, "/") || !option && (lacksScript || strings.Contains(word, ".") || !strings.HasPrefix(args[i-1], "-"))
-		if lacksScript && !option {
-			if lacksScript = false; l.Dir != "" && !filepath.IsAbs(word) {
-				word = filepath.Join(in.dir, word)
-			}
+		script := lacksScript && !option
+		if lacksScript = lacksScript && option; l.Dir != "" && (script || relative.MatchString(word)) {
+			word = in.resolve(word)
 		}
 		if l.Words = append(l.Words, digestOfWord(word)); names {
 			l.Names = append(l.Names, digestOfWord(word))
@@ -134,32 +150,40 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 			l.Settings[digest(name)] = digest(value)
 		}
 	}
-	return l, l.Line != "" && !lacksScript && !slices.Contains(plainTools, filepath.Base(args[0]))
+	return l, l.Line != "" && !lacksScript && !p.switchesUser() && !slices.Contains(plainTools, filepath.Base(args[0]))
 }
 
 // judge returns a process's kinship, and whether it works on the application's data. Its directory and variables choose
 // no other data if the application's own arguments name a place on the group's disks. mounts may be nil.
+//
+// Another user may have data of his own, in his home. But root is who starts a service by hand, and then works on the same
+// data if the arguments or the directory choose them.
 func (l *Likeness) judge(p listed, in surroundings, mounts func() []string) (_ Kinship, sameData bool) {
-	command, around := l.byCommand(p, in), l.bySurroundings(in)
+	command, around, user := l.byCommand(p, in), l.bySurroundings(in), digest(p.user)
 	switch {
 	case command < Alike || around == Unrelated:
-	case around == Same:
+	case around == Same && user == l.User:
 		return command, true
-	case mounts != nil && l.namesPlaceOn(p, mounts()):
+	case around == Same && (isRoot(user) || isRoot(l.User)) && (len(l.Names) > 0 || l.Dir != ""),
+		mounts != nil && l.namesPlaceOn(p, in, mounts()):
 		return Alike, true
+	}
+	if user != l.User {
+		return Unrelated, false
 	}
 	return min(command, around), false
 }
 
-func (l *Likeness) namesPlaceOn(p listed, mounts []string) bool {
+func (l *Likeness) namesPlaceOn(p listed, in surroundings, mounts []string) bool {
 	return slices.ContainsFunc(p.args()[1:], func(word string) bool {
-		return slices.Contains(l.Names, digestOfWord(word)) && slices.ContainsFunc(mounts, func(point string) bool {
-			return strings.HasPrefix(plainWord(word)+"/", filepath.Clean(point)+"/")
+		place := in.resolve(word)
+		return slices.Contains(l.Names, digest(place)) && slices.ContainsFunc(mounts, func(point string) bool {
+			return strings.HasPrefix(place+"/", filepath.Clean(point)+"/")
 		})
 	})
 }
 
-// byCommand compares only the user, the program and the arguments.
+// byCommand compares only the program and the arguments.
 func (l *Likeness) byCommand(p listed, in surroundings) Kinship {
 	if p.program() != l.Program || l.File != "" && l.File != digest(in.exe) {
 		return Unrelated
@@ -167,7 +191,7 @@ func (l *Likeness) byCommand(p listed, in surroundings) Kinship {
 	var words []string
 	onlyFlags := true
 	for _, word := range p.args()[1:] {
-		forms := []string{digestOfWord(word), digest(filepath.Join(in.dir, word))}
+		forms := []string{digestOfWord(word), digest(in.resolve(word))}
 		words = append(words, forms...)
 		onlyFlags = onlyFlags && (bareFlag.MatchString(word) || slices.Contains(l.Words, forms[0]) || slices.Contains(l.Words, forms[1]))
 	}
@@ -212,7 +236,7 @@ func (l *Likeness) bySurroundings(in surroundings) Kinship {
 func (r *Runner) Likenesses(s Scope) (list []Likeness) {
 	own := r.own(s)
 	for _, p := range own {
-		if len(list) == maxPrograms || slices.ContainsFunc(own, func(parent listed) bool { return parent.pid == p.parent }) ||
+		if len(list) == maxPrograms || slices.ContainsFunc(own, func(parent listed) bool { return parent.pid == p.parent && !parent.switchesUser() }) ||
 			slices.ContainsFunc(list, func(l Likeness) bool { return l.Line == p.fingerprint() }) {
 			continue
 		}

@@ -124,7 +124,7 @@ func TestFirstStartIsRefusedForGroupThatLacksItsDisk(t *testing.T) {
 			t.Fatalf("got %+v, %v", reply, err)
 		}
 		time.Sleep(10 * time.Second)
-		r.startElsewise("n2", "g1", "fs")
+		r.world.Registry("n2")[executor.KindFileSystem].Start(t.Context(), executor.Resource{Kind: executor.KindFileSystem, Name: "g1_fs", Group: "g1"})
 		r.do(api.Request{Op: api.OpStart})
 		r.settle(10 * time.Second)
 		r.leftRunning("g1", "n2")
@@ -141,5 +141,19 @@ func TestLeftoversAreStoppedBeforeFirstStart(t *testing.T) {
 		if !mounted || !strings.Contains(before, "n1 gives up g1_app") {
 			t.Errorf("the application was not stopped before the mount:\n%s", strings.Join(journal, "\n"))
 		}
+	})
+}
+
+func TestOfflineGroupDoesNotStartBesideAMountByHand(t *testing.T) {
+	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
+		r.do(api.Request{Op: api.OpOffline, Groups: []string{"g1"}})
+		time.Sleep(10 * time.Second)
+		r.world.Registry("n2")[executor.KindFileSystem].Start(t.Context(), executor.Resource{Kind: executor.KindFileSystem, Name: "g1_fs", Group: "g1"})
+		reply, err := r.try(api.Request{Op: api.OpOnline, Groups: []string{"g1"}, Force: true})
+		if err != nil || !strings.Contains(reply.Refused, "node n2 has its file system g1_fs") {
+			t.Fatalf("%+v, %v", reply, err)
+		}
+		r.do(api.Request{Op: api.OpOnline, Groups: []string{"g1"}, Node: "n2"})
+		r.await(time.Minute, "n2 has taken g1 over", func() bool { return r.holder("g1") == "n2" })
 	})
 }

@@ -52,6 +52,7 @@ type Adoption struct {
 const (
 	methodLook   = "adoption.look"
 	methodSettle = "adoption.settle"
+	methodHas    = "adoption.has"
 )
 
 const (
@@ -66,6 +67,7 @@ func New(own *member.Member, needs Needs) *Adoption {
 	a := &Adoption{Member: own, needs: needs}
 	member.Serve(own, methodLook, a.look)
 	member.Serve(own, methodSettle, a.settle)
+	member.Serve(own, methodHas, a.has)
 	return a
 }
 

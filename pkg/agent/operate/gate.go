@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/agent/consent"
@@ -21,7 +22,7 @@ type purpose uint8
 
 const (
 	toSend   purpose = 1 << iota // the node that has taken the request is about to pass it to the leader
-	toAct                        // the leader is about to carry it out; only then are other nodes asked
+	toAct                        // the leader is about to carry it out; only then are other nodes asked about warnings
 	toCommit                     // the leader is about to commit one of its commands
 	toPlan                       // somebody wants to see what it would do
 	toAdvise                     // the status is about to offer it
@@ -45,6 +46,7 @@ var gate = []struct {
 	{toJudge, (*inquiry).isComplete},
 	{toJudge | toCommit, (*inquiry).namesExist},
 	{toJudge | toCommit, (*inquiry).nodeIsUnheard},
+	{toAct | toPlan, (*inquiry).runsNowhereElse},
 	{toAct | toCommit, (*inquiry).copiesAreAsShown},
 	{toJudge | toCommit, (*inquiry).disksStayReserved},
 	{toJudge | toCommit, (*inquiry).plannerAndStateAllow},
@@ -194,6 +196,23 @@ func (q *inquiry) namesExist(context.Context) answer { return failure(unknownNam
 
 func (q *inquiry) nodeIsUnheard(context.Context) answer {
 	return refusal(heard(q.view, q.Request, q.commands[0]))
+}
+
+// runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed.
+func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
+	if q.Op != api.OpOnline && q.Op != api.OpMove || q.o.needs.Adoption == nil ||
+		!slices.ContainsFunc(q.Groups, func(name string) bool { holder, _ := q.view.Group(name).Holder(); return holder == "" }) {
+		return answer{}
+	}
+	_, after := releases(q.view, q.now, q.commands, among(q.view, q.Request, q.now))
+	targets := map[string]string{}
+	for _, name := range q.view.GroupNames() {
+		holder, _ := q.view.Group(name).Holder()
+		if next, _ := after.Group(name).Holder(); holder == "" && next != "" && !q.view.Definition.Group(name).Concurrent() {
+			targets[name] = next
+		}
+	}
+	return refusal(q.o.needs.Adoption.InUse(ctx, targets))
 }
 
 func (q *inquiry) copiesAreAsShown(context.Context) answer {

@@ -131,6 +131,26 @@ func TestAnotherDirectoryChoosesNoOtherDataThanTheArgumentsName(t *testing.T) {
 	}
 }
 
+func TestRelativePathNamesTheSameData(t *testing.T) {
+	for _, byCluster := range []bool{false, true} {
+		w := newWorld(t, "", nil)
+		program, own, other := executortest.Script(t, w.dir, "shop", serverText), "/usr; "+w.dir+"/shop --dir "+w.dir, "."
+		if byCluster {
+			own, other = w.dir+"; ./shop --dir .", w.dir
+		}
+		r := w.app(t, "shop", "cd "+own+" >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\nuntil [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done",
+			"kill $(cat "+w.dir+"/pid)")
+		expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+		must(t, w.x.Remember(r))
+		expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+		cmd := w.byHand(t, "", program, "--dir", other)
+		found := w.x.Seek(r, executor.Clues{Mounts: func() []string { return []string{w.dir} }})
+		if kinshipOf(found, cmd) != executor.Alike || !found[0].SameData {
+			t.Errorf("the cluster runs cd %s, and --dir %s is found as %+v", own, other, found)
+		}
+	}
+}
+
 // The start script also leaves a helper, and somebody else runs the same.
 func TestHelperAloneIsNoInstance(t *testing.T) {
 	w := newWorld(t, "", nil)
