@@ -33,7 +33,7 @@ linters:
             - {pkg: math/rand$, desc: "math/rand/v2, with a seed that is printed"}
             - {pkg: github.com/pkg/errors, desc: "fmt.Errorf with %w"}
             - {pkg: github.com/stretchr/testify, desc: "the testing package is enough"}
-            - {pkg: gopkg.in/yaml, desc: "goccy/go-yaml, in pkg/config, says line and column"}
+            - {pkg: gopkg.in/yaml, desc: "goccy/go-yaml, in pkg/model/config, says line and column"}
     errcheck:
       check-type-assertions: false # a panic on a wrong type is wanted where a type is certain
       exclude-functions:
@@ -111,7 +111,7 @@ linters:
       # One sentence per decision: the message is the reason that the operator also gets from clmgr explain and from the events. The log of
       # the raft library arrives as text.
       - linters: [sloglint]
-        path: ^pkg/(agent|consensus)/
+        path: ^pkg/(daemon|quorum/consensus)/
         text: message should be a string literal
       # Receiving from a channel of errors, only to wait.
       - linters: [errcheck]

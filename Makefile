@@ -127,8 +127,8 @@ spoil: $(if $(filter command line,$(origin BIN)),,build) ## blind changes to sta
 	@exec $(CACHE)/spoil -bin $(BIN) $(if $(FOR),-for $(FOR)) $(if $(SEED),-seed $(SEED)) $(if $(BREAKING),-breaking $(BREAKING)) $(if $(CLUSTERS),-clusters $(CLUSTERS)) $(if $(ONLY),-only '$(ONLY)') $(if $(EVERYDAY),-everyday)
 
 docs: ## write the pages, manuals and completion files that are made from the tables anew
-	$(GO) test ./pkg/cli -run "^TestGenerated$$" -count=1 -args -update
-	$(GO) test ./pkg/server -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
+	$(GO) test ./pkg/tools/cli -run "^TestGenerated$$" -count=1 -args -update
+	$(GO) test ./pkg/daemon/apiserver -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
 	$(GO) test ./test/arch -run "^TestMapIsUpToDate$$" -count=1 -args -update
 
 pictures: build ## take the pictures of docs/tasks/console.md anew (root, chromium)
@@ -195,7 +195,7 @@ agents-table: ## write docs/reference/ocf-agents.md anew: what each OCF agent in
 fuzz: ## each fuzz target for FUZZTIME (default 20s)
 	@./test/run.sh fuzz $(or $(FUZZTIME),20s)
 
-mutate: ## how many small mistakes in the planner and the state the tests notice: N=per package, SEED=n, PKG=pkg/state
+mutate: ## how many small mistakes in the planner and the state the tests notice: N=per package, SEED=n, PKG=pkg/core/state
 	$(GO) run ./test/mutate -n $(or $(N),180) -seed $(or $(SEED),1) $(PKG)
 
 # Only AIX has files of its own, so only there does vet see more than in make lint.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 

@@ -212,7 +212,7 @@ func TestSelftestOnNIMMaster(t *testing.T) {
 		t.Errorf("the file names a client, or leaves out more than the commands that write and the dead uplink:\n%s", text)
 	}
 	if *update {
-		write(t, "../pkg/executor/aix/testdata/emulator.capture", text, 0o644)
+		write(t, "../pkg/resource/aix/testdata/emulator.capture", text, 0o644)
 	}
 }
 

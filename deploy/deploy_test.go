@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 func read(t *testing.T, path string) string {

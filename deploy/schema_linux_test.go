@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // validate prints the first objection to each file, or nothing. As in editors, a date stays text.
@@ -36,7 +36,7 @@ func TestSchemaAgreesWithTheDecoder(t *testing.T) {
 		"name: c\nnodes: [{name: a, witness: maybe}]\n", "name: c\nnodes: [a]\nresource_groups: [{nodes: [a]}]\n",
 	}
 	own := len(texts)
-	for _, pattern := range []string{"examples/*.yaml", "ansible/examples/*.yaml", "../docs/*/*.md", "../pkg/*/testdata/*.yaml", "../test/*/testdata/*/*.yaml"} {
+	for _, pattern := range []string{"examples/*.yaml", "ansible/examples/*.yaml", "../docs/*/*.md", "../test/*/testdata/*/*.yaml"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			for _, text := range regexp.MustCompile("```(yaml)?").Split(read(t, file), -1) {

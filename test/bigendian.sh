@@ -22,12 +22,11 @@ emulated() {
 
 # Emulation is slow, and a test cannot start its own program again. So of the large packages only
 # the tests of what they store are chosen.
-emulated ./pkg/repository . 'Hdisk|^Test(Model|ModelFindsBugs|ModelOfWhatIsNotNeeded|SimulatedFaults|SimulationFindsFlaws)$'
-emulated ./pkg/consensus '^Test(EntriesOfEarlierVersions|BoltStore|ReopenedStore|Damaged|RottenEntry)'
-emulated ./pkg/state '^Test(Decode|OldDataLoads|Released|StoredKeys)'
-emulated ./pkg/state/downgrade .
-emulated ./pkg/durable '^TestRecords'
-emulated ./pkg/identity .
-emulated ./pkg/deadman/wire .
+emulated ./pkg/quorum/repository . 'Hdisk|^Test(Model|ModelFindsBugs|ModelOfWhatIsNotNeeded|SimulatedFaults|SimulationFindsFlaws)$'
+emulated ./pkg/quorum/consensus '^Test(EntriesOfEarlierVersions|BoltStore|ReopenedStore|Damaged|RottenEntry)'
+emulated ./pkg/core/state '^Test(Decode|OldDataLoads|Released|StoredKeys)'
+emulated ./pkg/util/durable '^TestRecords'
+emulated ./pkg/quorum/identity .
+emulated ./pkg/fencing/deadman/wire .
 
 [ -z "$failed" ] || { echo "FAILED on a big-endian processor:$failed"; exit 1; }

@@ -64,7 +64,7 @@ missing_releases() {
 can_namespace() { unshare --user --map-root-user --mount --net --pid --fork true 2>/dev/null || { [ "$(id -u)" = 0 ] && unshare --mount --net --pid --fork true 2>/dev/null; }; }
 
 # These packages work on the real machine: they start processes, mount, wait in real time, or need other programs.
-machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/executor(/(aix|fence|linux|ocf|opens|promotable/postgres|script|systemd)(/.*)?)?|pkg/assistant/shipped|pkg/internal/view|pkg/netboot|test/(runner|takeover))$'
+machine='/(cmd/(cldeadman|cllab|clsnmp)|deploy|pkg/resource/(executor|(aix|linux|ocf|postgres/pgserver|script|systemd)(/.*)?)|pkg/fencing/fenceagent|pkg/platform/opens|pkg/check/drift/assistant/shipped|pkg/platform/sandbox|pkg/maintenance/rebuild/netboot|test/(runner|takeover))$'
 # These tests take several seconds each, in packages that are quick otherwise.
 slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|UnknownOutcomeIsReported|MonitoringScripts|RefusalsCannotFloodAuditLog)$'
 # These go through all agents of this machine, so their result depends on what is installed.
@@ -74,12 +74,12 @@ full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSi
 # The one lab test of the quick tier.
 failover='^TestFailoverWithFence$'
 # These have no goroutines that could race.
-sequential='/pkg/(attribute|backup|cluster|config|detector|leader|lease|rebuild|scenario|scheduler|state|update|verdict)(/.*)?$'
+sequential='/pkg/((core|model)/.*|maintenance/(rebuild|update)|check/(simulate|health))$'
 
 packages() { $GO list ./... | grep -v '/test/e2e$'; }
 
 # These quick packages change the network, so their tests run only in namespaces of their own.
-namespaced='/pkg/(executor/echo|firewall|tcpconn)$'
+namespaced='/pkg/(platform/(ping|tcpconn)|check/drift/firewall)$'
 
 # chosen FILE: a pattern for the tests that a list names.
 chosen() { echo "^($(awk '/^Test/ {print $1}' "$1" | paste -sd'|'))\$"; }
@@ -126,7 +126,7 @@ race() {
   all=$($GO list ./pkg/... ./test/sim)
   # A race costs a node only in what the daemons link.
   [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |
-    grep -Ev "$sequential|/pkg/(agent/(backup|cspoc|evidence|inspect|rebuild|update)|executor/(aix|linux|ocf))$")
+    grep -Ev "$sequential|/pkg/(daemon/.*/(backup|cspoc|evidence|inspect|rebuild|update)|resource/(aix|linux|ocf))$")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
   tests race-bubbles -race -short -timeout 40m -skip "$skip" -cpu 1 $bubbles || failed=yes
   tests race -race -short -timeout 20m -skip "$skip" $(grep -vxF "$bubbles" <<<"$all") || failed=yes
@@ -177,7 +177,7 @@ ci)
   make -s build # for test/takeover
   # In one run, so that the packages that wait share the cores with those that compute.
   tests ci -short -timeout 30m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim $(packages | grep -E "$machine")
-  tests ci-slow -run "$slow|$full" ./pkg/archive ./pkg/cli ./pkg/cli/discover ./pkg/config ./pkg/secret ./pkg/server ./pkg/webconsole
+  tests ci-slow -run "$slow|$full" ./pkg/maintenance/archive ./pkg/tools/cli ./pkg/tools/cli/discover ./pkg/model/config ./pkg/util/redact ./pkg/daemon/apiserver ./pkg/tools/webconsole
   lab ci-lab -run "$(chosen test/e2e/ci.txt)" -skip "$failover"
   ;;
 all) # It is long, so it goes on after a failure.
@@ -198,7 +198,7 @@ all-packages) # test/cluster takes longest, on one core, so it begins first.
 all-bigendian) GO=$GO test/bigendian.sh -count=1 ;;
 all-firmware)
   if [ "$(id -u)" = 0 ] && command -v qemu-system-x86_64 >/dev/null && [ -e /usr/lib/ipxe/ipxe.efi ] && [ -e /usr/share/ovmf/OVMF.fd ]; then
-    tests all-firmware ./pkg/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
+    tests all-firmware ./pkg/maintenance/rebuild/netboot -count=1 -run '^TestRealFirmwareBoots$/slow' -firmware
   else
     left_out "real firmware boots over the network: it needs root, QEMU and its firmware (Debian: qemu-system-x86 ovmf ipxe ipxe-qemu)"
   fi

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/fdstore"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
 )
 
 // Timeouts at startup. Once the loop runs, a holder gets far less time.
@@ -23,8 +23,8 @@ const (
 type acquired struct {
 	device    watchdog.Device
 	takenOver bool
-	process   *holder.Process // nil if there is none
-	systemd   *holder.Systemd
+	process   *fdstore.Process // nil if there is none
+	systemd   *fdstore.Systemd
 	pidfd     int
 	held      bool
 	heldError error
@@ -89,8 +89,8 @@ func (a *acquired) open(o options) (err error) {
 }
 
 // findHolder connects to the holder process, starting one if nothing listens on its socket, or finds systemd's store.
-func (a *acquired) findHolder(o options) (*holder.Copy, error) {
-	systemd, left, err := holder.FromSystemd()
+func (a *acquired) findHolder(o options) (*fdstore.Copy, error) {
+	systemd, left, err := fdstore.FromSystemd()
 	if err != nil {
 		return nil, fmt.Errorf("take descriptors from systemd: %w", err)
 	}
@@ -98,7 +98,7 @@ func (a *acquired) findHolder(o options) (*holder.Copy, error) {
 	if o.holder == "" || left != nil {
 		return left, nil
 	}
-	process, left, err := holder.Connect(o.holder, holderStart)
+	process, left, err := fdstore.Connect(o.holder, holderStart)
 	if err != nil {
 		if err = spawnHolder(o.holder); err == nil {
 			process, left, err = awaitHolder(o.holder)
@@ -135,9 +135,9 @@ func spawnHolder(path string) error {
 	return nil
 }
 
-func awaitHolder(path string) (*holder.Process, *holder.Copy, error) {
+func awaitHolder(path string) (*fdstore.Process, *fdstore.Copy, error) {
 	for until := time.Now().Add(holderStart); ; {
-		p, left, err := holder.Connect(path, holderStart)
+		p, left, err := fdstore.Connect(path, holderStart)
 		if err == nil || time.Now().After(until) {
 			return p, left, err
 		}
@@ -146,7 +146,7 @@ func awaitHolder(path string) (*holder.Process, *holder.Copy, error) {
 }
 
 // awaitPredecessor waits until the previous deadman has exited. While it exists, even stopped, it may still pet.
-func awaitPredecessor(left *holder.Copy) error {
+func awaitPredecessor(left *fdstore.Copy) error {
 	if left.PidFD < 0 {
 		return nil // systemd starts a service only after the previous main process has exited
 	}
@@ -168,7 +168,7 @@ func awaitPredecessor(left *holder.Copy) error {
 
 // hold gives the descriptor to its second holder.
 func (a *acquired) hold(o options) {
-	c := holder.Copy{Device: a.device.Descriptor(), PidFD: a.pidfd, Label: o.label()}
+	c := fdstore.Copy{Device: a.device.Descriptor(), PidFD: a.pidfd, Label: o.label()}
 	switch {
 	case c.Device < 0 || c.PidFD < 0:
 		return

@@ -2,7 +2,7 @@
 // node's lease, and resets the node when the lease ends. It is deliberately small, with no network, no consensus and
 // nothing else it does not need, because it has to run when the rest of the machine barely does.
 //
-// It serves one agent over a unix socket. Its safety rules are in pkg/deadman/keeper. Run as "cldeadman hold", it is
+// It serves one agent over a unix socket. Its safety rules are in pkg/fencing/deadman/keeper. Run as "cldeadman hold", it is
 // the second holder of the watchdog's descriptor and does nothing else; "cldeadman rest" pets a device that cannot be
 // stopped while there is no deadman.
 //

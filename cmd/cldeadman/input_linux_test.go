@@ -16,12 +16,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/fdstore"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 func TestWrongCommandLines(t *testing.T) {
@@ -137,7 +137,7 @@ func TestGarbageToAHolder(t *testing.T) {
 		})
 		unix.Close(fd)
 	}
-	p, left, err := holder.Connect(n.holder, patience)
+	p, left, err := fdstore.Connect(n.holder, patience)
 	if err != nil || left == nil {
 		t.Fatalf("the holder has lost its copy: %v", err)
 	}
@@ -161,7 +161,7 @@ func TestGarbageToAHolder(t *testing.T) {
 func TestIdleHolderExits(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "h")
-	if err := holder.Run(path, 10*time.Millisecond); err == nil || !strings.Contains(err.Error(), "no deadman sent") {
+	if err := fdstore.Run(path, 10*time.Millisecond); err == nil || !strings.Contains(err.Error(), "no deadman sent") {
 		t.Errorf("ended with %v", err)
 	}
 	if _, err := os.Stat(path); err == nil {

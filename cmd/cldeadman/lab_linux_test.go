@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // labWatchdog stands in for the lab's supervisor: it emulates a kernel watchdog device behind a unix socket. On close

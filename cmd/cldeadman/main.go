@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/fdstore"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
 
 // version is set when a release is linked.
@@ -99,5 +99,5 @@ func hold(args []string) error {
 		return fmt.Errorf("hold needs --socket")
 	}
 	ignoreSignals() // it exits when its deadman tells it to
-	return holder.Run(*socket, holderIdle)
+	return fdstore.Run(*socket, holderIdle)
 }

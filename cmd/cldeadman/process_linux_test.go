@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // The program, and a build of it with the test switches.

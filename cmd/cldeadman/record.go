@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
 )
 
 // A record is the state that the deadman leaves for its successor in case it dies unexpectedly. It is a small file next

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
 )
 
 // A watchdog whose driver is loaded with nowayout cannot be stopped. On a clean stop, the deadman hands it to a small

@@ -10,12 +10,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/holder"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/fdstore"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
 
 const (
@@ -147,7 +147,7 @@ var errKept = errors.New("the running deadman was kept, because groups may run h
 func keepPredecessor(lock int) bool {
 	owner := unix.Flock_t{Type: unix.F_WRLCK}
 	return unix.FcntlFlock(uintptr(lock), unix.F_GETLK, &owner) == nil && owner.Type != unix.F_UNLCK &&
-		holder.HandBack(int(owner.Pid), errKept.Error()) == nil
+		fdstore.HandBack(int(owner.Pid), errKept.Error()) == nil
 }
 
 // lockSocket makes sure that this is the only deadman of the socket. The lock ends with the process.
@@ -288,7 +288,7 @@ func (d *daemon) openedLate() {
 		d.k.SetHeld(at, d.a.held)
 	case d.a.canHold():
 		d.stored, d.retryAt = make(chan error, 1), now().Boot.Add(holderRetry)
-		c := holder.Copy{Device: d.dev.Descriptor(), PidFD: d.a.pidfd, Label: d.o.label()}
+		c := fdstore.Copy{Device: d.dev.Descriptor(), PidFD: d.a.pidfd, Label: d.o.label()}
 		go func() { d.stored <- d.a.systemd.Hold(c) }() // waits for systemd's answer, which the loop must not do
 	}
 }
@@ -424,7 +424,7 @@ func (d *daemon) lookForHolder() {
 		return
 	}
 	d.retryAt = at.Add(holderRetry)
-	p, left, err := holder.Connect(d.o.holder, holderPatience)
+	p, left, err := fdstore.Connect(d.o.holder, holderPatience)
 	if err != nil {
 		return
 	}
@@ -434,7 +434,7 @@ func (d *daemon) lookForHolder() {
 		p.Close()
 		return
 	}
-	if p.Hold(holder.Copy{Device: d.dev.Descriptor(), PidFD: d.a.pidfd, Label: d.o.label()}) != nil {
+	if p.Hold(fdstore.Copy{Device: d.dev.Descriptor(), PidFD: d.a.pidfd, Label: d.o.label()}) != nil {
 		p.Close()
 		return
 	}

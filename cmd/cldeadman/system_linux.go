@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 const (

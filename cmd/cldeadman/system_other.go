@@ -10,11 +10,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/bootclock"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/bootclock"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // AIX has no kill timer on a boot-time clock, no memory lock with demand paging, and no second holder. The deadman

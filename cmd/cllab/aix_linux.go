@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // A node that emulates AIX runs the product's Linux programs with an emulator of AIX's commands. It stands in for an

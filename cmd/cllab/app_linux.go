@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab/demo"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab/demo"
 )
 
 func appCommand() *cobra.Command {

@@ -4,13 +4,14 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // Each node gets its own cgroup (version 2) if the kernel and permissions allow it, and sees it as the root of the

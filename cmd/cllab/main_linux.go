@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 // exitError carries an exit status to main. A nil err means that the error was already reported to the user.

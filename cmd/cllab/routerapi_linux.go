@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // The router's API takes one line per connection: "describe ADDRESS", or "replace ADDRESS [NODE]". The answer is "ok",

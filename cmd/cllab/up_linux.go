@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 // upOptions holds the options of `cllab up` other than the lab's configuration.

@@ -9,7 +9,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // send writes one message with descriptors to a SOCK_SEQPACKET connection.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 func TestWitnessIsChosenByFlagOrFile(t *testing.T) {

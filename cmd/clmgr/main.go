@@ -9,13 +9,13 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/cli"
-	"github.com/holdfast-ha/holdfast/pkg/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
-	"github.com/holdfast-ha/holdfast/pkg/smit"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/tools/smit"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 // version is set when a release is linked.
@@ -36,7 +36,7 @@ func run() int {
 		Width:    width(os.Stderr),
 		Columns:  width(os.Stdout),
 		Version:  buildinfo.Version(version),
-		Simulate: simulate,
+		Simulate: runSimulation,
 
 		Witnesses: client.WitnessSockets,
 

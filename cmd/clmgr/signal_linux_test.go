@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 const roleVariable = "CLMGR_TEST_ROLE"

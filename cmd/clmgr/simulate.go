@@ -7,15 +7,15 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/check/simulate"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/scenario"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
-// simulate implements `clmgr simulate`, which shows what would happen. A file needs no cluster; --live uses the
+// runSimulation implements `clmgr simulate`, which shows what would happen. A file needs no cluster; --live uses the
 // definition and state of the running cluster without changing it.
-func simulate(ctx context.Context, s session.Simulation) int {
+func runSimulation(ctx context.Context, s session.Simulation) int {
 	if len(s.Live) > 0 {
 		return simulateLive(ctx, s)
 	}
@@ -24,14 +24,14 @@ func simulate(ctx context.Context, s session.Simulation) int {
 		f, err := os.Open(name)
 		if err != nil {
 			fmt.Fprintf(s.Stderr, "ERROR: %v\n", err)
-			return scenario.ExitUnusable
+			return simulate.ExitUnusable
 		}
 		defer f.Close()
 		in = f
 	} else {
 		name = "standard input"
 	}
-	return scenario.Command(name, in, s.JSON, s.Stdout, s.Stderr, s.Steps...)
+	return simulate.Command(name, in, s.JSON, s.Stdout, s.Stderr, s.Steps...)
 }
 
 func simulateLive(ctx context.Context, s session.Simulation) int {
@@ -47,9 +47,9 @@ func simulateLive(ctx context.Context, s session.Simulation) int {
 	if err != nil {
 		return fail(err, 1)
 	}
-	r, err := scenario.Live(st, time.Now().UTC(), s.Live, votes)
+	r, err := simulate.Live(st, time.Now().UTC(), s.Live, votes)
 	if err != nil {
-		return fail(err, scenario.ExitUnusable)
+		return fail(err, simulate.ExitUnusable)
 	}
 	write := r.Text
 	if s.JSON {
@@ -65,12 +65,12 @@ func simulateLive(ctx context.Context, s session.Simulation) int {
 }
 
 // votesOf counts the votes as the node that was asked does.
-func votesOf(ctx context.Context, c *client.Client) (*scenario.Votes, error) {
+func votesOf(ctx context.Context, c *client.Client) (*simulate.Votes, error) {
 	st, err := c.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return scenario.VotesOf(&st), nil
+	return simulate.VotesOf(&st), nil
 }
 
 func liveState(ctx context.Context, c *client.Client) (*state.State, error) {
@@ -86,7 +86,7 @@ func liveState(ctx context.Context, c *client.Client) (*state.State, error) {
 }
 
 // drill implements `clmgr test cluster`, which shows what the death of each node would do now.
-func drill(ctx context.Context, c *client.Client) ([]scenario.Loss, error) {
+func drill(ctx context.Context, c *client.Client) ([]simulate.Loss, error) {
 	st, err := liveState(ctx, c)
 	if err != nil {
 		return nil, err
@@ -95,5 +95,5 @@ func drill(ctx context.Context, c *client.Client) ([]scenario.Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scenario.Drill(st, time.Now().UTC(), votes)
+	return simulate.Drill(st, time.Now().UTC(), votes)
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/snmp/tree"
+	"github.com/holdfast-ha/holdfast/pkg/tools/snmp/mib"
 )
 
 const (
@@ -21,13 +21,13 @@ type source struct {
 	ask func(context.Context) (api.Status, error)
 	say func(format string, args ...any)
 
-	tree tree.Tree
+	tree mib.Tree
 	when time.Time // when the last request finished; zero before the first
 	said string    // the last reported error from the daemon; empty while it answers
 }
 
 // look returns the current tree. It asks the daemon at most once a second. Without an answer the tree is empty.
-func (s *source) look(ctx context.Context) tree.Tree {
+func (s *source) look(ctx context.Context) mib.Tree {
 	if !s.when.IsZero() && time.Since(s.when) < fresh {
 		return s.tree
 	}
@@ -47,7 +47,7 @@ func (s *source) look(ctx context.Context) tree.Tree {
 		s.said = ""
 		s.say("the Holdfast daemon answers again")
 	}
-	s.tree = tree.Build(&st)
+	s.tree = mib.Build(&st)
 	return s.tree
 }
 
@@ -59,7 +59,7 @@ func keep(ctx context.Context, serve func(attached func()) error, say func(forma
 		var since time.Time
 		err := serve(func() {
 			since, said = time.Now(), ""
-			say("SNMP shows the cluster below %s", tree.Root)
+			say("SNMP shows the cluster below %s", mib.Root)
 		})
 		if ctx.Err() != nil {
 			return

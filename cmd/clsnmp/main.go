@@ -16,12 +16,12 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
-	"github.com/holdfast-ha/holdfast/pkg/snmp/agentx"
-	"github.com/holdfast-ha/holdfast/pkg/snmp/smux"
-	"github.com/holdfast-ha/holdfast/pkg/snmp/tree"
+	"github.com/holdfast-ha/holdfast/pkg/tools/snmp/agentx"
+	"github.com/holdfast-ha/holdfast/pkg/tools/snmp/mib"
+	"github.com/holdfast-ha/holdfast/pkg/tools/snmp/smux"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 const usage = `clsnmp [--agentx PATH] [--socket PATH]
@@ -66,7 +66,7 @@ func (o options) serve(ctx context.Context, say func(format string, args ...any)
 	c := client.New(o.socket)
 	defer c.Close()
 	s := &source{ask: c.Status, say: say}
-	keep(ctx, o.connect(ctx, func() tree.Tree { return s.look(ctx) }), say)
+	keep(ctx, o.connect(ctx, func() mib.Tree { return s.look(ctx) }), say)
 }
 
 func parse(args []string, system string) (options, error) {
@@ -106,7 +106,7 @@ func parse(args []string, system string) (options, error) {
 }
 
 // connect returns a function that serves the tree until the connection to snmpd ends.
-func (o options) connect(ctx context.Context, look func() tree.Tree) func(attached func()) error {
+func (o options) connect(ctx context.Context, look func() mib.Tree) func(attached func()) error {
 	return func(attached func()) error {
 		network, address, hint := "unix", o.agentx, "Check that snmpd runs, that snmpd.conf has the line \"master agentx\", and that this user may open the socket and its directory"
 		serve := func(c net.Conn) error { return agentx.Serve(c, look, attached) }

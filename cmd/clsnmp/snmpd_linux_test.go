@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/server"
-	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
-	"github.com/holdfast-ha/holdfast/pkg/snmp/tree"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
+	"github.com/holdfast-ha/holdfast/pkg/tools/snmp/mib"
 )
 
 // An agent is a real snmpd on a free port of the loopback interface, with files of its own.
@@ -53,7 +53,7 @@ func newAgent(t *testing.T) *agent {
 	defer tcp.Close()
 	a := &agent{t: t, program: program, dir: t.TempDir(), address: udp.LocalAddr().String(), smux: tcp.Addr().String()}
 	a.write("snmpd.conf", fmt.Sprintf("agentaddress udp:%s\nrocommunity public 127.0.0.1\nrwcommunity private 127.0.0.1\nmaster agentx\nagentXSocket %s\nsmuxsocket %s\nsmuxpeer %s %s\n",
-		a.address, a.socket(), a.smux, tree.Root, smuxPassword))
+		a.address, a.socket(), a.smux, mib.Root, smuxPassword))
 	a.write("password", smuxPassword+"\n")
 	return a
 }
@@ -116,7 +116,7 @@ func (a *agent) ask(command string, names ...string) string {
 	if err != nil {
 		return strings.TrimSpace(string(out)) + " (" + err.Error() + ")"
 	}
-	return strings.ReplaceAll(strings.TrimSpace(string(out)), tree.Root.String(), "")
+	return strings.ReplaceAll(strings.TrimSpace(string(out)), mib.Root.String(), "")
 }
 
 // until repeats a query until the answer contains want.
@@ -170,11 +170,11 @@ func status() api.Status {
 
 func daemon(t *testing.T, socket string, backend *servertest.Backend) (stop func()) {
 	t.Helper()
-	s, err := server.New(server.Config{Backend: backend, Log: slog.New(slog.DiscardHandler)})
+	s, err := apiserver.New(apiserver.Config{Backend: backend, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := server.ListenLocal(socket, server.Access{})
+	l, err := apiserver.ListenLocal(socket, apiserver.Access{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +199,7 @@ func TestSnmpdAnswersAsPowerHA(t *testing.T) {
 	backend, socket := servertest.New(status()), filepath.Join(a.dir, "daemon")
 	stopDaemon := daemon(t, socket, backend)
 	stop := a.serve(options{agentx: a.socket(), socket: socket})
-	root := tree.Root.String()
+	root := mib.Root.String()
 
 	// clsmon walks the whole tree by SNMPv1 and picks lines.
 	const clsmon = "snmpwalk -v 1 -c public -O faUnQ"

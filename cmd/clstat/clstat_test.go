@@ -20,8 +20,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/server"
-	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -110,11 +110,11 @@ type rig struct {
 func start(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{backend: servertest.New(c1()), socket: filepath.Join(t.TempDir(), "s")}
-	s, err := server.New(server.Config{Backend: r.backend, Log: slog.New(slog.DiscardHandler)})
+	s, err := apiserver.New(apiserver.Config{Backend: r.backend, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := server.ListenLocal(r.socket, server.Access{})
+	l, err := apiserver.ListenLocal(r.socket, apiserver.Access{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 const footer = "************************ f/forward, b/back, r/refresh, q/quit ****************"

@@ -18,10 +18,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 const usage = `clstat [-a] [-o] [--summary] [-c id | -n name] [-r seconds]

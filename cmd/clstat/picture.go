@@ -11,9 +11,9 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
-	"github.com/holdfast-ha/holdfast/pkg/verdict/overview"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/tools/overview"
 )
 
 // The live display has the cluster's verdict on its first line, then PowerHA's layout, then the problems and what to do
@@ -28,11 +28,11 @@ const (
 // live returns the lines of the live display for a width.
 func (v view) live(width int) []line {
 	p := &page{}
-	var rest []verdict.Line
+	var rest []health.Line
 	if v.status != nil {
-		j := verdict.Judge(v.status)
+		j := health.Judge(v.status)
 		if old := v.age(); v.err != nil {
-			j = verdict.Unknown(verdict.NotKnown, old)
+			j = health.Unknown(health.NotKnown, old)
 		}
 		if v.summary {
 			return v.overview(&j, width)
@@ -43,7 +43,7 @@ func (v view) live(width int) []line {
 			p.lines = append(p.lines, line{l.Text, true, j.Severity})
 		}
 		if a := j.Alarms(); len(a) > 0 {
-			p.lines = append(p.lines, line{text: "  " + verdict.Next(&a[0])}.fold(width)...)
+			p.lines = append(p.lines, line{text: "  " + health.Next(&a[0])}.fold(width)...)
 		}
 		p.add("")
 		rest = all[first:]
@@ -61,7 +61,7 @@ func (v view) live(width int) []line {
 }
 
 // overview returns the lines of clmgr status.
-func (v view) overview(j *verdict.Verdict, width int) (out []line) {
+func (v view) overview(j *health.Verdict, width int) (out []line) {
 	for _, l := range (overview.Screen{Width: width, Place: time.Local, Now: v.now}).Lines(v.status, j) {
 		out = append(out, line{text: l.Text})
 	}
@@ -100,7 +100,7 @@ func (v view) history(width, rows int) []line {
 	out := []line{{text: "Events, the newest first"}}
 	for i := len(v.events) - 1; i >= 0 && len(out) < rows; i-- {
 		e := &v.events[i]
-		text := api.Printable(fmt.Sprintf("%s %s", e.Time.Local().Format("15:04:05"), cause.Plain(e.Sentence)))
+		text := api.Printable(fmt.Sprintf("%s %s", e.Time.Local().Format("15:04:05"), problem.Plain(e.Sentence)))
 		l := line{text: text, severity: e.Severity}
 		if l.severity == api.SeverityInfo {
 			l.severity = ""

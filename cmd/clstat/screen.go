@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 )
 
 // A view is the data to display at one moment.
@@ -209,7 +209,7 @@ func inBrackets(text string) string {
 func standbyState(st *api.Status, g *api.Group, i *api.Instance) string {
 	text := groupState(&api.Instance{State: i.Secondary}) + " (Secondary)"
 	if i.Secondary != api.GroupOnline {
-		text += ": " + verdict.LocalTimes(verdict.CopyIs(st, g, i.Node), time.Local, st.Time)
+		text += ": " + health.LocalTimes(health.CopyIs(st, g, i.Node), time.Local, st.Time)
 	}
 	return text
 }

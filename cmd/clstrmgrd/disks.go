@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor/linux/diskprobe"
-	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/diskprobe"
 )
 
 // runDisks implements `clstrmgrd disks`, the process that waits for disks in the daemon's place. It ends with the daemon.

@@ -10,11 +10,11 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/host/users"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/platform/users"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
 
 // runGlass implements `clstrmgrd break-glass start|stop`. clmgr runs it because the executors are in this program, not
@@ -48,7 +48,7 @@ func runGlass(args []string, stderr io.Writer) int {
 	if err != nil {
 		return bad("%v", err)
 	}
-	machine.UseSystem(node)
+	startup.UseSystem(node)
 	log, err := openLog(node, "break-glass.debug", stderr)
 	if err != nil {
 		fmt.Fprintf(stderr, "clstrmgrd break-glass: %v\n", err)
@@ -57,18 +57,18 @@ func runGlass(args []string, stderr io.Writer) int {
 	defer log.flush(flushLimit)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer stop()
-	o := agent.GlassOptions{Options: agent.Options{Node: node, NodeFile: *file, Version: buildinfo.Version(version), Logger: log.Logger}, Group: *group, File: *definition,
+	o := daemon.GlassOptions{Options: daemon.Options{Node: node, NodeFile: *file, Version: buildinfo.Version(version), Logger: log.Logger}, Group: *group, File: *definition,
 		Confirm: *confirm, Out: os.Stdout, By: operator()}
 	if *terminal {
 		o.Ask = os.Stdin
 	}
-	do := agent.BreakGlassStart
+	do := daemon.BreakGlassStart
 	if args[0] == "stop" {
-		do = agent.BreakGlassStop
+		do = daemon.BreakGlassStop
 	}
 	if err := do(ctx, o); err != nil {
 		fmt.Fprintf(stderr, "break-glass %s of resource group %s: %v\n", args[0], *group, err)
-		if errors.Is(err, agent.ErrGlassRefused) {
+		if errors.Is(err, daemon.ErrGlassRefused) {
 			return exitFinal
 		}
 		return exitError

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // Pipes that nobody reads stand in for a stalled log disk and a stalled journal.

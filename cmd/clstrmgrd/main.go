@@ -14,17 +14,17 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"github.com/coreos/go-systemd/v22/daemon"
+	systemd "github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/executor/linux/diskprobe"
-	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/stall"
-	"github.com/holdfast-ha/holdfast/pkg/worker"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/diskprobe"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
 
 var version string // set by make
@@ -97,7 +97,7 @@ func run(args []string, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
 		return exitUsage
 	}
-	machine.UseSystem(node)
+	startup.UseSystem(node)
 	return runCheck(node, *volume, os.Stdout)
 }
 
@@ -148,7 +148,7 @@ func statusOf(err error) int {
 	switch {
 	case err == nil:
 		return exitOK
-	case agent.NeedsAdministrator(err):
+	case daemon.NeedsAdministrator(err):
 		return exitFinal
 	}
 	return exitError
@@ -176,7 +176,7 @@ func loadNode(fs *flag.FlagSet, file *string, instance string) (node *config.Nod
 func (l *launch) serve(stderr io.Writer) error {
 	file, node := l.file, l.node
 	text, _ := os.ReadFile(file) // a missing file means the defaults, and so does an empty copy
-	machine.UseSystem(node)
+	startup.UseSystem(node)
 	log, err := openLog(node, "clstrmgr.debug", stderr)
 	if err != nil && l.refusal != nil { // no log is worth a reset
 		node.LogDir = filepath.Join(node.RunDir, "logs")
@@ -194,21 +194,21 @@ func (l *launch) serve(stderr io.Writer) error {
 		// The live heap is only a few MiB, so more frequent collections would cost more than they save.
 		debug.SetGCPercent(200)
 		stayResident(log.Logger)
-		stall.WatchOwnTime()
-		stall.Watch(stall.New(stall.NodeLimit, func() { stall.TouchNode(node.StateDir, node.LogDir) }))
+		iostall.WatchOwnTime()
+		iostall.Watch(iostall.New(iostall.NodeLimit, func() { iostall.TouchNode(node.StateDir, node.LogDir) }))
 		diskprobe.UseHelper(disksCommand)
-		stall.Delegate(diskprobe.Touch)
+		iostall.Delegate(diskprobe.Touch)
 	}
 	ctx, stop := l.script.untilStopped(log.Logger)
 	defer stop()
-	release, err := agent.HoldMachine(node)
+	release, err := daemon.HoldMachine(node)
 	if err != nil {
 		log.Error("clstrmgrd cannot start", "error", err)
 		fmt.Fprintf(stderr, "clstrmgrd: %v\n", err)
 		return err
 	}
 	defer release()
-	err = agent.Serve(ctx, agent.Options{Node: node, NodeFile: file, Version: buildinfo.Version(version), Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
+	err = daemon.Serve(ctx, daemon.Options{Node: node, NodeFile: file, Version: buildinfo.Version(version), Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
 		Metrics: metrics.New(buildinfo.Version(version)), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
 		Armed: func() bool { return isArmed(node) }, Busy: tightenTimers,
 		Ready: func() {
@@ -218,7 +218,7 @@ func (l *launch) serve(stderr io.Writer) error {
 					log.Warn("cannot keep a copy of the node file, so a mistake in it would prevent a restart", "error", err)
 				}
 			}
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
+			_, _ = systemd.SdNotify(false, systemd.SdNotifyReady)
 			go l.script.run(ctx, "daemon-start", log.Logger)
 		},
 		Abandon: func() {

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // A node that holds groups is reset if its daemon does not come back within seconds. So each daemon keeps a copy of the
@@ -53,7 +53,7 @@ func loadLastGood(file string) *config.Node {
 
 // holdsGroups reports whether no daemon runs with these settings, and their deadman is armed.
 func holdsGroups(node *config.Node) bool {
-	release, err := agent.HoldMachine(node) // the question would displace a running daemon at its deadman
+	release, err := daemon.HoldMachine(node) // the question would displace a running daemon at its deadman
 	if err != nil {
 		return false
 	}

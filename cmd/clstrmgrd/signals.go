@@ -8,7 +8,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 )
 
 // A servicesScript makes cluster services follow the daemon, where the service manager only sends a signal, as AIX's

@@ -10,9 +10,9 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/machine"
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // runVoter is `clstrmgrd voter`: the repository voter's process, which the agent starts. It takes its orders from standard input
@@ -27,7 +27,7 @@ func runVoter(args []string, stderr io.Writer) int {
 	if err := fs.Parse(args); err != nil {
 		return exitUsage
 	}
-	o := agent.VoterOptions{Device: *device, UUID: *uuid, Orders: os.Stdin, Report: os.Stdout}
+	o := daemon.VoterOptions{Device: *device, UUID: *uuid, Orders: os.Stdin, Report: os.Stdout}
 	if err := json.Unmarshal([]byte(*timings), &o.Params); err != nil || *device == "" || *uuid == "" || fs.NArg() > 0 {
 		fmt.Fprintln(stderr, "clstrmgrd voter: only clstrmgrd starts this command, with --config, --device, --uuid and --timings")
 		return exitUsage
@@ -40,7 +40,7 @@ func runVoter(args []string, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "clstrmgrd voter: %v\n", err)
 		return exitUsage
 	}
-	machine.UseSystem(o.Node)
+	startup.UseSystem(o.Node)
 	log, err := openLog(o.Node, "voter.debug", stderr)
 	if err != nil {
 		fmt.Fprintf(stderr, "clstrmgrd voter: %v\n", err)
@@ -58,7 +58,7 @@ func runVoter(args []string, stderr io.Writer) int {
 	signal.Ignore(syscall.SIGPIPE) // the agent may be gone
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	if err := agent.RunVoter(ctx, o); err != nil {
+	if err := daemon.RunVoter(ctx, o); err != nil {
 		log.Error("the repository voter ends", "error", err)
 		fmt.Fprintf(stderr, "clstrmgrd voter: %v\n", err)
 		return exitError

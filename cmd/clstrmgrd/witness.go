@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/host"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 )
 
 var errNoPrograms = errors.New("this node is a witness, which runs no programs")

@@ -8,18 +8,18 @@ import (
 	"os"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/assistant"
-	"github.com/holdfast-ha/holdfast/pkg/assistant/shipped"
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
-	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/interrupt"
-	"github.com/holdfast-ha/holdfast/pkg/look"
-	"github.com/holdfast-ha/holdfast/pkg/worker"
-	"github.com/holdfast-ha/holdfast/pkg/worker/backups"
-	"github.com/holdfast-ha/holdfast/pkg/worker/deliver"
-	"github.com/holdfast-ha/holdfast/pkg/worker/install"
-	"github.com/holdfast-ha/holdfast/pkg/worker/rescue"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift/assistant"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift/assistant/shipped"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/backupjob"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify/deliver"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/rescue"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/update/install"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
+	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
 var version string // set by make
@@ -44,7 +44,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	}
 	switch args[0] {
 	case "backup":
-		return backups.Work(in, stdout, stderr)
+		return backupjob.Work(in, stdout, stderr)
 	case "rescue":
 		return rescue.Work(args[1:], in, stdout, stderr)
 	case "update":
@@ -54,8 +54,8 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	case "notify":
 		return untilSignal(stderr, func(ctx context.Context) error { return deliver.Work(ctx, in, stdout) })
 	case "look":
-		look.Confine()
-		if err := look.Serve(context.Background(), footprint.System(), in, stdout); err != nil {
+		drift.Confine()
+		if err := drift.Serve(context.Background(), footprint.System(), in, stdout); err != nil {
 			fmt.Fprintln(stderr, "clworker:", err)
 			return 1
 		}
@@ -85,7 +85,7 @@ func assist(args []string, in io.Reader, stdout io.Writer) int {
 		fmt.Fprintln(stdout, assistant.Exec(args[1:]))
 		return assistant.Unknown
 	}
-	look.Unconfine()
+	drift.Unconfine()
 	return shipped.Main(context.Background(), strings.Join(args, " "), in, stdout)
 }
 

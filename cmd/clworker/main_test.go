@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/durable"
-	"github.com/holdfast-ha/holdfast/pkg/worker"
-	"github.com/holdfast-ha/holdfast/pkg/worker/orders"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 func TestEveryCommandRefusesNewerOrder(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/host"
-	"github.com/holdfast-ha/holdfast/pkg/worker"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 )
 
 const (

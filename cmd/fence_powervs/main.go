@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/holdfast-ha/holdfast/pkg/buildinfo"
-	"github.com/holdfast-ha/holdfast/pkg/powervs"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/powervs"
+	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
 
 var version string // set by make

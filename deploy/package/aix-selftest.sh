@@ -12,8 +12,8 @@ mkdir -p "$work/$name/tests" "$work/$name/bin"
 export GOOS="${target%/*}" GOARCH="${target#*/}" CGO_ENABLED=0
 
 # The packages that call the system themselves: processes and users, flushes and locks, the log's store, direct I/O.
-for package in ${PACKAGES:-host durable consensus repository}; do
-    ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/$package.test" "./pkg/$package"
+for package in ${PACKAGES:-platform/host util/durable quorum/consensus quorum/repository}; do
+    ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/${package##*/}.test" "./pkg/$package"
     [ ! -d "pkg/$package/testdata" ] || cp -R "pkg/$package/testdata" "$work/$name/tests/"
 done
 ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/takeover.test" ./test/takeover

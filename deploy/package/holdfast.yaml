@@ -82,7 +82,7 @@ contents:
   - {src: "docs/design/*.md", dst: /usr/share/doc/holdfast/design/, file_info: {mode: 0644}}
   - {dst: /usr/share/doc/holdfast/releases, type: dir, file_info: {mode: 0755}}
   - {src: "docs/releases/*.md", dst: /usr/share/doc/holdfast/releases/, file_info: {mode: 0644}}
-  - {src: pkg/server/openapi.json, dst: /usr/share/doc/holdfast/openapi.json, file_info: {mode: 0644}}
+  - {src: pkg/daemon/apiserver/openapi.json, dst: /usr/share/doc/holdfast/openapi.json, file_info: {mode: 0644}}
   - {src: "deploy/man/*.8", dst: /usr/share/man/man8/, file_info: {mode: 0644}}
   - {src: "deploy/man/*.5", dst: /usr/share/man/man5/, file_info: {mode: 0644}}
   # Released programs and units name these paths. A cluster can still have such nodes, and administrators keep copies of units.

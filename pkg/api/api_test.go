@@ -26,7 +26,7 @@ func TestImportsOnlyStandardLibraryAndTerms(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, i := range p.Imports {
-			if strings.Contains(i.Path.Value, ".") && !strings.Contains(i.Path.Value, "holdfast/pkg/cause") && !strings.Contains(i.Path.Value, "holdfast/pkg/lvm") {
+			if strings.Contains(i.Path.Value, ".") && !strings.Contains(i.Path.Value, "holdfast/pkg/model/problem") && !strings.Contains(i.Path.Value, "holdfast/pkg/lvm") {
 				t.Errorf("%s imports %s", f.Name(), i.Path.Value)
 			}
 		}

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cause/causetest"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem/problemtest"
 )
 
 func TestKindOfErrorReachesClient(t *testing.T) {
-	defer causetest.Garble()()
+	defer problemtest.Garble()()
 	coded, _ := json.Marshal((&PreviewRequest{Op: "x"}).Check())
 	for answer, want := range map[string]bool{
 		string(coded): true,
@@ -19,7 +19,7 @@ func TestKindOfErrorReachesClient(t *testing.T) {
 		`{"message": "there is no group"}`:                                      false,
 	} {
 		var e *Error
-		if err := json.Unmarshal([]byte(answer), &e); err != nil || errors.Is(e, cause.NoPreview) != want {
+		if err := json.Unmarshal([]byte(answer), &e); err != nil || errors.Is(e, problem.NoPreview) != want {
 			t.Errorf("%s: want %v (%v)", answer, want, err)
 		}
 	}

@@ -1,6 +1,6 @@
 // Package api is the wire between the daemon and everything that talks to it: paths, requests, replies, error codes.
 //
-// It holds plain values for JSON and imports only the standard library and package cause, so clients stay thin. It
+// It holds plain values for JSON and imports only the standard library and package problem, so clients stay thin. It
 // promises that fields are added and never change their meaning within one version of the path prefix; readers ignore
 // fields that they do not know, while the server refuses unknown fields in a write, because an option that is ignored
 // would do something else than what was asked.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // A Code says what kind of error it is, for programs. The table of exit statuses in package cli is made from it.
@@ -89,14 +89,14 @@ func (e *Error) Error() string {
 }
 
 // Unwrap lets errors.Is find the kind of the cause.
-func (e *Error) Unwrap() error { return cause.Received(e.Cause, e.Message) }
+func (e *Error) Unwrap() error { return problem.Received(e.Cause, e.Message) }
 
 // Errorf creates an Error. It keeps the cause of an error among the arguments.
 func Errorf(code Code, format string, args ...any) *Error {
 	e := &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 	for _, arg := range args {
 		if err, ok := arg.(error); ok && e.Cause == "" {
-			e.Cause = cause.CodeOf(err)
+			e.Cause = problem.CodeOf(err)
 		}
 	}
 	return e

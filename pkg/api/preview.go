@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // A PreviewRequest asks what an operation would do, without doing it. The fields are those of a Request.
@@ -35,7 +35,7 @@ var alsoPreviewed = []Op{OpUnsetPriority, OpManage}
 // Check rejects an operation that cannot be previewed.
 func (q *PreviewRequest) Check() error {
 	if !slices.Contains(Previewed, q.Op) && !slices.Contains(alsoPreviewed, q.Op) {
-		return Errorf(CodeInvalid, "%v", cause.NoPreview.About(strconv.Quote(bounded(string(q.Op), 40))))
+		return Errorf(CodeInvalid, "%v", problem.NoPreview.About(strconv.Quote(bounded(string(q.Op), 40))))
 	}
 	r := q.Request()
 	return r.Check()

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // A Client calls one daemon. It is safe for concurrent use.

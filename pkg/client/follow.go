@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // streamSilence is how long a stream may be completely silent: a few of the daemon's keep-alive intervals.

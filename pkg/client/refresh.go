@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/durable"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 // An access file follows changes to the cluster's nodes, their addresses and the CA. Each answer over the network has a

@@ -13,19 +13,19 @@ var applicationName = regexp.MustCompile(`(?i)postgres|postmaster|\bpg_|pgsql|ma
 	`tomcat|oracle|db2|rabbitmq|postfix|dovecot|mongo`)
 
 // knowApplications are the packages whose job that is.
-var knowApplications = []string{"pkg/executor/promotable/...", "pkg/executor/ocf", "pkg/executor/systemd", "pkg/importer/...", "pkg/secret", causes}
+var knowApplications = []string{"pkg/resource/postgres/...", "pkg/resource/ocf", "pkg/resource/systemd", "pkg/tools/importer/...", "pkg/util/redact", causes}
 
 // namesAnApplication lists the other files that do, with the reason.
 var namesAnApplication = map[string]string{
-	"pkg/verify/check_promotable.go":     "the verification of PostgreSQL's executor",
-	"pkg/cluster/replicated.go":          "the names of the agents that this executor replaces",
-	"pkg/cluster/validate_replicated.go": "the same",
-	"pkg/scrub/released.go":              "the programs whose output stored events have without quotes",
-	"pkg/verify/collect/databases.go":    "what the verification asks that executor",
-	"pkg/scheduler/replicas/dispute.go":  "a command in the advice about that executor's copies",
-	"pkg/cluster/agent.go":               "an example in a message",
-	"pkg/attribute/resources.go":         "the same",
-	"pkg/internal/ondisk/ondisk.go":      "the signatures of disks that must not be formatted",
+	"pkg/check/verify/check_promotable.go":     "the verification of PostgreSQL's executor",
+	"pkg/model/cluster/replicated.go":          "the names of the agents that this executor replaces",
+	"pkg/model/cluster/validate_replicated.go": "the same",
+	"pkg/util/redact/scrub/released.go":        "the programs whose output stored events have without quotes",
+	"pkg/check/verify/collect/databases.go":    "what the verification asks that executor",
+	"pkg/core/scheduler/replicas/dispute.go":   "a command in the advice about that executor's copies",
+	"pkg/model/cluster/agent.go":               "an example in a message",
+	"pkg/model/attribute/resources.go":         "the same",
+	"pkg/platform/ondisk/ondisk.go":            "the signatures of disks that must not be formatted",
 }
 
 // What we know of an application belongs in an assistant. In the daemon it would have the power of a proof.
@@ -49,7 +49,7 @@ func TestDaemonKnowsNoApplication(t *testing.T) {
 			}
 			if name := applicationName.FindString(text); name != "" {
 				if excused[s.path] = true; namesAnApplication[s.path] == "" {
-					t.Errorf("%s names %s. Move that to pkg/assistant/shipped", fileSet.Position(n.Pos()), name)
+					t.Errorf("%s names %s. Move that to pkg/check/drift/assistant/shipped", fileSet.Position(n.Pos()), name)
 				}
 			}
 		}

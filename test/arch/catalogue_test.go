@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // ownCodes lists the files that turn one form of a problem into another.
-var ownCodes = []string{"pkg/verdict/problem.go", "pkg/agent/status/concerns.go", "pkg/agent/standby/concerns.go"}
+var ownCodes = []string{"pkg/check/health/problem.go", "pkg/daemon/admin/status/concerns.go", "pkg/daemon/groups/standby/concerns.go"}
 
 // A problem that is not made from the catalogue would be missing in docs/reference/problems.md.
 func TestProblemsComeFromCatalogue(t *testing.T) {
@@ -27,7 +27,7 @@ func TestProblemsComeFromCatalogue(t *testing.T) {
 			}
 			name := strings.TrimPrefix(types.ExprString(l.Type), "[]")
 			if slices.Contains([]string{"concern.Concern", "replica.Risk", "api.Problem"}, name) && fieldsOf(l)["Code"] != nil {
-				t.Errorf("%s: declare this problem in pkg/cause, and use concern.Of, replica.RiskOf or verdict.ProblemOf", fileSet.Position(l.Pos()))
+				t.Errorf("%s: declare this problem in pkg/model/problem, and use concern.Of, replica.RiskOf or verdict.ProblemOf", fileSet.Position(l.Pos()))
 			}
 			return true
 		})
@@ -58,7 +58,7 @@ func TestEachKindIsUsedWithItsArguments(t *testing.T) {
 			if f, ok := n.(*ast.FuncDecl); ok && s.pkg == causes && f.Name.Name == "OfAssistant" { // its caller uses these kinds
 				for name := range ast.Preorder(f.Body) {
 					if name, ok := name.(*ast.Ident); ok {
-						users[name.Name] = append(users[name.Name], "pkg/agent/evidence")
+						users[name.Name] = append(users[name.Name], "pkg/daemon/checks/evidence")
 					}
 				}
 			}
@@ -77,7 +77,7 @@ func TestEachKindIsUsedWithItsArguments(t *testing.T) {
 			t.Errorf("nothing uses cause.%s", name)
 		}
 		for _, text := range fieldsOf(declaration) {
-			cause.Expand(types.ExprString(text), func(argument string) string {
+			problem.Expand(types.ExprString(text), func(argument string) string {
 				if !slices.Contains([]string{"object", "group", "node"}, argument) &&
 					!slices.ContainsFunc(users[name], func(pkg string) bool { return given[pkg+strconv.Quote(argument)] }) {
 					t.Errorf("no user of cause.%s gives it the argument %q", name, argument)

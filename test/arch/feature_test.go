@@ -9,18 +9,18 @@ import (
 )
 
 // featureCode lists the packages of the features that run inside the daemon.
-var featureCode = []string{"pkg/agent/backup", "pkg/agent/update", "pkg/agent/rebuild", "pkg/agent/notices",
-	"pkg/agent/ledger", "pkg/agent/backup/ledger", "pkg/notify", "pkg/backup", "pkg/update"}
+var featureCode = []string{"pkg/daemon/feature/backup", "pkg/daemon/feature/update", "pkg/daemon/feature/rebuild", "pkg/daemon/feature/notifier",
+	"pkg/daemon/feature/ledger", "pkg/daemon/feature/backup/ledger", "pkg/maintenance/notify", "pkg/model/backup", "pkg/maintenance/update"}
 
 func TestCoreImportsNoFeature(t *testing.T) {
 	for _, s := range sources(t) {
-		if s.test || !strings.HasPrefix(s.pkg+"/", "pkg/agent/") || slices.Contains(featureCode, s.pkg) {
+		if s.test || !strings.HasPrefix(s.pkg+"/", "pkg/daemon/") || slices.Contains(featureCode, s.pkg) {
 			continue
 		}
 		for _, i := range s.file.Imports {
 			pkg := strings.TrimPrefix(strings.Trim(i.Path.Value, `"`), module)
-			if strings.HasPrefix(pkg, "pkg/agent/") && slices.Contains(featureCode, pkg) {
-				t.Errorf("%s imports %s; use pkg/agent/feature", s.path, pkg)
+			if strings.HasPrefix(pkg, "pkg/daemon/") && slices.Contains(featureCode, pkg) {
+				t.Errorf("%s imports %s; use pkg/daemon/feature", s.path, pkg)
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func spawned(n ast.Node) ast.Expr {
 			return nil // Member.Go through a receiver, as in b.Go(b.finishOld)
 		}
 		if name := types.ExprString(f); name == "cancel" || name == "s.release" {
-			return nil // cannot panic: a context's CancelFunc, and the release of a semaphore in pkg/notify
+			return nil // cannot panic: a context's CancelFunc, and the release of a semaphore in pkg/maintenance/notify
 		}
 		return f
 	}

@@ -54,5 +54,5 @@ func TestDaemonLinksOnlyListedModules(t *testing.T) {
 
 // workerOnly lists the packages that the module list cannot keep out of the daemon, because they are ours or in the
 // standard library.
-var workerOnly = []string{"pkg/archive", "pkg/archive/stores", "pkg/netboot", "pkg/nim", "pkg/worker/backups",
-	"pkg/worker/deliver", "pkg/worker/install", "pkg/worker/rescue", "pkg/footprint", "pkg/firewall", "pkg/assistant", "pkg/cli", "net/smtp", "net/mail"}
+var workerOnly = []string{"pkg/maintenance/archive", "pkg/maintenance/archive/stores", "pkg/maintenance/rebuild/netboot", "pkg/maintenance/nim", "pkg/maintenance/backupjob",
+	"pkg/maintenance/notify/deliver", "pkg/maintenance/update/install", "pkg/maintenance/rebuild/rescue", "pkg/check/drift/footprint", "pkg/check/drift/firewall", "pkg/check/drift/assistant", "pkg/tools/cli", "net/smtp", "net/mail"}

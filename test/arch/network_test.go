@@ -10,29 +10,29 @@ import (
 // Each name stands for a way to send probes, or to judge them. Only these packages may use it.
 var watchers = map[string][]string{
 	// The daemon's wiring hands the system's functions to the prober.
-	"AskNeighbours": {"pkg/agent", "pkg/agent/internal/prober"},
-	"Meter":         {"pkg/agent", "pkg/agent/internal/prober"},
-	"SendOn":        {"pkg/agent/internal/prober"},
+	"AskNeighbours": {"pkg/daemon", "pkg/daemon/network/prober"},
+	"Meter":         {"pkg/daemon", "pkg/daemon/network/prober"},
+	"SendOn":        {"pkg/daemon/network/prober"},
 	// A verification also tries each way, once.
-	"DialTCP": {"pkg/agent", "pkg/agent/internal/prober"},
+	"DialTCP": {"pkg/daemon", "pkg/daemon/network/prober"},
 	// Only the prober writes the table, and only package peer chooses between streams and datagrams.
-	"Due":   {"pkg/agent/internal/prober"},
-	"Loses": {"pkg/agent/internal/prober", "pkg/peer"},
+	"Due":   {"pkg/daemon/network/prober"},
+	"Loses": {"pkg/daemon/network/prober", "pkg/quorum/peer"},
 }
 
 func TestOnlyTheProberWatchesTheNetwork(t *testing.T) {
 	users := map[string]map[string]bool{}
 	for _, s := range sources(t) {
 		imports := s.imports()
-		network := s.pkg == daemonPackage || slices.Contains([]string{"pkg/consensus", "pkg/peer", "pkg/gossip"}, s.pkg) ||
+		network := s.pkg == daemonPackage || slices.Contains([]string{"pkg/quorum/consensus", "pkg/quorum/peer", "pkg/quorum/gossip"}, s.pkg) ||
 			slices.Contains([]string{"heartbeat", "loss", "nics", "paths", "prober", "system", "volume", "member"}, partName(s.pkg))
 		if s.test {
 			continue
 		}
-		if slices.Contains(imports, module+"pkg/executor/echo") && s.pkg != daemonPackage {
+		if slices.Contains(imports, module+"pkg/platform/ping") && s.pkg != daemonPackage {
 			t.Errorf("%s sends pings itself. Read the prober's table instead", s.pkg)
 		}
-		if slices.Contains(imports, module+"pkg/internal/linktable") && s.pkg == "pkg/consensus" {
+		if slices.Contains(imports, module+"pkg/core/linktable") && s.pkg == "pkg/quorum/consensus" {
 			t.Error("package consensus must not ask whether a way is lossy")
 		}
 		for n := range ast.Preorder(s.file) {
@@ -56,7 +56,7 @@ func TestElectionsBeginInOnePlace(t *testing.T) {
 	var callers []string
 	for _, s := range sources(t) {
 		for _, d := range s.file.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && !s.test && s.pkg == "pkg/consensus" {
+			if f, ok := d.(*ast.FuncDecl); ok && !s.test && s.pkg == "pkg/quorum/consensus" {
 				for n := range ast.Preorder(f) {
 					if use, ok := n.(*ast.SelectorExpr); ok && use.Sel.Name == "hurry" {
 						callers = append(callers, f.Name.Name)

@@ -12,11 +12,11 @@ import (
 const (
 	maxCycle          = 8  // parts of the daemon in one dependency cycle
 	maxNeededFuncs    = 60 // function fields in all Needs structs together
-	daemonPackage     = "pkg/agent"
+	daemonPackage     = "pkg/daemon"
 	daemonPartsPrefix = daemonPackage + "/"
 )
 
-// wiring models package agent, which creates the parts of the daemon and connects them.
+// wiring models package daemon, which creates the parts of the daemon and connects them.
 type wiring struct {
 	partOf  map[string]string          // a field of type member, or an import's name -> the part's name
 	methods map[string][]*ast.FuncDecl // by receiver type
@@ -98,7 +98,7 @@ func (w *wiring) method(owner, name string) *ast.FuncDecl {
 	return nil
 }
 
-// reach adds the parts that a function uses: directly, through the functions of package agent that it names, and
+// reach adds the parts that a function uses: directly, through the functions of package daemon that it names, and
 // through the methods of the adapters that it creates. The methods of Agent are not followed, because they start and
 // stop all parts.
 func (w *wiring) reach(f *ast.FuncDecl, parts map[string]bool, seen map[*ast.FuncDecl]bool) {
@@ -146,7 +146,7 @@ func (w *wiring) wired(f *ast.FuncDecl) (parts []string) {
 	return parts
 }
 
-// dependencies returns, for each part, the parts that it imports or receives from package agent.
+// dependencies returns, for each part, the parts that it imports or receives from package daemon.
 func dependencies(files []source) map[string]map[string]bool {
 	uses := map[string]map[string]bool{}
 	of := func(part string) map[string]bool {

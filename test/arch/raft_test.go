@@ -38,7 +38,7 @@ func TestMadeUpMessagesAreListedAndPinned(t *testing.T) {
 	for _, s := range sources(t) {
 		for _, d := range s.file.Decls {
 			switch f, ok := d.(*ast.FuncDecl); {
-			case !ok || s.pkg != "pkg/consensus":
+			case !ok || s.pkg != "pkg/quorum/consensus":
 			case s.test:
 				tests = append(tests, f.Name.Name)
 			case makesUpMessage(f):

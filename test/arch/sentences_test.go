@@ -14,52 +14,52 @@ import (
 )
 
 // releasedSentences is the only file that may search in our own sentences.
-const releasedSentences = "pkg/cause/released.go"
+const releasedSentences = "pkg/model/problem/released.go"
 
 // allowedSearches lists a file or directory, a part of the search, and why it does not decide by our wording.
 var allowedSearches = []struct{ path, search, why string }{
 	// The text is another program's or a library's.
 	{"cmd/cllab/", "not permitted", "the kernel's error, through a child process"},
-	{"pkg/agent/inspect/", "PRIVATE KEY", "PEM"},
-	{"pkg/agent/readiness/", "logTime", "a resource agent's timestamp"},
-	{"pkg/archive/command.go", "otherFileSystem", "tar"},
-	{"pkg/archive/sftp.go", "(text,", "ssh"},
+	{"pkg/daemon/admin/inspect/", "PRIVATE KEY", "PEM"},
+	{"pkg/daemon/checks/readiness/", "logTime", "a resource agent's timestamp"},
+	{"pkg/maintenance/archive/command.go", "otherFileSystem", "tar"},
+	{"pkg/maintenance/archive/sftp.go", "(text,", "ssh"},
 	{"pkg/client/access.go", `"certificate"`, "crypto/tls"},
-	{"pkg/consensus/store.go", `"not found"`, "Raft's stores"},
-	{"pkg/durable/", "ENOSPC", "libraries that pass on only an error's text"},
-	{"pkg/executor/", ".Output", "system commands and agents"},
-	{"pkg/executor/promotable/postgres/audit.go", "relationPath", "PostgreSQL"},
-	{"pkg/executor/promotable/postgres/session.go", "timeout expired", "libpq"},
-	{"pkg/host/aixsettings.go", "notCritical", "lsvg"},
-	{"pkg/importer/pacemaker/cib/", "", "encoding/xml and pcs"},
-	{"pkg/internal/view/", "EROFS", "the C library, in an application's complaint"},
-	{"pkg/nim/disk.go", "usedMiB", "LVM"},
-	{"pkg/nim/trouble.go", "t.Text", "NIM"},
-	{"pkg/peer/", `"tls: `, "crypto/tls"},
-	{"pkg/verify/collect/", " hypervisor ", "/proc/cpuinfo"},
+	{"pkg/quorum/consensus/store.go", `"not found"`, "Raft's stores"},
+	{"pkg/util/durable/", "ENOSPC", "libraries that pass on only an error's text"},
+	{"pkg/resource/executor/", ".Output", "system commands and agents"},
+	{"pkg/resource/postgres/pgserver/audit.go", "relationPath", "PostgreSQL"},
+	{"pkg/resource/postgres/pgserver/session.go", "timeout expired", "libpq"},
+	{"pkg/platform/host/aixsettings.go", "notCritical", "lsvg"},
+	{"pkg/tools/importer/pacemaker/cib/", "", "encoding/xml and pcs"},
+	{"pkg/platform/sandbox/", "EROFS", "the C library, in an application's complaint"},
+	{"pkg/maintenance/nim/disk.go", "usedMiB", "LVM"},
+	{"pkg/maintenance/nim/trouble.go", "t.Text", "NIM"},
+	{"pkg/quorum/peer/", `"tls: `, "crypto/tls"},
+	{"pkg/check/verify/collect/", " hypervisor ", "/proc/cpuinfo"},
 
 	// The text is not a sentence.
 	{"cmd/cllab/", `"already"`, "a keyword in the lab's ledger"},
 	{"pkg/", "EFI PART", "a signature on a disk"},
-	{"pkg/archive/aix.go", "aixListHead", "the mark of a file that we own"},
-	{"pkg/backup/baseline.go", "Mounted", "the prefix of a stored key"},
-	{"pkg/config/size.go", "Mark", "the mark of a file that we own"},
-	{"pkg/executor/systemd/", "orderText", "the mark of a file that we own"},
-	{"pkg/server/mask.go", "freeCommand", "the kind of a stored audit record"},
-	{"pkg/peer/relay.go", "viaRelay", "the prefix of an address"},
+	{"pkg/maintenance/archive/aix.go", "aixListHead", "the mark of a file that we own"},
+	{"pkg/model/backup/baseline.go", "Mounted", "the prefix of a stored key"},
+	{"pkg/model/config/size.go", "Mark", "the mark of a file that we own"},
+	{"pkg/resource/systemd/", "orderText", "the mark of a file that we own"},
+	{"pkg/daemon/apiserver/mask.go", "freeCommand", "the kind of a stored audit record"},
+	{"pkg/quorum/peer/relay.go", "viaRelay", "the prefix of an address"},
 
 	// The search only shapes the text that is printed.
-	{"pkg/scrub/released.go", "(text,", "stored events have programs' output without quotes, after words that cannot change"},
-	{"pkg/agent/preflight/node.go", "strings.Trim", "the name and the fix have their own places"},
-	{"pkg/agent/readiness/finding.go", "executor.ThisNode", "other nodes show the node's name"},
-	{"pkg/agent/status/concerns.go", "p.What, c.Node", "the node is named once"},
-	{"pkg/verdict/text.go", "p.What, p.Why", "the reason is given once"},
-	{"pkg/webconsole/card.go", "urgent.What, urgent.Why", "the reason is given once"},
-	{"pkg/webconsole/protection.go", "repo.Host", "the host is named once"},
-	{"pkg/cli/console/screen.go", "aCommand", "commands are not wrapped"},
-	{"pkg/cli/goal/saying.go", "(text,", "the lead-in must fit the grammar of what Goal.Missing returns"},
-	{"pkg/cli/session/report.go", "FIX=yes", "the option is named once"},
-	{"pkg/nim/trouble.go", "defaultAdvice", "a default is replaced, whatever its words"},
+	{"pkg/util/redact/scrub/released.go", "(text,", "stored events have programs' output without quotes, after words that cannot change"},
+	{"pkg/daemon/checks/preflight/node.go", "strings.Trim", "the name and the fix have their own places"},
+	{"pkg/daemon/checks/readiness/finding.go", "executor.ThisNode", "other nodes show the node's name"},
+	{"pkg/daemon/admin/status/concerns.go", "p.What, c.Node", "the node is named once"},
+	{"pkg/check/health/text.go", "p.What, p.Why", "the reason is given once"},
+	{"pkg/tools/webconsole/card.go", "urgent.What, urgent.Why", "the reason is given once"},
+	{"pkg/tools/webconsole/protection.go", "repo.Host", "the host is named once"},
+	{"pkg/tools/cli/console/screen.go", "aCommand", "commands are not wrapped"},
+	{"pkg/tools/cli/goal/saying.go", "(text,", "the lead-in must fit the grammar of what Goal.Missing returns"},
+	{"pkg/tools/cli/session/report.go", "FIX=yes", "the option is named once"},
+	{"pkg/maintenance/nim/trouble.go", "defaultAdvice", "a default is replaced, whatever its words"},
 }
 
 var (
@@ -237,7 +237,7 @@ func TestNobodySearchesOurSentences(t *testing.T) {
 			}
 		}
 		if !allowed {
-			t.Errorf("%s: %s depends on our own wording; pass a value instead (pkg/cause)", where, code)
+			t.Errorf("%s: %s depends on our own wording; pass a value instead (pkg/model/problem)", where, code)
 		}
 	}
 	for i, f := range allowedSearches {

@@ -32,17 +32,17 @@ func saysIsNo(text string) bool {
 
 // mayRemain is how many such texts each package and its subpackages still have. These numbers may only decrease.
 var mayRemain = map[string]int{
-	"pkg/agent":      9,
-	"pkg/attribute":  3,
-	"pkg/cluster":    3,
-	"pkg/config":     3,
-	"pkg/identity":   1,
-	"pkg/lease":      1,
-	"pkg/repository": 5,
-	"pkg/scheduler":  1,
-	"pkg/server":     1,
-	"pkg/state":      3,
-	"pkg/verify":     1,
+	"pkg/daemon":            9,
+	"pkg/model/attribute":   3,
+	"pkg/model/cluster":     3,
+	"pkg/model/config":      3,
+	"pkg/quorum/identity":   1,
+	"pkg/model/lease":       1,
+	"pkg/quorum/repository": 5,
+	"pkg/core/scheduler":    1,
+	"pkg/daemon/apiserver":  1,
+	"pkg/core/state":        3,
+	"pkg/check/verify":      1,
 }
 
 func TestTextsAreEasyToRead(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // run types command lines on n1, and fails unless each succeeds.
@@ -56,61 +56,61 @@ func (r *rig) addRooms() {
 
 // provocations cause one problem each, in a cluster in which g1 runs on n1, and g2 on n2.
 var provocations = []struct {
-	kind     *cause.Kind
+	kind     *problem.Kind
 	more     string // for the definition
 	provoke  func(*rig)
 	commands string // what the screen then advises, without clmgr
 }{
-	{kind: cause.ClusterStopped, provoke: typing("offline cluster"), commands: "online cluster"},
-	{kind: cause.NodeStopped, provoke: typing("offline node n3"), commands: "online node n3"},
-	{kind: cause.GroupSuspended, provoke: typing("suspend resource_group g1"), commands: "resume resource_group g1"},
-	{kind: cause.GroupUnmanaged, provoke: typing("unmanage resource_group g1"), commands: "manage resource_group g1"},
-	{kind: cause.GroupUnmanaged, provoke: typing("offline node n2 MANAGE=unmanage"), commands: "online node n2"},
-	{kind: cause.GroupOffline, provoke: typing("offline resource_group g1", "suspend resource_group g1"),
+	{kind: problem.ClusterStopped, provoke: typing("offline cluster"), commands: "online cluster"},
+	{kind: problem.NodeStopped, provoke: typing("offline node n3"), commands: "online node n3"},
+	{kind: problem.GroupSuspended, provoke: typing("suspend resource_group g1"), commands: "resume resource_group g1"},
+	{kind: problem.GroupUnmanaged, provoke: typing("unmanage resource_group g1"), commands: "manage resource_group g1"},
+	{kind: problem.GroupUnmanaged, provoke: typing("offline node n2 MANAGE=unmanage"), commands: "online node n2"},
+	{kind: problem.GroupOffline, provoke: typing("offline resource_group g1", "suspend resource_group g1"),
 		commands: "resume resource_group g1; online resource_group g1"},
-	{kind: cause.GroupOffline, more: "dependencies: [{parent: g2, child: g1}]", provoke: typing("offline resource_group g1,g2", "suspend resource_group g2"),
+	{kind: problem.GroupOffline, more: "dependencies: [{parent: g2, child: g1}]", provoke: typing("offline resource_group g1,g2", "suspend resource_group g2"),
 		commands: "resume resource_group g2; online resource_group g2; online resource_group g1"},
-	{kind: cause.GroupsTogether, more: "dependencies: [{apart_if_possible: [g1, g2]}]",
+	{kind: problem.GroupsTogether, more: "dependencies: [{apart_if_possible: [g1, g2]}]",
 		provoke: typing("move resource_group g1 NODE=n1", "move resource_group g2 NODE=n1"), commands: "unset priority g1,g2"},
-	{kind: cause.NodeMigrating, provoke: typing("start migration n2"), commands: "stop migration n2"},
-	{kind: cause.TurnTaken, provoke: typing("start turn n2"), commands: "stop turn n2"},
-	{kind: cause.NodeStopped, provoke: typing("start turn n3", "offline node n3"), commands: "stop turn n3; online node n3"},
-	{kind: cause.DisksUnsupported, provoke: typing("-f modify cluster LOST_SERVER=take_disks"), commands: "modify cluster LOST_SERVER=wait"},
-	{kind: cause.SiteUnset, provoke: typing("add site north NODES=n1", "add site south NODES=n2"), commands: "modify node n3 SITE=NAME"},
-	{kind: cause.SiteAwaited, commands: "online resource_group g2 SITE=north", provoke: func(r *rig) {
+	{kind: problem.NodeMigrating, provoke: typing("start migration n2"), commands: "stop migration n2"},
+	{kind: problem.TurnTaken, provoke: typing("start turn n2"), commands: "stop turn n2"},
+	{kind: problem.NodeStopped, provoke: typing("start turn n3", "offline node n3"), commands: "stop turn n3; online node n3"},
+	{kind: problem.DisksUnsupported, provoke: typing("-f modify cluster LOST_SERVER=take_disks"), commands: "modify cluster LOST_SERVER=wait"},
+	{kind: problem.SiteUnset, provoke: typing("add site north NODES=n1", "add site south NODES=n2"), commands: "modify node n3 SITE=NAME"},
+	{kind: problem.SiteAwaited, commands: "online resource_group g2 SITE=north", provoke: func(r *rig) {
 		r.addRooms()
 		r.run("modify resource_group g2 SITE_POLICY_FAILURE_ACTION=notify")
 		r.machines["n2"].crash()
 	}},
-	{kind: cause.SiteCommandFailed, commands: "clear resource_group g2", provoke: func(r *rig) {
+	{kind: problem.SiteCommandFailed, commands: "clear resource_group g2", provoke: func(r *rig) {
 		r.addRooms()
 		r.run("-f add event site_change POSTCOMMAND=/no/such/program", "move resource_group g2 NODE=n1")
 	}},
-	{kind: cause.GroupError, commands: "clear resource_group g1", provoke: func(r *rig) {
+	{kind: problem.GroupError, commands: "clear resource_group g1", provoke: func(r *rig) {
 		defer r.snag(&snag{node: "n1", op: opStop, resource: "g1_app", err: errExit1}, 0)()
 		r.typeLine("move resource_group g1 NODE=n2")
-		if p := r.awaitProblem("n1", cause.GroupError.Code); !p.Interrupts || !strings.Contains(p.Advice, "interrupts g1") {
+		if p := r.awaitProblem("n1", problem.GroupError.Code); !p.Interrupts || !strings.Contains(p.Advice, "interrupts g1") {
 			r.fatal("g1 may still serve, but its stop is not announced: %+v", p)
 		}
 	}},
-	{kind: cause.ChangeFailed, commands: "clear resource_group g1", provoke: func(r *rig) {
+	{kind: problem.ChangeFailed, commands: "clear resource_group g1", provoke: func(r *rig) {
 		defer r.snag(&snag{node: "n1", op: opStart, resource: "g1_fs", err: errExit1}, 0)()
 		r.typeLine("-f modify file_system g1_fs DEVICE=/dev/other")
-		r.awaitProblem("n1", cause.ChangeFailed.Code)
+		r.awaitProblem("n1", problem.ChangeFailed.Code)
 	}},
-	{kind: cause.GroupUnknown, commands: "confirm node_down n2", provoke: func(r *rig) {
+	{kind: problem.GroupUnknown, commands: "confirm node_down n2", provoke: func(r *rig) {
 		r.run("-f modify cluster DEADMAN_MODE=event")
 		time.Sleep(10 * time.Second)
 		r.machines["n2"].crash()
 	}},
-	{kind: cause.GroupNotRunning, commands: "online node n2", provoke: func(r *rig) {
+	{kind: problem.GroupNotRunning, commands: "online node n2", provoke: func(r *rig) {
 		r.run("offline node n2 MANAGE=unmanage")
 		r.machines["n2"].crash()
 		time.Sleep(bootTime)
 		r.machines["n2"].boot()
 		time.Sleep(leeway)
 	}},
-	{kind: cause.NodeQuarantined, commands: "clear node n2", provoke: func(r *rig) {
+	{kind: problem.NodeQuarantined, commands: "clear node n2", provoke: func(r *rig) {
 		for range 3 {
 			r.run("-f move resource_group g2 NODE=n2")
 			release := r.snag(&snag{node: "n2", op: opStop, resource: "g2_app", err: errExit1}, 0)
@@ -123,13 +123,13 @@ var provocations = []struct {
 			time.Sleep(leeway)
 		}
 	}},
-	{kind: cause.ApplicationFailed, commands: "restart resource_group g1", provoke: func(r *rig) {
+	{kind: problem.ApplicationFailed, commands: "restart resource_group g1", provoke: func(r *rig) {
 		r.run("add application_monitor m TYPE=agent APPLICATIONS=g1_app RESTARTCOUNT=0 FAILUREACTION=notify")
 		time.Sleep(time.Minute)
 		r.world.Executor(executor.KindOCF, "n1").Stop(r.t.Context(), executor.Resource{Kind: executor.KindOCF, Name: "g1_app", Group: "g1"})
 		r.ledger.vanished("n1", "g1_app")
 	}},
-	{kind: cause.NotMonitored, provoke: typing("manage application_controller suspend g1_app"), commands: "manage application_controller resume g1_app"},
+	{kind: problem.NotMonitored, provoke: typing("manage application_controller suspend g1_app"), commands: "manage application_controller resume g1_app"},
 }
 
 func inClusterOfAgents(t *testing.T, more string, test func(*rig)) {
@@ -161,7 +161,7 @@ func TestAdvisedReplacementEndsQuorumRisk(t *testing.T) {
 		for _, m := range r.machines {
 			defer m.disturb(&diskTrouble{what: "silent", path: "/dev/repo", hang: make(chan struct{})})()
 		}
-		if got := r.followAdvice(cause.QuorumRisk.Code); !slices.Equal(got, []string{"clmgr replace repository"}) {
+		if got := r.followAdvice(problem.QuorumRisk.Code); !slices.Equal(got, []string{"clmgr replace repository"}) {
 			t.Errorf("the advice was %q", got)
 		}
 	})
@@ -174,7 +174,7 @@ func TestAdvisedStartEndsOneCopy(t *testing.T) {
 		defer r.close()
 		c.form(r)
 		r.run("offline node n2")
-		if got := r.followAdvice(cause.NoReadyStandby.Code); !slices.Equal(got, []string{"clmgr online node n2"}) {
+		if got := r.followAdvice(problem.NoReadyStandby.Code); !slices.Equal(got, []string{"clmgr online node n2"}) {
 			t.Errorf("the advice was %q", got)
 		}
 	})
@@ -209,9 +209,9 @@ func TestEventsUseNoInnerWords(t *testing.T) {
 }
 
 // nightStories are those in which the night operator types the commands of these problems, and ends with all well.
-var nightStories = map[string][]*cause.Kind{
-	"rooms:1:rooms-in-turn":                       {cause.NoQuorum, cause.NodeDown, cause.SiteDown, cause.WitnessDown},
-	"database:2180:others-reverted-off,third-off": {cause.GroupNowhere, cause.DecisionsLost, cause.CopyKept},
+var nightStories = map[string][]*problem.Kind{
+	"rooms:1:rooms-in-turn":                       {problem.NoQuorum, problem.NodeDown, problem.SiteDown, problem.WitnessDown},
+	"database:2180:others-reverted-off,third-off": {problem.GroupNowhere, problem.DecisionsLost, problem.CopyKept},
 }
 
 func TestNightOperatorEndsProblems(t *testing.T) {
@@ -219,7 +219,7 @@ func TestNightOperatorEndsProblems(t *testing.T) {
 		st, err := parseStory(text)
 		must(t, err)
 		res := play(t, st)
-		if res.found != nil || slices.ContainsFunc(kinds, func(k *cause.Kind) bool { return !res.followed[k.Code] }) {
+		if res.found != nil || slices.ContainsFunc(kinds, func(k *problem.Kind) bool { return !res.followed[k.Code] }) {
 			t.Errorf("%s: the operator has followed %v, and the storm has found %v", text, slices.Sorted(maps.Keys(res.followed)), res.found)
 		}
 	}
@@ -238,7 +238,7 @@ var notFollowed = map[string]string{
 }
 
 func TestEachAdvisedCommandIsFollowedOrListed(t *testing.T) {
-	followed := map[string]bool{cause.QuorumRisk.Code: true, cause.NoReadyStandby.Code: true} // they have tests of their own
+	followed := map[string]bool{problem.QuorumRisk.Code: true, problem.NoReadyStandby.Code: true} // they have tests of their own
 	listed := strings.Fields(strings.Join(slices.Collect(maps.Values(notFollowed)), " "))
 	for _, p := range provocations {
 		followed[p.kind.Code] = true
@@ -247,7 +247,7 @@ func TestEachAdvisedCommandIsFollowedOrListed(t *testing.T) {
 		followed[k.Code] = true
 	}
 	advises := map[string]bool{}
-	for _, k := range cause.Catalogue() {
+	for _, k := range problem.Catalogue() {
 		if k.Severity != "" && (strings.HasPrefix(k.Command, "clmgr ") && acts(k.Command) || k.Command == "{waiver}") {
 			if advises[k.Code] = true; !followed[k.Code] && !slices.Contains(listed, k.Code) {
 				t.Errorf("%s advises %s. Add it to provocations, or to notFollowed", k.Code, k.Command)

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // errExit1 makes a snag act like an agent's action that exits with 1.

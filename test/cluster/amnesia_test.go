@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 )
 
 // A10: an older copy of a node's store is put back while the node is down. The node catches up by itself, and the others

@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // This file tests the attacks on the safety rules that can be shown in fake time, numbered as in the product's
 // comments. Attacks that need a kernel, a device or the log's real store are tested in test/e2e, cmd/cldeadman and
-// pkg/consensus.
+// pkg/quorum/consensus.
 
 // A1: a node that boots with an old log and catches up late starts no group that the log has taken from it meanwhile.
 func TestA1OldLogAfterBoot(t *testing.T) {
@@ -95,7 +95,9 @@ func TestA3PauseBeforePet(t *testing.T) {
 	}
 	t.Run("real", func(t *testing.T) {
 		inBubbleWith(t, options{seed: 104}, func(r *rig) {
-			r.wrapDeadman = func(node string, d agent.Deadman) agent.Deadman { return &lateGrants{Deadman: d, m: r.machines[node]} }
+			r.wrapDeadman = func(node string, d daemon.Deadman) daemon.Deadman {
+				return &lateGrants{Deadman: d, m: r.machines[node]}
+			}
 		}, func(r *rig) {
 			scene(r)
 			r.recover(60 * time.Second)
@@ -114,7 +116,7 @@ func TestA3PauseBeforePet(t *testing.T) {
 
 // lateGrants delays every grant while its machine is frozen.
 type lateGrants struct {
-	agent.Deadman
+	daemon.Deadman
 	m *machine
 }
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/repository"
-	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
 )
 
 // This file tests backups of the repository volume. A backup automatically replaces a volume that no node can use any

@@ -9,8 +9,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
 )
 
 // These tests check that the history checker catches the faults that it exists for. Each fault is planted in what the
@@ -58,7 +58,7 @@ func TestDeposedLeaderGivesNoStaleAnswers(t *testing.T) {
 	depose(t, func(h *changeHistory, old *changeClient) {
 		ends := make(chan string, 3)
 		who := old.name(9)
-		try := func(f func(ctx context.Context, a *agent.Agent) (api.Reply, error)) {
+		try := func(f func(ctx context.Context, a *daemon.Agent) (api.Reply, error)) {
 			reply, err := f(context.Background(), h.r.machines[old.node].agent())
 			if err == nil {
 				ends <- "answered: " + reply.Sentence + reply.Refused
@@ -66,11 +66,11 @@ func TestDeposedLeaderGivesNoStaleAnswers(t *testing.T) {
 				ends <- string(api.CodeOf(err))
 			}
 		}
-		go try(func(ctx context.Context, a *agent.Agent) (api.Reply, error) { return api.Reply{}, a.Confirm(ctx) })
-		go try(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+		go try(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) { return api.Reply{}, a.Confirm(ctx) })
+		go try(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 			return ask(ctx, a, api.CallUndo, who, api.StagedRequest{ID: requestID(who)})
 		})
-		go try(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+		go try(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 			return ask(ctx, a, api.CallSetDefinition, who, api.DefinitionChange{ID: requestID(who) + "x", YAML: h.began.text, BaseVersion: h.began.version + 7})
 		})
 		for range 3 {
@@ -183,7 +183,7 @@ func TestConcurrentLiveAndStagedChangesConflict(t *testing.T) {
 				c := &changeClient{h: h, id: k, node: node, hasty: true, rng: rand.New(rand.NewPCG(uint64(i), uint64(k)))}
 				who, text := c.name(h.next()), severalThings(t, now.text, 2*i+k)
 				go func() {
-					_, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+					_, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 						return ask(ctx, a, api.CallSetDefinition, who, api.DefinitionChange{ID: requestID(who), YAML: text, BaseVersion: now.version, Stage: k == 1, StagedVersion: now.stagedVersion})
 					})
 					ends <- end

@@ -16,11 +16,11 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 var changeHistories = flag.Int("cluster.changes", 9, "TestChangeHistories: how many histories of changes are judged")
@@ -270,7 +270,7 @@ func (r *rig) movesSince(since uint64) []string {
 	return list
 }
 
-func movesOf(a *agent.Agent, since uint64) ([]string, error) {
+func movesOf(a *daemon.Agent, since uint64) ([]string, error) {
 	list, err := a.Events(since, 0)
 	if err == nil && list.Lost {
 		err = errors.New("the history does not go back that far")
@@ -290,7 +290,7 @@ func firstWord(s string) string {
 }
 
 // definedAt returns a consistent view of one agent's definition and staged changes.
-func definedAt(a *agent.Agent) (defined, error) {
+func definedAt(a *daemon.Agent) (defined, error) {
 	for {
 		live, err1 := ask(context.Background(), a, api.CallDefinition, operator, api.DefinitionQuery{})
 		staged, err2 := ask(context.Background(), a, api.CallDefinition, operator, api.DefinitionQuery{Staged: "yes"})
@@ -353,7 +353,7 @@ func (c *changeClient) over() bool {
 }
 
 // call calls the current agent, and gives up when that agent dies.
-func (c *changeClient) call(limit time.Duration, f func(context.Context, *agent.Agent) error) error {
+func (c *changeClient) call(limit time.Duration, f func(context.Context, *daemon.Agent) error) error {
 	p := c.h.r.machines[c.node].process()
 	if p == nil {
 		return errEnded
@@ -377,7 +377,7 @@ func (c *changeClient) call(limit time.Duration, f func(context.Context, *agent.
 
 // write sends a change as clmgr does, retrying with the same id while that may help. The outcome unknown means that it
 // may have been done.
-func (c *changeClient) write(f func(context.Context, *agent.Agent) (api.Reply, error)) (r api.Reply, end string) {
+func (c *changeClient) write(f func(context.Context, *daemon.Agent) (api.Reply, error)) (r api.Reply, end string) {
 	unknown := false
 	patience := time.Duration(c.rng.IntN(8)) * time.Second
 	if c.hasty {
@@ -385,7 +385,7 @@ func (c *changeClient) write(f func(context.Context, *agent.Agent) (api.Reply, e
 	}
 	for began := time.Now(); ; {
 		var reply api.Reply
-		err := c.call(15*time.Second, func(ctx context.Context, a *agent.Agent) error {
+		err := c.call(15*time.Second, func(ctx context.Context, a *daemon.Agent) error {
 			got, err := f(ctx, a)
 			if err == nil {
 				reply = got
@@ -460,7 +460,7 @@ func (c *changeClient) edit(stage bool) {
 		kind = "stage"
 	}
 	who, call := c.name(serial), time.Now()
-	reply, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+	reply, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 		return ask(ctx, a, api.CallSetDefinition, who, api.DefinitionChange{ID: requestID(who), YAML: text, BaseVersion: now.version, Stage: stage, StagedVersion: now.stagedVersion})
 	})
 	c.ended(changeOp{kind: kind, base: now.version, staged: now.stagedVersion, text: text}, call, reply, end)
@@ -506,7 +506,7 @@ func (c *changeClient) staged(kind string) {
 		return
 	}
 	who, call := c.name(serial), time.Now()
-	reply, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+	reply, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 		r := api.StagedRequest{ID: requestID(who), Version: now.stagedVersion}
 		if kind == "sync" {
 			return ask(ctx, a, api.CallSync, who, r)
@@ -517,7 +517,7 @@ func (c *changeClient) staged(kind string) {
 }
 
 func (c *changeClient) local() (d defined, err error) {
-	err = c.call(time.Second, func(_ context.Context, a *agent.Agent) (err error) {
+	err = c.call(time.Second, func(_ context.Context, a *daemon.Agent) (err error) {
 		d, err = definedAt(a)
 		return err
 	})
@@ -529,7 +529,7 @@ func (c *changeClient) read(confirmed bool) bool {
 	time.Sleep(time.Millisecond) // so that fake time advances
 	call := time.Now()
 	var d defined
-	err := c.call(10*time.Second, func(ctx context.Context, a *agent.Agent) error {
+	err := c.call(10*time.Second, func(ctx context.Context, a *daemon.Agent) error {
 		if confirmed {
 			if err := a.Confirm(ctx); err != nil {
 				return err
@@ -556,7 +556,7 @@ func (c *changeClient) read(confirmed bool) bool {
 func (c *changeClient) move() {
 	who, call := c.name(c.h.next()), time.Now()
 	to := c.h.r.names[c.rng.IntN(len(c.h.r.names))]
-	reply, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+	reply, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 		return ask(ctx, a, api.CallRequest, who, api.Request{ID: requestID(who), Op: api.OpMove, Groups: []string{"g1"}, Node: to})
 	})
 	c.ended(changeOp{kind: "move", text: who.User}, call, reply, end)
@@ -569,7 +569,7 @@ func (c *changeClient) suspend() {
 	if c.rng.IntN(2) == 0 {
 		kind, op = "resume", api.OpResume
 	}
-	reply, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+	reply, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 		return ask(ctx, a, api.CallRequest, who, api.Request{ID: requestID(who), Op: op, Groups: []string{"g2"}})
 	})
 	c.ended(changeOp{kind: kind}, call, reply, end)
@@ -581,7 +581,7 @@ func (c *changeClient) readGroups() bool {
 	call := time.Now()
 	var moves []string
 	var suspended bool
-	err := c.call(10*time.Second, func(ctx context.Context, a *agent.Agent) error {
+	err := c.call(10*time.Second, func(ctx context.Context, a *daemon.Agent) error {
 		if err := a.Confirm(ctx); err != nil {
 			return err
 		}

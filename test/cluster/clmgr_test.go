@@ -11,11 +11,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cli"
-	"github.com/holdfast-ha/holdfast/pkg/cli/session"
-	"github.com/holdfast-ha/holdfast/pkg/server"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
 // A typed is what came of a command line.
@@ -25,8 +25,8 @@ type typed struct {
 }
 
 // clmgr runs the real command against the real server of a daemon, in fake time. Its user answers each question with yes.
-func (r *rig) clmgr(ctx context.Context, a *agent.Agent, args ...string) typed {
-	s, err := server.New(server.Config{Backend: a, Log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
+func (r *rig) clmgr(ctx context.Context, a *daemon.Agent, args ...string) typed {
+	s, err := apiserver.New(apiserver.Config{Backend: a, Log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 		Client: func(tls.ConnectionState, string) (api.Caller, error) {
 			return api.Caller{User: "root", Role: api.RoleAdmin}, nil
 		}})

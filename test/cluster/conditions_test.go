@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/monitor"
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // A proxy stands in for the process table of one machine. Its only process runs until it is stopped.
@@ -58,7 +58,7 @@ func withCondition(t *testing.T, condition string, test func(r *rig, proxies map
 			proxies[name] = &proxy{}
 			proxies[name].start()
 		}
-		r.router = &router{equip: func(machine string, o *agent.Options) {
+		r.router = &router{equip: func(machine string, o *daemon.Options) {
 			o.Processes = proxies[machine]
 			o.Echo = func(ctx context.Context, _ netip.Addr, wait time.Duration) (bool, error) {
 				if r.router.answers(machine) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 )
 
 // awaitFirstProblem waits until the worst problem has a code and a severity.
@@ -23,7 +23,7 @@ func (r *rig) awaitWellOn(nodes ...string) {
 	r.t.Helper()
 	r.await(time.Minute, "all is well", func() bool {
 		return !slices.ContainsFunc(nodes, func(node string) bool {
-			v := verdict.Judge(new(r.machines[node].agent().Status()))
+			v := health.Judge(new(r.machines[node].agent().Status()))
 			return !v.AllIsWell()
 		})
 	})

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // withCopies runs a test for a replicated database and for a mirrored disk. Their node may be reset.

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // A database is a stand-in for PostgreSQL or DRBD, with synchronous replication and a client that writes all the time.
@@ -354,7 +354,7 @@ func (x *replicator) note(r executor.Resource, node, name string, value *copies.
 	}
 }
 
-// isForemost follows package promotable: a current standby that answers must not have more, unless it was the primary.
+// isForemost follows package postgres: a current standby that answers must not have more, unless it was the primary.
 func (x *replicator) isForemost(v replica.View) (err error) {
 	x.change(func(s *dbServer) {
 		for _, n := range v.Alive {
@@ -368,7 +368,7 @@ func (x *replicator) isForemost(v replica.View) (err error) {
 	return err
 }
 
-// keepsPromises follows package promotable: an operator who names a copy as the source waives the promise.
+// keepsPromises follows package postgres: an operator who names a copy as the source waives the promise.
 func (x *replicator) keepsPromises(r executor.Resource, v replica.View) error {
 	if v.Copies == nil || v.Copies.Chosen == x.node {
 		return nil
@@ -472,7 +472,7 @@ func (x *replicator) Follow(ctx context.Context, r executor.Resource, report fun
 	}
 }
 
-// protect follows package promotable. It returns nil if the copy, which has diverged, may be overwritten.
+// protect follows package postgres. It returns nil if the copy, which has diverged, may be overwritten.
 func (x *replicator) protect(ctx context.Context, r executor.Resource, v replica.View) error {
 	var guarded bool
 	if x.db.do(func() { guarded = x.db.promises }); !guarded {

@@ -4,12 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
 )
 
 // An ender lets an agent reset its machine without the deadman, as the operating system's own tools can.
 type ender struct {
-	agent.Deadman
+	daemon.Deadman
 	m *machine
 }
 
@@ -27,7 +27,7 @@ func TestA2DeadmanAndHolderDieTogether(t *testing.T) {
 		for _, profile := range []string{"default", "fast", "careful"} {
 			t.Run(name+", "+profile, func(t *testing.T) {
 				inBubbleWith(t, options{seed: 105, profile: profile}, func(r *rig) {
-					r.wrapDeadman = func(node string, d agent.Deadman) agent.Deadman { return &ender{Deadman: d, m: r.machines[node]} }
+					r.wrapDeadman = func(node string, d daemon.Deadman) daemon.Deadman { return &ender{Deadman: d, m: r.machines[node]} }
 				}, func(r *rig) {
 					v := r.holder("g1")
 					m := r.machines[v]

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // TestDisks finds the disk of a file system, a raw disk or a database silent while a snag for the operation "disk"

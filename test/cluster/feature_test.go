@@ -12,19 +12,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/backup"
-	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
-	"github.com/holdfast-ha/holdfast/pkg/agent/notices"
-	"github.com/holdfast-ha/holdfast/pkg/agent/rebuild"
-	"github.com/holdfast-ha/holdfast/pkg/agent/update"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/notifier"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/update"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // realFeatures is the list from cmd/clstrmgrd. A daemon that lacks one does not start, because that feature's calls
 // would have no handler.
-var realFeatures = []feature.Feature{notices.Feature{}, backup.Feature{}, update.Feature{}, rebuild.Feature{}}
+var realFeatures = []feature.Feature{notifier.Feature{}, backup.Feature{}, update.Feature{}, rebuild.Feature{}}
 
 // features returns the features that a node's daemon runs.
 func (r *rig) features(node string) []feature.Feature {

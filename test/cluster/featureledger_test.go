@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
-	replicated "github.com/holdfast-ha/holdfast/pkg/agent/ledger"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
+	replicated "github.com/holdfast-ha/holdfast/pkg/daemon/feature/ledger"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 )
 
 // A counter is a feature whose ledger holds one number. The higher number wins.

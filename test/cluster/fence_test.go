@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // A slow fence order is cancelled when its target has come back by itself. The new boot is not fenced, and the groups

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 )
 
 // forceOn sends the operator's confirmation to one machine.

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/fence"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/fenceagent"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // A hand is a fake executor of one kind for one process. It takes time, can be blocked, and has no effect once its
@@ -282,15 +282,15 @@ func (f *fencer) Off(ctx context.Context, d *cluster.FenceDevice, node string, s
 }
 
 // Check asks the device about the node.
-func (f *fencer) Check(_ context.Context, d *cluster.FenceDevice, node string) (fence.Power, error) {
+func (f *fencer) Check(_ context.Context, d *cluster.FenceDevice, node string) (fenceagent.Power, error) {
 	r := f.p.m.r
 	switch {
 	case f.p.ended.Load() || r.fenceBroken.Load():
 		return "", errNoPower
 	case r.fenceLies.Load(), d.Storage && !r.keys.has(node), !d.Storage && (!r.machines[node].isOn() || r.machines[node].otherHost.Load()):
-		return fence.Off, nil
+		return fenceagent.Off, nil
 	}
-	return fence.On, nil
+	return fenceagent.On, nil
 }
 
 // On registers the node with the disks, or switches it on.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/identity"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 )
 
 // A removed node is not notified, because the others close its connections. It can still leave and rejoin. A node that

@@ -13,9 +13,9 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/server"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
 )
 
 var histories = flag.Int("cluster.histories", 50, "TestLockHistories: how many histories of locks are judged")
@@ -236,7 +236,7 @@ func (c *lockClient) over() bool {
 
 func (c *lockClient) pause(ms int) { time.Sleep(time.Duration(1+c.rng.IntN(ms)) * time.Millisecond) }
 
-func (c *lockClient) agent() *agent.Agent { return c.h.r.machines[c.node].agent() }
+func (c *lockClient) agent() *daemon.Agent { return c.h.r.machines[c.node].agent() }
 
 // boot returns the machine's current boot, and when it ended if the machine is down.
 func (c *lockClient) boot() (boot int, on bool, died time.Time) {
@@ -292,7 +292,7 @@ func (c *lockClient) session(id string, known time.Time) {
 		}
 		call := time.Now()
 		c.seq++
-		err := c.call(ctx, func(ctx context.Context, a *agent.Agent) error {
+		err := c.call(ctx, func(ctx context.Context, a *daemon.Agent) error {
 			r, err := ask(ctx, a, api.CallLockGive, operator, api.LockGive{Session: id, Seq: c.seq, Name: c.h.name})
 			if err == nil && r.Refused != "" {
 				err = errors.New(r.Refused)
@@ -308,7 +308,7 @@ func (c *lockClient) session(id string, known time.Time) {
 	}
 	if ctx.Err() == nil {
 		cancel(errors.New("closed"))
-		_ = c.call(context.Background(), func(ctx context.Context, a *agent.Agent) error {
+		_ = c.call(context.Background(), func(ctx context.Context, a *daemon.Agent) error {
 			_, err := ask(ctx, a, api.CallLockClose, operator, api.LockClose{Session: id})
 			return err
 		})
@@ -316,7 +316,7 @@ func (c *lockClient) session(id string, known time.Time) {
 }
 
 // call calls the current agent, and gives up when that agent dies, because a killed agent's connections break.
-func (c *lockClient) call(ctx context.Context, f func(context.Context, *agent.Agent) error) error {
+func (c *lockClient) call(ctx context.Context, f func(context.Context, *daemon.Agent) error) error {
 	p := c.h.r.machines[c.node].process()
 	if p == nil {
 		return errEnded
@@ -333,7 +333,7 @@ func (c *lockClient) call(ctx context.Context, f func(context.Context, *agent.Ag
 	case <-p.ctx.Done():
 		// It is the daemon that is dying here. The rig's daemon takes a moment to do so, and must not see the client
 		// hang up meanwhile. That would end the session at once, while the client rightly believes that it is open.
-		hangUp(server.ErrClosed)
+		hangUp(apiserver.ErrClosed)
 		return errEnded
 	}
 }
@@ -345,7 +345,7 @@ func (c *lockClient) acquire(ctx context.Context, id string) (grant int, held bo
 	c.seq++
 	req := api.LockTake{Session: id, Seq: c.seq, Name: c.h.name, Wait: c.rng.IntN(3) > 0, WaitSeconds: 0.5 + 4*c.rng.Float64()}
 	var got api.LockTaken
-	err := c.call(ctx, func(ctx context.Context, a *agent.Agent) error {
+	err := c.call(ctx, func(ctx context.Context, a *daemon.Agent) error {
 		r, err := ask(ctx, a, api.CallLockTake, operator, req)
 		if err == nil {
 			got = r
@@ -376,7 +376,7 @@ func (c *lockClient) keep(ctx context.Context, id string, known time.Time, end f
 		var kept api.LockKept
 		// The call stays pending when this client gives up. The client hangs up only once it has stopped its work.
 		answered := time.AfterFunc(left, func() { end(time.Now(), "without an answer") })
-		err := c.call(ctx, func(ctx context.Context, a *agent.Agent) error {
+		err := c.call(ctx, func(ctx context.Context, a *daemon.Agent) error {
 			r, err := ask(ctx, a, api.CallLockKeep, operator, api.LockKeep{Session: id})
 			if err == nil {
 				kept = r
@@ -395,7 +395,7 @@ func (c *lockClient) keep(ctx context.Context, id string, known time.Time, end f
 			continue
 		case api.CodeOf(err) == api.CodeNotFound:
 			one, cancel := context.WithTimeout(ctx, left)
-			err := c.call(one, func(ctx context.Context, a *agent.Agent) error {
+			err := c.call(one, func(ctx context.Context, a *daemon.Agent) error {
 				_, err := ask(ctx, a, api.CallLockOpen, operator, api.LockOpen{Session: id, Again: true})
 				return err
 			})

@@ -14,21 +14,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/readiness"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/consensus"
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/deadmantest"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
-	"github.com/holdfast-ha/holdfast/pkg/executor/replica"
-	"github.com/holdfast-ha/holdfast/pkg/gossip"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
-	"github.com/holdfast-ha/holdfast/pkg/verify"
-	"github.com/holdfast-ha/holdfast/pkg/verify/collect"
+	"github.com/holdfast-ha/holdfast/pkg/check/verify"
+	"github.com/holdfast-ha/holdfast/pkg/check/verify/collect"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/readiness"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/deadmantest"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/gossip"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux"
+	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
@@ -112,7 +112,7 @@ type machine struct {
 // A process is one run of an agent.
 type process struct {
 	m       *machine
-	agent   *agent.Agent
+	agent   *daemon.Agent
 	metrics *metrics.Metrics // nil unless enabled in the options
 	door    replica.Door
 	ctx     context.Context
@@ -173,7 +173,7 @@ func (m *machine) startAgent() {
 	if m.r.options.metrics {
 		p.metrics = metrics.New("test")
 	}
-	a, err := agent.New(m.r.router.connect(m, p.options()))
+	a, err := daemon.New(m.r.router.connect(m, p.options()))
 	if err != nil {
 		m.r.t.Errorf("start the agent of %s: %v", m.name, err)
 		p.cancel()
@@ -195,7 +195,7 @@ func (m *machine) startAgent() {
 	}()
 }
 
-func (p *process) options() agent.Options {
+func (p *process) options() daemon.Options {
 	m := p.m
 	log := m.r.log.With("on", m.name)
 	dir := func(name string) string { return filepath.Join(m.dir, name) }
@@ -204,7 +204,7 @@ func (p *process) options() agent.Options {
 	if err != nil {
 		m.r.t.Errorf("make the runner of %s: %v", m.name, err)
 	}
-	return agent.Options{
+	return daemon.Options{
 		Node: &config.Node{Name: m.name, StateDir: dir("state"), RunDir: dir("run"), LogDir: dir("log"), Port: peerPort,
 			GossipPort: gossipPort, VoterPort: voterPort, Deadman: config.Deadman{Backend: config.BackendLab}, Witness: m.witness},
 		Version: "test", Logger: log, Clock: m.clock, BootID: m.bootID, ConnectDeadman: p.connectDeadman, Executors: p.hands(),
@@ -303,7 +303,7 @@ func (p *process) dial(ctx context.Context, address string) (net.Conn, error) {
 	return c, err
 }
 
-func (p *process) connectDeadman(ctx context.Context, s deadman.Settings) (agent.Deadman, error) {
+func (p *process) connectDeadman(ctx context.Context, s deadman.Settings) (daemon.Deadman, error) {
 	p.m.mu.Lock()
 	d := p.m.dead
 	p.m.mu.Unlock()
@@ -480,7 +480,7 @@ func (m *machine) isOn() bool {
 }
 
 // agent returns the running agent, or nil if there is none.
-func (m *machine) agent() *agent.Agent {
+func (m *machine) agent() *daemon.Agent {
 	if p := m.process(); p != nil {
 		return p.agent
 	}

@@ -12,15 +12,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/executor/linux/mtab"
-	"github.com/holdfast-ha/holdfast/pkg/footprint"
-	"github.com/holdfast-ha/holdfast/pkg/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
+	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 )
 
 // outOfReach are the series that stay 0 here, because these machines have no clients, programs or strangers, and their
-// disks take no time. TestDaemonUsesEveryInstrument in pkg/metrics covers them.
+// disks take no time. TestDaemonUsesEveryInstrument in pkg/daemon/metrics covers them.
 var outOfReach = regexp.MustCompile(`^holdfast_(connections_|backup_|notifications_|refused_connections_|raft_store_slowest_)`)
 
 var sampleLine = regexp.MustCompile(`(?m)^(holdfast_\w+)(\{.*\})? (\S+)$`)
@@ -87,7 +87,7 @@ func TestClusterUpdatesEveryMetric(t *testing.T) {
 		haproxy := &proxy{}
 		haproxy.start()
 		machine := &footprint.Machine{Root: t.TempDir(), Processes: footprint.Proc{}, Mounts: func() ([]mtab.Mount, error) { return nil, nil }} // it shows no ports
-		r.router = &router{equip: func(_ string, o *agent.Options) { o.Processes, o.Looker = haproxy, machine }}
+		r.router = &router{equip: func(_ string, o *daemon.Options) { o.Processes, o.Looker = haproxy, machine }}
 	}, func(r *rig) { observe(r, 10*time.Second) })
 	withDatabaseOn(t, options{nodes: 2, witnesses: 1, groups: []string{}, metrics: true}, func(r *rig) { observe(r, time.Second) })
 	want := slices.DeleteFunc(metrics.Names(), func(name string) bool {

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // The leader loses power at every point of a sync, a restore of a definition and an undo, each requested through
@@ -37,7 +37,7 @@ func TestLeaderCrashDuringSyncIsAtomic(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 				begun := make(chan string, 1)
 				go func() {
-					_, end := c.write(func(ctx context.Context, a *agent.Agent) (api.Reply, error) {
+					_, end := c.write(func(ctx context.Context, a *daemon.Agent) (api.Reply, error) {
 						q := api.StagedRequest{ID: requestID(who), Version: staged.stagedVersion}
 						switch kind {
 						case "sync":

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // A naive deadman lacks the defence against one attack. Tests plant it to show that the checkers catch the resulting
@@ -36,7 +36,7 @@ func (r *rig) plant(name string, n *naive) {
 	n.m, n.watchdog = r.machines[name], r.params.Watchdog
 	n.requests, n.renewed, n.asked = make(chan deadman.Request, 16), make(chan struct{}, 1), map[lease.Nonce]lease.Instant{}
 	r.planted = true
-	r.naive = func(p *process) agent.Deadman {
+	r.naive = func(p *process) daemon.Deadman {
 		if p.m.name != name {
 			return nil
 		}

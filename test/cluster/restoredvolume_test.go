@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/repository"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 )
 
 // This file puts the repository disk, the nodes' state directories, or both back to earlier copies.
@@ -286,7 +286,7 @@ func TestErasedVolumeIsLeftAlone(t *testing.T) {
 				if !bytes.Equal(r.disk.Bytes(0, r.disk.Size()), other) {
 					r.fatal("the nodes still write to the disk")
 				}
-				if r.holder("g1") != holder || r.problemText("n1", cause.QuorumRisk.Code) == "" {
+				if r.holder("g1") != holder || r.problemText("n1", problem.QuorumRisk.Code) == "" {
 					r.fatal("g1 was on %s and is on %q, or the lost vote is not shown", holder, r.holder("g1"))
 				}
 				restore()

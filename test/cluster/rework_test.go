@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/sim"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
 )
 
 // redefine changes the definition, gives the cluster time to act, and returns the stops that the plan predicted.

@@ -15,14 +15,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/executor/sim"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/repository"
-	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
-	"github.com/holdfast-ha/holdfast/pkg/verify"
+	"github.com/holdfast-ha/holdfast/pkg/check/verify"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
@@ -56,8 +56,8 @@ type rig struct {
 	snagMu sync.Mutex
 	snags  []*snag
 
-	wrapDeadman func(node string, d agent.Deadman) agent.Deadman
-	naive       func(p *process) agent.Deadman // replaces a machine's deadman
+	wrapDeadman func(node string, d daemon.Deadman) daemon.Deadman
+	naive       func(p *process) daemon.Deadman // replaces a machine's deadman
 	fenceTime   time.Duration
 	fenceBy     func(shooter string) time.Duration                  // overrides fenceTime
 	fenceHand   func(device, node string) (proof string, err error) // overrides the devices' behaviour
@@ -455,7 +455,7 @@ func (r *rig) awaitLeader(limit time.Duration) string {
 }
 
 // ask calls an agent as its server does for a client.
-func ask[Q, A any](ctx context.Context, a *agent.Agent, call api.TypedCall[Q, A], who api.Caller, q Q) (A, error) {
+func ask[Q, A any](ctx context.Context, a *daemon.Agent, call api.TypedCall[Q, A], who api.Caller, q Q) (A, error) {
 	var none A
 	for _, answer := range a.Answers() {
 		if answer.Call == call.Call {
@@ -470,13 +470,13 @@ func ask[Q, A any](ctx context.Context, a *agent.Agent, call api.TypedCall[Q, A]
 }
 
 // anyAgent returns an agent to query: the leader's, or else one with a majority, or else any.
-func (r *rig) anyAgent() *agent.Agent {
+func (r *rig) anyAgent() *daemon.Agent {
 	if l := r.leader(); l != "" {
 		if a := r.machines[l].agent(); a != nil {
 			return a
 		}
 	}
-	var out *agent.Agent
+	var out *daemon.Agent
 	for _, n := range r.names {
 		if a := r.machines[n].agent(); a != nil && (out == nil || r.connected(n)) {
 			out = a

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 )
 
 // address returns the address on which a node listens.

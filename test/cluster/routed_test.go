@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 var errDenied = errors.New("not authorised")
@@ -33,7 +33,7 @@ func (r *rig) awaitRoute(node string, limit time.Duration) {
 	})
 }
 
-func (r *rig) awaitKind(node string, kind *cause.Kind, limit time.Duration) *api.Problem {
+func (r *rig) awaitKind(node string, kind *problem.Kind, limit time.Duration) *api.Problem {
 	r.t.Helper()
 	r.await(limit, node+" shows "+kind.Code, func() bool { return r.problem(node, kind.Code) != nil })
 	return r.problem(node, kind.Code)
@@ -61,11 +61,11 @@ func TestAbsentAPIStopsNothing(t *testing.T) {
 		}
 		r.keepsG1("n1", 10*time.Minute)
 		st := r.status()
-		if p := r.problem("n2", cause.RouteUnknown.Code); p == nil || p.Severity != api.SeverityWarning || !strings.Contains(st.Cluster.Quorum.Sentence, "may not follow") {
+		if p := r.problem("n2", problem.RouteUnknown.Code); p == nil || p.Severity != api.SeverityWarning || !strings.Contains(st.Cluster.Quorum.Sentence, "may not follow") {
 			t.Errorf("problem %+v; %s", p, st.Cluster.Quorum.Sentence)
 		}
 		r.platform.away.Store(false)
-		r.await(time.Minute, "the warning ends", func() bool { return r.problem("n2", cause.RouteUnknown.Code) == nil })
+		r.await(time.Minute, "the warning ends", func() bool { return r.problem("n2", problem.RouteUnknown.Code) == nil })
 		r.do(moveG1("n2"))
 		r.awaitRoute("n2", 5*time.Second)
 	})
@@ -90,7 +90,7 @@ func TestLateCallOfTheFormerHolderIsUndone(t *testing.T) {
 		r.platform.late.Store(true)
 		r.do(moveG1("n2"))
 		r.await(3*time.Second, "g1 runs on n2", func() bool { return r.holder("g1") == "n2" })
-		r.awaitKind("n1", cause.RouteAwaited, time.Second)
+		r.awaitKind("n1", problem.RouteAwaited, time.Second)
 		time.Sleep(time.Second)
 		r.platform.late.Store(false)
 		r.do(moveG1("n1"))
@@ -108,7 +108,7 @@ func TestUnroutedGroupReturnsToWhereTheAddressLeads(t *testing.T) {
 		forced := moveG1("n2")
 		forced.Force = true
 		r.do(forced)
-		if p := r.awaitKind("n1", cause.RouteNotSet, 2*apiTimeout); p.Severity != api.SeverityError {
+		if p := r.awaitKind("n1", problem.RouteNotSet, 2*apiTimeout); p.Severity != api.SeverityError {
 			t.Errorf("%+v", p)
 		}
 		r.await(routeGivenUp, "g1 is back", func() bool { return r.holder("g1") == "n3" })
@@ -125,7 +125,7 @@ func TestUnroutedGroupTriesEachNodeOnce(t *testing.T) {
 		r.machines["n1"].crash()
 		r.await(time.Minute, "n3 is tried", func() bool { return r.holder("g1") == "n3" })
 		r.keepsG1("n3", 5*time.Minute)
-		if p := r.problem("n2", cause.RouteNotSet.Code); p == nil || !strings.Contains(p.Why, errDenied.Error()) {
+		if p := r.problem("n2", problem.RouteNotSet.Code); p == nil || !strings.Contains(p.Why, errDenied.Error()) {
 			t.Errorf("%+v", p)
 		}
 		repair()
@@ -140,7 +140,7 @@ func TestNewAgentThatFailsMovesNothing(t *testing.T) {
 		_, err := r.edit(func(d *cluster.Definition) { d.ServiceIPs[0].RoutedBy = routeAgent })
 		must(t, err)
 		r.keepsG1("n1", 3*time.Minute)
-		r.awaitKind("n2", cause.RouteNotSet, time.Second)
+		r.awaitKind("n2", problem.RouteNotSet, time.Second)
 	})
 }
 
@@ -180,16 +180,16 @@ func TestNodeWithoutLeaseTakesNoRoute(t *testing.T) {
 func TestRestartedDaemonKnowsThatTheRouteWasSet(t *testing.T) {
 	withRouteAgent(t, "n1 n2", func(r *rig) {
 		r.platform.away.Store(true)
-		r.awaitKind("n2", cause.RouteUnknown, routeCheck+2*apiTimeout)
+		r.awaitKind("n2", problem.RouteUnknown, routeCheck+2*apiTimeout)
 		r.machines["n1"].kill9()
 		r.machines["n1"].startAgent()
 		for range 100 {
-			if time.Sleep(100 * time.Millisecond); r.problem("n2", cause.RouteUnknown.Code) == nil {
+			if time.Sleep(100 * time.Millisecond); r.problem("n2", problem.RouteUnknown.Code) == nil {
 				r.fatal("the restart has ended the warning")
 			}
 		}
 		r.keepsG1("n1", 2*time.Minute)
-		if r.problem("n2", cause.RouteUnknown.Code) == nil || r.problem("n2", cause.RouteNotSet.Code) != nil {
+		if r.problem("n2", problem.RouteUnknown.Code) == nil || r.problem("n2", problem.RouteNotSet.Code) != nil {
 			t.Errorf("%+v", r.verdictOf("n2").Problems)
 		}
 	})
@@ -199,7 +199,7 @@ func TestStartThatChangesNothingIsAFailure(t *testing.T) {
 	withRouteAgent(t, "n1 n2", func(r *rig) {
 		r.platform.lies.Store(true)
 		r.do(moveG1("n2"))
-		r.awaitKind("n1", cause.RouteNotSet, 3*time.Second)
+		r.awaitKind("n1", problem.RouteNotSet, 3*time.Second)
 		r.awaitRoute("n1", routeGivenUp)
 	})
 }
@@ -229,7 +229,7 @@ func TestNewAddressThatIsNeverRoutedIsCritical(t *testing.T) {
 			d.ResourceGroups[0].ServiceIPs = append(d.ResourceGroups[0].ServiceIPs, "second")
 		})
 		must(t, err)
-		r.awaitKind("n2", cause.RouteNotSet, 5*time.Second)
+		r.awaitKind("n2", problem.RouteNotSet, 5*time.Second)
 		r.keepsG1("n1", 2*time.Minute)
 	})
 }

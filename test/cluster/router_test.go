@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/executor/linux"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux"
 )
 
 var routerAddress = netip.MustParseAddr("10.1.0.254")
@@ -22,7 +22,7 @@ type router struct {
 	answered time.Time
 	asked    int
 
-	equip func(machine string, o *agent.Options) // if set, adds to a machine's options
+	equip func(machine string, o *daemon.Options) // if set, adds to a machine's options
 }
 
 // ignore replaces the list of the machines that get no answer.
@@ -60,7 +60,7 @@ func (g *router) answers(machine string) bool {
 
 // connect gives a machine an interface from which it can probe the router and the other machines. Without a router the
 // machine has none.
-func (g *router) connect(m *machine, o agent.Options) agent.Options {
+func (g *router) connect(m *machine, o daemon.Options) daemon.Options {
 	if g == nil {
 		return o
 	}

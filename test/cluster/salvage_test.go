@@ -9,12 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/agent/salvage"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/node/salvage"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // restartDamaged kills the daemon of an armed node, damages its state directory, and starts the next as clstrmgrd does.
@@ -32,7 +32,7 @@ func (r *rig) restartDamaged(node string, damage func(dir string) error) {
 	m.mu.Unlock()
 	go func() {
 		defer close(p.done)
-		if err := agent.Serve(p.ctx, opt); err != nil {
+		if err := daemon.Serve(p.ctx, opt); err != nil {
 			r.ledger.say("the agent of %s ends: %v", node, err)
 		}
 	}()
@@ -59,7 +59,7 @@ func (r *rig) handsOver(node string) {
 func (r *rig) showsDamage() {
 	r.t.Helper()
 	for _, c := range r.leaderStatus().Concerns {
-		if c.Code == cause.StateDamaged.Code {
+		if c.Code == problem.StateDamaged.Code {
 			return
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 const swappedDevice, otherUUID = "/dev/g1", "another-uuid"
@@ -69,7 +69,7 @@ func TestGroupStartsOnlyOnTheDataThatLastServed(t *testing.T) {
 	inBubble(t, twoForData, func(r *rig) {
 		r.awaitG1("n1")
 		r.machines["n2"].otherDisk.Store(true)
-		r.awaitProblem("n3", cause.OtherDisk.Code)
+		r.awaitProblem("n3", problem.OtherDisk.Code)
 		for _, n := range r.names {
 			r.machines[n].crash()
 		}
@@ -81,7 +81,7 @@ func TestGroupStartsOnlyOnTheDataThatLastServed(t *testing.T) {
 		}
 		r.awaitG1("n2")
 		r.boot("n1") // with the data that was given up
-		r.awaitProblem("n3", cause.OtherDisk.Code)
+		r.awaitProblem("n3", problem.OtherDisk.Code)
 		r.do(api.Request{Op: api.OpOffline, Groups: []string{"g1"}})
 		r.await(time.Minute, "g1 has stopped", func() bool { return len(r.ledger.holding("n2")) == 0 })
 		r.machines["n2"].otherDisk.Store(false) // the consent is used up

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // No limit but the device's own timeout ends a fencing. An agent that needs minutes proves the death of a node without

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // This file tests two nodes that lose each other, and nodes that lose their router. The ledger checks throughout that

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/feature"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // These tests run real daemons with the stand-in of database_test.go. Its checks hold in all of them: no primary lacks a

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cli/session"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
 // The night operator asks question 6. It knows nothing of the story: it reads clmgr status, repairs what is named there,
@@ -118,7 +118,7 @@ func (w *shift) repairNamed(sc *screen) (repaired bool) {
 
 // isContent reports whether all services run, and each alarm names what is gone for good.
 func (w *shift) isContent(sc *screen) bool {
-	return w.allServed() && !sc.blind && !slices.ContainsFunc(sc.entries, func(e verdict.Entry) bool {
+	return w.allServed() && !sc.blind && !slices.ContainsFunc(sc.entries, func(e health.Entry) bool {
 		return e.Severity != api.SeverityInfo && !slices.ContainsFunc(w.gone, func(n string) bool { return strings.Contains(textOf(&e), n) })
 	})
 }
@@ -166,7 +166,7 @@ func (w *shift) conditionHolds(sc *screen, p *api.Problem) bool {
 	case "add token":
 		return !sc.blind && w.isOutside(named[0])
 	}
-	return !p.Risky || p.Code != cause.NoQuorum.Code || allGone(sc.status.Cluster.Quorum.Unheard)
+	return !p.Risky || p.Code != problem.NoQuorum.Code || allGone(sc.status.Cluster.Quorum.Unheard)
 }
 
 func (s *storm) isOutside(node string) bool {
@@ -200,7 +200,7 @@ func (w *shift) typeAdvised(sc *screen) bool {
 func (w *shift) obey(sc *screen, p *api.Problem) {
 	args, named := strings.Fields(p.Command)[1:], nodeName.FindAllString(p.Command, -1)
 	switch args[0] + " " + args[1] {
-	case "stop " + verdict.WitnessUnit(&sc.status):
+	case "stop " + health.WitnessUnit(&sc.status):
 		witness := w.names[len(w.names)-1]
 		w.gone = append(w.gone, witness)
 		w.lasts(witnessStop, func() func() { return w.keepOff(witness) })

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
 // This file has what the storm's operator does. A command may be refused, or get no answer.
@@ -23,7 +23,7 @@ const commandTimeout = 10 * time.Second
 var errNobody = errors.New("no daemon answers")
 
 // desk returns the daemon that the operator asks: one that knows a leader, if there is any.
-func (s *storm) desk() (found *agent.Agent) {
+func (s *storm) desk() (found *daemon.Agent) {
 	for _, n := range s.living() {
 		a := s.machines[n].agent()
 		if st := a.Status(); st.Cluster.Quorum.Have && !st.Cluster.CutOff && !s.facts.has(n, hungDisk, cutOff) {
@@ -41,7 +41,7 @@ func (s *storm) living() []string {
 }
 
 // command lets the world go on while the operator waits for an answer.
-func (s *storm) command(what string, do func(context.Context, *agent.Agent) error) error {
+func (s *storm) command(what string, do func(context.Context, *daemon.Agent) error) error {
 	a, done := s.desk(), make(chan error, 1)
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
@@ -81,14 +81,14 @@ func outcome(reply api.Reply, err error) error {
 // request reports whether the request may have taken effect.
 func (s *storm) request(q api.Request) bool {
 	q.ID = client.NewID()
-	err := s.command(fmt.Sprint(q.Op, " ", q.Groups, q.Nodes, " ", q.Node, " ", q.Manage), func(ctx context.Context, a *agent.Agent) error {
+	err := s.command(fmt.Sprint(q.Op, " ", q.Groups, q.Nodes, " ", q.Node, " ", q.Manage), func(ctx context.Context, a *daemon.Agent) error {
 		return outcome(ask(ctx, a, api.CallRequest, operator, q))
 	})
 	_, refused := errors.AsType[refusedError](err)
 	return !refused && !errors.Is(err, errNobody)
 }
 
-func definitionOn(ctx context.Context, a *agent.Agent) (*cluster.Definition, uint64, error) {
+func definitionOn(ctx context.Context, a *daemon.Agent) (*cluster.Definition, uint64, error) {
 	text, err := ask(ctx, a, api.CallDefinition, operator, api.DefinitionQuery{})
 	if err != nil {
 		return nil, 0, err
@@ -99,7 +99,7 @@ func definitionOn(ctx context.Context, a *agent.Agent) (*cluster.Definition, uin
 
 // change reports whether the cluster has confirmed the change of its definition.
 func (s *storm) change(what string, edit func(*cluster.Definition)) bool {
-	return s.command(what, func(ctx context.Context, a *agent.Agent) error {
+	return s.command(what, func(ctx context.Context, a *daemon.Agent) error {
 		d, version, err := definitionOn(ctx, a)
 		if err != nil {
 			return err
@@ -196,7 +196,7 @@ func (s *storm) replace(node string) (repair func()) {
 
 func (s *storm) joinAgain(node string) bool {
 	newcomer := s.machines[node].agent()
-	return s.command("let "+node+" join", func(ctx context.Context, a *agent.Agent) error {
+	return s.command("let "+node+" join", func(ctx context.Context, a *daemon.Agent) error {
 		token, err := ask(ctx, a, api.CallNewToken, operator, api.NewToken{Node: node})
 		if err == nil {
 			_, err = newcomer.Join(ctx, operator, api.Join{Token: token.Token})

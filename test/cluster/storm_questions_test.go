@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // A question is one of the six that the storm asks of each story.
@@ -132,9 +132,9 @@ func (s *storm) noteReports() {
 	for _, n := range s.living() {
 		for _, shown := range s.machines[n].agent().Status().Problems {
 			for _, p := range s.promises {
-				p.reported = p.reported || shown.Code == cause.DecisionsLost.Code && (p.restored || s.lacks(n, p))
+				p.reported = p.reported || shown.Code == problem.DecisionsLost.Code && (p.restored || s.lacks(n, p))
 			}
-			s.rowsReported = s.rowsReported || len(s.rowsGone) > 0 && (shown.Code == cause.DecisionsLost.Code || shown.Code == cause.CopyKept.Code)
+			s.rowsReported = s.rowsReported || len(s.rowsGone) > 0 && (shown.Code == problem.DecisionsLost.Code || shown.Code == problem.CopyKept.Code)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (s *storm) lacks(member string, p *promise) bool {
 
 // lossReported is also true if the operator has ended the warning that came with the loss of a change.
 func (s *storm) lossReported() bool {
-	return slices.ContainsFunc(s.living(), func(n string) bool { return s.problemText(n, cause.DecisionsLost.Code) != "" }) ||
+	return slices.ContainsFunc(s.living(), func(n string) bool { return s.problemText(n, problem.DecisionsLost.Code) != "" }) ||
 		slices.ContainsFunc(s.promises, func(p *promise) bool { return p.reported && !p.restored })
 }
 
@@ -259,8 +259,8 @@ func (s *storm) noticing() time.Duration {
 func (s *storm) calledRunningBy(group string) string {
 	for _, n := range s.living() {
 		st := s.machines[n].agent().Status()
-		v, g := verdict.Judge(&st), st.Group(group)
-		if g != nil && g.Wanted != api.GroupOffline && (v.Summary == verdict.Well || v.Summary == verdict.ServingWithWarning ||
+		v, g := health.Judge(&st), st.Group(group)
+		if g != nil && g.Wanted != api.GroupOffline && (v.Summary == health.Well || v.Summary == health.ServingWithWarning ||
 			v.Severity == api.SeverityOK && len(g.OnlineOn()) > 0) {
 			return n + " says: " + v.Headline
 		}
@@ -358,14 +358,14 @@ func (s *storm) askForecast() (repair func()) {
 func (s *storm) screens() (lines []string) {
 	for _, n := range s.living() {
 		st := s.machines[n].agent().Status()
-		lines = append(lines, n+" shows: "+verdict.Judge(&st).Headline, "    "+summary(&st))
+		lines = append(lines, n+" shows: "+health.Judge(&st).Headline, "    "+summary(&st))
 	}
 	a := s.desk()
 	if a == nil {
 		return lines
 	}
 	for _, p := range a.Status().Problems {
-		if p.Code != cause.VerificationFailed.Code { // the rig's machines have no facts to verify
+		if p.Code != problem.VerificationFailed.Code { // the rig's machines have no facts to verify
 			lines = append(lines, fmt.Sprintf("problem %s: %s: %s", p.Code, p.What, p.Why))
 		}
 	}

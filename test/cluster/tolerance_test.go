@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // awaitByTime waits until the time after which silence frees the slowest node's groups is the given number of whole

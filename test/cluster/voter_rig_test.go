@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
-	"github.com/holdfast-ha/holdfast/pkg/peer"
-	"github.com/holdfast-ha/holdfast/pkg/repository"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 )
 
 // This file gives the rig a repository volume: the real voters and volume code on an in-memory disk. A voter's process
@@ -22,7 +22,7 @@ import (
 type voterProc struct {
 	cancel  context.CancelFunc
 	orders  io.WriteCloser
-	reports chan agent.VoterReport
+	reports chan daemon.VoterReport
 	pen     chan struct{} // held to write or close reports; the store may still report after everything has stopped
 	over    bool          // reports is closed
 	ctx     context.Context
@@ -31,9 +31,9 @@ type voterProc struct {
 	once    sync.Once
 }
 
-func (v *voterProc) Reports() <-chan agent.VoterReport { return v.reports }
-func (v *voterProc) HandOver(node string)              { _, _ = io.WriteString(v.orders, "handover "+node+"\n") }
-func (v *voterProc) Hurry()                            { _, _ = io.WriteString(v.orders, "hurry\n") }
+func (v *voterProc) Reports() <-chan daemon.VoterReport { return v.reports }
+func (v *voterProc) HandOver(node string)               { _, _ = io.WriteString(v.orders, "handover "+node+"\n") }
+func (v *voterProc) Hurry()                             { _, _ = io.WriteString(v.orders, "hurry\n") }
 
 func (v *voterProc) Stop(limit time.Duration) {
 	v.cancel()
@@ -57,7 +57,7 @@ func (v *voterProc) Write(b []byte) (int, error) {
 	v.pen <- struct{}{}
 	defer func() { <-v.pen }()
 	for line := range bytes.Lines(b) {
-		var r agent.VoterReport
+		var r daemon.VoterReport
 		if err := json.Unmarshal(line, &r); err == nil && !v.dead.Load() && !v.over {
 			select {
 			case v.reports <- r: // even while it is being stopped, because only its exit counts
@@ -72,12 +72,12 @@ func (v *voterProc) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (p *process) startVoter(_ context.Context, o agent.VoterOptions) (agent.VoterProc, error) {
+func (p *process) startVoter(_ context.Context, o daemon.VoterOptions) (daemon.VoterProc, error) {
 	if p.ended.Load() {
 		return nil, errEnded
 	}
 	orders, out := io.Pipe()
-	v := &voterProc{orders: out, reports: make(chan agent.VoterReport, 64), pen: make(chan struct{}, 1), done: make(chan struct{})}
+	v := &voterProc{orders: out, reports: make(chan daemon.VoterReport, 64), pen: make(chan struct{}, 1), done: make(chan struct{})}
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	o.Orders, o.Report, o.Clock = orders, v, p.m.clock
 	o.Network = &peer.Config{Dial: p.dial, Listen: p.listen}
@@ -112,7 +112,7 @@ func (p *process) startVoter(_ context.Context, o agent.VoterOptions) (agent.Vot
 			close(v.reports)
 			<-v.pen
 		}()
-		if err := agent.RunVoter(v.ctx, o); err != nil && !v.dead.Load() {
+		if err := daemon.RunVoter(v.ctx, o); err != nil && !v.dead.Load() {
 			p.m.r.ledger.say("the voter of %s ends: %v", p.m.name, err)
 		}
 		v.once.Do(func() { v.orders.Close() })

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 )
 
 // These tests check "All is well" as docs/reference/all-is-well.md defines it, on two nodes and a repository volume.
 
 var oneGroup = options{nodes: 2, groups: []string{"g1 n1 n2"}}
 
-func (r *rig) verdictOf(node string) verdict.Verdict {
-	return verdict.Judge(new(r.machines[node].agent().Status()))
+func (r *rig) verdictOf(node string) health.Verdict {
+	return health.Judge(new(r.machines[node].agent().Status()))
 }
 
 func (r *rig) awaitAllWell() {
@@ -168,7 +168,7 @@ func TestRestartedDaemonSaysUnknownUntilItHasTheLog(t *testing.T) {
 			if st.Nodes == nil || st.Groups == nil {
 				t.Error("the status has null in place of a list")
 			}
-			if v := verdict.Judge(st); v.Severity != api.SeverityUnknown || st.Cluster.State != api.ClusterNotConfigured && !st.Cluster.Stale() {
+			if v := health.Judge(st); v.Severity != api.SeverityUnknown || st.Cluster.State != api.ClusterNotConfigured && !st.Cluster.Stale() {
 				r.fatal("%s has version %d of %d, and says: %s", node, st.Cluster.DefinitionVersion, version, v.Headline)
 			}
 		})
@@ -239,7 +239,7 @@ func TestUnmanagedGroupDoesNotRunAfterItsNodeWasOff(t *testing.T) {
 			happens()
 			time.Sleep(30 * time.Second)
 			r.awaitProblem("n2", "group_not_running")
-			if st := r.machines["n2"].agent().Status(); verdict.Count(&st).Online != 0 || r.ledger.starts("g1") != starts {
+			if st := r.machines["n2"].agent().Status(); health.Count(&st).Online != 0 || r.ledger.starts("g1") != starts {
 				t.Errorf("%+v", st.Groups[0])
 			}
 		}

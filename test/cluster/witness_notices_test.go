@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/notify"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // The two nodes are never up together after the message was queued, so only the witness can pass it on.

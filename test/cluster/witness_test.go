@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent"
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // witnessed is the cluster of n1 and n2 with the witness n3.
@@ -420,10 +420,10 @@ func TestMemberDoesNotStartAsTheOtherKind(t *testing.T) {
 			m.crash()
 			o := (&process{m: m}).options()
 			o.Node.Witness = !m.witness
-			a, err := agent.New(o)
+			a, err := daemon.New(o)
 			must(r.t, err)
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			if err = a.Run(ctx); !agent.NeedsAdministrator(err) {
+			if err = a.Run(ctx); !daemon.NeedsAdministrator(err) {
 				r.t.Errorf("%s starts as the other kind: %v", node, err)
 			}
 			cancel()

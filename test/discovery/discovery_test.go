@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cli"
-	"github.com/holdfast-ha/holdfast/pkg/cli/session"
-	"github.com/holdfast-ha/holdfast/pkg/server"
-	"github.com/holdfast-ha/holdfast/pkg/server/servertest"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
 const definition = `name: c1
@@ -59,12 +59,12 @@ func tools(t *testing.T) Run {
 	t.Helper()
 	backend := servertest.New(status())
 	backend.SetYAML(definition)
-	s, err := server.New(server.Config{Backend: backend, Log: slog.New(slog.DiscardHandler)})
+	s, err := apiserver.New(apiserver.Config{Backend: backend, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	socket := filepath.Join(t.TempDir(), "s")
-	l, err := server.ListenLocal(socket, server.Access{})
+	l, err := apiserver.ListenLocal(socket, apiserver.Access{})
 	if err != nil {
 		t.Fatal(err)
 	}

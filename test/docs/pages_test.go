@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/verify"
+	"github.com/holdfast-ha/holdfast/pkg/check/verify"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 const root = "../.."
@@ -118,7 +118,7 @@ func TestNamedFilesExist(t *testing.T) {
 	if named < 100 {
 		t.Errorf("only %d paths were found in docs/development", named)
 	}
-	if missing, _ := missingPaths("`pkg/agent/loop.go` `pkg/agent/no.go` `pkg/cluster/validate*.go` `pkg/no*.go`"); !slices.Equal(missing, []string{"pkg/agent/no.go", "pkg/no*.go"}) {
+	if missing, _ := missingPaths("`pkg/daemon/loop.go` `pkg/daemon/no.go` `pkg/model/cluster/validate*.go` `pkg/no*.go`"); !slices.Equal(missing, []string{"pkg/daemon/no.go", "pkg/no*.go"}) {
 		t.Errorf("missing are %q", missing)
 	}
 }

@@ -30,7 +30,7 @@ func TestTestsListedInTiersExist(t *testing.T) {
 
 // A test that skips itself under -short runs in CI only while run.sh has its present name.
 func TestTestsNamedInRunScriptExist(t *testing.T) {
-	files, err := filepath.Glob("../../pkg/*/*_test.go")
+	files, err := filepath.Glob("../../pkg/*/*/*_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}

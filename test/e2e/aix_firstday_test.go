@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 	"github.com/holdfast-ha/holdfast/test/fake/hmc"
 )

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 	fake "github.com/holdfast-ha/holdfast/test/fake/aix"
 )
 

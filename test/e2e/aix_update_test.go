@@ -9,7 +9,7 @@ import (
 )
 
 // Real daemons check an lpp_source, start the installer, and report why it failed. Scripts stand in for the install
-// commands. The tests of pkg/agent/update use the emulated commands and disks.
+// commands. The tests of pkg/daemon/feature/update use the emulated commands and disks.
 func TestAIXUpdateFromDirectory(t *testing.T) {
 	t.Parallel()
 	long(t)

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // A machine outside the cluster can use a certificate that the cluster has issued for it. It can do what its role

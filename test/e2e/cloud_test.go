@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // These tests run against the lab's router and its stand-in agents. No real cloud agent may run in them.

@@ -5,7 +5,7 @@ package e2e
 import (
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // run runs a command on a node, and accepts any exit status.

@@ -81,7 +81,7 @@ func TestConsoleInBrowser(t *testing.T) {
 	check(t, w.Crash(w.ctx(), to))
 	page.Until("[...document.querySelectorAll('#nodes li')].some(e => e.innerText.includes('" + to + "') && !/ up/.test(e.innerText))")
 	shown := time.Now()
-	// Not judged: a browser on a busy machine takes seconds. TestCrashAppearsImmediately in pkg/webconsole shows that nothing waits.
+	// Not judged: a browser on a busy machine takes seconds. TestCrashAppearsImmediately in pkg/tools/webconsole shows that nothing waits.
 	t.Logf("the crash was on the page %v after the cluster noticed it", shown.Sub(<-noticed))
 	w.elsewhere(to)
 	page.Well()

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // Arbitrary commands and file collections run on four nodes, of which one is down and one refuses. The others complete,

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // killDeadmen kills the deadman of a node and the holder of its watchdog's descriptor at once, as killall -9 cldeadman does.

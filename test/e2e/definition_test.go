@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // program returns the path of one of the product's programs as the nodes see it, wherever the checkout is.

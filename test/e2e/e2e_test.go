@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 	"github.com/holdfast-ha/holdfast/test/marks"
 )
 

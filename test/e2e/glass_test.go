@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // halt stops a node's daemon and deadman as an administrator would, and keeps them from being restarted.

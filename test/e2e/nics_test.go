@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // There are two networks, and every node has two interfaces on each: eth0 and eth2 on net1, eth1 and eth3 on net2.

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
-	"github.com/holdfast-ha/holdfast/pkg/notify"
-	"github.com/holdfast-ha/holdfast/pkg/notify/notifytest"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify/notifytest"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // The receivers run as a separate process next to the nodes. It is this test binary, with the certificate and its key

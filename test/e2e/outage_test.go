@@ -3,7 +3,7 @@
 package e2e
 
 import (
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // ask starts the client that queries continuously, and waits for its first answer.

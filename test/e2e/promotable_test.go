@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 var postgresDir = flag.String("postgres", "", "the programs of the PostgreSQL with standbys (default: Debian's newest)")

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/cli/drill"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/testtool"
 )
 
 // The acceptance test runs with the shortest plan that moves a group there and back. It uses real disks, packets and
@@ -18,7 +18,7 @@ func TestQualify(t *testing.T) {
 	w := begin(t, setup{share: map[string]string{"plan": "RG_MOVE," + group + ",ANY\nRG_MOVE," + group + ",RESTORE\n"}})
 	w.onlineOn(group, "node1")
 	out := w.clmgr("node2", "-f", "qualify", "cluster", "LENGTH=short", "MEASURE=1", "PLAN=/shared/plan", "FILE=/shared/report", "-o", "json")
-	var r drill.Qualification
+	var r testtool.Qualification
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

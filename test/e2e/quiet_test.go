@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 	hardware "github.com/holdfast-ha/holdfast/test/machines"
 	"github.com/holdfast-ha/holdfast/test/pacemaker"
 )

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/identity"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
-	"github.com/holdfast-ha/holdfast/pkg/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // A node has lost everything. Its rescue system, here without ReaR, finds the disk, is admitted by its code, and gets

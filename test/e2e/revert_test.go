@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
@@ -392,7 +392,7 @@ func (r *revertRun) awaitVolume() {
 		for _, n := range r.nodes {
 			st, err := r.status(n)
 			if err != nil || st.Cluster.Repository == nil || !st.Cluster.Repository.Alive ||
-				slices.ContainsFunc(st.Problems, func(p api.Problem) bool { return p.Code == cause.VolumeRestored.Code }) {
+				slices.ContainsFunc(st.Problems, func(p api.Problem) bool { return p.Code == problem.VolumeRestored.Code }) {
 				since = time.Now()
 				return fmt.Sprintf("%s says %+v (%v)", n, st, err)
 			}
@@ -425,7 +425,7 @@ func (r *revertRun) namesLoss() {
 // knewBetter lists the nodes that have reported lost decisions since the last revert.
 func (r *revertRun) knewBetter(st *api.Status) (nodes []string) {
 	for _, p := range st.Problems {
-		if p.Code == cause.DecisionsLost.Code && p.Since != nil && p.Since.After(r.reverted) {
+		if p.Code == problem.DecisionsLost.Code && p.Since != nil && p.Since.After(r.reverted) {
 			nodes = append(nodes, p.Object)
 		}
 	}

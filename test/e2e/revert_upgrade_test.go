@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/client"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // Replacing the cluster's CA while a group serves causes no transition or lost lease. A node that is down blocks the

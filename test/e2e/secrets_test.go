@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/config"
-	"github.com/holdfast-ha/holdfast/pkg/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
 )
 
 // Each secret is a plain word that begins with zebra, so that no pattern can find it.
@@ -141,7 +141,7 @@ func (w *world) plantEverywhere() string {
 	d, err := config.DecodeCluster("planted", []byte(text))
 	check(w.t, err)
 	if missing := unplanted(d); len(missing) > 0 {
-		w.t.Fatalf("plant a secret in these attributes, or list them as harmless in pkg/cluster/public.go: %s", missing)
+		w.t.Fatalf("plant a secret in these attributes, or list them as harmless in pkg/model/cluster/public.go: %s", missing)
 	}
 	check(w.t, os.WriteFile(w.SharedPath("planted.yaml"), []byte(text), 0o600))
 	w.clmgr("node1", "-f", "--no-wait", "apply", "-f", "/shared/planted.yaml")

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	applications "github.com/holdfast-ha/holdfast/pkg/executor/script"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	applications "github.com/holdfast-ha/holdfast/pkg/resource/script"
 )
 
 // sessionEnv makes this program act as a service on a machine that starts an application with `su -`.

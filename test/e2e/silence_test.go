@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // BenchmarkSilences measures how long live nodes stay silent, and how many are mistaken for lost, under three

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/lab"
+	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
 // lateVolume is the volume of this test's cluster. The lab formats only its own volume, so this one starts unformatted.

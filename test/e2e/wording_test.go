@@ -12,17 +12,17 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/cause/causetest"
-	"github.com/holdfast-ha/holdfast/pkg/verdict"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem/problemtest"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 
 // garbling is added to a program, so that it starts with a catalogue of nonsense.
 const garbling = `package main
 
-import "github.com/holdfast-ha/holdfast/pkg/cause/causetest"
+import "github.com/holdfast-ha/holdfast/pkg/model/problem/problemtest"
 
-func init() { causetest.Garble() }
+func init() { problemtest.Garble() }
 `
 
 // garbledPrograms returns a directory with all programs, of which those that use the catalogue speak nonsense.
@@ -84,11 +84,11 @@ func (w *world) garbledVerdict(c *condition, daemonIsGarbled bool) string {
 		return err.Error()
 	}
 	for _, p := range st.Problems {
-		if p.Code == c.code && strings.Contains(p.What, causetest.Nonsense) != daemonIsGarbled {
+		if p.Code == c.code && strings.Contains(p.What, problemtest.Nonsense) != daemonIsGarbled {
 			return "the wrong daemon runs: " + p.What
 		}
 	}
-	for _, found := range verdict.Causes(st, st.Problems) {
+	for _, found := range health.Causes(st, st.Problems) {
 		var effects []string
 		for _, p := range found.Effects {
 			effects = append(effects, p.Code)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // Users emulates the Linux commands that manage users, on the files etc/passwd, etc/group and etc/shadow below Dir. It

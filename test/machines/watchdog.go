@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
 )
 
 // A labWatchdog simulates a machine's watchdog. The deadman's backend "lab" talks to it.

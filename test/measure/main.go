@@ -32,8 +32,8 @@ type suite struct {
 var usual = []suite{
 	{pkg: "./test/e2e", bench: "^BenchmarkIdle$"},
 	{pkg: "./test/e2e", bench: "^Benchmark(Crash|TwoNodesCrash|Hang|PlannedMove|ApplicationKilled|ColdStart)$|^BenchmarkSilentIsolation$/^fast$"},
-	{pkg: "./pkg/agent/resources", bench: "^BenchmarkMonitors$/^custom$/^cgroup$|^BenchmarkMonitors$/^bare$", once: true},
-	{pkg: "./pkg/executor/linux", bench: "^BenchmarkTwentyFileSystems$"},
+	{pkg: "./pkg/daemon/groups/resources", bench: "^BenchmarkMonitors$/^custom$/^cgroup$|^BenchmarkMonitors$/^bare$", once: true},
+	{pkg: "./pkg/resource/linux", bench: "^BenchmarkTwentyFileSystems$"},
 	tolerates,
 }
 
@@ -98,8 +98,8 @@ func main() {
 		suites = []suite{tolerates}
 	} else if *only != "" {
 		suites = nil
-		for _, pkg := range []string{"./test/e2e", "./pkg/agent/resources", "./pkg/executor/linux"} {
-			suites = append(suites, suite{pkg: pkg, bench: *only, once: pkg == "./pkg/agent/resources"})
+		for _, pkg := range []string{"./test/e2e", "./pkg/daemon/groups/resources", "./pkg/resource/linux"} {
+			suites = append(suites, suite{pkg: pkg, bench: *only, once: pkg == "./pkg/daemon/groups/resources"})
 		}
 	}
 	machine, failed := describe(), false

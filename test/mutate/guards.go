@@ -10,20 +10,20 @@ import (
 const guardsName = "guards"
 
 // guardStages correspond to stageNames.
-var guardStages = [][]string{{"./pkg/state/copies"}, {"./pkg/scenario", "-run", "^TestScenarios$/^copies-"},
+var guardStages = [][]string{{"./pkg/core/state/copies"}, {"./pkg/check/simulate", "-run", "^TestScenarios$/^copies-"},
 	{"./test/sim/writes", "-run", "^TestNoAcknowledgedWriteIsMissing$", "-writes.runs=300"}}
 
 const (
-	rules  = "pkg/state/copies/apply.go"
-	follow = "pkg/state/copies/follow.go"
-	define = "pkg/state/copies/define.go"
-	glue   = "pkg/state/copy.go"
+	rules  = "pkg/core/state/copies/apply.go"
+	follow = "pkg/core/state/copies/follow.go"
+	define = "pkg/core/state/copies/define.go"
+	glue   = "pkg/core/state/copy.go"
 )
 
 // guards lists what keeps confirmed writes of replicated data safe, each with the text that removes it.
 var guards = []struct{ what, file, text, with string }{
 	{"only a current copy is acquired", rules, "r == nil || s.IsUsable(node)", "true || s.IsUsable(node)"},
-	{"a half copied one is not", "pkg/state/copies/copies.go", " && !s.IsPartial(node)", ""},
+	{"a half copied one is not", "pkg/core/state/copies/copies.go", " && !s.IsPartial(node)", ""},
 	{"a primary that is found is only the first source", rules, "found && s.IsNew() &&", "found &&"},
 	{"Stale raises the version", rules, "o.Set.Version++ // also", "// also"},
 	{"Stale leaves one copy", rules, "len(s.Current) == 1 && s.IsCurrent(c.Node)", "false"},
@@ -50,17 +50,17 @@ var guards = []struct{ what, file, text, with string }{
 	{"online names only the first source", rules, " || !s.IsNew() || ", " || "},
 	{"Acquire raises the version", follow, "w.Version++ // an operator", "// an operator"},
 	{"ONLINE raises the version", follow, "w.Version++ // what", "// what"},
-	{"an unmanaged group is alone", "pkg/state/apply_request.go", "unmanageCopies(t, d, node)", ""},
-	{"also if its node is unmanaged", "pkg/state/apply_services.go", "unmanageCopies(t, d, name)", ""},
-	{"a wiped node is stale", "pkg/state/apply_definition.go", "distrustCopies(t, c.Node, copies.Replaced)", ""},
-	{"a rebuilt node is stale", "pkg/state/rebuild.go", "distrustCopies(t, c.Node, copies.Replaced)", "_ = copies.Replaced"},
-	{"a new epoch trusts no copy", "pkg/state/apply_definition.go", "distrustCopies(t, name, copies.Forced)", ""},
+	{"an unmanaged group is alone", "pkg/core/state/apply_request.go", "unmanageCopies(t, d, node)", ""},
+	{"also if its node is unmanaged", "pkg/core/state/apply_services.go", "unmanageCopies(t, d, name)", ""},
+	{"a wiped node is stale", "pkg/core/state/apply_definition.go", "distrustCopies(t, c.Node, copies.Replaced)", ""},
+	{"a rebuilt node is stale", "pkg/core/state/rebuild.go", "distrustCopies(t, c.Node, copies.Replaced)", "_ = copies.Replaced"},
+	{"a new epoch trusts no copy", "pkg/core/state/apply_definition.go", "distrustCopies(t, name, copies.Forced)", ""},
 	{"the last current node stays listed", define, "!slices.ContainsFunc(s.Current, g.Has)", "false"},
 	{"held data is not exchanged", define, "len(nodes) > 0", "false"},
 	{"stale data stays guarded", define, "if !s.IsUsable(node) {", "if false {"},
 	{"a new node's copy is kept", define, "!was.Has(node) && w.Version > 0", "false"},
-	{"no look during a Stale", "pkg/agent/standby/turn/turn.go", "t.open++", ""},
-	{"a Current ends the certainty of Stale", "pkg/agent/standby/turn/turn.go", "delete(t.out, l.Node)", ""},
+	{"no look during a Stale", "pkg/core/nodeplan/turn/turn.go", "t.open++", ""},
+	{"a Current ends the certainty of Stale", "pkg/core/nodeplan/turn/turn.go", "delete(t.out, l.Node)", ""},
 }
 
 // guardMutants returns one mutant for each guard.

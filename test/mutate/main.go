@@ -1,16 +1,16 @@
 // Mutate asks how good tests are: it makes small mistakes in a package, one at a time, and counts how many of them the tests notice.
 // A mistake that no test notices is printed: it is code that nothing watches, or a mistake that changes nothing.
 //
-//	go run ./test/mutate [-n 180] [-seed 1] [-skip 0] [-time 10m] [-only REGEXP] [PACKAGE...]      default: pkg/scheduler and pkg/state
+//	go run ./test/mutate [-n 180] [-seed 1] [-skip 0] [-time 10m] [-only REGEXP] [PACKAGE...]      default: pkg/core/scheduler and pkg/core/state
 //
 // The package "guards" stands for the list in guards.go, of which every mistake must be noticed.
 //
 // The tree is not touched: each mistake is compiled with go test -overlay. The sample is drawn by the seed; -skip goes on where an
 // earlier call ended. What does not compile is not counted, and another one is drawn in its place. A test that hangs has noticed.
 //
-// What counts as a test of the two packages: their own tests; if those pass, pkg/scenario, which drives both through the scenarios of
+// What counts as a test of the two packages: their own tests; if those pass, pkg/check/simulate, which drives both through the scenarios of
 // test/scenarios, a second and simpler placement, and random clusters with their properties; then the seeded simulation (test/sim). The
-// score is given without and with pkg/scenario's TestFingerprint, which notices nearly every change and says nothing about right or wrong.
+// score is given without and with pkg/check/simulate's TestFingerprint, which notices nearly every change and says nothing about right or wrong.
 package main
 
 import (
@@ -36,12 +36,12 @@ func stages(pkg string) [][]string {
 	if pkg == guardsName {
 		return guardStages
 	}
-	return [][]string{{"./" + pkg}, {"./pkg/scenario", "-skip", "^TestFingerprint$"}, {"./test/sim", "-run", "^TestSim$", "-sim.steps=200000"},
-		{"./pkg/scenario", "-run", "^TestFingerprint$"}}
+	return [][]string{{"./" + pkg}, {"./pkg/check/simulate", "-skip", "^TestFingerprint$"}, {"./test/sim", "-run", "^TestSim$", "-sim.steps=200000"},
+		{"./pkg/check/simulate", "-run", "^TestFingerprint$"}}
 }
 
 // stageNames names the stages. The last one shows only that something changed.
-var stageNames = [...]string{"its own tests", "pkg/scenario", "the seeded simulation", "the fingerprint"}
+var stageNames = [...]string{"its own tests", "pkg/check/simulate", "the seeded simulation", "the fingerprint"}
 
 const fingerprint = len(stageNames) - 1
 
@@ -59,7 +59,7 @@ func main() {
 	flag.Parse()
 	pkgs := flag.Args()
 	if len(pkgs) == 0 {
-		pkgs = []string{"pkg/scheduler", "pkg/state"}
+		pkgs = []string{"pkg/core/scheduler", "pkg/core/state"}
 	}
 	ctx := context.Background()
 	if *limit > 0 {

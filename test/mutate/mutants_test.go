@@ -73,7 +73,7 @@ func TestMutants(t *testing.T) {
 func TestEquivalentMutantsStillMatchCode(t *testing.T) {
 	t.Chdir("../..")
 	var all []Mutant
-	for _, pkg := range []string{"pkg/scheduler", "pkg/state"} {
+	for _, pkg := range []string{"pkg/core/scheduler", "pkg/core/state"} {
 		list, err := Mutants(pkg)
 		if err != nil {
 			t.Fatal(err)

@@ -2,7 +2,7 @@
 //
 //	make agents-table        (or: go run ./test/ocftable > docs/reference/ocf-agents.md)
 //
-// An agent "runs" when pkg/executor/ocf's TestDistributionAgentsRunUnmodified passes with it here and now; the test is run for that. It
+// An agent "runs" when pkg/resource/ocf's TestDistributionAgentsRunUnmodified passes with it here and now; the test is run for that. It
 // needs root, Debian's packages resource-agents and those of the programs that the agents run, and works in namespaces of its own. Exit
 // status 1: something is missing, and nothing is printed.
 package main
@@ -19,10 +19,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/executor"
-	"github.com/holdfast-ha/holdfast/pkg/executor/executortest"
-	"github.com/holdfast-ha/holdfast/pkg/executor/ocf"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
+	"github.com/holdfast-ha/holdfast/pkg/resource/ocf"
 )
 
 // ranVariable passes the names of the working agents into the namespaces.
@@ -61,7 +61,7 @@ func run() int {
 
 // agentsThatRun runs the agents' test, and lists the agents that pass.
 func agentsThatRun(ctx context.Context) ([]string, error) {
-	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-json", "-run", "^TestDistributionAgentsRunUnmodified$", "./pkg/executor/ocf")
+	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-json", "-run", "^TestDistributionAgentsRunUnmodified$", "./pkg/resource/ocf")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
-	"github.com/holdfast-ha/holdfast/pkg/leader"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/detector"
+	"github.com/holdfast-ha/holdfast/pkg/core/leader"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/voting"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/test/sim/checks"
 	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
@@ -19,15 +19,15 @@ import (
 const (
 	pathPeer = detector.PathPeer
 
-	progressLimit = 2 * time.Second       // pkg/agent/grants
-	retryLease    = 40 * time.Millisecond // pkg/agent/grants
-	gatherTime    = 4 * time.Millisecond  // pkg/agent/grants
-	renewPause    = 30 * time.Millisecond // pkg/agent/watchdog
+	progressLimit = 2 * time.Second       // pkg/daemon/liveness/grants
+	retryLease    = 40 * time.Millisecond // pkg/daemon/liveness/grants
+	gatherTime    = 4 * time.Millisecond  // pkg/daemon/liveness/grants
+	renewPause    = 30 * time.Millisecond // pkg/daemon/liveness/arming
 	refusedPause  = 300 * time.Millisecond
 	pace          = 100 * time.Millisecond
 )
 
-// agent models the daemon's process, which is package agent's member. This file has the loop, the node's own side
+// agent models the daemon's process, which is package daemon's member. This file has the loop, the node's own side
 // (loop.go, nodepass.go), and the work of package heartbeat.
 type agent struct {
 	w    *world
@@ -87,7 +87,7 @@ type agent struct {
 	actions     trace.Window // for the checker
 }
 
-// groupState models the Group of pkg/agent/groups.
+// groupState models the Group of pkg/daemon/groups.
 type groupState struct {
 	job        nodeplan.Busy
 	generation uint64
@@ -164,7 +164,7 @@ func (a *agent) ended() {
 func (a *agent) now() lease.Instant { return a.m.clock() }
 func (a *agent) view() *state.State { return a.s.view }
 
-// newLife starts another life of the boot (pkg/agent/introduction).
+// newLife starts another life of the boot (pkg/daemon/liveness/boot).
 func (a *agent) newLife() {
 	a.w.spawned++
 	a.n.disk.lifeBoot, a.n.disk.life = a.m.bootID, fmt.Sprintf("life%d", a.w.spawned)
@@ -175,7 +175,7 @@ func bootKey(boot, life string) string { return boot + "/" + life }
 
 func (a *agent) bootKey() string { return bootKey(a.m.bootID, a.life) }
 
-// knownIncarnation returns the number under which the log knows this boot (pkg/agent/member).
+// knownIncarnation returns the number under which the log knows this boot (pkg/daemon/member).
 func (a *agent) knownIncarnation(v *state.State) uint64 {
 	n := v.Node(a.name)
 	if n == nil || bootKey(n.BootID, n.Life) != a.bootKey() {
@@ -318,7 +318,7 @@ func (a *agent) heard(node string, path detector.Path) { a.det.Observe(node, pat
 
 func (a *agent) heardRaft(node string) { a.det.Observe(node, detector.PathRaft, a.now()) }
 
-// unanswered models Node.Unanswered of pkg/consensus.
+// unanswered models Node.Unanswered of pkg/quorum/consensus.
 func unanswered(a *agent) bool {
 	return a.leading() != nil && !a.w.sticky && a.s.unansweredFor(a.params.RaftLease)
 }
@@ -478,7 +478,7 @@ func (a *agent) localView(now lease.Instant) nodeplan.LocalView {
 	return v
 }
 
-// probePause lies between two probes of a group (pkg/agent nodepass.go).
+// probePause lies between two probes of a group (pkg/daemon nodepass.go).
 const probePause = 500 * time.Millisecond
 
 // doLocal carries out one action, outside the loop.

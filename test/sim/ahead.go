@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/era"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
 )
 
-// A member that has just started asks the others how far their logs go (pkg/agent/recovery memory.go and ahead.go).
+// A member that has just started asks the others how far their logs go (pkg/daemon/membership/recovery memory.go and ahead.go).
 
 const (
 	rememberAtStart = 200 * time.Millisecond

@@ -3,11 +3,11 @@ package sim
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
-	"github.com/holdfast-ha/holdfast/pkg/era"
+	"github.com/holdfast-ha/holdfast/pkg/core/voting"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
 )
 
-// This file models the rules that withhold votes (pkg/consensus ballot.go). The standing of a process is the product's
+// This file models the rules that withhold votes (pkg/quorum/consensus ballot.go). The standing of a process is the product's
 // era.Voter, and whether it stands for election is the product's voting.Stand.
 
 const admittedVotes, otherVotes = 100 * time.Millisecond, 30 * time.Millisecond

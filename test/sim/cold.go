@@ -1,11 +1,11 @@
 package sim
 
 import (
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
-// Nothing starts in a new era until the nodes are accounted for (pkg/agent/decisions cold.go, pkg/agent nodepass.go).
+// Nothing starts in a new era until the nodes are accounted for (pkg/daemon/failover/decisions cold.go, pkg/daemon nodepass.go).
 
 // open marks the nodes if the term is the first of a new era to get this far. Only then does the term grant or decide.
 func (a *agent) open(l *leadership, opened func()) {

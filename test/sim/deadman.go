@@ -5,14 +5,14 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/keeper"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/keeper"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // This file models a machine's deadman: the real keeper, the code around it in cmd/cldeadman (serve.go: settle, pet,
-// accept, read), a watchdog device, and the agent's side of the connection (pkg/deadman/client.go).
+// accept, read), a watchdog device, and the agent's side of the connection (pkg/fencing/deadman/client.go).
 
 // A watchdog fires when it has not been petted within its timeout, whatever the machine does.
 type watchdog struct {

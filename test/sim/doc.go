@@ -3,7 +3,7 @@
 // them is simulated: clocks that drift, a network that loses, delays, repeats and reorders, processes that are stopped and
 // killed, watchdogs, disks, executors, a fence device, operators. The same seed gives the same run, event by event.
 //
-// The glue between the core and the world is package agent's in the product, and is not pure; what it does is modelled here, file
+// The glue between the core and the world is package daemon's in the product, and is not pure; what it does is modelled here, file
 // by file, with the names of the functions that are modelled. A fault in the real glue that the model does not share is not
 // found here: that is for the tests that run real agents.
 //
@@ -21,7 +21,7 @@
 // # Running it
 //
 // A step is one event, such as a message or a timer. The leader's decisions are not modelled, because the daemon and
-// the simulation both call pkg/leader. pkg/era, voting.PlanVoters and voting.Stand are real too, but the log with its
+// the simulation both call pkg/core/leader. pkg/model/era, voting.PlanVoters and voting.Stand are real too, but the log with its
 // elections, the loop and the executors are models.
 //
 //	make sim                          300,000 steps at least, until every required case has occurred

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
-// once sends one of this node's facts to the leader, unless the same fact is already in flight (pkg/agent/member
+// once sends one of this node's facts to the leader, unless the same fact is already in flight (pkg/daemon/member
 // fact.go).
 func (a *agent) once(key string, c *state.Command) {
 	if a.reporting[key] {
@@ -33,7 +33,7 @@ func (a *agent) once(key string, c *state.Command) {
 	})
 }
 
-// await waits until this node has caught up with a committed index (pkg/agent/member member.go).
+// await waits until this node has caught up with a committed index (pkg/daemon/member member.go).
 func (a *agent) await(index uint64, limit time.Duration, f func()) {
 	if a.view().Index >= index || a.w.now >= limit {
 		f()
@@ -47,7 +47,7 @@ type reportReply struct {
 	err bool
 }
 
-// report adds one of this node's facts to the log through the leader (pkg/agent/member propose.go).
+// report adds one of this node's facts to the log through the leader (pkg/daemon/member propose.go).
 func (a *agent) report(c *state.Command, limit time.Duration, done func(state.Result, bool)) {
 	c.By, c.At = a.name, a.w.wall(a.n)
 	to := a.s.leader
@@ -60,7 +60,7 @@ func (a *agent) report(c *state.Command, limit time.Duration, done func(state.Re
 	}, func(r reportReply, ok bool) { done(r.res, ok && !r.err) })
 }
 
-// commit proposes a command and waits for its result (pkg/agent/member propose.go).
+// commit proposes a command and waits for its result (pkg/daemon/member propose.go).
 func (a *agent) commit(c *state.Command, done func(state.Result, error)) {
 	if c.At.IsZero() {
 		c.At = a.w.wall(a.n)

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
-// Introduction of a boot (pkg/agent/introduction).
+// Introduction of a boot (pkg/daemon/liveness/boot).
 
 type helloReply struct {
 	leader   string

@@ -6,16 +6,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
-	"github.com/holdfast-ha/holdfast/pkg/detector"
-	"github.com/holdfast-ha/holdfast/pkg/era"
-	"github.com/holdfast-ha/holdfast/pkg/leader"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/detector"
+	"github.com/holdfast-ha/holdfast/pkg/core/leader"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/voting"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// leadership is one term in which a node leads (pkg/agent leader.go, pkg/agent/grants, decisions and fencing; the rounds of
-// pkg/consensus confirm.go).
+// leadership is one term in which a node leads (pkg/daemon leader.go, pkg/daemon/liveness/grants, decisions and fencing; the rounds of
+// pkg/quorum/consensus confirm.go).
 type leadership struct {
 	a          *agent
 	w          *world
@@ -185,7 +185,7 @@ func (l *leadership) patience(missing []string) time.Duration {
 	return 0
 }
 
-// Requesting and granting leases (pkg/agent/grants).
+// Requesting and granting leases (pkg/daemon/liveness/grants).
 
 type leaseAnswer struct {
 	grant  *lease.Grant
@@ -363,8 +363,8 @@ func (a *agent) unfitToGrant(l *leadership) string {
 	return ""
 }
 
-// leadPass runs one pass of the leader's duties. The product's pkg/leader decides what to propose, and this is the
-// adapter's part (pkg/agent/decisions).
+// leadPass runs one pass of the leader's duties. The product's pkg/core/leader decides what to propose, and this is the
+// adapter's part (pkg/daemon/failover/decisions).
 
 func (a *agent) leadPass(l *leadership, v *state.State, now lease.Instant) {
 	a.lookAtSuspects(now)
@@ -453,7 +453,7 @@ func (a *agent) finishOne(l *leadership, p leader.Proposal, r state.Result, err 
 	})
 }
 
-// Fencing (pkg/agent/fencing).
+// Fencing (pkg/daemon/failover/fencing).
 
 type fenceFaults struct {
 	fails, slow bool
@@ -465,7 +465,7 @@ func (a *agent) fence(l *leadership, aim leader.Shot) {
 		return
 	}
 	l.duties.Fired(aim.Subject)
-	s, device := aim.Subject, aim.Devices[0].Name // one device per level; pkg/agent tests what several prove together
+	s, device := aim.Subject, aim.Devices[0].Name // one device per level; pkg/daemon tests what several prove together
 	a.shoot(l, device, s, func(proof, err string) {
 		a.mail(func() {
 			if err == "" {

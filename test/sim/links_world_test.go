@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/loss"
-	"github.com/holdfast-ha/holdfast/pkg/agent/member/membertest"
-	"github.com/holdfast-ha/holdfast/pkg/agent/paths"
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
 // A switchboard runs the product's table of links, and the rules of packages loss and paths, on a simulated switch. It
@@ -60,8 +60,8 @@ type layout struct {
 // A station is one node.
 type station struct {
 	name  string
-	table loss.Table
-	link  *loss.Link
+	table quality.Table
+	link  *quality.Link
 	rules paths.Rules
 	found []concern.Raised
 	avoid []string
@@ -124,7 +124,7 @@ func onSwitch(t *testing.T, l layout, seeds uint64, test func(w *switchboard)) {
 }
 
 func (w *switchboard) newStation(name string, all []string) *station {
-	n := loss.Network{Name: "net1", Interfaces: []string{"eth0"}}
+	n := quality.Network{Name: "net1", Interfaces: []string{"eth0"}}
 	if w.second && name == "n1" {
 		n.Interfaces = append(n.Interfaces, "eth1")
 	}
@@ -133,10 +133,10 @@ func (w *switchboard) newStation(name string, all []string) *station {
 	}
 	for i, other := range all {
 		if other != name {
-			n.Members = append(n.Members, loss.Member{Name: other, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)}), Running: true, Expected: true, Size: 1500})
+			n.Members = append(n.Members, quality.Member{Name: other, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)}), Running: true, Expected: true, Size: 1500})
 		}
 	}
-	return &station{name: name, table: loss.Table{Networks: []loss.Network{n}}, link: loss.NewLink(name, "net1"), rules: paths.Rules{Own: name}}
+	return &station{name: name, table: quality.Table{Networks: []quality.Network{n}}, link: quality.NewLink(name, "net1"), rules: paths.Rules{Own: name}}
 }
 
 func (w *switchboard) lose(share float64, names ...string) {
@@ -153,7 +153,7 @@ func (p *port) awake(at lease.Instant) lease.Instant {
 }
 
 // trip makes one round trip, and returns when its answer arrives.
-func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answered bool) {
+func (w *switchboard) trip(from string, p quality.Probe) (at lease.Instant, answered bool) {
 	far := w.ports[p.Party]
 	if w.probes++; p.To == routerAddress {
 		w.asked, far = w.asked+1, w.ports["router"]
@@ -173,26 +173,26 @@ func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answere
 	for _, x := range way {
 		passes, took = passes*(1-x.loss)*(1-x.loss), took+x.delay
 		switch {
-		case x.largest > 0 && p.Size > x.largest, p.Kind == loss.Connect && x.shut:
+		case x.largest > 0 && p.Size > x.largest, p.Kind == quality.Connect && x.shut:
 			passes = 0
-		case p.Kind == loss.Connect:
+		case p.Kind == quality.Connect:
 			passes *= 1 - x.tcpLoss
-		case p.Kind == loss.Echo:
+		case p.Kind == quality.Echo:
 			passes *= 1 - x.udpLoss
-		case p.Kind == loss.Ping || p.Size > 0:
+		case p.Kind == quality.Ping || p.Size > 0:
 			passes, gap = passes*(1-x.pingLoss), max(gap, far.pingGap)
 		}
 	}
 	switch at = w.now.Add(took); p.Kind {
-	case loss.Echo:
+	case quality.Echo:
 		if at, wait = far.awake(at), time.Hour; p.Party == w.mute {
 			passes = 0
 		}
-	case loss.Neighbour:
+	case quality.Neighbour:
 		if wait = linkStep; w.noARP {
 			passes = 0
 		}
-	case loss.Connect:
+	case quality.Connect:
 		wait = lease.Allow(900*time.Millisecond, 1, p.Delay)
 	default:
 	}
@@ -202,7 +202,7 @@ func (w *switchboard) trip(from string, p loss.Probe) (at lease.Instant, answere
 	return at, answered
 }
 
-// step lets each daemon that runs do what the prober, loss.Watch and paths.Keep would.
+// step lets each daemon that runs do what the prober, quality.Watch and paths.Keep would.
 func (w *switchboard) step() {
 	w.now = w.now.Add(linkStep)
 	for _, p := range w.ports {
@@ -226,7 +226,7 @@ func (w *switchboard) step() {
 		if !second && !s.closely {
 			continue
 		}
-		var due []loss.Probe
+		var due []quality.Probe
 		due, s.closely = s.table.Due(w.now)
 		for _, p := range due {
 			if at, answered := w.trip(s.name, p); answered {
@@ -241,7 +241,7 @@ func (w *switchboard) judge(s *station) {
 	n := s.table.Networks[0]
 	for _, name := range n.Interfaces {
 		p := cmp.Or(w.ports[name], w.ports[s.name])
-		r := loss.Reading{At: w.now, Sent: uint64(p.bytes)}
+		r := quality.Reading{At: w.now, Sent: uint64(p.bytes)}
 		if p.ours {
 			r.OwnSent = r.Sent
 		}
@@ -249,10 +249,10 @@ func (w *switchboard) judge(s *station) {
 			s.link.Count(name, r)
 		}
 	}
-	f := s.link.Judge(loss.Read(&s.table, n, w.now), w.view, time.Time{})
+	f := s.link.Judge(quality.Read(&s.table, n, w.now), w.view, time.Time{})
 	for _, other := range w.stations {
 		if slices.Contains(f.Ask, other.name) && other.name != w.mute {
-			s.link.Heard(other.name, loss.Proof(&other.table, "net1", f.Seconds, w.now), w.now)
+			s.link.Heard(other.name, quality.Proof(&other.table, "net1", f.Seconds, w.now), w.now)
 		}
 	}
 	s.avoid, s.found = f.Avoid, nil

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// lockClients take and release locks on all nodes (pkg/agent/locks). They have their own random source, so that they do
+// lockClients take and release locks on all nodes (pkg/daemon/admin/locks). They have their own random source, so that they do
 // not change which faults are drawn.
 type lockClients struct {
 	w   *world

@@ -64,7 +64,7 @@ func (w *world) delay() time.Duration {
 	return d
 }
 
-// call models a call from one agent to another (pkg/peer). done is called once, with the answer or the failure. A call
+// call models a call from one agent to another (pkg/quorum/peer). done is called once, with the answer or the failure. A call
 // to itself takes the same path, but bypasses the network.
 func call[R any](a *agent, to, kind string, limit time.Duration, serve func(dst *agent, reply func(R)), done func(R, bool)) {
 	w := a.w

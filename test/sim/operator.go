@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 	"github.com/holdfast-ha/holdfast/test/sim/trace"
 )
 
-// operators send commands on any node, and remember which were acknowledged (pkg/agent/operate).
+// operators send commands on any node, and remember which were acknowledged (pkg/daemon/admin/operate).
 type operators struct {
 	w     *world
 	ids   int

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/era"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
 )
 
-// Two histories are never merged (parted.go of pkg/consensus and of pkg/agent/recovery).
+// Two histories are never merged (parted.go of pkg/quorum/consensus and of pkg/daemon/membership/recovery).
 
 const stopsBegin = time.Second
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/consensus/voting"
-	"github.com/holdfast-ha/holdfast/pkg/era"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/voting"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
@@ -115,7 +115,7 @@ type server struct {
 	hung    bool // the store does not answer
 	blocked []func()
 
-	// These fields model pkg/consensus terms.go. They change under one lock there, and in one event here.
+	// These fields model pkg/quorum/consensus terms.go. They change under one lock there, and in one event here.
 	top       uint64
 	shown     uint64 // raft's in-memory term; only a planted fault reads it
 	confirmed *lease.Confirmations

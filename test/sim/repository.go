@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/detector"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/detector"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// The repository voter of two nodes (pkg/agent/voter, pkg/repository). It is a member whose disk is the volume, and
+// The repository voter of two nodes (pkg/daemon/membership/repodisk/voter, pkg/quorum/repository). It is a member whose disk is the volume, and
 // which has a server and no loop. Each machine has a process that watches the volume, and runs that server while it has
 // the claim.
 

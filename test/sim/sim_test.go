@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
 var (
@@ -74,13 +74,13 @@ func TestSim(t *testing.T) {
 }
 
 // notModelled lists the commands for features that the model lacks. The repository volume and key rotation touch no
-// instance, lease or vote, and test/cluster covers them with real agents. pkg/state tests the rule for a group's
+// instance, lease or vote, and test/cluster covers them with real agents. pkg/core/state tests the rule for a group's
 // resources itself. Checks of fence devices decide nothing.
 //
 // Groups have no applications here either. Application reports and restarts leave group, lease and generation
-// unchanged. The random commands of pkg/state and the situations of pkg/scheduler cover both, as does test/e2e with
+// unchanged. The random commands of pkg/core/state and the situations of pkg/core/scheduler cover both, as does test/e2e with
 // real processes. Nodes are not rebuilt either, because to the log a rebuilt node is a dead one that joins with a
-// token. Package writes simulates the copies of replicated data. Nor are disks taken away, which pkg/leader and
+// token. Package writes simulates the copies of replicated data. Nor are disks taken away, which pkg/core/leader and
 // test/e2e cover. A node that is switched on again only boots. No lease, proof or placement reads a turn. The
 // storm has routed addresses. It also has disks with identities, which only refuse a start, and the agent's real
 // code that asks whether a power switch has seen a boot, which only takes proofs away.
@@ -92,9 +92,9 @@ var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_gro
 func TestEachCommandIsModelledOrListed(t *testing.T) {
 	files, _ := filepath.Glob("*.go") // the pattern is valid
 	checks, _ := filepath.Glob("checks/*.go")
-	planner, _ := filepath.Glob("../../pkg/scheduler/*.go")
-	leader, _ := filepath.Glob("../../pkg/leader/*.go")
-	planner = append(planner, "../../pkg/scheduler/decision/decision.go")
+	planner, _ := filepath.Glob("../../pkg/core/scheduler/*.go")
+	leader, _ := filepath.Glob("../../pkg/core/leader/*.go")
+	planner = append(planner, "../../pkg/core/scheduler/decision/decision.go")
 	var source strings.Builder
 	for _, name := range slices.Concat(files, checks, planner, leader) {
 		if text, err := os.ReadFile(name); err == nil && !strings.HasSuffix(name, "_test.go") {

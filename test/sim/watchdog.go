@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/lease"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// This file models the deadman's connection and the newest lease (pkg/agent/watchdog).
+// This file models the deadman's connection and the newest lease (pkg/daemon/liveness/arming).
 
 // settingsNow returns the settings to connect with, as watchdog.lastSettings does. They are the last ones given to the
 // deadman, because it may be armed (possibly by taking over from its predecessor) and the Armed fact refers to them

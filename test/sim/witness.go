@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// A witness (pkg/agent/witness, and witness.go of pkg/consensus).
+// A witness (pkg/daemon/witness, and witness.go of pkg/quorum/consensus).
 
 const (
 	standAfter    = 4 // election timeouts that a witness leaves to the nodes

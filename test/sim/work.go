@@ -3,13 +3,13 @@ package sim
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/deadman/wire"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
-// This file models the work on groups (pkg/agent/groups act.go, pkg/agent/resources work.go), and the executors'
+// This file models the work on groups (pkg/daemon/groups act.go, pkg/daemon/groups/resources work.go), and the executors'
 // effects on the machine.
 
 // unit is the real state of one group's resources on one machine.
@@ -119,7 +119,7 @@ func (a *agent) begin(group string, gen uint64) *unit {
 	return u
 }
 
-// workDone is the result of a job (pkg/agent/resources work.go).
+// workDone is the result of a job (pkg/daemon/groups/resources work.go).
 type workDone struct {
 	job      nodeplan.Busy
 	start    bool // the job was a start
@@ -128,7 +128,7 @@ type workDone struct {
 	sentence string
 }
 
-// beginJob starts a piece of work on a group, unless one is under way (pkg/agent/groups act.go).
+// beginJob starts a piece of work on a group, unless one is under way (pkg/daemon/groups act.go).
 func (a *agent) beginJob(v *state.State, group string, gen uint64, j nodeplan.Busy) {
 	g := a.group(group)
 	if g.job != "" || v.Definition.Group(group) == nil {
@@ -325,7 +325,7 @@ func (a *agent) finishWork(group string, gen uint64, d workDone) {
 	a.w.note("work done", a.name, "%s gen %d %s %s", group, gen, d.outcome, d.sentence)
 }
 
-// stopLocal stops a group, or first cancels its start (pkg/agent/groups group.go).
+// stopLocal stops a group, or first cancels its start (pkg/daemon/groups group.go).
 func (a *agent) stopLocal(v *state.State, x nodeplan.LocalAction) {
 	g := a.group(x.Group)
 	switch g.job {
@@ -395,7 +395,7 @@ func (a *agent) recoverActions(done func()) {
 	w.post(a.p, 25*time.Millisecond, "recovered", done)
 }
 
-// stopEverything probes each group that the definition could give this node, and stops what it finds (pkg/agent/groups
+// stopEverything probes each group that the definition could give this node, and stops what it finds (pkg/daemon/groups
 // act.go).
 func (a *agent) stopEverything(d *cluster.Definition, gens map[string]uint64, done func(bool)) {
 	var names []string

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/loopback"
+	"github.com/holdfast-ha/holdfast/pkg/platform/loopback"
 )
 
 // A node is a daemon, a deadman and a directory.

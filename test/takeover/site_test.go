@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/loopback"
+	"github.com/holdfast-ha/holdfast/pkg/platform/loopback"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/loopback"
+	"github.com/holdfast-ha/holdfast/pkg/platform/loopback"
 )
 
 // The application writes its node's name into one file for all nodes, so that an overlap shows. It ends with the directory.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/deadman/watchdog"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
 )
 
 // A timer stands in for a watchdog card, by the lab's protocol. It runs on when its user dies.

@@ -18,7 +18,7 @@ serves() {
 }
 
 ./vm disk repo 64M && ./vm disk data 600M || exit 1
-GOARCH=ppc64le CGO_ENABLED=0 ${GO:-go} test -c -o "$VMLAB/repository.test" ../../pkg/repository || exit 1
+GOARCH=ppc64le CGO_ENABLED=0 ${GO:-go} test -c -o "$VMLAB/repository.test" ../../pkg/quorum/repository || exit 1
 EXTRA="guest/fence $VMLAB/repository.test" servers repo,data
 ./vm switch on
 is "$(on 1 'echo $(uname -m) $(getconf PAGESIZE)')" "ppc64le 65536" "they are POWER machines with pages of 64 KiB"

@@ -21,7 +21,7 @@
 //
 // The executors are tested with every answer to each Question. On a real machine, deploy/aix/capture.sh records the
 // answers without changing anything (docs/guides/aix-first-run.md), and the tests parse every capture in
-// pkg/executor/aix/testdata.
+// pkg/resource/aix/testdata.
 //
 // # The AIX laboratory
 //

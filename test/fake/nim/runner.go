@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/holdfast-ha/holdfast/pkg/executor"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // A Runner runs the emulated commands in the test's own process, which is much faster than starting programs. It stands

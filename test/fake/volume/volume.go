@@ -4,8 +4,8 @@ package volume
 import (
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/repository"
-	"github.com/holdfast-ha/holdfast/pkg/repository/repositorytest"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
 )
 
 // Format formats an existing file of at least repository.MinLabSize bytes, as a node would.

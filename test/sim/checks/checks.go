@@ -1,12 +1,12 @@
-// Package checks models how a daemon watches the conditions of its groups (pkg/agent/conditions).
+// Package checks models how a daemon watches the conditions of its groups (pkg/daemon/groups/conditions).
 package checks
 
 import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // A Watcher holds what one process has found. The zero value has not looked yet.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // WithSites puts the nodes into two rooms, and a witness mostly into a third place. Groups get site policies, wait for

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
 // LostIsDead treats silence as proof of death.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // The names of the promises.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/agent/standby/turn"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan/turn"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 )
 
 // A machine is a node with its database.

@@ -3,10 +3,10 @@ package writes
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/scheduler/replicas"
-	"github.com/holdfast-ha/holdfast/pkg/state"
-	"github.com/holdfast-ha/holdfast/pkg/state/copies"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 )
 
 // lead notices which machines are down, and commits the plan. A decision may be overtaken on its way.

@@ -1,6 +1,0 @@
-package agent
-
-import "github.com/holdfast-ha/holdfast/pkg/agent/locks"
-
-// openLocks wires up package locks.
-func (m *member) openLocks() { m.locks = locks.New(m.Member, locks.Needs{Board: m.shown}) }

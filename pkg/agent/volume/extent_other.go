@@ -1,8 +1,0 @@
-//go:build !linux
-
-package volume
-
-import "io/fs"
-
-// layerBelow knows no layers on this system.
-func layerBelow(fs.FileInfo) (extent, bool) { return extent{}, false }

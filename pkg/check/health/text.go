@@ -1,0 +1,137 @@
+package health
+
+import (
+	"regexp"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+)
+
+// A Line is one line for a terminal, with the severity of its subject.
+type Line struct {
+	Text     string
+	Severity api.Severity
+}
+
+// Lines returns the headline, followed by each cause with its effects and the next command, wrapped at width (0
+// disables wrapping). Times are shown in place's zone; now decides whether they need a date.
+func (v *Verdict) Lines(width int, place *time.Location, now time.Time) []Line {
+	out := v.Heading(width)
+	for _, e := range v.Entries() {
+		out = append(out, e.Lines(width, place, now)...)
+	}
+	return out
+}
+
+// Heading returns the first of those lines.
+func (v *Verdict) Heading(width int) []Line {
+	if v.Headline == "" {
+		return nil
+	}
+	return Fold(string(v.Summary)+": "+v.Brief(), "", indent, width, v.Severity)
+}
+
+// Next says in one line what to do about a problem: the advice with its command.
+func Next(p *api.Problem) string {
+	if p.Advice == "" || p.Command == "" {
+		return p.Advice + p.Command
+	}
+	return p.Advice + ": " + p.Command
+}
+
+const indent = "  "
+
+// Lines returns the entry as Verdict.Lines shows it.
+func (e *Entry) Lines(width int, place *time.Location, now time.Time) []Line {
+	var out []Line
+	add := func(text, first, rest string) {
+		out = append(out, Fold(LocalTimes(text, place, now), first, rest, width, e.Severity)...)
+	}
+	what := string(e.Severity) + ": " + e.Root.What
+	if e.Root.Since != nil {
+		what += " (since " + clock(e.Root.Since.In(place), now.In(place)) + ")"
+	}
+	add(what, "", indent)
+	if addsWhy(&e.Root) {
+		add("Cause: "+withoutEchoes(e.Root.Why), indent, indent)
+	}
+	urgent := e.Urgent()
+	for i := range e.Effects {
+		p := &e.Effects[i]
+		if p == urgent && addsWhy(p) && !sharesCause(p.Why, e.Root.Why) {
+			add("So: "+p.What+": "+withoutEchoes(p.Why), indent, indent+indent)
+		} else {
+			add("So: "+p.What, indent, indent+indent)
+		}
+	}
+	for _, p := range e.Remedies() {
+		if p.Advice != "" && p.Command == "" {
+			add(p.Advice, indent, indent)
+		} else if p.Advice != "" {
+			add(p.Advice+":", indent, indent)
+		}
+		if p.Command != "" {
+			out = append(out, Line{indent + indent + plain(p.Command), e.Severity}) // never broken, so that it can be copied
+		}
+	}
+	return out
+}
+
+func addsWhy(p *api.Problem) bool { return !strings.Contains(p.What, p.Why) }
+
+// moment matches a time as the daemon writes it into a sentence.
+var moment = regexp.MustCompile(`\b(since|at|until) \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// LocalTimes rewrites the times in a sentence for a person. The daemon writes UTC, because it does not know the reader's
+// time zone.
+func LocalTimes(sentence string, place *time.Location, now time.Time) string {
+	return moment.ReplaceAllStringFunc(sentence, func(found string) string {
+		word, stamp, _ := strings.Cut(found, " ")
+		t, err := time.Parse(time.RFC3339, stamp)
+		if err != nil {
+			return found
+		}
+		return word + " " + clock(t.In(place), now.In(place))
+	})
+}
+
+func clock(t, now time.Time) string {
+	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
+		return t.Format("15:04:05")
+	}
+	return t.Format("2006-01-02 15:04")
+}
+
+// Fold breaks a text between words, and puts first or rest before each line. A word that is too long for a line has one of its own.
+func Fold(text, first, rest string, width int, severity api.Severity) []Line {
+	var out []Line
+	line := first
+	for word := range strings.FieldsSeq(plain(text)) {
+		empty := line == first && len(out) == 0 || line == rest && len(out) > 0
+		if !empty && width > 0 && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
+			out = append(out, Line{line, severity})
+			line, empty = rest, true
+		}
+		if !empty {
+			line += " "
+		}
+		line += word
+	}
+	return append(out, Line{line, severity})
+}
+
+// plain keeps control characters from program output away from the terminal.
+func plain(s string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\n' || r == '\t':
+			return ' '
+		case unicode.IsControl(r):
+			return '?'
+		}
+		return r
+	}, s)
+}

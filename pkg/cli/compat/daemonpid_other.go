@@ -1,6 +1,0 @@
-//go:build !linux
-
-package compat
-
-// daemonPID returns "" here; AIX's own lssrc reports the PID.
-func (t *ToolCall) daemonPID() string { return "" }

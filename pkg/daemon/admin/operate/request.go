@@ -1,0 +1,199 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+)
+
+// request carries out an operator's request.
+func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request, unattended bool) (api.Reply, error) {
+	if other := o.needs.Requests[r.Op]; other != nil {
+		return other(ctx, who, r)
+	}
+	q := o.inquiry(toAct, o.View(), r)
+	q.unattended = unattended
+	a := q.ask(ctx)
+	if a.refused != "" {
+		return a.reply()
+	}
+	commit := func() (api.Reply, error) { return o.commit(ctx, who, q.Request, q.commands) }
+	if r.Op == api.OpStart {
+		return o.needs.Guard.GuardStart(ctx, r.Nodes, commit)
+	}
+	reply, err := commit()
+	if reply.Refused == "" {
+		reply.Warnings = append(reply.Warnings, a.warnings...)
+	}
+	return reply, err
+}
+
+// commit commits the commands of a request that has passed the gate.
+func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request, commands []*state.Command) (api.Reply, error) {
+	var reply api.Reply
+	reply.Already = true
+	for i, c := range commands {
+		if r.ID != "" {
+			c.ID = member.PartID(r.ID, fmt.Sprint(i))
+		}
+		c.By = who.String()
+		view := o.View()                                                      // one view for all checks: the first request may be applied between two of them
+		if r.ID != "" && view.Applied(member.PartID(r.ID, fmt.Sprint(i+1))) { // so this part was not refused, and needs no new entry
+			reply.Already = false
+			continue
+		}
+		if c.ID == "" || !view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
+			q := o.inquiry(toCommit, view, r)
+			q.commands = commands[i : i+1]
+			switch a := q.ask(ctx); {
+			case a.err != nil:
+				return reply, a.err
+			case a.refused != "":
+				reply.Refused = a.refused
+				return reply, nil
+			case a.already:
+				reply.Index = max(reply.Index, view.Index)
+				continue
+			}
+			view.SetSwitches(c)
+		}
+		reply.Already = false
+		res, err := o.Commit(ctx, c)
+		if err != nil {
+			return reply, err
+		}
+		reply.Index = max(reply.Index, res.Index)
+		if res.Refused != "" {
+			reply.Refused = res.Refused
+			return reply, nil
+		}
+	}
+	if r.Op == api.OpStart && r.Placement == api.PlacementHome {
+		return o.bringHome(ctx, who, r, reply)
+	}
+	if r.Op == api.OpStop && r.Force {
+		return reply, o.stopSuspended(ctx, r.Nodes)
+	}
+	return reply, nil
+}
+
+// stopSuspended tells the planner that the stop of these nodes (none means all) does not wait for suspended groups.
+func (o *Operations) stopSuspended(ctx context.Context, nodes []string) error {
+	view := o.View()
+	if len(nodes) == 0 {
+		nodes = view.NodeNames()
+	}
+	for _, node := range nodes {
+		for _, group := range view.GroupNames() {
+			if !view.Group(group).Suspended || !view.Instance(group, node).Held || view.Node(node).Services != state.ServicesStopping {
+				continue
+			}
+			_, err := o.Commit(ctx, &state.Command{Note: &state.Note{Event: state.EventNodeDownForced, Node: node, Group: group,
+				Sentence: "node " + node + " goes down, so the suspended group " + group + " is stopped. To start it again, run: clmgr resume resource_group " + group}})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// among returns the groups that a request is about.
+func among(view *state.State, r api.Request, now time.Time) []string {
+	if r.Op == api.OpMove && r.RestartChildren {
+		return scheduler.WithDependants(view, r.Groups, now)
+	}
+	return r.Groups
+}
+
+// inOrder sorts interdependent groups into start order or stop order.
+func inOrder(view *state.State, r api.Request) []string {
+	if view.Definition == nil || r.Op != api.OpOnline && r.Op != api.OpOffline {
+		return r.Groups
+	}
+	if r.Op == api.OpOffline {
+		return scheduler.InOrder(view.Definition, followersFirst(view.Definition, r.Groups), true)
+	}
+	return scheduler.InOrder(view.Definition, r.Groups, false)
+}
+
+// heard returns why an operator may not confirm that a node is down while this node hears it, or "" if the confirmation
+// is allowed.
+func heard(view *state.State, r api.Request, c *state.Command) string {
+	if r.Op != api.OpConfirmDown || !view.Node(r.Node).Alive() || c.Proof.Incarnation != 0 {
+		return ""
+	}
+	return "node " + r.Node + " is not down: this node hears it. Stop its cluster services, or switch it off. The cluster notices its silence " +
+		"at once, and then you can confirm it"
+}
+
+// bringHome requests each group that is online nowhere on its home node, if that node is up.
+func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Request, reply api.Reply) (api.Reply, error) {
+	view := o.View()
+	for i := range view.Definition.ResourceGroups {
+		g := &view.Definition.ResourceGroups[i]
+		if held, _ := view.Group(g.Name).Holder(); held != "" || g.Concurrent() || len(g.Nodes) == 0 || !view.Node(g.Nodes[0]).Up() ||
+			awaitsSource(view, g.Name) {
+			continue
+		}
+		one, err := o.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0], Reason: r.Reason}, false)
+		if err != nil {
+			return reply, err
+		}
+		if one.Refused != "" {
+			reply.Warnings = append(reply.Warnings, one.Refused)
+			continue
+		}
+		reply.Index, reply.Already = max(reply.Index, one.Index), reply.Already && one.Already
+	}
+	return reply, nil
+}
+
+// unknownNames returns an error if the request names anything that is not in the definition.
+func unknownNames(view *state.State, r api.Request) error {
+	if view.Definition == nil {
+		return api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
+	}
+	for _, g := range r.Groups {
+		if view.Definition.Group(g) == nil {
+			return api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", g, text.ListOr(view.GroupNames(), "none"))
+		}
+	}
+	for _, n := range append(append([]string{}, r.Nodes...), r.Node) {
+		if n != "" && view.Definition.Node(n) == nil {
+			return api.Errorf(api.CodeNotFound, "no node %q; there are: %s", n, text.ListOr(view.NodeNames(), "none"))
+		}
+	}
+	return nil
+}
+
+// confirmFormers applies the operator's confirmation to the node's earlier boots, if they still hold something. For a
+// node that is up again, it is about those alone.
+func confirmFormers(v *state.State, r api.Request, commands []*state.Command) []*state.Command {
+	n := v.Node(r.Node)
+	if n == nil || len(n.Former) == 0 {
+		return commands
+	}
+	var out []*state.Command
+	if !n.Alive() {
+		out = commands
+	}
+	for _, f := range n.Former {
+		out = append(out, &state.Command{Proof: &state.Proof{Node: r.Node, Incarnation: f.Incarnation, Kind: state.ProofOperator, Sentence: confirmSentence(r)}})
+	}
+	return out
+}
+
+func confirmSentence(r api.Request) string {
+	s := "the operator confirms that node " + r.Node + " is down"
+	if r.Reason != "" {
+		s += ": " + r.Reason
+	}
+	return s
+}

@@ -1,0 +1,57 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/model/era"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
+)
+
+// emptyLog is a Log without entries.
+type emptyLog struct{ entries }
+
+func (emptyLog) Identity() *consensus.Identity { return nil }
+func (emptyLog) Booted() bool                  { return false }
+func (emptyLog) EndAtOpen() uint64             { return 0 }
+
+// sinkingLog is a voter that answers with the length of its log.
+type sinkingLog struct{ length atomic.Uint64 }
+
+func (s *sinkingLog) end() logEnd {
+	return logEnd{Position: era.Position{Term: 1, Index: s.length.Load()}, Votes: true}
+}
+
+func (s *sinkingLog) Call(context.Context, string, string, []byte) ([]byte, error) {
+	end := s.end()
+	return json.Marshal(rememberReply{Log: &end})
+}
+
+// A restored member waits for a longer log without a limit. If that is restored too, nobody could ever be elected.
+func TestNobodyWaitsForALogThatIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other := &sinkingLog{}
+		other.length.Store(9)
+		params := func() lease.Params { return lease.Params{RaftHeartbeat: time.Second, RaftElection: time.Second} }
+		rec := &Recovery{Member: member.New(member.Config{Params: params}), needs: Needs{Links: other}, opened: make(chan struct{})}
+		defer rec.Close(nil)
+		var log Log = emptyLog{}
+		rec.log.Store(&log)
+		close(rec.opened)
+		rec.memory.ahead, rec.memory.proven = map[string]lead{}, true
+		rec.follow("n2", other.end())
+		for _, length := range []uint64{9, 4, 0} {
+			other.length.Store(length)
+			time.Sleep(time.Minute)
+			if got := rec.Ahead(); got.Index != length {
+				t.Errorf("the other log has %d entries, but this member waits for %d", length, got.Index)
+			}
+		}
+	})
+}

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package postgres
-
-// asThreadOf fails, because only Linux gives each thread a user of its own.
-func asThreadOf(rights, func() error) error { return errNoThreadUser }

@@ -1,5 +1,0 @@
-//go:build !amd64 && !ppc64 && !ppc64le
-
-package view
-
-func olderCalls() map[uint32]call { return nil }

@@ -1,5 +1,0 @@
-package view
-
-var NamespaceOf = namespaceOf
-
-func UseOldKernel() { oldKernel = true }

@@ -1,8 +1,0 @@
-//go:build !linux
-
-package view
-
-import "context"
-
-// RunInView fails with ErrNone.
-func RunInView(context.Context, Program) (Result, error) { return Result{}, ErrNone }

@@ -1,0 +1,39 @@
+package ondisk
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
+)
+
+// DevicePath resolves any form of a device's name to its file.
+func DevicePath(name string) string {
+	for prefix, dir := range map[string]string{"UUID=": "by-uuid", "LABEL=": "by-label", "PARTUUID=": "by-partuuid", "PARTLABEL=": "by-partlabel"} {
+		if v, ok := strings.CutPrefix(name, prefix); ok {
+			return filepath.Join("/dev/disk", dir, strings.Trim(v, `"`))
+		}
+	}
+	return name
+}
+
+// Peek identifies a block device past the cache, so it leaves no old copy of a disk that another node writes to.
+func Peek(path string) (Content, error) {
+	const size = 128 << 10 // at least HeadBytes, in whole pages of any size
+	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECT, 0)
+	if err != nil {
+		return Content{}, err
+	}
+	defer f.Close()
+	head := make([]byte, size)
+	n, err := directio.File{File: f}.ReadAt(head, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return Content{}, err
+	}
+	return Identify(head[:n], nil), nil
+}

@@ -1,0 +1,5 @@
+package sandbox
+
+var NamespaceOf = namespaceOf
+
+func UseOldKernel() { oldKernel = true }

@@ -1,0 +1,101 @@
+package pgserver
+
+import (
+	"context"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A Welcome is what a client meets at a server's door, apart from the settings and the rules.
+type Welcome struct {
+	// Hosts has the addresses that each host name of pg_hba.conf stands for on this node.
+	Hosts map[string]string `json:"hosts,omitempty"`
+	// Certificate is the one that the server shows, or nil.
+	Certificate *Certificate `json:"certificate,omitempty"`
+	// Unreloaded means that its file has another by now. WrongKey means that the key's file does not fit that file.
+	Unreloaded bool `json:"-"`
+	WrongKey   bool `json:"-"`
+
+	loaded string // when the server last read its configuration
+}
+
+type door struct {
+	Hosts       []string `json:"hosts"`
+	Loaded      string   `json:"loaded"`
+	Certificate string   `json:"certificate"`
+	Key         string   `json:"key"`
+}
+
+// An address with a mask is no name, and neither is a suffix.
+const doorQuery = `select json_build_object('loaded', extract(epoch from pg_conf_load_time())::text,
+	'certificate', case when current_setting('ssl')::bool then current_setting('ssl_cert_file') end, 'key', current_setting('ssl_key_file'),
+	'hosts', array(select distinct lower(address) from pg_hba_file_rules where netmask is null and error is null
+		and database <> '{replication}' and address !~* '^(\.|(all|samehost|samenet|localhost)$)' order by 1 limit 64))`
+
+const (
+	lookupLimit  = 2 * time.Second
+	lookupsLimit = 5 * time.Second
+)
+
+// Welcome looks at the running server. last is the result of the look before.
+func (s Server) Welcome(ctx context.Context, nodes []string, last Welcome) (Welcome, error) {
+	d, err := queryObject[door](ctx, s, doorQuery)
+	if err != nil {
+		return last, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupsLimit)
+	defer cancel()
+	w := Welcome{Hosts: map[string]string{}, loaded: d.Loaded}
+	if d.Certificate != "" {
+		w.Certificate, w.WrongKey = s.readCertificate(ctx, s.inData(d.Certificate), s.inData(d.Key), nodes)
+		// The server reads the file only at a start and at a reload.
+		if old := last.Certificate; old != nil && last.loaded == w.loaded && (w.Certificate == nil || !w.Certificate.Until.Equal(old.Until)) {
+			w.Certificate, w.Unreloaded = old, w.Certificate != nil
+		}
+	}
+	for _, name := range d.Hosts {
+		if namesNode(name, nodes) { // each node sees itself in its own way
+			continue
+		}
+		if addresses := admitted(ctx, name); ctx.Err() == nil {
+			w.Hosts[name] = addresses
+		}
+	}
+	return w, nil
+}
+
+func namesNode(name string, nodes []string) bool {
+	host, _ := os.Hostname()
+	short := func(s string) string { s, _, _ = strings.Cut(strings.ToLower(s), "."); return s }
+	return slices.ContainsFunc(append([]string{host, "localhost"}, nodes...), func(node string) bool { return short(node) == short(name) })
+}
+
+// admitted lists the addresses that a rule with the name matches: the server looks up a client's name, and then that
+// name's addresses. A lookup that fails would fail the server too.
+func admitted(ctx context.Context, name string) string {
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	found, _ := resolve(ctx, name)
+	slices.SortFunc(found, netip.Addr.Compare)
+	var out []string
+	for _, address := range slices.Compact(found) {
+		names, _ := net.DefaultResolver.LookupAddr(ctx, address.String())
+		if !address.IsLoopback() && len(names) > 0 && strings.EqualFold(strings.TrimSuffix(names[0], "."), name) {
+			out = append(out, address.String())
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// OtherHosts lists the names that stand for other addresses at another server.
+func (w Welcome) OtherHosts(other Welcome) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.Hosts)), func(name string) bool {
+		theirs, known := other.Hosts[name]
+		return !known || theirs == w.Hosts[name]
+	})
+}

@@ -1,0 +1,58 @@
+package pgserver
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// Somebody puts a copy back after the node has looked at the directory, or while an overwrite is unfinished.
+func TestOverwriteSparesACopyThatIsPutBack(t *testing.T) {
+	p, ctx := realPair(t), t.Context()
+	s := p.standby
+	p.replay(t, "select 1")
+	must(t, s.Dir().Halt(ctx))
+	found := s.Data + ".found"
+	must(t, exec.Command("cp", "-a", s.Data, found).Run())
+	write(t, found+"/precious", "rows")
+	refuses := func(when string, examined Stamp, at string) {
+		t.Helper()
+		for _, rewind := range []bool{true, false} {
+			if err := s.Rejoin(ctx, examined, rewind); err == nil || !exists(at+"/precious") {
+				t.Fatalf("%s, the overwrite has returned %v, and the copy is there: %t", when, err, exists(at+"/precious"))
+			}
+		}
+		must(t, os.Rename(at, found))
+	}
+	putBack := func() { must(t, os.RemoveAll(s.Data)); must(t, os.Rename(found, s.Data)) }
+
+	inner := filepath.Join(s.Data, "found")
+	must(t, os.Rename(found, inner))
+	refuses("inside the directory", s.Dir().Stamp(), inner)
+
+	examined := s.Dir().Stamp()
+	must(t, s.script(ctx, examined, "begin"))
+	for _, state := range []string{"begun", "empty", "filling"} {
+		if state != "begun" {
+			must(t, s.Prepare(ctx))
+			must(t, s.script(ctx, noData, "mark", state))
+			examined = noData
+		}
+		if !s.HalfCopied() {
+			t.Errorf("%s: it is not half copied", state)
+		}
+		if putBack(); s.HalfCopied() {
+			t.Errorf("%s: the whole copy counts as half copied", state)
+		}
+		refuses(state, examined, s.Data)
+	}
+
+	putBack()
+	must(t, s.AbandonOverwrite(ctx))
+	must(t, s.SetAside(ctx))
+	must(t, s.Rejoin(ctx, s.Dir().Stamp(), false))
+	if asides := s.Asides(); len(asides) != 1 || !exists(asides[0]+"/precious") || exists(s.Data+"/precious") || s.HalfCopied() {
+		t.Errorf("after an overwrite of the examined copy, these are set aside: %v", asides)
+	}
+}

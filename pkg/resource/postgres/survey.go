@@ -1,0 +1,131 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
+	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
+)
+
+const surveyEvery = 2 * time.Second
+
+// suspicions are the findings of the last survey.
+type suspicions struct {
+	mu    sync.Mutex
+	risks []replica.Risk
+	since map[string]time.Time // by subject
+}
+
+// confirm returns those of the risks that the last survey has found too. An administrator changes one node after the
+// other, and a standby that connects anew has two connections for a moment.
+func (s *suspicions) confirm(found []replica.Risk) []replica.Risk {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	lasting := slices.DeleteFunc(slices.Clone(found), func(r replica.Risk) bool {
+		return !slices.ContainsFunc(s.risks, func(old replica.Risk) bool { return old.Code == r.Code })
+	})
+	s.risks = found
+	return lasting
+}
+
+// survey compares the primary with what the standbys' own nodes report.
+func (a app) survey(ctx context.Context, s pgserver.Server) {
+	own, err := s.Profile(ctx)
+	if err != nil { // the application's monitor reports a server that cannot be asked
+		return
+	}
+	v := a.view()
+	var seen pgserver.Replication
+	a.watch.with(func(l *standbyTracker) { seen = l.seen })
+	found := slices.Concat(configurationRisk(own), addressRisk(s.Layout, true), nextAddressRisk(ctx, s.Layout, own),
+		primaryProfileRisks(s.Layout, own), readOnlyRisk(a.r.Group, own))
+	if err := s.FitSlots(ctx, v.Nodes); err != nil {
+		found = append(found, replica.RiskOf(problem.SlotFailed.New().From(err)))
+	}
+	var unlike []replica.Risk
+	for _, node := range others(v) {
+		senders := seen.SendersOf(node)
+		if len(senders) > 1 {
+			found = append(found, namesakeRisk(node, "connections from "+addresses(senders)+" use the application_name "+node))
+		}
+		if !slices.Contains(v.Alive, node) {
+			continue
+		}
+		d, err := a.descriptionOf(ctx, node)
+		if err != nil { // that node reports it, or is about to be called silent
+			continue
+		}
+		if len(senders) == 1 && senders[0].Streams() {
+			found = append(found, a.doubt(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
+		}
+		unlike = append(unlike, welcomeRisks(node, a.welcome.Load(), d.Welcome)...)
+		if d.Profile != nil {
+			found = slices.Concat(found, differenceRisk(node, own, *d.Profile), slotRisks(node, foreignSlots(s.Layout, v, seen, own), own, *d.Profile))
+		}
+	}
+	if ctx.Err() == nil {
+		a.primaryRisks.set(ofSurvey, append(a.suspected.confirm(found), a.suspected.lasting(unlike, time.Now())...)...)
+	}
+}
+
+// doubt breaks the bond of a node whose own report contradicts the primary. If this node has lost its network, that
+// explains it, and the copy must stay current in order to take over.
+func (a app) doubt(node string, sender pgserver.Sender, why string) []replica.Risk {
+	if why == "" || a.view().Isolated {
+		return nil
+	}
+	a.watch.with(func(l *standbyTracker) {
+		if b := l.bonds[node]; b != nil && b.proven && b.sender.PID == sender.PID && exists(sender.PID) {
+			b.broken = cmp.Or(b.broken, why)
+		}
+	})
+	return []replica.Risk{namesakeRisk(node, why)}
+}
+
+func namesakeRisk(node, why string) replica.Risk {
+	return replica.RiskOf(problem.StandbyNamesake.New().On(node).Because(why))
+}
+
+func differenceRisk(node string, own, theirs pgserver.Profile) []replica.Risk {
+	names := own.Differences(theirs)
+	if len(names) == 0 {
+		return nil
+	}
+	return []replica.Risk{replica.RiskOf(problem.SettingsDiffer.New().On(node).With("settings", strings.Join(names, ", ")))}
+}
+
+// foreignSlots lists the primary's slots that do not serve the group's own standbys.
+func foreignSlots(l pgserver.Layout, v replica.View, seen pgserver.Replication, own pgserver.Profile) []pgserver.Slot {
+	return slices.DeleteFunc(slices.Clone(own.Slots), func(slot pgserver.Slot) bool {
+		return slices.ContainsFunc(v.Nodes, func(node string) bool {
+			return slot.Name == l.SlotOf(node) || slices.ContainsFunc(seen.SendersOf(node), func(s pgserver.Sender) bool { return s.PID == slot.PID })
+		})
+	})
+}
+
+func slotRisks(node string, foreign []pgserver.Slot, own, theirs pgserver.Profile) (out []replica.Risk) {
+	var missing, left []string
+	for _, slot := range foreign {
+		if !theirs.HasSlot(slot.Name) {
+			missing = append(missing, slot.Name)
+		}
+	}
+	for _, slot := range theirs.Slots {
+		if slot.PID == 0 && !own.HasSlot(slot.Name) {
+			left = append(left, slot.Name)
+		}
+	}
+	if len(missing) > 0 {
+		out = append(out, replica.RiskOf(problem.SlotsStayBehind.New().On(node).With("slots", strings.Join(missing, ", "))))
+	}
+	if len(left) > 0 {
+		out = append(out, replica.RiskOf(problem.SlotsLeftBehind.New().On(node).With("slots", strings.Join(left, ", ")).With("slot", left[0])))
+	}
+	return out
+}

@@ -1,0 +1,159 @@
+package script
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+)
+
+var _ executor.Seeker = (*Applications)(nil)
+
+// settlesWithin is how long after a start its processes may still change into what they will be.
+const settlesWithin = 20 * time.Second
+
+// A portrait is what this node knows of an application's processes. It outlasts stops and boots.
+type portrait struct {
+	Of         string              `json:"of"`                // the digest of the start command, because a name may be used again
+	Settled    string              `json:"settled,omitempty"` // the start that it shows for good
+	Likenesses []executor.Likeness `json:"likenesses,omitempty"`
+}
+
+func (x *Applications) portraitFile(r executor.Resource) string {
+	return filepath.Join(x.run.Dir(), "portraits", url.PathEscape(r.Name)+".json")
+}
+
+func (x *Applications) portraitOf(r executor.Resource) portrait {
+	var p portrait
+	of := fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q", r.App.StartScript, r.App.StartArgs)))
+	if text, err := os.ReadFile(x.portraitFile(r)); err != nil || json.Unmarshal(text, &p) != nil || p.Of != of {
+		return portrait{Of: of}
+	}
+	return p
+}
+
+// savePortrait does not flush the file, because a lost one is learned again.
+func (x *Applications) savePortrait(r executor.Resource, p portrait) error {
+	path := x.portraitFile(r)
+	text, err := json.Marshal(p)
+	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+		return err
+	}
+	if old, _ := os.ReadFile(path); slices.Equal(old, text) {
+		return nil
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), "new")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	_, err = f.Write(text)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
+
+// Remember implements executor.Seeker. What was adopted is no pattern, because it may have other options.
+func (x *Applications) Remember(r executor.Resource) error {
+	rec, err := x.records.Load(r)
+	s, p, start := executor.ScopeOf(r), x.portraitOf(r), fmt.Sprint(rec.Boot, " ", rec.Began)
+	if _, adopted := x.reclaimed.Load(s); err != nil || adopted || rec.State != executor.AppStarted || rec.Ended == 0 || p.Settled == start {
+		return err
+	}
+	now := x.run.Likenesses(s)
+	for _, program := range x.Presumed(r) {
+		now = append(now, executor.Likeness{Line: program})
+	}
+	if rec.Began < executor.TicksAgo(settlesWithin) {
+		p.Settled = start
+	}
+	if len(now) > 0 || p.Settled == start && !rec.Processes { // an application that has died still looks as it did
+		p.Likenesses = now
+	}
+	return x.savePortrait(r, p)
+}
+
+// Likenesses implements executor.Seeker.
+func (x *Applications) Likenesses(r executor.Resource) []executor.Likeness {
+	return x.portraitOf(r).Likenesses
+}
+
+// Learn implements executor.Seeker.
+func (x *Applications) Learn(r executor.Resource, theirs []executor.Likeness) error {
+	p := x.portraitOf(r)
+	if reflect.DeepEqual(p.Likenesses, theirs) {
+		return nil
+	}
+	return x.savePortrait(r, portrait{Of: p.Of, Likenesses: theirs})
+}
+
+// Seek implements executor.Seeker.
+func (x *Applications) Seek(r executor.Resource, clues executor.Clues) []executor.Instance {
+	if r.App.Detached {
+		return nil
+	}
+	known := x.Likenesses(r)
+	found := x.run.Seek(executor.ScopeOf(r), known, clues)
+	if len(found) == 0 || !x.hasDouble(r, known, clues) {
+		return found
+	}
+	return slices.DeleteFunc(found, func(i executor.Instance) bool {
+		_, filed := clues.Filed[i.PID]
+		return !filed
+	})
+}
+
+// hasDouble reports whether another application looks the same, so that an instance could belong to either.
+func (x *Applications) hasDouble(r executor.Resource, known []executor.Likeness, clues executor.Clues) bool {
+	return clues.Others != nil && slices.ContainsFunc(clues.Others(), func(other executor.Resource) bool {
+		theirs := x.Likenesses(other)
+		return other.Name != r.Name && !slices.ContainsFunc(known, func(ours executor.Likeness) bool {
+			return !slices.ContainsFunc(theirs, func(l executor.Likeness) bool { return reflect.DeepEqual(l, ours) })
+		})
+	})
+}
+
+// Adopt implements executor.Seeker. An instance that is older than the last start here cannot have replaced it.
+func (x *Applications) Adopt(r executor.Resource, clues executor.Clues, least executor.Kinship) error {
+	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool { return i.Apart || i.Kinship < least })
+	if len(found) == 0 {
+		return nil
+	}
+	rec, alive, err := x.facts(r)
+	if found = slices.DeleteFunc(found, func(i executor.Instance) bool { return i.Started < rec.Began }); err != nil || alive || len(found) == 0 {
+		return err
+	}
+	closest := slices.MaxFunc(found, func(a, b executor.Instance) int { return int(a.Kinship - b.Kinship) }).Kinship
+	found = slices.DeleteFunc(found, func(i executor.Instance) bool { return i.Kinship == executor.Kin && closest > executor.Kin })
+	s := executor.ScopeOf(r)
+	programs := x.run.AdoptInstances(s, found)
+	if len(programs) == 0 {
+		return nil
+	}
+	began := found[0].Started
+	for _, i := range found {
+		began = min(began, i.Started)
+	}
+	x.reclaimed.Store(s, time.Now())
+	x.run.NoteStart(s)
+	x.run.KeepVigil(s, programs)
+	x.record(r, false, fmt.Sprintf("application %s was started outside the cluster, which adopts the processes %v", r.Name, executor.PIDsOf(found)))
+	return x.records.Save(r, executor.AppRecord{State: executor.AppStarted, Processes: true, Began: began, Programs: programs})
+}
+
+// End implements executor.Seeker.
+func (x *Applications) End(ctx context.Context, r executor.Resource, instances []executor.Instance, why string) error {
+	x.record(r, true, fmt.Sprintf("the cluster ends the processes %v, which run application %s on node %s %s",
+		executor.PIDsOf(instances), r.Name, x.run.Node(), why))
+	return x.run.EndInstances(ctx, executor.ScopeOf(r), instances)
+}

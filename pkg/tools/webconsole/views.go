@@ -1,0 +1,222 @@
+package webconsole
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
+)
+
+// A judgement is the verdict at the top of a page.
+type judgement struct {
+	Sign          sign
+	Heading, Text string
+	Cause         string // links to the cards when they are below the groups
+}
+
+func (o *one) judgement(alarms []card) judgement {
+	j := judgement{Sign: signOf(o.verdict.Severity), Heading: o.heading()}
+	if !o.old {
+		j.Text = health.Counts(o.status)
+	}
+	switch {
+	case len(alarms) > 1:
+		j.Cause = fmt.Sprintf("%d causes, first: %s", len(alarms), alarms[0].What)
+	case len(alarms) == 1 && len(alarms[0].Effects) > 0:
+		j.Cause = "One cause: " + alarms[0].What
+	case len(alarms) == 1:
+		j.Cause = alarms[0].What
+	}
+	return j
+}
+
+// seenBy says whose view the page shows, and how old it is.
+func (o *one) seenBy() string {
+	if o.seen.IsZero() {
+		return ""
+	}
+	at := o.seen
+	if c := &o.status.Cluster; c.Stale() {
+		if c.AgeSeconds == nil {
+			return ""
+		}
+		at = at.Add(-time.Duration(*c.AgeSeconds * float64(time.Second)))
+	}
+	return fmt.Sprintf("Seen by %s at %s", cmp.Or(o.status.Cluster.LocalNode, "the daemon"), o.clock(at))
+}
+
+const shortHistory = 8
+
+// current shows the first page: the verdict, the groups' locations, the problems and recent events.
+func (c *console) current(r *http.Request, o *one) (*page, error) {
+	alarms, notes := o.cards(o.verdict.Problems)
+	var nodes []row
+	for i := range o.status.Nodes {
+		nodes = append(nodes, o.nodeRow(&o.status.Nodes[i]))
+	}
+	events := o.eventRows(shortHistory, func(e *api.Event) bool {
+		return e.Group != "" || cmp.Or(e.Severity, api.SeverityInfo) != api.SeverityInfo
+	})
+	// The groups come before the problems, so that they are on the first screen of a phone.
+	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "groups", o.grid(), "problems", alarms,
+		"graph", o.dependencies(""), "nodes", nodes, "safeguards", c.safeguards(r, o), "notes", notes, "events", events)
+}
+
+// A table is a list of objects with a heading.
+type table struct {
+	Heading, Note string
+	Rows          []row
+	Details       []api.Setting // folded away
+}
+
+// A filter is the form above the events.
+type filter struct {
+	Severity, Group, Node string
+	Groups, Nodes         []string
+}
+
+// history shows the events of a cluster.
+func (c *console) history(r *http.Request, o *one) (*page, error) {
+	q := r.URL.Query()
+	f := filter{Severity: q.Get("severity"), Group: q.Get("group"), Node: q.Get("node")}
+	for i := range o.status.Groups {
+		f.Groups = append(f.Groups, o.status.Groups[i].Name)
+	}
+	for i := range o.status.Nodes {
+		f.Nodes = append(f.Nodes, o.status.Nodes[i].Name)
+	}
+	severities := map[string][]api.Severity{"warning": {api.SeverityWarning, api.SeverityError}, "error": {api.SeverityError}}[f.Severity]
+	events := o.eventRows(keptEvents, func(e *api.Event) bool {
+		return (f.Group == "" || e.Group == f.Group) && (f.Node == "" || e.Node == f.Node) && (severities == nil || slices.Contains(severities, e.Severity))
+	})
+	p := o.page("events")
+	p.Form = f
+	return p.addAll("seen", o.seenBy(), "history", events)
+}
+
+// A failure describes what would happen if a node failed.
+type failure struct {
+	Node   string
+	Groups []row
+}
+
+const simulationWait = 20 * time.Second
+
+// whatIf simulates the failure of each node, once for each time that the page is loaded.
+func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
+	p := o.page("what if")
+	p.Still = true
+	var answer struct {
+		Refused string
+		Nodes   []failure
+		Sites   []table
+	}
+	answer.Sites = o.siteTables()
+	effects, err := c.simulate(r.Context(), o)
+	if err != nil {
+		answer.Refused = err.Error()
+	}
+	for i := range o.status.Nodes {
+		n := o.status.Nodes[i].Name
+		if s := o.status.Nodes[i].State; err != nil || s == api.NodeDead || s == api.NodeOffline {
+			continue
+		}
+		f := failure{Node: n}
+		for _, l := range effects.Losses {
+			if l.Node != n {
+				continue
+			}
+			w := row{Sign: well, Page: "group", Name: l.Group, State: "runs on " + strings.Join(l.To, ", "), Note: l.Why}
+			if len(l.To) == 0 {
+				w.Sign, w.State = bad, "runs on no node"
+			} else if g := o.status.Group(l.Group); g != nil && len(o.status.Failing(g, l.To[0])) > 0 {
+				w.Sign, w.State = warning, w.State+", where a condition fails"
+			}
+			f.Groups = append(f.Groups, w)
+		}
+		for _, l := range effects.Restarts {
+			if l.Node == n {
+				f.Groups = append(f.Groups, row{Sign: moving, Page: "group", Name: l.Group, State: "restarts on " + strings.Join(l.To, ", "), Note: l.Why})
+			}
+		}
+		answer.Nodes = append(answer.Nodes, f)
+	}
+	return p.addAll("seen", o.seenBy(), "whatif", answer)
+}
+
+func (c *console) simulate(ctx context.Context, o *one) (api.WhatIf, error) {
+	ctx, cancel := context.WithTimeout(ctx, simulationWait)
+	defer cancel()
+	if o.old {
+		return api.WhatIf{}, fmt.Errorf("the state of %s is not known now, so its failures cannot be simulated", o.name)
+	}
+	return c.client(o.index).WhatIf(ctx)
+}
+
+// A tile is one cluster among several.
+type tile struct {
+	Sign           sign
+	Index          int
+	Name, Headline string
+	Seen           string
+	Columns        []column
+	allIsWell      bool
+}
+
+// tiles returns all clusters, worst first.
+func (c *console) tiles(all []news) []tile {
+	var out []tile
+	for i := range all {
+		o := c.one(i, all[i])
+		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: string(o.verdict.Summary) + ": " + o.verdict.Brief(),
+			allIsWell: o.verdict.AllIsWell()}
+		if !o.seen.IsZero() {
+			t.Seen = o.clock(o.seen)
+		}
+		t.Columns = o.wallColumns()
+		out = append(out, t)
+	}
+	order := []sign{bad, unknown, warning, well}
+	slices.SortStableFunc(out, func(a, b tile) int { return cmp.Compare(slices.Index(order, a.Sign), slices.Index(order, b.Sign)) })
+	return out
+}
+
+// all shows several clusters. The healthy ones share a line.
+func (c *console) all(_ *http.Request, all []news) (*page, error) {
+	tiles := c.tiles(all)
+	n := slices.IndexFunc(tiles, func(t tile) bool { return t.Sign == well })
+	if n < 0 {
+		n = len(tiles)
+	}
+	j := judgement{Sign: tiles[0].Sign, Heading: "All clusters are well"}
+	switch {
+	case n == 0 && slices.ContainsFunc(tiles, func(t tile) bool { return !t.allIsWell }):
+		j.Heading = "No cluster needs attention"
+	case n == 1:
+		j.Heading = "1 cluster needs attention"
+	case n > 1:
+		j.Heading = fmt.Sprintf("%d clusters need attention", n)
+	}
+	j.Text = fmt.Sprintf("%d of %d clusters are well", len(tiles)-n, len(tiles))
+	p := &page{Several: true, Title: j.Sign.Mark + " " + j.Heading}
+	return p.addAll("verdict", j, "clusters", struct{ Bad, Well []tile }{tiles[:n], tiles[n:]})
+}
+
+// wall is for a screen that is read from across the room: signs and names.
+func (c *console) wall(_ *http.Request, all []news) (*page, error) {
+	tiles := c.tiles(all)
+	p := &page{Wall: true, Title: tiles[0].Sign.Mark + " Holdfast"}
+	const mostAcross = 6
+	across := min(int(math.Ceil(math.Sqrt(float64(len(tiles))))), mostAcross)
+	return p.addAll("wall", struct {
+		Across int
+		Tiles  []tile
+	}{across, tiles})
+}
