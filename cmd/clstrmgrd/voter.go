@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk/voter"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
@@ -27,7 +28,7 @@ func runVoter(args []string, stderr io.Writer) int {
 	if err := fs.Parse(args); err != nil {
 		return exitUsage
 	}
-	o := daemon.VoterOptions{Device: *device, UUID: *uuid, Orders: os.Stdin, Report: os.Stdout}
+	o := voter.Options{Device: *device, UUID: *uuid, Orders: os.Stdin, Report: os.Stdout}
 	if err := json.Unmarshal([]byte(*timings), &o.Params); err != nil || *device == "" || *uuid == "" || fs.NArg() > 0 {
 		fmt.Fprintln(stderr, "clstrmgrd voter: only clstrmgrd starts this command, with --config, --device, --uuid and --timings")
 		return exitUsage

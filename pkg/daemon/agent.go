@@ -31,7 +31,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/breakglass"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/system"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/fenceagent"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
@@ -118,7 +117,7 @@ type Options struct {
 	CheckNodeFile func() error
 	// NodeFile is the path of the node file, for the repository voter's process.
 	NodeFile     string
-	StartVoter   func(context.Context, VoterOptions) (VoterProc, error)
+	StartVoter   func(context.Context, voter.Options) (voter.Proc, error)
 	FormatVolume func(repository.FormatOptions) (repository.UUID, error)
 	OpenVolume   func(repository.Options) (*repository.Volume, error)
 	Ready        func() // called when the local API is listening
@@ -224,11 +223,11 @@ func New(opt Options) (*Agent, error) {
 	if opt.Replicas == nil {
 		opt.Replicas = &replica.Door{}
 	}
-	var sys system.System
+	var sys System
 	if opt.Node.Witness {
 		withoutSystem(&opt)
 	} else {
-		sys = system.Of(opt.Node, opt.Runner, opt.Replicas, func() (system.Worker, bool) { return a.worker() }, opt.Logger)
+		sys = systemOf(opt.Node, opt.Runner, opt.Replicas, func() (systemWorker, bool) { return a.worker() }, opt.Logger)
 	}
 	if opt.Executors == nil {
 		opt.Executors = sys.Executors

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/mirrors"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/keys"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/recovery"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/whatif"
 )
 
 // The agent is the server's backend.
@@ -35,7 +34,7 @@ func (a *Agent) Answers() []api.Answer {
 		inspection  = func(m *member) *inspect.Inspection { return m.inspection }
 		lock        = func(m *member) *locks.Locks { return m.locks }
 	)
-	simulator := whatif.New()
+	simulator := newSimulator()
 	return append(feature.Answers(a.opt.Features, a),
 		api.CallExplain.By(by(a, func(m *member) *member { return m }, (*member).explain)),
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),

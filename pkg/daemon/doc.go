@@ -1,4 +1,4 @@
-// Package agent is the daemon: one event loop and the wiring around it. It observes, turns its observations into facts,
+// Package daemon is the daemon: one event loop and the wiring around it. It observes, turns its observations into facts,
 // lets package scheduler decide on the newest committed state, acts on its own node with executors, and reports.
 //
 // The loop makes no decision that package scheduler, state or lease could make, and never blocks: commits, executors,

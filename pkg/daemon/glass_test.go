@@ -22,14 +22,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
 )
 
 // A glassBench is node n1 with no daemon, in a simulated world.
 type glassBench struct {
 	t     *testing.T
 	dir   string
-	world *sim.World
+	world *executortest.World
 	o     GlassOptions
 	out   bytes.Buffer
 
@@ -41,7 +41,7 @@ func newGlassBench(t *testing.T, definition string) *glassBench {
 	t.Helper()
 	b := &glassBench{t: t, dir: t.TempDir(), ctx: t.Context()}
 	var err error
-	if b.world, err = sim.NewWorld(""); err != nil {
+	if b.world, err = executortest.NewWorld(""); err != nil {
 		t.Fatal(err)
 	}
 	node, err := config.DecodeNode("node", fmt.Appendf(nil, "name: n1\nstate_dir: %s/state\nrun_dir: %s/run\nlog_dir: %s/log\ndeadman: {backend: none}\n",

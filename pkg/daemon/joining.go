@@ -6,8 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/define"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/addresses"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/timings"
+	base "github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/join"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk"
@@ -40,7 +39,7 @@ func (l lifecycle) Definition(ctx context.Context, node string, c api.CreateClus
 	if err != nil {
 		return nil, lease.Params{}, err
 	}
-	p, err := timings.Of(d)
+	p, err := base.TimingsOf(d)
 	return d, p, err
 }
 
@@ -57,12 +56,12 @@ func (l lifecycle) MayJoin() error {
 func (l lifecycle) Prepare(b join.Beginning) error {
 	dir := l.a.opt.Node.StateDir
 	if b.Members != nil {
-		if err := addresses.Keep(dir, b.Members); err != nil {
+		if err := base.KeepAddresses(dir, b.Members); err != nil {
 			return err
 		}
 	}
 	if b.Timings != nil {
-		if err := durable.Write(timings.File(dir), b.Timings, 0o600); err != nil {
+		if err := durable.Write(base.TimingsFile(dir), b.Timings, 0o600); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,7 @@ package daemon
 import (
 	"sync"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // mailbox delivers functions to the loop, which runs them between passes. Posting never blocks and never drops, because
@@ -32,7 +32,7 @@ func (b *mailbox) put(f func(), news bool) {
 		b.list = append(b.list, f)
 	}
 	b.mu.Unlock()
-	wakeup.Send(b.ready)
+	syncs.Wake(b.ready)
 }
 
 func (b *mailbox) take() (list []func(), news bool) {

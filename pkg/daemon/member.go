@@ -43,8 +43,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/liveness/heartbeat"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/liveness/migration"
 	base "github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/addresses"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/timings"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/join"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/keys"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/recovery"
@@ -54,11 +52,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/interfaces"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/prober"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/breakglass"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/diskspace"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/salvage"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/system"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
@@ -84,10 +80,10 @@ type member struct {
 	links      struct{ *peer.Peer }
 	tombstones *executor.Tombstones
 	life       *boot.Life
-	timings    *timings.Timings
+	timings    *base.Timings
 	migrations *migration.Migrations
 	mirrors    *mirrors.Mirrors
-	addresses  *addresses.Addresses
+	addresses  *base.Addresses
 
 	// Parts that deal with the other nodes.
 	heartbeats   *heartbeat.Heartbeats
@@ -155,7 +151,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 	if m.life, err = boot.OpenLife(m.opt.Node.StateDir, m.opt.BootID); err != nil {
 		return nil, damage(err)
 	}
-	m.addresses = addresses.New(m.Member, m.opt.Node, voter.Ports(m.opt.Node))
+	m.addresses = base.NewAddresses(m.Member, m.opt.Node, voter.Ports(m.opt.Node))
 	if err = m.openParts(again); err != nil {
 		return nil, err
 	}
@@ -186,7 +182,7 @@ func newMember(a *Agent, id *identity.Identity, again bool) (*member, error) {
 
 // openParts creates all parts. None of them runs or answers calls yet.
 func (m *member) openParts(again bool) (err error) {
-	m.tellSystem = system.Teller(m.Member, m.opt.SystemLog)
+	m.tellSystem = errorLogTeller(m.Member, m.opt.SystemLog)
 	m.openGrants()
 	m.openWatchdog()
 	m.openProber()
@@ -242,7 +238,7 @@ func (m *member) openParts(again bool) (err error) {
 
 // openBase creates the state that the parts of the daemon share. Nothing is sent or answered yet.
 func (m *member) openBase(name string, log *slog.Logger) {
-	m.timings = timings.New(m.opt.Node.StateDir, log)
+	m.timings = base.NewTimings(m.opt.Node.StateDir, log)
 	m.progress.clock = m.opt.Clock
 	m.opt.Runner.SetNode(name)
 	var mu sync.Mutex
@@ -340,7 +336,7 @@ func (m *member) start(ctx context.Context) {
 	}
 	m.Go(m.inspection.KeepVerifying)
 	m.Go(m.prober.Keep)
-	m.Go(func(ctx context.Context) { paths.Keep(ctx, m.Member, m.prober, m.opt.Node.Port) })
+	m.Go(func(ctx context.Context) { quality.WatchPaths(ctx, m.Member, m.prober, m.opt.Node.Port) })
 	m.features.Start(m.links.Peer)
 	m.locks.Start(ctx)
 	go func() {

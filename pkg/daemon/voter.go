@@ -4,26 +4,16 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/addresses"
+	base "github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk/voter"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/interfaces"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 )
 
-// The types of the repository voter's process, for the program that starts it.
-type (
-	// VoterOptions say which volume the process serves, and for which node.
-	VoterOptions = voter.Options
-	// VoterReport is the process's report to the daemon.
-	VoterReport = voter.Report
-	// VoterProc is the running process.
-	VoterProc = voter.Proc
-)
-
 // RunVoter runs until the context is done, the claim ends, the voter is handed over, or the agent is gone.
-func RunVoter(ctx context.Context, o VoterOptions) error {
-	return voter.Run(ctx, o, voter.Needs{Friends: addresses.Read, Source: interfaces.OwnSource,
+func RunVoter(ctx context.Context, o voter.Options) error {
+	return voter.Run(ctx, o, voter.Needs{Friends: base.ReadAddresses, Source: interfaces.OwnSource,
 		Epoch: recovery.ReadEpoch,
 		Remember: func(from string, question []byte, view *state.State, log *consensus.Voter) ([]byte, error) {
 			if log == nil {

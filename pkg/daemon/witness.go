@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/witness"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -26,7 +25,7 @@ func withoutSystem(opt *Options) {
 
 // startPulse starts a witness's signs of life.
 func (m *member) startPulse() {
-	pulse := witness.NewPulse(m.Member)
+	pulse := newPulse(m.Member)
 	m.Go(pulse.Run)
 	m.Go(func(ctx context.Context) { m.requests.Carry(ctx, pulse) })
 }

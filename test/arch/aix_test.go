@@ -50,7 +50,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/client/witness.go":                   "witnesses have a unit only under systemd; elsewhere none is found",
 	"pkg/maintenance/archive/busy.go":         "without the file it asks ps",
 	"pkg/maintenance/backupjob/files.go":      "a list of passing mount points; it opens none of them",
-	"pkg/resource/linux/lvmsnapshot/pause.go": "snapshots of Linux's LVM",
+	"pkg/resource/linux/lvmsnapshot_pause.go": "snapshots of Linux's LVM",
 	"pkg/check/verify/collect/repair.go":      "the table of Linux; of AIX no repair is proposed",
 	"pkg/daemon/admin/inspect/collectlogs.go": "the archive of logs says which of these a node does not have",
 

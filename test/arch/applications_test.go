@@ -20,7 +20,7 @@ var namesAnApplication = map[string]string{
 	"pkg/check/verify/check_promotable.go":     "the verification of PostgreSQL's executor",
 	"pkg/model/cluster/replicated.go":          "the names of the agents that this executor replaces",
 	"pkg/model/cluster/validate_replicated.go": "the same",
-	"pkg/util/redact/scrub/released.go":        "the programs whose output stored events have without quotes",
+	"pkg/util/redact/scrub_released.go":        "the programs whose output stored events have without quotes",
 	"pkg/check/verify/collect/databases.go":    "what the verification asks that executor",
 	"pkg/core/scheduler/replicas/dispute.go":   "a command in the advice about that executor's copies",
 	"pkg/model/cluster/agent.go":               "an example in a message",

@@ -10,7 +10,7 @@ import (
 
 // featureCode lists the packages of the features that run inside the daemon.
 var featureCode = []string{"pkg/daemon/feature/backup", "pkg/daemon/feature/update", "pkg/daemon/feature/rebuild", "pkg/daemon/feature/notifier",
-	"pkg/daemon/feature/ledger", "pkg/daemon/feature/backup/ledger", "pkg/maintenance/notify", "pkg/model/backup", "pkg/maintenance/update"}
+	"pkg/daemon/feature/ledger", "pkg/daemon/feature/backup", "pkg/maintenance/notify", "pkg/model/backup", "pkg/maintenance/update"}
 
 func TestCoreImportsNoFeature(t *testing.T) {
 	for _, s := range sources(t) {

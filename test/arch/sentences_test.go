@@ -49,7 +49,7 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/quorum/peer/relay.go", "viaRelay", "the prefix of an address"},
 
 	// The search only shapes the text that is printed.
-	{"pkg/util/redact/scrub/released.go", "(text,", "stored events have programs' output without quotes, after words that cannot change"},
+	{"pkg/util/redact/scrub_released.go", "(text,", "stored events have programs' output without quotes, after words that cannot change"},
 	{"pkg/daemon/checks/preflight/node.go", "strings.Trim", "the name and the fix have their own places"},
 	{"pkg/daemon/checks/readiness/finding.go", "executor.ThisNode", "other nodes show the node's name"},
 	{"pkg/daemon/admin/status/concerns.go", "p.What, c.Node", "the node is named once"},

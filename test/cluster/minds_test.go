@@ -11,7 +11,7 @@ import (
 
 // Operators send one conflicting command after another about groups and nodes while the hands are slow. The last
 // command for each asks for the group or the services to be online. It is sent only once, and the cluster ends up as
-// requested. (Package sim does the same with only the core, far more often.)
+// requested. (Package executortest does the same with only the core, far more often.)
 func TestOperatorsChangeTheirMinds(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() { // under the race detector one of them takes ten seconds

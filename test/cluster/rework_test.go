@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
 )
 
 // redefine changes the definition, gives the cluster time to act, and returns the stops that the plan predicted.
@@ -168,7 +168,7 @@ func (r *rig) restartDaemon(node string) {
 func TestImpossibleChangeIsRefusedBeforeAnythingStops(t *testing.T) {
 	inBubble(t, options{groups: oneGroupOnN1}, func(r *rig) {
 		steps := r.watchSteps()
-		defer r.world.Inject(sim.Fault{Op: sim.OpValidate, Resource: "g1_fs", Err: errors.New("no such device")})()
+		defer r.world.Inject(executortest.Fault{Op: executortest.OpValidate, Resource: "g1_fs", Err: errors.New("no such device")})()
 		if _, err := r.redefine(newDevice); err == nil || !strings.Contains(err.Error(), "group g1 on node n1: no such device") {
 			t.Errorf("the answer: %v", err)
 		}

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
@@ -41,7 +41,7 @@ type rig struct {
 	params  lease.Params
 	class   lease.Class
 	lan     *fake.LAN
-	world   *sim.World
+	world   *executortest.World
 	ledger  *ledger
 	log     *slog.Logger
 	names   []string
@@ -149,7 +149,7 @@ func newRig(t testing.TB, o options) *rig {
 		params, err = lease.Choice{Tolerance: 5 * time.Second}.Params()
 	}
 	must(t, err)
-	world, err := sim.NewWorld("")
+	world, err := executortest.NewWorld("")
 	must(t, err)
 	r := &rig{t: t, options: o, params: params, class: lease.Independent, lan: fake.NewLAN(), world: world, ledger: newLedger(),
 		rng: rand.New(rand.NewPCG(o.seed, 7)), log: slog.New(slog.DiscardHandler), groups: map[string][]string{}, machines: map[string]*machine{},

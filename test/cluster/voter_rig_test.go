@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk/voter"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 )
@@ -22,7 +23,7 @@ import (
 type voterProc struct {
 	cancel  context.CancelFunc
 	orders  io.WriteCloser
-	reports chan daemon.VoterReport
+	reports chan voter.Report
 	pen     chan struct{} // held to write or close reports; the store may still report after everything has stopped
 	over    bool          // reports is closed
 	ctx     context.Context
@@ -31,9 +32,9 @@ type voterProc struct {
 	once    sync.Once
 }
 
-func (v *voterProc) Reports() <-chan daemon.VoterReport { return v.reports }
-func (v *voterProc) HandOver(node string)               { _, _ = io.WriteString(v.orders, "handover "+node+"\n") }
-func (v *voterProc) Hurry()                             { _, _ = io.WriteString(v.orders, "hurry\n") }
+func (v *voterProc) Reports() <-chan voter.Report { return v.reports }
+func (v *voterProc) HandOver(node string)         { _, _ = io.WriteString(v.orders, "handover "+node+"\n") }
+func (v *voterProc) Hurry()                       { _, _ = io.WriteString(v.orders, "hurry\n") }
 
 func (v *voterProc) Stop(limit time.Duration) {
 	v.cancel()
@@ -57,7 +58,7 @@ func (v *voterProc) Write(b []byte) (int, error) {
 	v.pen <- struct{}{}
 	defer func() { <-v.pen }()
 	for line := range bytes.Lines(b) {
-		var r daemon.VoterReport
+		var r voter.Report
 		if err := json.Unmarshal(line, &r); err == nil && !v.dead.Load() && !v.over {
 			select {
 			case v.reports <- r: // even while it is being stopped, because only its exit counts
@@ -72,12 +73,12 @@ func (v *voterProc) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (p *process) startVoter(_ context.Context, o daemon.VoterOptions) (daemon.VoterProc, error) {
+func (p *process) startVoter(_ context.Context, o voter.Options) (voter.Proc, error) {
 	if p.ended.Load() {
 		return nil, errEnded
 	}
 	orders, out := io.Pipe()
-	v := &voterProc{orders: out, reports: make(chan daemon.VoterReport, 64), pen: make(chan struct{}, 1), done: make(chan struct{})}
+	v := &voterProc{orders: out, reports: make(chan voter.Report, 64), pen: make(chan struct{}, 1), done: make(chan struct{})}
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	o.Orders, o.Report, o.Clock = orders, v, p.m.clock
 	o.Network = &peer.Config{Dial: p.dial, Listen: p.listen}

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Each secret is a plain word that begins with zebra, so that no pattern can find it.
@@ -110,7 +110,7 @@ func TestOnlyAdministratorsSeeSecrets(t *testing.T) {
 			'-o json -v query fence_device' '-c -v query condition' '-x -v query file_system' 'view snapshot planted' 'view log cluster.log'; do `+
 			nobody+`clmgr $c; done; `+nobody+`clRGinfo -v; `+nobody+`clstat -o; `+nobody+`cllsserv`)
 		search("the tools on "+node, r.Stdout+r.Stderr)
-		w.expect("a viewer learns what has failed", r, r.Code, "/run/tell/start ended with exit status 1: ***"+scrub.ForAdministrators)
+		w.expect("a viewer learns what has failed", r, r.Code, "/run/tell/start ended with exit status 1: ***"+redact.ForAdministrators)
 		search("the files on "+node, w.run(node, "sh", "-c",
 			"find /var/log/holdfast /var/lib/holdfast /etc/holdfast /run -type f -print0 | xargs -0 "+nobody+"grep -saH zebra").Stdout)
 	}

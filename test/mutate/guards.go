@@ -59,8 +59,8 @@ var guards = []struct{ what, file, text, with string }{
 	{"held data is not exchanged", define, "len(nodes) > 0", "false"},
 	{"stale data stays guarded", define, "if !s.IsUsable(node) {", "if false {"},
 	{"a new node's copy is kept", define, "!was.Has(node) && w.Version > 0", "false"},
-	{"no look during a Stale", "pkg/core/nodeplan/turn/turn.go", "t.open++", ""},
-	{"a Current ends the certainty of Stale", "pkg/core/nodeplan/turn/turn.go", "delete(t.out, l.Node)", ""},
+	{"no look during a Stale", "pkg/core/nodeplan/turn.go", "t.open++", ""},
+	{"a Current ends the certainty of Stale", "pkg/core/nodeplan/turn.go", "delete(t.out, l.Node)", ""},
 }
 
 // guardMutants returns one mutant for each guard.

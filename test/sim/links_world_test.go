@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
@@ -60,9 +60,9 @@ type layout struct {
 // A station is one node.
 type station struct {
 	name  string
-	table quality.Table
+	table linktable.Table
 	link  *quality.Link
-	rules paths.Rules
+	rules quality.PathRules
 	found []concern.Raised
 	avoid []string
 	mail  []delivery
@@ -124,7 +124,7 @@ func onSwitch(t *testing.T, l layout, seeds uint64, test func(w *switchboard)) {
 }
 
 func (w *switchboard) newStation(name string, all []string) *station {
-	n := quality.Network{Name: "net1", Interfaces: []string{"eth0"}}
+	n := linktable.Network{Name: "net1", Interfaces: []string{"eth0"}}
 	if w.second && name == "n1" {
 		n.Interfaces = append(n.Interfaces, "eth1")
 	}
@@ -133,10 +133,10 @@ func (w *switchboard) newStation(name string, all []string) *station {
 	}
 	for i, other := range all {
 		if other != name {
-			n.Members = append(n.Members, quality.Member{Name: other, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)}), Running: true, Expected: true, Size: 1500})
+			n.Members = append(n.Members, linktable.Member{Name: other, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)}), Running: true, Expected: true, Size: 1500})
 		}
 	}
-	return &station{name: name, table: quality.Table{Networks: []quality.Network{n}}, link: quality.NewLink(name, "net1"), rules: paths.Rules{Own: name}}
+	return &station{name: name, table: linktable.Table{Networks: []linktable.Network{n}}, link: quality.NewLink(name, "net1"), rules: quality.PathRules{Own: name}}
 }
 
 func (w *switchboard) lose(share float64, names ...string) {
@@ -153,7 +153,7 @@ func (p *port) awake(at lease.Instant) lease.Instant {
 }
 
 // trip makes one round trip, and returns when its answer arrives.
-func (w *switchboard) trip(from string, p quality.Probe) (at lease.Instant, answered bool) {
+func (w *switchboard) trip(from string, p linktable.Probe) (at lease.Instant, answered bool) {
 	far := w.ports[p.Party]
 	if w.probes++; p.To == routerAddress {
 		w.asked, far = w.asked+1, w.ports["router"]
@@ -173,26 +173,26 @@ func (w *switchboard) trip(from string, p quality.Probe) (at lease.Instant, answ
 	for _, x := range way {
 		passes, took = passes*(1-x.loss)*(1-x.loss), took+x.delay
 		switch {
-		case x.largest > 0 && p.Size > x.largest, p.Kind == quality.Connect && x.shut:
+		case x.largest > 0 && p.Size > x.largest, p.Kind == linktable.Connect && x.shut:
 			passes = 0
-		case p.Kind == quality.Connect:
+		case p.Kind == linktable.Connect:
 			passes *= 1 - x.tcpLoss
-		case p.Kind == quality.Echo:
+		case p.Kind == linktable.Echo:
 			passes *= 1 - x.udpLoss
-		case p.Kind == quality.Ping || p.Size > 0:
+		case p.Kind == linktable.Ping || p.Size > 0:
 			passes, gap = passes*(1-x.pingLoss), max(gap, far.pingGap)
 		}
 	}
 	switch at = w.now.Add(took); p.Kind {
-	case quality.Echo:
+	case linktable.Echo:
 		if at, wait = far.awake(at), time.Hour; p.Party == w.mute {
 			passes = 0
 		}
-	case quality.Neighbour:
+	case linktable.Neighbour:
 		if wait = linkStep; w.noARP {
 			passes = 0
 		}
-	case quality.Connect:
+	case linktable.Connect:
 		wait = lease.Allow(900*time.Millisecond, 1, p.Delay)
 	default:
 	}
@@ -202,7 +202,7 @@ func (w *switchboard) trip(from string, p quality.Probe) (at lease.Instant, answ
 	return at, answered
 }
 
-// step lets each daemon that runs do what the prober, quality.Watch and paths.Keep would.
+// step lets each daemon that runs do what the prober, quality.Watch and quality.WatchPaths would.
 func (w *switchboard) step() {
 	w.now = w.now.Add(linkStep)
 	for _, p := range w.ports {
@@ -226,7 +226,7 @@ func (w *switchboard) step() {
 		if !second && !s.closely {
 			continue
 		}
-		var due []quality.Probe
+		var due []linktable.Probe
 		due, s.closely = s.table.Due(w.now)
 		for _, p := range due {
 			if at, answered := w.trip(s.name, p); answered {
@@ -256,7 +256,7 @@ func (w *switchboard) judge(s *station) {
 		}
 	}
 	s.avoid, s.found = f.Avoid, nil
-	found := s.rules.Judge(&s.table, w.now, paths.Moment{View: w.view, MaxAge: 500 * time.Millisecond})
+	found := s.rules.Judge(&s.table, w.now, quality.PathMoment{View: w.view, MaxAge: 500 * time.Millisecond})
 	for _, source := range slices.Sorted(maps.Keys(found)) {
 		for _, c := range found[source] {
 			s.found = append(s.found, concern.Raised{Node: s.name, Source: source, Concern: c})
@@ -276,7 +276,7 @@ func (w *switchboard) shown() map[string]concern.Concern {
 			shown["avoided:"+name] = concern.Concern{}
 		}
 	}
-	broken, rest := paths.Separate(w.view, all)
+	broken, rest := quality.SeparatePaths(w.view, all)
 	for _, r := range slices.Concat(rest, broken.Merged()) {
 		if strings.Contains(r.Code, "path") {
 			shown[r.Code] = r.Concern

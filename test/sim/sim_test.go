@@ -94,7 +94,7 @@ func TestEachCommandIsModelledOrListed(t *testing.T) {
 	checks, _ := filepath.Glob("checks/*.go")
 	planner, _ := filepath.Glob("../../pkg/core/scheduler/*.go")
 	leader, _ := filepath.Glob("../../pkg/core/leader/*.go")
-	planner = append(planner, "../../pkg/core/scheduler/decision/decision.go")
+	planner = append(planner, "../../pkg/core/scheduler/decision.go")
 	var source strings.Builder
 	for _, name := range slices.Concat(files, checks, planner, leader) {
 		if text, err := os.ReadFile(name); err == nil && !strings.HasSuffix(name, "_test.go") {

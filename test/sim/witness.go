@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/test/sim/draw"
 )
 
-// A witness (pkg/daemon/witness, and witness.go of pkg/quorum/consensus).
+// A witness (pkg/daemon, and witness.go of pkg/quorum/consensus).
 
 const (
 	standAfter    = 4 // election timeouts that a witness leaves to the nodes

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 var (
@@ -133,7 +133,7 @@ func (c *Child) Look(ctx context.Context, call string, site Site, question json.
 			outbox = nil
 		case r := <-replied:
 			if r.Error != "" {
-				return nil, errors.New(shorten.Middle(r.Error, 300))
+				return nil, errors.New(phrase.ShortenMiddle(r.Error, 300))
 			}
 			return r.Answer, nil
 		case <-p.ended:

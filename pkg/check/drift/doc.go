@@ -1,4 +1,4 @@
-// Package look is how the daemon looks at applications: it asks a child process, which reads their files, their
+// Package drift is how the daemon looks at applications: it asks a child process, which reads their files, their
 // processes and the firewall, and runs their assistants. Such input may be huge, or made to do harm, and a disk may
 // hang. None of that must reach the process that renews the lease. Package footprint answers the calls.
 //

@@ -1,4 +1,4 @@
-// Package verdict judges the cluster: is it well, and if not, what is wrong, why, and what is to be done? Every tool that shows the
+// Package health judges the cluster: is it well, and if not, what is wrong, why, and what is to be done? Every tool that shows the
 // cluster shows this judgement, so that all of them say the same in the same words.
 //
 // It is one pure function of the status. The rules are listed in rules.go, and their words are in package problem. They follow

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/check/health/advice"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
@@ -23,7 +22,7 @@ func respectTurn(st *api.Status, problems []api.Problem) {
 	t := st.Cluster.Turn
 	for i := 0; t != nil && i < len(problems); i++ {
 		p := &problems[i]
-		if r, ok := advice.Request(p.Command); ok && r.Op == api.OpStart && slices.Contains(r.Nodes, t.Node) {
+		if r, ok := AdvisedRequest(p.Command); ok && r.Op == api.OpStart && slices.Contains(r.Nodes, t.Node) {
 			p.Advice = "Wait, because " + t.Owner + " has the turn for the maintenance of " + t.Node + ". If that work is over, begin with this"
 			p.Command, p.Risky = turnProblem(t).Command(), true
 		}

@@ -1,4 +1,4 @@
-// Package scenario says what would happen: it drives the real state machine and the real scheduler with simulated nodes and
+// Package simulate says what would happen: it drives the real state machine and the real scheduler with simulated nodes and
 // executors, in virtual time, through the steps of a scenario file, and checks after each step what was expected and, always,
 // what the product promises.
 //

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
 )
 
 // action is one parsed and validated step, to be applied to the world.
@@ -113,7 +112,7 @@ func verbNames() []string {
 	return out
 }
 
-func clip(s string) string { return shorten.Head(s, 80) }
+func clip(s string) string { return phrase.ShortenToHead(s, 80) }
 
 func (p *parser) fail(format string, args ...any) action {
 	if p.err == nil {

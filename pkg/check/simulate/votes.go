@@ -103,7 +103,7 @@ func (w *world) lack() string {
 	if w.votes == nil {
 		return ""
 	}
-	count := scheduler.Votes{Total: len(w.votes.Nodes)}
+	count := scheduler.VoteCount{Total: len(w.votes.Nodes)}
 	for _, n := range w.votes.Nodes {
 		if w.answers(n) {
 			count.Alive++

@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
@@ -71,7 +70,7 @@ func holders(v *state.State, site string) (out []Holder) {
 		if len(held) == 0 || n.Armed == nil && !n.Forced { // what has never armed has started nothing
 			continue
 		}
-		h := Holder{Node: node, Forced: n.Forced, ByDisks: len(proof.Takeable(v, node)) >= len(held)}
+		h := Holder{Node: node, Forced: n.Forced, ByDisks: len(scheduler.Takeable(v, node)) >= len(held)}
 		if !n.Forced && n.Armed.TimeProves() {
 			h.ByTime = n.Armed.Expiry()
 		}

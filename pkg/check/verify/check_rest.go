@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 var securityChecks = []Check{
@@ -277,7 +277,7 @@ func oneLine(s string, n int) string {
 	if s == "" {
 		return "there was no output"
 	}
-	return shorten.Middle(s, n)
+	return phrase.ShortenMiddle(s, n)
 }
 
 func (in *Input) eachSpace(f func(n *cluster.Node, path string, s Space)) {

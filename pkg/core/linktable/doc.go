@@ -31,7 +31,7 @@
 //
 // # Whose link is bad
 //
-// Package loss applies these rules. Loss on a path does not say at which end it is. But every probe crosses the node's
+// Package quality applies these rules. Loss on a path does not say at which end it is. But every probe crosses the node's
 // own link, so that link loses no more than its best row. A bad neighbour, a bad link between sites, and a router or
 // firewall that rations one protocol therefore accuse nobody. The link is bad if all of this holds:
 //

@@ -1,4 +1,4 @@
-// Package rework plans a change to a running group as a whole: which parts must stop because something they use is
+// Package reconfig plans a change to a running group as a whole: which parts must stop because something they use is
 // replaced or removed, and which start afterwards. The plan shown to the operator, the group planner and the node that
 // does the work all use this package.
 //

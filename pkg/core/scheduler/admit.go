@@ -6,14 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/sequence"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/services"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // An Admission is the answer to an operator's request before it is proposed.
@@ -67,10 +63,10 @@ func Admit(v *state.State, c *state.Command, now time.Time, among ...string) Adm
 	case c.ManageGroup != nil:
 		return m.admitKnown(c.ManageGroup.Group, func(*group) Admission { return Admission{} })
 	case c.NodeServices != nil:
-		why, already := services.Admit(v, c.NodeServices)
+		why, already := admitServices(v, c.NodeServices)
 		return Admission{Refused: why, Already: already}
 	case c.Copy != nil:
-		return Admission{Refused: rehearsal.Refusal(v, *c, now)}
+		return Admission{Refused: rehearsedRefusal(v, *c, now)}
 	}
 	return Admission{}
 }
@@ -153,7 +149,7 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 		case o.bar == barSuspended:
 			return refused("group ", name, " cannot move: ", why)
 		case o.bar == barCopy:
-			why += record.Then(replicas.WayOut(m.v, o.of, to))
+			why += phrase.Then(replicas.WayOut(m.v, o.of, to))
 		}
 		if found := m.checks.findings(m.units[g.unit].groups, k); len(found) > 0 {
 			if f := found[0]; o.bar == barCondition && o.condition == f.condition && f.outcome == fails && !f.condition.Required {
@@ -322,11 +318,6 @@ func (m *model) stopsToo(g *group) bool {
 // comes reports whether the same request asked for the group, so that it is about to start.
 func (m *model) comes(g *group) bool {
 	return slices.Contains(m.among, g.def.Name) && !g.st.Offline && !g.st.Suspended
-}
-
-// InOrder sorts the groups of one request so that dependencies start before their dependants and stop after them.
-func InOrder(d *cluster.Definition, groups []string, stop bool) []string {
-	return sequence.Sort(d, groups, stop)
 }
 
 func (m *model) admitOnlineThere(g *group, k int) Admission {

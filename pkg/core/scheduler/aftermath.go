@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -24,11 +23,11 @@ func afterDeath(v *state.State, now time.Time, n *state.Node, prepare func(*mode
 
 // afterDeaths is like afterDeath, for nodes that die together.
 func afterDeaths(v *state.State, now time.Time, nodes []*state.Node, prepare func(*model)) aftermath {
-	r, a := rehearsal.Run{State: v, Now: now}, aftermath{reasons: map[string]string{}, displaced: map[string]string{}}
+	r, a := Rehearsal{State: v, Now: now}, aftermath{reasons: map[string]string{}, displaced: map[string]string{}}
 	for _, n := range nodes {
 		proof := state.Command{Proof: &state.Proof{Node: n.Name, Incarnation: n.Incarnation, Kind: state.ProofOperator, Sentence: "forecast"}}
 		if !r.Apply(proof) {
-			a.refused = rehearsal.Refusal(r.State, proof, now)
+			a.refused = rehearsedRefusal(r.State, proof, now)
 		}
 	}
 	for range r.Rounds() {

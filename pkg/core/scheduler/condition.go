@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/backoff"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/holdoff"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -106,7 +104,7 @@ func (c *checks) index() {
 				}
 			}
 		}
-		g.retries = g.retries || backoff.Reopens(m.v, g.def, g.st, g.conditions)
+		g.retries = g.retries || reopens(m.v, g.def, g.st, g.conditions)
 	}
 }
 
@@ -225,7 +223,7 @@ func (c *checks) stopRequired() {
 				continue
 			}
 			elsewhere := slices.ContainsFunc(g.list, func(k int) bool { return m.nodes[k].bar == barNone && c.look(g, f.condition, k).outcome == passes })
-			if !elsewhere || !c.within(f.Since, holdoff.Period(f.condition)) {
+			if !elsewhere || !c.within(f.Since, holdoffPeriod(f.condition)) {
 				g.leave = leaving{cause: state.CauseCondition, to: -1, why: f.String()}
 				break
 			}
@@ -248,7 +246,7 @@ func (c *checks) escape(members []int, lead *group, at int) (to choice, why stri
 	remaining := c.findings(members, to.node)
 	found = slices.DeleteFunc(found, func(f finding) bool { return f.sharedWith(remaining) })
 	for _, f := range found {
-		if !c.within(holdoff.Move(f.condition, f.Since, c.look(f.group, f.condition, to.node).Since)) {
+		if !c.within(holdoffOfMove(f.condition, f.Since, c.look(f.group, f.condition, to.node).Since)) {
 			return to, f.String(), true
 		}
 	}
@@ -329,7 +327,7 @@ func (c *checks) expected(f finding, startup bool) bool {
 	if !f.condition.Reported() {
 		return startup
 	}
-	return c.within(holdoff.FirstReport(c.m.v, f.condition, f.node))
+	return c.within(holdoffOfFirstReport(c.m.v, f.condition, f.node))
 }
 
 // coming returns a condition of the members whose group is about to be online on the node.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -33,7 +32,7 @@ func (w *planWorld) settle() []Decision {
 	w.t.Helper()
 	var all []Decision
 	for range 500 {
-		r := rehearsal.Run{State: w.s, Now: start}
+		r := Rehearsal{State: w.s, Now: start}
 		r.Finish()
 		w.s, w.index = r.State, r.State.Index
 		plan := Plan(w.s, start).Decisions
@@ -98,13 +97,13 @@ func TestRefusedMoveOfParentNamesCommandsThatWork(t *testing.T) {
 		}
 		w.do(c)
 	}
-	for _, name := range InOrder(w.s.Definition, names, true) {
+	for _, name := range SortByDependencies(w.s.Definition, names, true) {
 		ask(state.Command{OfflineGroup: &state.OfflineGroup{Group: name}}, names...)
 	}
 	w.settle()
 	ask(move)
 	w.settle()
-	for _, name := range InOrder(w.s.Definition, names, false) {
+	for _, name := range SortByDependencies(w.s.Definition, names, false) {
 		ask(state.Command{OnlineGroup: &state.OnlineGroup{Group: name}}, names...)
 	}
 	if !slices.ContainsFunc(w.settle(), func(d Decision) bool { return d.Group == "b2" }) || w.s.Instance("a0", "n2").State != state.Online {

@@ -6,13 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/votes"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/objection"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // An Explanation says why a group is where it is, why not elsewhere, what would move it, and which timers run.
@@ -29,9 +27,6 @@ type NodeVerdict struct {
 	Reason string `json:"reason"`
 }
 
-// Votes is a count of the cluster's votes, which explanations take into account.
-type Votes = votes.Count
-
 // Explain explains one group. For an undefined group it returns one sentence that says so.
 func Explain(v *state.State, name string, now time.Time) Explanation {
 	return ExplainWith(v, name, now, nil)
@@ -39,12 +34,12 @@ func Explain(v *state.State, name string, now time.Time) Explanation {
 
 // ExplainWith is like Explain, but considers the votes, so that it does not promise a decision for which there would be
 // no majority.
-func ExplainWith(v *state.State, name string, now time.Time, votes *Votes) Explanation {
+func ExplainWith(v *state.State, name string, now time.Time, votes *VoteCount) Explanation {
 	return ExplainKnowing(v, name, now, votes, func(_, _ string) string { return "" })
 }
 
 // ExplainKnowing is like ExplainWith, but also considers where a start would fail.
-func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, unfit Unfit) Explanation {
+func ExplainKnowing(v *state.State, name string, now time.Time, votes *VoteCount, unfit Unfit) Explanation {
 	out := Explanation{Group: name}
 	if v == nil || v.Definition == nil {
 		out.Sentences = []string{"there is no cluster yet"}
@@ -65,20 +60,20 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 	}
 	m.votes = votes
 	if votes != nil && (!votes.Have || votes.Stalled != "" || votes.Deaf != "") { // the log may be out of date
-		for _, s := range record.Standing(v, g.def) {
+		for _, s := range describeStanding(v, g.def) {
 			say("last known state: " + s)
 		}
 		what, why := "the cluster cannot decide anything now", cmp.Or(votes.Stalled, votes.Deaf, "this node cannot reach a majority of the votes")
 		if votes.Deaf != "" {
 			what = "this node does not know what the cluster decides"
 		}
-		say(what + ", because " + why + record.Then(votes.Remedy))
+		say(what + ", because " + why + phrase.Then(votes.Remedy))
 		for _, k := range g.list {
 			out.Nodes = append(out.Nodes, NodeVerdict{Node: m.nodes[k].name, Reason: what})
 		}
 		return out
 	}
-	for _, s := range record.Standing(v, g.def) {
+	for _, s := range describeStanding(v, g.def) {
 		say(s)
 	}
 	say(Forecast(v, name, now))
@@ -117,7 +112,7 @@ func ExplainKnowing(v *state.State, name string, now time.Time, votes *Votes, un
 
 // conditions describes the lasting effects of operator requests, failures and timers.
 func (m *model) conditions(g *group) []string {
-	out := record.Placement(g.st)
+	out := describePlacement(g.st)
 	if s := m.earlierBoot(g); s != "" {
 		out = append(out, s)
 	}
@@ -128,7 +123,7 @@ func (m *model) conditions(g *group) []string {
 	if g.status == online {
 		runsOn = m.nodes[g.holder].name
 	}
-	return slices.Concat(out, record.Troubles(g.def, g.st, runsOn), record.Timers(m.v, g.def, g.st, g.status == free, m.now))
+	return slices.Concat(out, describeTroubles(g.def, g.st, runsOn), describeTimers(m.v, g.def, g.st, g.status == free, m.now))
 }
 
 // verdict says whether the node at position r of the list could take the group in a failover now.
@@ -224,7 +219,7 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 		to, why = end.place(g.def.Name)
 	}
 	if lack := m.votes.Without(here); lack != "" {
-		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+record.Then(m.votes.Remedy))
+		out = append(out, "if "+here+" fails, no other node can take it over, because "+lack+phrase.Then(m.votes.Remedy))
 	} else if lack := missingFirst(m, g); lack != "" && to == "" {
 		out = append(out, "if "+here+" fails, no other node takes it over, because "+lack)
 	} else if to != "" && unfit.doomed(g, to) != "" {
@@ -235,7 +230,7 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 		if m.checks.judge(g, m.nodeIdx[to], &v); !v.Can {
 			s += " as a last resort"
 		}
-		out = append(out, s+" ("+why+")"+proof.Caveat(m.v, m.nodes[g.holder].st, g.inst))
+		out = append(out, s+" ("+why+")"+proofCaveat(m.v, m.nodes[g.holder].st, g.inst))
 	} else {
 		gap, _ := (&gapFinder{before: m, unfit: unfit}).explain(end.last, &end.last.groups[g.index], m.nodes[g.holder].st)
 		out = append(out, "if "+here+" fails, it stays offline, because "+gap.Why)

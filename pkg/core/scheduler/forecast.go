@@ -3,7 +3,6 @@ package scheduler
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -42,7 +41,7 @@ func (o *Outlook) Forecast(name string) string {
 	if n == nil || n.Lost == nil || n.Dead != nil || inst.Incarnation != n.Incarnation {
 		return ""
 	}
-	when, certain := proof.When(v, n, inst, now)
+	when, certain := whenProven(v, n, inst, now)
 	if g.Suspended {
 		return name + " is suspended, so no other node takes it over: clmgr resume resource_group " + name
 	}

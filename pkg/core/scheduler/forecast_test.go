@@ -93,19 +93,19 @@ func TestForecastReportsFailingFencing(t *testing.T) {
 func TestExplainCountsVotes(t *testing.T) {
 	w := acquiringOnN1(t)
 	w.report("a", "n1", state.OutcomeOnline)
-	say := func(v *Votes) string {
+	say := func(v *VoteCount) string {
 		e := ExplainWith(w.s, "a", start, v)
 		return strings.Join(e.Sentences, "\n") + "\n" + e.Nodes[1].Reason
 	}
-	unformatted := &Votes{Have: true, Total: 1, Alive: 1, Nodes: []string{"n1"}, Remedy: "format it: clmgr format repository repo"}
+	unformatted := &VoteCount{Have: true, Total: 1, Alive: 1, Nodes: []string{"n1"}, Remedy: "format it: clmgr format repository repo"}
 	if got := say(unformatted); strings.Contains(got, "it moves to") || !strings.Contains(got, "0 of 1 votes would be left, but 1 is needed") ||
 		!strings.Contains(got, "Format it: clmgr format repository repo") || !strings.Contains(got, "only if an operator moves it") {
 		t.Error(got)
 	}
-	if got := say(&Votes{Have: true, Total: 3, Alive: 3, Nodes: []string{"n1", "n2"}}); !strings.Contains(got, "if n1 fails, it moves to n2") {
+	if got := say(&VoteCount{Have: true, Total: 3, Alive: 3, Nodes: []string{"n1", "n2"}}); !strings.Contains(got, "if n1 fails, it moves to n2") {
 		t.Error(got)
 	}
-	if got := say(&Votes{Total: 3, Alive: 1, Nodes: []string{"n2"}, Remedy: "start n1 again"}); !strings.Contains(got, "cannot reach a majority of the votes. Start n1 again") {
+	if got := say(&VoteCount{Total: 3, Alive: 1, Nodes: []string{"n2"}, Remedy: "start n1 again"}); !strings.Contains(got, "cannot reach a majority of the votes. Start n1 again") {
 		t.Error(got)
 	}
 }

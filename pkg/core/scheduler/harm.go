@@ -4,13 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// Every move of a healthy group that no operator has asked for passes package gate. The planner finds such a move only
+// Every move of a healthy group that no operator has asked for passes package scheduler. The planner finds such a move only
 // while its cause holds and a ready node is better off, so the gate measures how long the planner has kept finding it.
 // When a switch comes back port by port, the last node is therefore not worse off for long enough.
 
@@ -23,7 +22,7 @@ type motive struct {
 // A Planner plans for a leader, and remembers how long each move of a healthy group has been due. The zero value is
 // ready for use, so a new leader begins these waits anew.
 type Planner struct {
-	spells map[motive]*gate.Spell
+	spells map[motive]*Spell
 	found  map[motive]bool // by the plan under construction
 	now    lease.Instant
 	opens  lease.Instant // when the first wait ends; 0 if there is none
@@ -35,7 +34,7 @@ func (p *Planner) Plan(v *state.State, now lease.Instant, wall time.Time) Result
 		return Result{}
 	}
 	if p.spells == nil {
-		p.spells, p.found = map[motive]*gate.Spell{}, map[motive]bool{}
+		p.spells, p.found = map[motive]*Spell{}, map[motive]bool{}
 	}
 	clear(p.found)
 	p.now, p.opens = now, 0
@@ -43,7 +42,7 @@ func (p *Planner) Plan(v *state.State, now lease.Instant, wall time.Time) Result
 	m.planner = p
 	m.decide()
 	for key, s := range p.spells {
-		if !p.found[key] && s.Observe(false, now, gate.Patience(v, key.node)) == 0 {
+		if !p.found[key] && s.Observe(false, now, StopPatience(v, key.node)) == 0 {
 			delete(p.spells, key)
 		}
 	}
@@ -56,7 +55,7 @@ func (p *Planner) Due(now lease.Instant) bool { return p.opens != 0 && now >= p.
 // observe records that the plan has found a motive, and returns how long it has lasted.
 func (p *Planner) observe(key motive, patience time.Duration) time.Duration {
 	if p.spells[key] == nil {
-		p.spells[key] = &gate.Spell{}
+		p.spells[key] = &Spell{}
 	}
 	p.found[key] = true
 	lasted := p.spells[key].Observe(true, p.now, patience)
@@ -73,7 +72,7 @@ func passGate(m *model, members []int, l *leaving) bool {
 		return true
 	}
 	g, to := &m.groups[members[0]], m.nodes[l.to].name
-	c := gate.Case{Holds: true, Patience: patienceFor(m, members, l), Refuge: unreadyFor(m, members, l.to) == ""}
+	c := StopCase{Holds: true, Patience: patienceFor(m, members, l), Refuge: unreadyFor(m, members, l.to) == ""}
 	c.Lasted = m.planner.observe(motive{g.def.Name, m.nodes[g.holder].name, l.cause}, c.Patience)
 	if c.Passes() {
 		l.why += c.Evidence(to)
@@ -102,7 +101,7 @@ func patienceFor(m *model, members []int, l *leaving) time.Duration {
 	case l.cause == state.CauseCopy: // the service runs on the wrong data, so it is not healthy
 		return 0
 	case l.cause != state.CauseNetwork:
-		return gate.Patience(m.v, "")
+		return StopPatience(m.v, "")
 	}
 	network, _ := m.lostNetwork(members, at)
 	// Without a lost network the cause is a bad link. The holder has waited for that, as it has for a silent network.
@@ -111,7 +110,7 @@ func patienceFor(m *model, members []int, l *leaving) time.Duration {
 	}) {
 		return 0
 	}
-	return gate.Patience(m.v, m.nodes[at].name)
+	return StopPatience(m.v, m.nodes[at].name)
 }
 
 // unreadyFor returns what the node has reported against starting one of the members, or "".

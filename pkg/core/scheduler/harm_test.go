@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -27,7 +26,7 @@ func newGateWorld(t *testing.T, fallback cluster.Fallback) *gateWorld {
 	g.Network = "lan"
 	w := newPlanWorld(t, &cluster.Definition{Networks: []cluster.Network{{Name: "lan"}}, ResourceGroups: []cluster.ResourceGroup{g}})
 	w.online("a", "n2")
-	return &gateWorld{planWorld: w, now: 1, wall: start, patience: gate.Patience(w.s, "")}
+	return &gateWorld{planWorld: w, now: 1, wall: start, patience: StopPatience(w.s, "")}
 }
 
 // after lets time pass, and checks whether the leader then stops the group.

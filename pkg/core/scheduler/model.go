@@ -28,7 +28,7 @@ type model struct {
 	sets    int     // number of different-nodes sets
 	setOf   [][]int // their members
 	dueNow  map[string]bool
-	votes   *Votes // for explanations only; nil if not counted
+	votes   *VoteCount // for explanations only; nil if not counted
 
 	lenient leniency
 	planner *Planner                        // nil in a prediction

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -93,7 +92,7 @@ func (m *model) sentence(g *group, n *node, o obstacle) string {
 	case barNetwork:
 		return n.name + " has lost network " + o.other
 	case barTried:
-		return problem.ReleasedStartFailed + n.name + record.Failure(g.st, n.name)
+		return problem.ReleasedStartFailed + n.name + describeFailure(g.st, n.name)
 	case barMarked:
 		if k := g.st.Marks[n.name]; k != nil && k.Kind == state.MarkAcquisition {
 			return "its start failed on " + n.name

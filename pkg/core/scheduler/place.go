@@ -5,9 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/backoff"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/measure"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -96,7 +93,7 @@ func notWanted(g *group) string {
 	case g.st.Phase == state.PhaseParked:
 		return "it went offline when the cluster services of its node were stopped; it starts again when a node of its list joins"
 	case g.st.Phase == state.PhaseError && !g.retries:
-		return backoff.Sentence(g.st)
+		return retrySentence(g.st)
 	}
 	return ""
 }
@@ -488,7 +485,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 		return choice{node: -1, why: none}
 	}
 	if in.retry {
-		candidates = backoff.OldestFirst(m.v, members, candidates)
+		candidates = oldestFirst(m.v, members, candidates)
 	}
 	if in.site != "" {
 		candidates = slices.DeleteFunc(slices.Clone(candidates), func(k int) bool { return m.sites.of[k] != in.site })
@@ -540,7 +537,7 @@ func (m *model) candidates(members []int, in *intent, s *situation) (list []int,
 		case cluster.FalloverBringOffline:
 			return nil, "its failover policy BO does not move it to another node"
 		case cluster.FalloverUsingDNP:
-			return measure.Rank(g.def, g.list, func(k int) state.Measures { return m.nodes[k].st.Measures }), ""
+			return rankByMeasure(g.def, g.list, func(k int) state.Measures { return m.nodes[k].st.Measures }), ""
 		}
 	}
 	return g.list, ""
@@ -695,7 +692,7 @@ func (m *model) whyHere(k int, in intent, s situation) string {
 	case s.startup:
 		return n + " is the first available node"
 	case in.fallover == cluster.FalloverUsingDNP:
-		return n + " is the best node by dynamic node priority" + measure.Words(in.lead.def, m.nodes[k].st.Measures)
+		return n + " is the best node by dynamic node priority" + measureWords(in.lead.def, m.nodes[k].st.Measures)
 	}
 	return n + " is the next available node"
 }
@@ -715,7 +712,7 @@ func (m *model) nobody(members, candidates []int, in intent, s situation) choice
 			m.wakeForMarks(members, k)
 		}
 		sentence := m.sentence(of, &m.nodes[k], o)
-		if failure := record.Failure(of.st, m.nodes[k].name); o.bar == barTried && failure != "" { // often it is the same on all nodes
+		if failure := describeFailure(of.st, m.nodes[k].name); o.bar == barTried && failure != "" { // often it is the same on all nodes
 			if at, ok := failedAt[failure]; ok {
 				why[at] += ", " + m.nodes[k].name
 				continue

@@ -3,27 +3,8 @@ package scheduler
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/decision"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
-
-// A Decision is one step that can be committed now.
-type Decision = decision.Decision
-
-// An Op is the kind of a Decision.
-type Op = decision.Op
-
-// The kinds of decisions.
-const (
-	OpAcquire = decision.Acquire
-	OpRelease = decision.Release
-	OpGiveUp  = decision.GiveUp
-	OpReset   = decision.Reset
-	OpTimer   = decision.Timer
-)
-
-// A Note says why a group is not where a policy wants it.
-type Note = decision.Note
 
 // A Result is a plan.
 type Result struct {

@@ -3,17 +3,13 @@ package scheduler
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
-
-// A Start is a pending start of a group.
-type Start = rehearsal.Start
 
 // Queued returns the groups that the cluster will start unaided if all work in progress succeeds: those between their
 // stop on one node and their start on the next, and those waiting for a group that is starting. It lets operators and
 // monitoring tell a move from an outage, and decides nothing.
-func Queued(v *state.State, now time.Time) map[string]Start {
+func Queued(v *state.State, now time.Time) map[string]RehearsedStart {
 	if v == nil || v.Definition == nil {
 		return nil
 	}
@@ -27,7 +23,7 @@ func Queued(v *state.State, now time.Time) map[string]Start {
 	if len(v.Definition.Conditions) > 0 {
 		plan = hastyPlan(v, now)
 	}
-	r := rehearsal.Run{State: v, Now: now}
+	r := Rehearsal{State: v, Now: now}
 	return r.Starts(plan.Decisions, waits, func(next *state.State) []Decision { return hastyPlan(next, now).Decisions })
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/backoff"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -14,8 +13,8 @@ import (
 
 // nextRetry returns the retry for a decision to give the group up.
 func (m *model) nextRetry(g *group) *state.Retry {
-	r := backoff.After(g.st.Retry, m.now)
-	if backoff.Never(g.def, g.st) {
+	r := retryAfter(g.st.Retry, m.now)
+	if neverRetried(g.def, g.st) {
 		r.At = time.Time{}
 	}
 	return r
@@ -29,7 +28,7 @@ func (m *model) giveUpInstance(g *group, r int) {
 	}
 	n := m.nodes[g.list[r]].name
 	why := cmp.Or(inst.Sentence, "it has failed there")
-	m.res.Decisions = append(m.res.Decisions, Decision{Op: OpGiveUp, Group: g.def.Name, Node: n, Generation: inst.Generation, Retry: backoff.After(inst.Again, m.now), Reason: why})
+	m.res.Decisions = append(m.res.Decisions, Decision{Op: OpGiveUp, Group: g.def.Name, Node: n, Generation: inst.Generation, Retry: retryAfter(inst.Again, m.now), Reason: why})
 }
 
 // instanceInError returns what a failed instance of a concurrent group waits for, or "" if it is retried now.
@@ -38,7 +37,7 @@ func (m *model) instanceInError(inst *state.Instance) string {
 	if r == nil || r.At.IsZero() {
 		return "it is in ERROR there until the node joins again, or until clmgr clear or clmgr online"
 	}
-	if backoff.Due(r, m.now) {
+	if retryDue(r, m.now) {
 		return ""
 	}
 	m.wake(r.At)
@@ -48,8 +47,8 @@ func (m *model) instanceInError(inst *state.Instance) string {
 // lookAtRetry decides whether a group in ERROR is retried now or, if not, when.
 func (m *model) lookAtRetry(g *group) {
 	var at time.Time
-	if g.retries, at = backoff.Retries(g.def, g.st, m.now); !at.IsZero() {
-		g.retries = backoff.HeardAgain(m.v, g.def, g.st)
+	if g.retries, at = Retries(g.def, g.st, m.now); !at.IsZero() {
+		g.retries = heardAgain(m.v, g.def, g.st)
 		m.wake(at)
 	}
 }

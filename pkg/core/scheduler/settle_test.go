@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -98,7 +97,7 @@ func TestRandomMixesSettle(t *testing.T) {
 			w := &mixWorld{planWorld: newPlanWorld(t, randomCluster(r))}
 			for step := range 30 {
 				c := randomStep(r, w.s)
-				if tried := (rehearsal.Run{State: w.s, Now: start}); step > 0 && Admit(w.s, &c, start).Refused == "" && tried.Apply(c) {
+				if tried := (Rehearsal{State: w.s, Now: start}); step > 0 && Admit(w.s, &c, start).Refused == "" && tried.Apply(c) {
 					w.do(c)
 					w.story = append(w.story, asJSON(c))
 				}

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -21,6 +20,6 @@ func (o *Outlook) StartsSoon(name string) bool {
 	if to, _ := o.after(n, name); to == "" {
 		return false
 	}
-	_, certain := proof.When(v, n, inst, now)
-	return certain || proof.FenceAtWork(v, n)
+	_, certain := whenProven(v, n, inst, now)
+	return certain || fenceAtWork(v, n)
 }

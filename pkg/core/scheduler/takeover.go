@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -98,7 +97,7 @@ func (f *gapFinder) crash(k int) {
 			if gap, lasts := f.explain(after, g, n); lasts {
 				f.gaps[g.def.Name] = gap
 			}
-		case !proof.Unaided(f.before.v, n, was.inst):
+		case !provenUnaided(f.before.v, n, was.inst):
 			f.gaps[g.def.Name] = Gap{Node: n.Name, Why: "the cluster could not be sure that " + n.Name +
 				" is off, because its watchdog does not guarantee that and no fence device for it answers",
 				Advice: "Give it a watchdog device or a working fence device. To see what is missing", Command: "clmgr verify cluster"}

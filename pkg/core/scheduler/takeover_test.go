@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -124,7 +123,7 @@ func TestFailedStartKeepsItsCause(t *testing.T) {
 	const cause = `"ocf-exit-reason:In PostgreSQL 12 and later, recovery.conf is no longer supported; remove it from the data directory"`
 	g := &state.Group{Tried: []string{"n1"}, Instances: map[string]*state.Instance{
 		"n1": {Sentence: strings.Repeat("ocf_agent pg could not be acquired: ", 10) + cause}}}
-	if got := record.Failure(g, "n1"); !strings.HasPrefix(got, " (ocf_agent pg") || !strings.HasSuffix(got, cause+")") {
+	if got := describeFailure(g, "n1"); !strings.HasPrefix(got, " (ocf_agent pg") || !strings.HasSuffix(got, cause+")") {
 		t.Errorf("%q", got)
 	}
 }

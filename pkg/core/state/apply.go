@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Apply returns the state after the entry, and the entry's result. It never changes s. See the package comment for its
@@ -393,7 +393,7 @@ func withSorted(list []string, name string) []string {
 }
 
 func bounded(s string) string {
-	return shorten.Middle(s, maxSentence)
+	return phrase.ShortenMiddle(s, maxSentence)
 }
 
 // each calls f for every group whose list has the node, in the definition's order.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
-	"github.com/holdfast-ha/holdfast/pkg/core/state/firing"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
@@ -314,7 +313,7 @@ func (t *tx) fitTimers(old, d *cluster.Definition) {
 				continue
 			}
 		}
-		now[rule.Name] = &Timer{Name: rule.Name, Due: firing.Next(rule, t.at())}
+		now[rule.Name] = &Timer{Name: rule.Name, Due: nextFiring(rule, t.at())}
 	}
 	t.s.Timers, t.ownMaps.timers = now, true
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/state/firing"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
@@ -390,7 +389,7 @@ func (t *tx) timerFired(c *TimerFired) {
 		if t.at().After(after) {
 			after = t.at() // missed firings count as one
 		}
-		t.timers()[c.Timer] = &Timer{Name: c.Timer, Fired: c.Due, Due: firing.Next(*rule, after)}
+		t.timers()[c.Timer] = &Timer{Name: c.Timer, Fired: c.Due, Due: nextFiring(*rule, after)}
 		t.event(EventTimer, "", "", "the fallback timer %s has fired", c.Timer)
 	}
 }

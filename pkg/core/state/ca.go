@@ -2,8 +2,6 @@ package state
 
 import (
 	"slices"
-
-	"github.com/holdfast-ha/holdfast/pkg/core/state/authority"
 )
 
 // The cluster's CA is replaced while the cluster runs, in four steps that the log decides (pkg/daemon/membership/keys/doc.go):
@@ -20,18 +18,6 @@ import (
 // let in: the new CA's certificates are shown only when all members trust it, and the old one is forgotten only when
 // all show the new one's. A member that is away holds the next step up, not the cluster. Only the operator's word
 // leaves it out; to the cluster it is then a node that is silent, and its lease runs out as any other's does.
-
-// CA is the record of the cluster's CAs.
-type CA = authority.CA
-
-// NextCA is the CA that a rotation brings in.
-type NextCA = authority.NextCA
-
-// CAStep is one step of a rotation.
-type CAStep = authority.Step
-
-// CAStepName names a step.
-type CAStepName = authority.StepName
 
 // The steps. A member proposes hold itself, and the operator proposes without.
 const (

@@ -3,8 +3,6 @@ package state
 import (
 	"maps"
 	"slices"
-
-	"github.com/holdfast-ha/holdfast/pkg/core/state/clients"
 )
 
 // The log decides which client certificates (of administrators' workstations and programs) are valid. A certificate is
@@ -15,16 +13,6 @@ import (
 //
 // Safety. Nothing here touches a lease, a vote or an instance. Expiry uses the nodes' wall clocks. A wrong clock admits
 // a client for longer or locks it out, but starts and stops nothing.
-
-// A Client is a valid client certificate or a login.
-type Client = clients.Client
-
-// ClientAdd allows a certificate or a login. It is refused if the name already has an unexpired one, or if there are
-// too many clients.
-type ClientAdd = clients.Add
-
-// LoginOpen redeems a login link. It is refused if the link was used, has expired or was deleted.
-type LoginOpen = clients.Open
 
 // ClientDelete revokes client certificates. It is refused as a whole if one of the names has none.
 type ClientDelete struct {
@@ -48,7 +36,7 @@ func (t *tx) clients() map[string]*Client {
 }
 
 func (t *tx) clientAdd(c *ClientAdd) {
-	list := clients.List(t.s.Clients)
+	list := ClientList(t.s.Clients)
 	if why := list.Refuses(c, t.at()); why != "" {
 		t.refuse("%s", why)
 		return
@@ -63,15 +51,15 @@ func (t *tx) clientAdd(c *ClientAdd) {
 	added := &Client{Name: c.Name, Role: c.Role, Number: t.e.Index, Key: c.Key, Since: t.at(), Expires: c.Expires,
 		By: t.e.Command.By, URL: c.URL}
 	if c.Login {
-		added.Login = clients.Link
+		added.Login = LoginLink
 	}
 	t.clients()[c.Name] = added
 	t.event(EventCertificate, "", "", "client %s has the role %s with %s %d until %s (by %s)",
-		c.Name, c.Role, added.Kind(), t.e.Index, clients.Day(c.Expires), t.e.Command.By)
+		c.Name, c.Role, added.Kind(), t.e.Index, ClientDay(c.Expires), t.e.Command.By)
 }
 
 func (t *tx) loginOpen(c *LoginOpen) {
-	login, why := clients.List(t.s.Clients).Opened(c, t.at())
+	login, why := ClientList(t.s.Clients).Opened(c, t.at())
 	if why != "" {
 		t.refuse("%s", why)
 		return

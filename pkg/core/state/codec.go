@@ -7,9 +7,6 @@ import (
 	"reflect"
 	"strings"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/core/state/envelope"
-	"github.com/holdfast-ha/holdfast/pkg/core/state/ring"
 )
 
 // Size limits for decoding.
@@ -17,9 +14,6 @@ const (
 	maxCommand  = 4 << 20  // bytes of one encoded command
 	maxSnapshot = 64 << 20 // bytes of an encoded state
 )
-
-// ErrUnknown is wrapped by decoding errors for data that a newer version wrote. The caller must stop rather than guess.
-var ErrUnknown = envelope.ErrUnknown
 
 // Encode serialises a command for the log.
 func (c *Command) Encode() ([]byte, error) {
@@ -33,7 +27,7 @@ func (c *Command) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the command: %w", err)
 	}
-	out, err := json.Marshal(envelope.Envelope{Format: formatOf(c), Command: body})
+	out, err := json.Marshal(envelope{Format: formatOf(c), Command: body})
 	if err != nil {
 		return nil, fmt.Errorf("encode the command: %w", err)
 	}
@@ -49,12 +43,12 @@ func DecodeCommand(b []byte) (*Command, error) {
 	if len(b) > maxCommand {
 		return nil, fmt.Errorf("decode the command: %d bytes are over the limit of %d", len(b), maxCommand)
 	}
-	env, err := envelope.Open(b, Format)
+	env, err := openEnvelope(b, Format)
 	if err != nil {
 		return nil, fmt.Errorf("decode the command: %w", err)
 	}
 	var c Command
-	if err := envelope.Strict(env.Command, &c); err != nil {
+	if err := decodeStrictly(env.Command, &c); err != nil {
 		return nil, fmt.Errorf("decode the command: %w", err)
 	}
 	if c.kind() == "" {
@@ -80,7 +74,7 @@ func (s *State) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the state: %w", err)
 	}
-	return json.Marshal(envelope.Envelope{Format: formatOf(s), State: body})
+	return json.Marshal(envelope{Format: formatOf(s), State: body})
 }
 
 // Decode decodes the output of Encode in this or an older format.
@@ -88,12 +82,12 @@ func Decode(b []byte) (*State, error) {
 	if len(b) > maxSnapshot {
 		return nil, fmt.Errorf("decode the state: %d bytes are over the limit of %d", len(b), maxSnapshot)
 	}
-	env, err := envelope.Open(b, Format)
+	env, err := openEnvelope(b, Format)
 	if err != nil {
 		return nil, fmt.Errorf("decode the state: %w", err)
 	}
 	in := snapshot{State: New()}
-	if err := envelope.Strict(env.State, &in); err != nil {
+	if err := decodeStrictly(env.State, &in); err != nil {
 		return nil, fmt.Errorf("decode the state: %w", err)
 	}
 	if in.State == nil {
@@ -104,8 +98,8 @@ func Decode(b []byte) (*State, error) {
 	}
 	convertState(in.State)
 	in.State.Format, in.State.Definition = Format, in.State.Definition.Indexed()
-	in.State.events = ring.Of(in.Events, maxEvents)
-	in.State.applied = ring.Of(in.Applied, maxAppliedIDs)
+	in.State.events = ringOf(in.Events, maxEvents)
+	in.State.applied = ringOf(in.Applied, maxAppliedIDs)
 	return in.State, nil
 }
 

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-
-	"github.com/holdfast-ha/holdfast/pkg/core/state/ring"
 )
 
 func TestDecodeRefusesUnknownData(t *testing.T) {
@@ -82,7 +80,7 @@ func TestHistoryIsBounded(t *testing.T) {
 		l.ok(Command{Note: &Note{Event: "server_restart", Node: "n1", Group: "a", Sentence: strings.Repeat("ä", 1000)}})
 	}
 	ev := l.s.Events(0)
-	if len(ev) < maxEvents || len(ev) >= maxEvents+ring.Block {
+	if len(ev) < maxEvents || len(ev) >= maxEvents+RingBlock {
 		t.Fatalf("%d events are kept", len(ev))
 	}
 	for i := 1; i < len(ev); i++ {

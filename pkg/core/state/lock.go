@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/state/locks"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
@@ -16,7 +15,6 @@ const (
 	MaxNodeLockSessions = 512  // per node
 	MaxSessionLocks     = 64   // held or waited for by one session
 	MaxLockWaiters      = 512  // per lock
-	MaxLockName         = locks.MaxName
 	MinLockTTL          = 5 * time.Second
 	MaxLockTTL          = 10 * time.Minute
 )
@@ -38,45 +36,6 @@ type Locks struct {
 	Sessions map[string]*LockSession `json:"sessions,omitempty"`
 	Locks    map[string]*Lock        `json:"locks,omitempty"` // those that are held or waited for
 }
-
-// LockSession is a client that may hold locks.
-type LockSession = locks.Session
-
-// Lock is a named lock.
-type Lock = locks.Lock
-
-// LockShare is one session's part in a lock.
-type LockShare = locks.Share
-
-// LockMode is exclusive or shared.
-type LockMode = locks.Mode
-
-// The modes of a lock.
-const (
-	LockExclusive = locks.Exclusive
-	LockShared    = locks.Shared
-)
-
-// GoodLockName reports whether name is a valid lock name; see locks.GoodName.
-func GoodLockName(name string) bool { return locks.GoodName(name) }
-
-// LockOpen opens a session.
-type LockOpen = locks.Open
-
-// LockClose closes a session.
-type LockClose = locks.Close
-
-// LockAcquire asks for a lock.
-type LockAcquire = locks.Acquire
-
-// LockRelease gives a lock back.
-type LockRelease = locks.Release
-
-// LockBreak takes a lock from its holders.
-type LockBreak = locks.Break
-
-// LocksEnd ends a node's sessions.
-type LocksEnd = locks.End
 
 // Lock returns a lock, or nil if it is neither held nor waited for.
 func (s *State) Lock(name string) *Lock {
@@ -167,7 +126,7 @@ func (t *tx) lockOpen(c *LockOpen) {
 		}
 	}
 	switch {
-	case !locks.GoodSession(c.Session):
+	case !goodLockSession(c.Session):
 		t.refuse("the id of a lock session has 16 to 64 letters and digits")
 	case c.TTL < MinLockTTL || c.TTL > MaxLockTTL:
 		t.refuse("the TTL of a lock session is from %v to %v", MinLockTTL, MaxLockTTL)
@@ -414,5 +373,5 @@ func (s *State) checkLocks() string {
 	if s.Locks == nil {
 		return ""
 	}
-	return locks.Check(s.Locks.Sessions, s.Locks.Locks)
+	return CheckLocks(s.Locks.Sessions, s.Locks.Locks)
 }

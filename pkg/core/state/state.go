@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
-	"github.com/holdfast-ha/holdfast/pkg/core/state/ring"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
@@ -84,8 +83,8 @@ type State struct {
 	// KeptVersion is the newest definition that was made active with Keep.
 	KeptVersion uint64 `json:"kept_version,omitempty"`
 
-	events  ring.Ring[Event]
-	applied ring.Ring[appliedID]
+	events  Ring[Event]
+	applied Ring[appliedID]
 }
 
 // New returns the state before the first entry.

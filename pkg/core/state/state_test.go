@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/state/ring"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
@@ -63,7 +62,7 @@ func (l *log) refused(c Command) string {
 // strip removes the fields that every entry changes.
 func strip(s *State) *State {
 	c := *s
-	c.Index, c.Term, c.applied = 0, 0, ring.Ring[appliedID]{}
+	c.Index, c.Term, c.applied = 0, 0, Ring[appliedID]{}
 	return &c
 }
 

@@ -1,4 +1,4 @@
-// Package consent weighs the advice against what an operator asks for: a request, a change or an update. Package
+// Package advice weighs the advice against what an operator asks for: a request, a change or an update. Package
 // objection has the table.
 package advice
 

@@ -1,4 +1,4 @@
-// Package server serves the daemon's API as HTTP with JSON. On the local unix socket, the kernel identifies the
+// Package apiserver serves the daemon's API as HTTP with JSON. On the local unix socket, the kernel identifies the
 // callers. Clients that are not nodes connect over TLS and are identified by their certificates.
 //
 // The server identifies the caller, checks its role, limits how much it reads, writes one audit line for each attempted

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A route pairs a call with the function that answers it. Question is a pointer to the request value.
@@ -225,7 +225,7 @@ func (c *call) read(rt route) (any, error) {
 }
 
 func bounded(s string, n int) string {
-	return shorten.Middle(s, n)
+	return phrase.ShortenMiddle(s, n)
 }
 
 // answer encodes an answer, releases the slot, and then sends it, so that a slow reader does not hold a processor.

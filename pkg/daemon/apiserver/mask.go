@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Only administrators see arguments, parameters and the output of programs. All that the server sends passes marshal,
@@ -19,7 +19,7 @@ import (
 
 // screen returns what hides them from the caller, or nil if the caller may see them. A login never may, because its
 // answers pass through a shared console.
-func (c *call) screen() *scrub.Screen {
+func (c *call) screen() *redact.Screen {
 	if c.who.Role.Allows(api.RoleAdmin) && !c.login {
 		return nil
 	}
@@ -31,10 +31,10 @@ func (c *call) screen() *scrub.Screen {
 type screens struct {
 	mu     sync.Mutex
 	from   []*cluster.Definition
-	screen scrub.Screen
+	screen redact.Screen
 }
 
-func (s *screens) of(definitions []*cluster.Definition) scrub.Screen {
+func (s *screens) of(definitions []*cluster.Definition) redact.Screen {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Equal(s.from, definitions) {
@@ -42,7 +42,7 @@ func (s *screens) of(definitions []*cluster.Definition) scrub.Screen {
 		for _, d := range definitions {
 			values = append(values, d.PrivateValues()...)
 		}
-		s.from, s.screen = definitions, scrub.NewScreen(values)
+		s.from, s.screen = definitions, redact.NewScreen(values)
 	}
 	return s.screen
 }
@@ -64,7 +64,7 @@ func (c *call) marshal(answer any) ([]byte, error) {
 
 // marshal encodes a value behind a screen, if there is one. What looks like a password is masked even for
 // administrators, whose output often ends up in logs.
-func marshal(answer any, screen *scrub.Screen) (b []byte, err error) {
+func marshal(answer any, screen *redact.Screen) (b []byte, err error) {
 	if screen != nil {
 		if answer, err = public(answer); err != nil {
 			return nil, err
@@ -73,7 +73,7 @@ func marshal(answer any, screen *scrub.Screen) (b []byte, err error) {
 	if b, err = json.Marshal(answer); screen != nil {
 		b = screen.JSON(b)
 	}
-	return scrub.JSON(b), err
+	return redact.JSON(b), err
 }
 
 // public hides what answers have outside of quotes.
@@ -115,7 +115,7 @@ func publicDefinition(text string) (string, error) {
 // publicEvent hides the text of a user's event, which is what its condition has printed.
 func publicEvent(e api.Event) api.Event {
 	if head, _, found := strings.Cut(e.Sentence, ": "); found && e.Kind == cluster.UserEventName {
-		e.Sentence = head + ": " + scrub.Masked + scrub.ForAdministrators
+		e.Sentence = head + ": " + redact.Masked + redact.ForAdministrators
 	}
 	return e
 }
@@ -127,7 +127,7 @@ const freeCommand = "free command "
 func withoutArguments(what string) string {
 	command, isFree := strings.CutPrefix(what, freeCommand)
 	if program, _, more := strings.Cut(command, " "); isFree && more {
-		return freeCommand + program + " " + scrub.Masked + scrub.ForAdministrators
+		return freeCommand + program + " " + redact.Masked + redact.ForAdministrators
 	}
 	return what
 }
@@ -137,5 +137,5 @@ func PublicRecord(_ []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() != slog.KindString {
 		return a
 	}
-	return slog.String(a.Key, scrub.Screen{}.Message(withoutArguments(a.Value.String())))
+	return slog.String(a.Key, redact.Screen{}.Message(withoutArguments(a.Value.String())))
 }

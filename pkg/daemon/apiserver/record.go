@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // A recorder writes the audit log of attempted writes, whose files are bounded. Repeated refused calls must not push
@@ -153,7 +153,7 @@ func (s *Server) record(rt route, c *call, answer any, err error, took time.Dura
 	}
 	// An unknown outcome or a partial success may be a change, so neither is ever omitted.
 	refused := index == 0 && (result == "refused" || err != nil && api.CodeOf(err) != api.CodeUncertain && api.CodeOf(err) != api.CodeInternal)
-	what, detail := scrub.Sentence(c.note), scrub.Sentence(detail)
+	what, detail := redact.Sentence(c.note), redact.Sentence(detail)
 	if refused {
 		what = bounded(what, maxRefused)
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // watched caches the newest encoded status for long polls. All watchers wake at once and would otherwise each build and
@@ -23,7 +23,7 @@ type watched struct {
 // Its time field shows when it was built.
 const watchedAge = 200 * time.Millisecond
 
-func (w *watched) status(b Backend, screen *scrub.Screen) (encoded, error) {
+func (w *watched) status(b Backend, screen *redact.Screen) (encoded, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	instance, version := b.Version()

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Group is the local state of one group on this node.
@@ -113,7 +113,7 @@ func (gs *Groups) StopLocal(view *state.State, a nodeplan.LocalAction) {
 		news := false
 		if g.Known.Foreign, news = g.Known.Foreign.Again(gs.Now()); news {
 			gs.Log().Error(a.Reason, "group", a.Group, "what", g.sentence)
-			gs.Submit(&state.Command{Note: &state.Note{Event: state.EventForeignResource, Node: gs.Name(), Group: a.Group, Sentence: a.Reason + text.Colon(g.sentence)}})
+			gs.Submit(&state.Command{Note: &state.Note{Event: state.EventForeignResource, Node: gs.Name(), Group: a.Group, Sentence: a.Reason + phrase.Colon(g.sentence)}})
 		}
 	}
 	g.stopSince, g.Known.StopFor, g.stopsForeign = a.Since, "", a.Foreign

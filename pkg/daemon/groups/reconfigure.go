@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // This file applies definition changes to running groups. Package reconfig decides what stops and starts, a changeJob
@@ -255,7 +255,7 @@ func (cs *Changes) notePart(g *Group, j *changeEnd, p *reconfig.Part) {
 	r := j.Resource[p]
 	f, failed := j.faults[p]
 	note := func(event, sentence string) {
-		cs.Submit(&state.Command{Note: &state.Note{Event: event, Node: cs.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
+		cs.Submit(&state.Command{Note: &state.Note{Event: event, Node: cs.Name(), Group: r.Group, Sentence: redact.ForLog(sentence)}})
 	}
 	switch {
 	case p.Fate == reconfig.Kept && j.done[p]:

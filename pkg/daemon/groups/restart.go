@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // The operator may restart a group's applications in place, without touching its addresses and disks. The request is
@@ -147,7 +147,7 @@ func (e *restartEnd) say(node string, runs []string) {
 	for _, name := range slices.Sorted(maps.Keys(e.failed)) {
 		out = append(out, "application "+name+" could not be started again on "+node+": "+e.failed[name])
 	}
-	e.sentence = text.ForLog(strings.Join(out, "; "))
+	e.sentence = redact.ForLog(strings.Join(out, "; "))
 }
 
 // finishRestart restarts the monitors. If an application did not start, its monitor handles that like any other

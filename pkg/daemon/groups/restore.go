@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
@@ -20,7 +20,7 @@ import (
 // What is done about a resource that is not as it must be (resourcewatch.go):
 //
 //   - An address, an export or a disk's device that is gone is put back, with one event. What cannot be put back, or is taken away
-//     again at once, moves the group if that passes package gate.
+//     again at once, moves the group if that passes package scheduler.
 //   - A file system that is gone is mounted again, and everything of the group that was acquired after it is stopped before and started
 //     after: an application goes on with files that it had open, and makes new ones in the empty directory below. Mounted under a running
 //     database that would split its data. When it is gone once more on this node the group moves.
@@ -91,8 +91,8 @@ func (b *lossRecord) remedyFor(list []Finding, now lease.Instant, patience time.
 	if len(b.back) > 0 && now.Sub(b.back[len(b.back)-1]) > restoreHolds {
 		b.back = nil
 	}
-	missing := gate.Case{Holds: b.since != 0, Lasted: now.Sub(b.since), Patience: limit, Refuge: refuge != ""}
-	removed := gate.Case{Holds: len(b.back) >= restoresMany, Patience: limit, Refuge: refuge != ""}
+	missing := scheduler.StopCase{Holds: b.since != 0, Lasted: now.Sub(b.since), Patience: limit, Refuge: refuge != ""}
+	removed := scheduler.StopCase{Holds: len(b.back) >= restoresMany, Patience: limit, Refuge: refuge != ""}
 	if removed.Holds {
 		removed.Lasted = now.Sub(b.back[0])
 	}
@@ -225,8 +225,8 @@ func (l *Losses) reconcileLosses(view *state.State, name string, list []Finding,
 	}
 	spare, list := splitSpare(list, l.waiting.in(name))
 	record := l.found.recordOf(name, i.Generation)
-	refuge := gate.Refuge(view, name, l.Name(), false)
-	what, why := record.remedyFor(list, now, gate.Patience(view, l.Name()), refuge)
+	refuge := scheduler.Refuge(view, name, l.Name(), false)
+	what, why := record.remedyFor(list, now, scheduler.StopPatience(view, l.Name()), refuge)
 	if failed := l.found.failedRemount(list, i.Generation); failed != "" && refuge != "" {
 		what, why = doGiveUp, failed // another attempt here would only prolong the outage
 	}

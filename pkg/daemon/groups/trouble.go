@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Faults of the applications that run here are visible to every node. A fault goes into the log, and is cleared when its
@@ -31,7 +31,7 @@ func (g *Group) trouble(app string, t appTrouble) {
 
 // asLogged returns a text as the log will store it. Otherwise a report that is repeated until the log shows it would be
 // repeated for ever.
-func asLogged(s string) string { return strings.ToValidUTF8(text.ForLog(s), "\uFFFD") }
+func asLogged(s string) string { return strings.ToValidUTF8(redact.ForLog(s), "\uFFFD") }
 
 // inherit takes over the previous daemon's reports about applications that are still running.
 func (g *Group) inherit(i state.Instance) {

@@ -43,7 +43,7 @@
 //     deadman's socket).
 //   - pkg/daemon/liveness/arming, `run` of the guard (started by `keep`): resets the node if the lease is over and the deadman
 //     has not done so (waits for a timer).
-//   - pkg/daemon/witness, Run of Pulse: on a witness, instead of the two above: makes its lease requests (waits for a
+//   - pkg/daemon, Run of Pulse: on a witness, instead of the two above: makes its lease requests (waits for a
 //     timer).
 //   - pkg/daemon, watchLeadership: takes each term in which this node leads (waits for the log).
 //   - pkg/daemon/membership/repodisk, keepVoter: starts, stops and moves the voter's process (waits for a timer, the process).
@@ -61,7 +61,7 @@
 //   - pkg/daemon/network/interfaces, `probe`: probes the networks' targets (waits for a timer, sockets).
 //   - pkg/daemon/network/prober, Keep: sends the probes that are due; each ping and connection has a goroutine (waits
 //     for a timer, an overdue call).
-//   - pkg/daemon/network/quality, pkg/daemon/network/quality/paths, Keep: judge the prober's table, and ask other nodes for their figures (waits for
+//   - pkg/daemon/network/quality, pkg/daemon/network/quality, Keep: judge the prober's table, and ask other nodes for their figures (waits for
 //     a timer).
 //   - pkg/daemon/groups/conditions, one for each condition: runs its checks, and hands the results to the loop (waits for a
 //     timer, programs, the end of a process).

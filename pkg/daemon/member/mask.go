@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // encodeMasked encodes a command for the log, masking secrets in its messages, from which events, the status and
@@ -16,12 +16,12 @@ func encodeMasked(c *state.Command) ([]byte, error) {
 	if c.Create != nil || c.SetDefinition != nil || c.Stage != nil { // an agent's parameter may be called "message"
 		return b, err
 	}
-	return scrub.JSON(b), err
+	return redact.JSON(b), err
 }
 
 // maskedNote returns a note as the log will store it.
 func maskedNote(n state.Note) *state.Note {
-	n.Sentence = scrub.Sentence(n.Sentence)
+	n.Sentence = redact.Sentence(n.Sentence)
 	return &n
 }
 
@@ -31,7 +31,7 @@ func maskedConcerns(list []concern.Concern) []concern.Concern {
 	list = slices.Clone(list)
 	for range 2 {
 		for i := range list {
-			list[i].What, list[i].Why = scrub.Sentence(list[i].What), scrub.Sentence(list[i].Why)
+			list[i].What, list[i].Why = redact.Sentence(list[i].What), redact.Sentence(list[i].Why)
 		}
 		list = concern.Tidy(list)
 	}

@@ -1,4 +1,4 @@
-// Package fence switches nodes off through fence agents: programs with the public interface of the fence-agents
+// Package fenceagent switches nodes off through fence agents: programs with the public interface of the fence-agents
 // project, which take name=value lines on standard input and answer with their exit status.
 //
 // A node counts as off only when the agent's off action has succeeded and its status action then reports off. An

@@ -15,6 +15,8 @@ import (
 	"syscall"
 
 	"github.com/pkg/sftp"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // ErrOtherCluster means that a store is read-only because it belongs to another cluster.
@@ -42,13 +44,13 @@ func (s *Store) Adopt() error {
 	if err != nil {
 		return err
 	}
-	kept := map[Subject]bool{}
+	kept := map[catalog.Subject]bool{}
 	for _, i := range slices.Backward(images) {
 		if !i.State.Counts() || kept[i.Subject] {
 			continue
 		}
 		kept[i.Subject] = !i.Sudden() // the previous image may be the last useful one
-		if _, err := s.update(i.Ref(), func(i *Image) error { i.Keep = true; return nil }); err != nil {
+		if _, err := s.update(i.Ref(), func(i *catalog.Image) error { i.Keep = true; return nil }); err != nil {
 			return err
 		}
 	}
@@ -72,7 +74,7 @@ func Probe(ctx context.Context, where, owner string, ssh ...string) error {
 	}
 	defer at.close()
 	s, err := open(at, owner)
-	fresh := errors.Is(err, ErrNoStore)
+	fresh := errors.Is(err, catalog.ErrNoStore)
 	if err != nil && !fresh || err == nil && s.Writable() != nil {
 		return err
 	}

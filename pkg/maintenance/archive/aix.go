@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // An AIXImage is written by AIX's own programs: mksysb for the root volume group, or savevg for any other. Only AIX can
@@ -22,7 +24,7 @@ import (
 type AIXImage struct {
 	VolumeGroup string // empty for the root volume group
 	// Shell runs a shell command on the machine being backed up. If nil, commands run locally.
-	Shell func(line string, judge func(int, *Output) (Report, error)) Command
+	Shell func(line string, judge func(int, *Output) (catalog.Report, error)) Command
 	Root  string // location of the system's files; / if empty
 }
 
@@ -43,9 +45,9 @@ func (a AIXImage) Program() string {
 func (a AIXImage) group() string { return cmp.Or(a.VolumeGroup, "rootvg") }
 
 // Write creates the image. It skips the files listed in /etc/exclude.rootvg or /etc/exclude.VG.
-func (a AIXImage) Write(ctx context.Context, path string) (Report, error) {
+func (a AIXImage) Write(ctx context.Context, path string) (catalog.Report, error) {
 	if err := errors.Join(a.checkLimit(ctx), a.outside(ctx, path)); err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	// -p: no packing. A file that changes while it is packed can spoil the image, with exit status 0 (APAR IZ77870).
 	// -X: enlarge /tmp if the program's own files do not fit there.
@@ -60,16 +62,16 @@ func (a AIXImage) Write(ctx context.Context, path string) (Report, error) {
 	}
 	report, err := a.command(program, judgeAIX(program), args...).run(ctx, bytes.NewReader(nil))
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
-	listed := func(status int, output *Output) (Report, error) {
+	listed := func(status int, output *Output) (catalog.Report, error) {
 		if first, _ := output.Lines(); status != 0 || !slices.ContainsFunc(first, func(l string) bool { return strings.HasPrefix(l, aixListHead) }) {
-			return Report{}, fmt.Errorf("the image cannot be listed (lsmksysb has exit status %d)%s", status, output.Tail())
+			return catalog.Report{}, fmt.Errorf("the image cannot be listed (lsmksysb has exit status %d)%s", status, output.Tail())
 		}
-		return Report{}, nil
+		return catalog.Report{}, nil
 	}
 	if _, err := a.command("lsmksysb", listed, append(slices.Clone(kind), "-l", "-f", path)...).run(ctx, bytes.NewReader(nil)); err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	return report, a.restoreOne(ctx, path, data, kind)
 }
@@ -110,17 +112,17 @@ func (a AIXImage) restoreOne(ctx context.Context, path, data string, kind []stri
 }
 
 // command runs a program with no file size limit. On AIX the default limit is 1 GiB.
-func (a AIXImage) command(name string, judge func(int, *Output) (Report, error), args ...string) Command {
+func (a AIXImage) command(name string, judge func(int, *Output) (catalog.Report, error), args ...string) Command {
 	line := "ulimit -f unlimited 2>/dev/null; export LC_ALL=C PATH=$PATH:/usr/sbin; " + name
 	for _, arg := range args {
 		line += " " + Quote(arg)
 	}
 	if judge == nil {
-		judge = func(status int, output *Output) (Report, error) {
+		judge = func(status int, output *Output) (catalog.Report, error) {
 			if status != 0 {
-				return Report{}, fmt.Errorf("%s has failed with exit status %d%s", name, status, output.Tail())
+				return catalog.Report{}, fmt.Errorf("%s has failed with exit status %d%s", name, status, output.Tail())
 			}
-			return Report{}, nil
+			return catalog.Report{}, nil
 		}
 	}
 	if a.Shell != nil {
@@ -143,21 +145,21 @@ func (a AIXImage) remove(ctx context.Context, dir string) {
 
 // judgeAIX checks both the message and the exit status. Whenever a temporary file has vanished, a warning that some
 // files were not archived replaces the success message. Write then still lists the image and restores from it.
-func judgeAIX(program string) func(int, *Output) (Report, error) {
-	return func(status int, output *Output) (Report, error) {
+func judgeAIX(program string) func(int, *Output) (catalog.Report, error) {
+	return func(status int, output *Output) (catalog.Report, error) {
 		_, last := output.Lines()
 		said := func(id string) bool {
 			return slices.ContainsFunc(last, func(l string) bool { return strings.Contains(l, id) })
 		}
 		switch {
 		case said(aixLeftOut) && status <= 1:
-			return Report{Messages: last, Changed: 1}, nil // it does not say how many
+			return catalog.Report{Messages: last, Changed: 1}, nil // it does not say how many
 		case said(aixSuccess) && status == 0:
-			return Report{Messages: last}, nil
+			return catalog.Report{Messages: last}, nil
 		case said(aixSuccess):
-			return Report{}, fmt.Errorf("%s has failed with exit status %d, but reports success%s", program, status, output.Tail())
+			return catalog.Report{}, fmt.Errorf("%s has failed with exit status %d, but reports success%s", program, status, output.Tail())
 		}
-		return Report{}, fmt.Errorf("%s has failed with exit status %d, and does not report success%s", program, status, output.Tail())
+		return catalog.Report{}, fmt.Errorf("%s has failed with exit status %d, and does not report success%s", program, status, output.Tail())
 	}
 }
 
@@ -175,7 +177,7 @@ func (a AIXImage) checkLimit(ctx context.Context) error {
 type Staged struct {
 	by     AIXImage
 	dir    string
-	report Report
+	report catalog.Report
 }
 
 // Stage writes the image into its own directory, replacing anything that an earlier backup left there.
@@ -192,7 +194,7 @@ func (a AIXImage) Stage(ctx context.Context, dir string) (Staged, error) {
 }
 
 // Stream writes the image.
-func (s Staged) Stream(ctx context.Context, w io.Writer) (Report, error) {
+func (s Staged) Stream(ctx context.Context, w io.Writer) (catalog.Report, error) {
 	_, err := s.by.command("cat", nil, s.dir+"/image").Stream(ctx, w)
 	return s.report, err
 }

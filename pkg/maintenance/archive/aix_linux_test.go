@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // The programs are scripts that print what IBM's documentation and public outputs show.
@@ -47,7 +49,7 @@ func TestAIXImages(t *testing.T) {
 		}
 		s, about := newStore(t), system
 		about.Format = "mksysb"
-		image := AIXImage{VolumeGroup: c.vg, Root: root, Shell: func(line string, judge func(int, *Output) (Report, error)) Command {
+		image := AIXImage{VolumeGroup: c.vg, Root: root, Shell: func(line string, judge func(int, *Output) (catalog.Report, error)) Command {
 			return Command{Path: "sh", Args: []string{"-c", line}, Env: []string{"PATH=" + programs + ":" + searchPath}, Judge: judge}
 		}}
 		i, err := s.TakeFile(t.Context(), about, image.Write, Options{})

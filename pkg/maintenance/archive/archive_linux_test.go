@@ -17,7 +17,7 @@ func TestRoundTripWithEachCompression(t *testing.T) {
 	makeTree(t, source)
 	s, compressions := newStore(t), catalog.Compressions
 	if testing.Short() {
-		compressions = []Compression{Zstd}
+		compressions = []catalog.Compression{catalog.Zstd}
 	}
 	for _, c := range compressions {
 		image, err := s.Take(t.Context(), system, Files{Root: source}, Options{Compression: c})
@@ -26,13 +26,13 @@ func TestRoundTripWithEachCompression(t *testing.T) {
 			t.Fatalf("%s: %+v", image.State, image.Sum)
 		}
 		to := filepath.Join(t.TempDir(), "new")
-		restored, err := Restore(t.Context(), s, image.Ref(), Restoring{To: to, Node: "node1"})
+		restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Node: "node1"})
 		must(t, err)
 		if restored.Entries != image.Sum.Entries {
 			t.Errorf("%d of %d entries were restored", restored.Entries, image.Sum.Entries)
 		}
 		sameTrees(t, source, to)
-		if _, err := Prove(t.Context(), s, image.Ref(), t.TempDir(), Restoring{}); err != nil {
+		if _, err := Prove(t.Context(), s, image.Ref(), t.TempDir(), catalog.Restoring{}); err != nil {
 			t.Error(err)
 		}
 	}

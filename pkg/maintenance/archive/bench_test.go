@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // BenchmarkTake alternates with plain tar, which writes the same files to the same target. "of-tar" is the speed until
@@ -34,14 +36,14 @@ func BenchmarkTake(b *testing.B) {
 				must(b, os.Truncate(name, c.holes))
 			}
 		}
-		for _, packing := range []Compression{Plain, Gzip, Zstd} {
+		for _, packing := range []catalog.Compression{catalog.Plain, catalog.Gzip, catalog.Zstd} {
 			b.Run(c.name+"/"+string(packing), func(b *testing.B) {
 				s := newStore(b)
 				var tar, take, checked time.Duration
 				for b.Loop() {
 					target := filepath.Join(s.at.String(), "plain.tar")
 					args := []string{"--create", "--sparse", "--file=" + target, "--directory=" + source, "."}
-					if packing != Plain {
+					if packing != catalog.Plain {
 						args = append([]string{"--" + string(packing)}, args...)
 					}
 					start := time.Now()

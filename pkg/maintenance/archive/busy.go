@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/tee"
 )
 
 // tar can work for a long time without writing: if a file system cannot report holes, it first reads the whole of a
@@ -17,7 +15,7 @@ import (
 // progressOf returns a function that tells a stream's reader that the source is still working, and how often to call
 // it. The interval is 0 if the reader does not need to know.
 func progressOf(w io.Writer) (note func(), every time.Duration) {
-	if t, ok := w.(*tee.Tee); ok {
+	if t, ok := w.(*tee); ok {
 		return t.Progress()
 	}
 	return func() {}, 0

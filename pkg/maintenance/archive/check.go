@@ -15,19 +15,19 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/tee"
 )
 
 // check reads an image and verifies that it has the same bytes and the same files that Pack wrote. list is the list.gz
 // that Pack wrote. It returns the image's SHA-256 digest.
-func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (string, error) {
+func check(ctx context.Context, image, list io.Reader, sum catalog.Sum, o Options) (string, error) {
 	if o.Progress == nil {
 		o.Progress = &Progress{}
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	t := tee.New(ctx, 2, tee.Options{Bandwidth: o.Bandwidth, Idle: o.Idle})
+	t := newTee(ctx, 2, teeOptions{Bandwidth: o.Bandwidth, Idle: o.Idle})
 	go t.Watch(stop)
 
 	var work errgroup.Group
@@ -55,11 +55,11 @@ func check(ctx context.Context, image, list io.Reader, sum Sum, o Options) (stri
 	}
 	switch {
 	case size != sum.Size:
-		return "", fmt.Errorf("%w: it has %d bytes, but %d were written%s", ErrDamaged, size, sum.Size, because(content))
+		return "", fmt.Errorf("%w: it has %d bytes, but %d were written%s", catalog.ErrDamaged, size, sum.Size, because(content))
 	case crc.Sum32() != sum.Checksum:
-		return "", fmt.Errorf("%w: its checksum is not the one of what was written%s", ErrDamaged, because(content))
+		return "", fmt.Errorf("%w: its checksum is not the one of what was written%s", catalog.ErrDamaged, because(content))
 	case content != nil:
-		return "", fmt.Errorf("%w: %w", ErrDamaged, content)
+		return "", fmt.Errorf("%w: %w", catalog.ErrDamaged, content)
 	}
 	return hex.EncodeToString(digest.Sum(nil)), nil
 }
@@ -80,7 +80,7 @@ func because(err error) string {
 }
 
 // compare lists the content of an image and compares it with the list that was made when its source was read.
-func compare(image, list io.Reader, sum Sum, o Options) error {
+func compare(image, list io.Reader, sum catalog.Sum, o Options) error {
 	stored, err := gzip.NewReader(list)
 	if err != nil {
 		return fmt.Errorf("its list cannot be read: %w", err)

@@ -14,13 +14,14 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // A Source writes a stream once: the content of a backup.
 type Source interface {
 	// Stream writes everything to w and reports the outcome. After an error, the stream must not be used.
-	Stream(ctx context.Context, w io.Writer) (Report, error)
+	Stream(ctx context.Context, w io.Writer) (catalog.Report, error)
 }
 
 // A Command is a source whose standard output is the stream. It gets a clean environment. If ctx is done, all its
@@ -33,7 +34,7 @@ type Command struct {
 	Input string   // for Stream
 	Watch bool     // count its work as progress even while it writes nothing
 	// Judge interprets an exit status, given the program's standard error. If nil, only 0 means success.
-	Judge func(status int, output *Output) (Report, error)
+	Judge func(status int, output *Output) (catalog.Report, error)
 }
 
 // searchPath is where programs are looked up. On AIX, GNU's programs are in the first directory.
@@ -63,10 +64,10 @@ func (c Command) command(ctx context.Context) (*exec.Cmd, error) {
 }
 
 // Stream runs the command.
-func (c Command) Stream(ctx context.Context, w io.Writer) (Report, error) {
+func (c Command) Stream(ctx context.Context, w io.Writer) (catalog.Report, error) {
 	cmd, err := c.command(ctx)
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	progress, every := progressOf(w)
 	output := &Output{progress: progress}
@@ -76,7 +77,7 @@ func (c Command) Stream(ctx context.Context, w io.Writer) (Report, error) {
 	}
 	out, in, err := os.Pipe()
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	defer out.Close()
 	enlarge(in)
@@ -84,7 +85,7 @@ func (c Command) Stream(ctx context.Context, w io.Writer) (Report, error) {
 	err = cmd.Start()
 	in.Close()
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	stop := context.AfterFunc(ctx, func() { out.SetReadDeadline(time.Now()) }) // a process that has left the group may hold the pipe open
 	defer stop()
@@ -118,19 +119,19 @@ func (c Command) Run(ctx context.Context) (left bool, err error) {
 }
 
 // run runs the command with the given input, for its side effects.
-func (c Command) run(ctx context.Context, input io.Reader) (Report, error) {
+func (c Command) run(ctx context.Context, input io.Reader) (catalog.Report, error) {
 	cmd, err := c.command(ctx)
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	output := &Output{}
 	cmd.Stdout, cmd.Stderr = output, output
 	in, err := cmd.StdinPipe()
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	if err := cmd.Start(); err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	_, copied := io.CopyBuffer(struct{ io.Writer }{in}, struct{ io.Reader }{input}, make([]byte, 256<<10))
 	if in.Close(); errors.Is(copied, syscall.EPIPE) {
@@ -142,12 +143,12 @@ func (c Command) run(ctx context.Context, input io.Reader) (Report, error) {
 	return c.reportOf(ctx, cmd.Wait(), copied, output)
 }
 
-func (c Command) reportOf(ctx context.Context, ended, copied error, output *Output) (Report, error) {
+func (c Command) reportOf(ctx context.Context, ended, copied error, output *Output) (catalog.Report, error) {
 	if ctx.Err() != nil {
-		return Report{}, context.Cause(ctx)
+		return catalog.Report{}, context.Cause(ctx)
 	}
 	if copied != nil {
-		return Report{}, copied
+		return catalog.Report{}, copied
 	}
 	status := 0
 	var exit *exec.ExitError
@@ -155,20 +156,20 @@ func (c Command) reportOf(ctx context.Context, ended, copied error, output *Outp
 	case errors.As(ended, &exit) && exit.ExitCode() > 0:
 		status = exit.ExitCode()
 	case ended != nil:
-		return Report{}, fmt.Errorf("%s has failed: %w%s", c.Path, ended, output.Tail())
+		return catalog.Report{}, fmt.Errorf("%s has failed: %w%s", c.Path, ended, output.Tail())
 	}
 	if c.Judge != nil {
 		return c.Judge(status, output)
 	}
 	if status != 0 {
-		return Report{}, fmt.Errorf("%s has failed with exit status %d%s", c.Path, status, output.Tail())
+		return catalog.Report{}, fmt.Errorf("%s has failed with exit status %d%s", c.Path, status, output.Tail())
 	}
 	first, _ := output.Lines()
-	return Report{Messages: first}, nil
+	return catalog.Report{Messages: first}, nil
 }
 
 // Quote quotes s as a single shell word.
-func Quote(s string) string { return shellquote.Always(s) }
+func Quote(s string) string { return shellwords.Quote(s) }
 
 // counted lists GNU tar's messages about files that changed or vanished while they were read.
 var counted = []string{": file changed as we read it", ": File removed before we read it", "; padding with zeros"}

@@ -30,7 +30,7 @@ func Compare(ctx context.Context, list io.Reader, dir string) error {
 		return err
 	}
 	defer tree.Close()
-	for e, err := range Entries(list) {
+	for e, err := range listing.Entries(list) {
 		if err != nil {
 			return fmt.Errorf("the list cannot be read: %w", err)
 		}
@@ -55,7 +55,7 @@ func Compare(ctx context.Context, list io.Reader, dir string) error {
 }
 
 // differs describes how a file differs from its entry, or returns "" if it matches.
-func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
+func differs(e *listing.Entry, tree *target.Tree, buf []byte) (string, error) {
 	name := tree.Path(e.Name)
 	info, err := os.Lstat(name)
 	if err != nil {
@@ -64,9 +64,9 @@ func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
 	stat := info.Sys().(*syscall.Stat_t)
 	kind := e.Kind
 	switch kind {
-	case Sparse:
-		kind = File
-	case Hardlink:
+	case listing.Sparse:
+		kind = listing.File
+	case listing.Hardlink:
 		first, err := os.Lstat(tree.Path(e.Link))
 		if err != nil || !os.SameFile(info, first) {
 			return "it is not a hard link to " + e.Link, nil
@@ -78,25 +78,25 @@ func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
 		return fmt.Sprintf("it is a %s instead of a %s", kindOf(info), kind), nil
 	case int(stat.Uid) != e.UID || int(stat.Gid) != e.GID:
 		return fmt.Sprintf("its owner is %d:%d instead of %d:%d", stat.Uid, stat.Gid, e.UID, e.GID), nil
-	case kind != Symlink && int64(stat.Mode)&0o7777 != e.Mode:
+	case kind != listing.Symlink && int64(stat.Mode)&0o7777 != e.Mode:
 		return fmt.Sprintf("its mode is %04o instead of %04o", stat.Mode&0o7777, e.Mode), nil
 	case !info.ModTime().Equal(e.Modified):
 		return fmt.Sprintf("its time is %s instead of %s", info.ModTime().UTC(), e.Modified.UTC()), nil
 	}
 	switch kind {
-	case Symlink:
+	case listing.Symlink:
 		if link, err := os.Readlink(name); err != nil || link != e.Link {
 			return fmt.Sprintf("it points to %q instead of %q", link, e.Link), err
 		}
-	case Character, Block:
+	case listing.Character, listing.Block:
 		if d := listing.Device(int64(unix.Major(uint64(stat.Rdev))), int64(unix.Minor(uint64(stat.Rdev)))); d != e.Size {
 			return "it is another device", nil
 		}
-	case File:
+	case listing.File:
 		if info.Size() != e.Size {
 			return fmt.Sprintf("its size is %d instead of %d", info.Size(), e.Size), nil
 		}
-		digest, err := fileDigest(name, e.Kind == Sparse, e.Size, buf)
+		digest, err := fileDigest(name, e.Kind == listing.Sparse, e.Size, buf)
 		if err != nil || digest != e.Digest {
 			return "its content is different", err
 		}
@@ -107,20 +107,20 @@ func differs(e *Entry, tree *target.Tree, buf []byte) (string, error) {
 	return "", nil
 }
 
-func kindOf(info os.FileInfo) Kind {
+func kindOf(info os.FileInfo) listing.Kind {
 	switch m := info.Mode(); {
 	case m.IsRegular():
-		return File
+		return listing.File
 	case m.IsDir():
-		return Directory
+		return listing.Directory
 	case m&os.ModeSymlink != 0:
-		return Symlink
+		return listing.Symlink
 	case m&os.ModeCharDevice != 0:
-		return Character
+		return listing.Character
 	case m&os.ModeDevice != 0:
-		return Block
+		return listing.Block
 	case m&os.ModeNamedPipe != 0:
-		return FIFO
+		return listing.FIFO
 	}
 	return "socket"
 }

@@ -10,36 +10,38 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // window bounds the memory of zstd, when an image is written and when it is read.
 const window = 4 << 20
 
 // compress returns a writer that compresses into w. Its Close finishes the stream, but does not close w.
-func compress(ctx context.Context, c Compression, w io.Writer) (io.WriteCloser, error) {
+func compress(ctx context.Context, c catalog.Compression, w io.Writer) (io.WriteCloser, error) {
 	switch c {
-	case Gzip:
+	case catalog.Gzip:
 		return gzip.NewWriterLevel(w, gzip.BestSpeed+1)
-	case Zstd:
+	case catalog.Zstd:
 		return zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(window), zstd.WithEncoderConcurrency(2), zstd.WithEncoderCRC(true))
-	case Bzip2:
+	case catalog.Bzip2:
 		return startFilter(ctx, w, "bzip2", "-c")
 	}
 	return uncompressed{w}, nil
 }
 
 // decompress returns a reader that decompresses r.
-func decompress(c Compression, r io.Reader) (io.ReadCloser, error) {
+func decompress(c catalog.Compression, r io.Reader) (io.ReadCloser, error) {
 	switch c {
-	case Gzip:
+	case catalog.Gzip:
 		return gzip.NewReader(r)
-	case Zstd:
+	case catalog.Zstd:
 		d, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(2*window))
 		if err != nil {
 			return nil, err
 		}
 		return d.IOReadCloser(), nil
-	case Bzip2:
+	case catalog.Bzip2:
 		return io.NopCloser(bzip2.NewReader(r)), nil
 	}
 	return io.NopCloser(r), nil

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // BenchmarkSealing backs up the same files in turn plain, signed, and signed and encrypted. Each metric is a speed,
@@ -27,7 +29,7 @@ func BenchmarkSealing(b *testing.B) {
 			_, _ = random.Read(content[:c.size/2]) // half of it can be compressed
 			must(b, os.WriteFile(fmt.Sprint(source, "/", i), content, 0o644))
 		}
-		for _, packing := range []Compression{Plain, Zstd} {
+		for _, packing := range []catalog.Compression{catalog.Plain, catalog.Zstd} {
 			b.Run(c.name+"/"+string(packing), func(b *testing.B) {
 				signed, _ := signedStore(b)
 				plain := newStore(b)
@@ -55,7 +57,7 @@ func BenchmarkSealing(b *testing.B) {
 // synthetic, and the files are restored into a tmpfs, which needs root.
 func BenchmarkAMillionFiles(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // as in the daemon's process
-	million := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	million := sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		out := tar.NewWriter(w)
 		for i := range 1_000_000 {
 			dir := fmt.Sprintf("./data/directory%d/", i/1000)
@@ -64,12 +66,12 @@ func BenchmarkAMillionFiles(b *testing.B) {
 			}
 			must(b, out.WriteHeader(&tar.Header{Name: fmt.Sprint(dir, "file", i), Mode: 0o644, ModTime: time.Unix(int64(i)*997, 0)}))
 		}
-		return Report{}, out.Close()
+		return catalog.Report{}, out.Close()
 	})
 	key, recipients := newIdentity(b)
 	for b.Loop() {
 		s, trust := signedStore(b)
-		o := Restoring{To: b.TempDir(), Trust: trust, Identity: key}
+		o := catalog.Restoring{To: b.TempDir(), Trust: trust, Identity: key}
 		mountSmall(b, o.To, "tmpfs", "nr_inodes=2m")
 		peak := func(name string, step func() error) {
 			debug.FreeOSMemory()
@@ -81,9 +83,9 @@ func BenchmarkAMillionFiles(b *testing.B) {
 			must(b, err, failed)
 			b.ReportMetric(kib/1024, name+"-MiB")
 		}
-		ref := Ref{Subject: system.Subject, Number: 1}
+		ref := catalog.Ref{Subject: system.Subject, Number: 1}
 		peak("take", func() error {
-			_, err := s.Take(b.Context(), system, million, Options{Compression: Zstd, Recipients: recipients})
+			_, err := s.Take(b.Context(), system, million, Options{Compression: catalog.Zstd, Recipients: recipients})
 			return err
 		})
 		peak("view", func() error { _, err := View(b.Context(), s, ref, o); return err })

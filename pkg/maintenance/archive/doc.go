@@ -7,7 +7,7 @@
 // again, and compares. Only an image that is the same gets its final name. Until then it is incomplete, and does not count.
 //
 //	store, err := archive.Open(ctx, "/backup", clusterID)                                  // Create makes a directory a store
-//	image, err := store.Take(ctx, archive.About{...}, archive.Files{Root: "/"}, archive.Options{Compression: archive.Zstd})
+//	image, err := store.Take(ctx, catalog.About{...}, archive.Files{Root: "/"}, archive.Options{Compression: catalog.Zstd})
 //	deleted, suspects, err := store.Prune(ctx, image.Subject, 5)
 //
 // If source and store are on different nodes, the node calls Pack and sends the image, the list and the Sum. The store's node writes what it

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/target"
 )
@@ -30,11 +31,11 @@ const (
 // An extraction writes the files of an archive. It follows the list, which has been verified: a file gets its final
 // name only if it matches the list, so the store cannot slip anything in after the image was checked.
 type extraction struct {
-	image  Image
+	image  catalog.Image
 	list   *catalogue
 	chosen selection
 	tree   *target.Tree
-	out    *Restored
+	out    *catalog.Restored
 	empty  bool // the directory had no files
 	last   int  // the position of the last selected entry
 
@@ -82,10 +83,10 @@ func (x *extraction) run(ctx context.Context, packed io.Reader) error {
 	case from.failed != nil:
 		err = from.failed
 	case !errors.Is(err, errHopeless):
-		err = fmt.Errorf("%w: %w", ErrDamaged, cmp.Or(err, listing.ErrCut))
+		err = fmt.Errorf("%w: %w", catalog.ErrDamaged, cmp.Or(err, listing.ErrCut))
 	}
 	if err == nil {
-		err = x.list.each(func(at int, e *Entry) error {
+		err = x.list.each(func(at int, e *listing.Entry) error {
 			if x.changed.Bit(at) == 1 {
 				x.fail(e, x.tree.Finish(e.Name, metaOf(e, nil)))
 			}
@@ -124,7 +125,7 @@ func (x *extraction) unpack(from io.Reader) error {
 	}
 	defer stop()
 	var want []byte
-	var listed Entry
+	var listed listing.Entry
 	var attributes map[string][]byte
 	l := listing.New(func(line []byte) error {
 		if !bytes.Equal(bytes.TrimSuffix(line, []byte("\n")), want) {
@@ -136,7 +137,7 @@ func (x *extraction) unpack(from io.Reader) error {
 		if want, err, _ = next(); err == nil {
 			listed, err = listing.ParseLine(string(want))
 		}
-		if attributes, x.refusal = values, nil; err != nil || listed.Kind != File && listed.Kind != Sparse || !x.chosen.has(listed.Name) {
+		if attributes, x.refusal = values, nil; err != nil || listed.Kind != listing.File && listed.Kind != listing.Sparse || !x.chosen.has(listed.Name) {
 			return nil, err
 		}
 		x.file, x.refusal = x.tree.Create(listed.Name)
@@ -154,13 +155,13 @@ func (x *extraction) WriteAt(p []byte, at int64) (int, error) {
 	return len(p), nil
 }
 
-func metaOf(e *Entry, attributes map[string][]byte) target.Meta {
+func metaOf(e *listing.Entry, attributes map[string][]byte) target.Meta {
 	return target.Meta{UID: e.UID, GID: e.GID, Mode: uint32(e.Mode), Modified: e.Modified, Attributes: attributes}
 }
 
 // place restores an entry whose content has been read and verified.
-func (x *extraction) place(e *Entry, m target.Meta) error {
-	if e.Kind == Directory {
+func (x *extraction) place(e *listing.Entry, m target.Meta) error {
+	if e.Kind == listing.Directory {
 		name := rooted(e.Name)
 		for len(x.above) > 0 && !below(name, x.above[len(x.above)-1].name) {
 			x.above = x.above[:len(x.above)-1]
@@ -168,7 +169,7 @@ func (x *extraction) place(e *Entry, m target.Meta) error {
 		x.above = append(x.above, ancestor{name, x.at, m})
 	}
 	if x.chosen.has(e.Name) && !x.fail(e, x.create(e, m)) {
-		if x.out.Entries++; e.Kind == File || e.Kind == Sparse {
+		if x.out.Entries++; e.Kind == listing.File || e.Kind == listing.Sparse {
 			x.out.Size += e.Size
 		}
 	}
@@ -181,26 +182,26 @@ func (x *extraction) place(e *Entry, m target.Meta) error {
 	return nil
 }
 
-var nodeKinds = map[Kind]uint32{Character: syscall.S_IFCHR, Block: syscall.S_IFBLK, FIFO: syscall.S_IFIFO}
+var nodeKinds = map[listing.Kind]uint32{listing.Character: syscall.S_IFCHR, listing.Block: syscall.S_IFBLK, listing.FIFO: syscall.S_IFIFO}
 
-func (x *extraction) create(e *Entry, m target.Meta) error {
+func (x *extraction) create(e *listing.Entry, m target.Meta) error {
 	switch e.Kind {
-	case Directory:
+	case listing.Directory:
 		changed, err := x.tree.Directory(e.Name, m)
 		if changed {
 			x.changed.SetBit(&x.changed, x.at, 1)
 		}
 		return err
-	case Symlink:
+	case listing.Symlink:
 		return x.tree.Symlink(e.Name, e.Link, m)
-	case Hardlink:
+	case listing.Hardlink:
 		if x.failed[nameKey(e.Link)] {
 			return errors.New("it is a hard link to a file that was not restored")
 		}
 		return x.tree.Link(e.Name, e.Link, e.UID)
-	case File, Sparse:
+	case listing.File, listing.Sparse:
 		f := x.file
-		if x.file = nil; x.refusal == nil && e.Kind == Sparse {
+		if x.file = nil; x.refusal == nil && e.Kind == listing.Sparse {
 			x.refusal = f.Truncate(e.Size)
 		}
 		if x.refusal == nil {
@@ -215,7 +216,7 @@ func (x *extraction) create(e *Entry, m target.Meta) error {
 }
 
 // fail records that an entry could not be restored, if err is not nil.
-func (x *extraction) fail(e *Entry, err error) bool {
+func (x *extraction) fail(e *listing.Entry, err error) bool {
 	if err == nil {
 		return false
 	}
@@ -261,10 +262,10 @@ const parentsMost = 1000
 type parents struct {
 	root  string
 	top   string // the last entry whose directory is not in the archive
-	found map[string]Parent
+	found map[string]catalog.Parent
 }
 
-func (p *parents) see(e *Entry) {
+func (p *parents) see(e *listing.Entry) {
 	name := rooted(e.Name)
 	if p.top != "" && below(name, p.top) {
 		return
@@ -281,7 +282,7 @@ func (p *parents) see(e *Entry) {
 		if attributes, _, _ := attributesOf(full, false); strings.Contains(attributes, "system.posix_acl_access=") {
 			mode &^= 0o070 // these bits are the ACL's mask, which may exceed the group's rights
 		}
-		p.found[parentKey(dir)] = Parent{UID: int(stat.Uid), GID: int(stat.Gid), Mode: mode}
+		p.found[parentKey(dir)] = catalog.Parent{UID: int(stat.Uid), GID: int(stat.Gid), Mode: mode}
 	}
 }
 

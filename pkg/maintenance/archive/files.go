@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -196,7 +197,7 @@ func (f Files) command(here bool) (Command, error) {
 	if here && len(names) > manyNames {
 		c.Args, c.Input = append(slices.Clip(args), "--null", "--files-from=-"), strings.Join(names, "\x00")+"\x00"
 	}
-	c.Judge = func(status int, output *Output) (Report, error) {
+	c.Judge = func(status int, output *Output) (catalog.Report, error) {
 		if f.Skipped != nil {
 			f.noteSkipped(names, empty, output)
 		}
@@ -214,19 +215,19 @@ func inArchive(name string) string {
 }
 
 // judgeTar accepts status 1, which means that files changed while they were read but the image is still complete.
-func judgeTar(status int, output *Output) (Report, error) {
+func judgeTar(status int, output *Output) (catalog.Report, error) {
 	first, _ := output.Lines()
 	if status > 1 || status == 1 && output.Changed() == 0 {
-		return Report{}, fmt.Errorf("tar has failed with exit status %d%s", status, output.Tail())
+		return catalog.Report{}, fmt.Errorf("tar has failed with exit status %d%s", status, output.Tail())
 	}
-	return Report{Changed: output.Changed(), Messages: first}, nil
+	return catalog.Report{Changed: output.Changed(), Messages: first}, nil
 }
 
 // Stream runs GNU tar.
-func (f Files) Stream(ctx context.Context, w io.Writer) (Report, error) {
+func (f Files) Stream(ctx context.Context, w io.Writer) (catalog.Report, error) {
 	c, err := f.command(true)
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	return c.Stream(ctx, w)
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 )
 
 // Every file that an administrator names is in the image exactly once, even if it is behind a link. An empty image is
@@ -37,7 +39,7 @@ func TestNamedPathsAreBackedUpOnce(t *testing.T) {
 		}
 		must(t, err)
 		var have []string
-		must(t, s.Entries(image.Ref(), func(e Entry) error { have = append(have, e.Name); return nil }))
+		must(t, s.Entries(image.Ref(), func(e listing.Entry) error { have = append(have, e.Name); return nil }))
 		if !slices.Equal(have, c.want) {
 			t.Errorf("%q: the image has %q", c.names, have)
 		}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -26,7 +27,7 @@ func TestOtherUsersLinksAreNotFollowed(t *testing.T) {
 	s := newStore(t)
 	image, err := s.Take(t.Context(), system, Files{Root: source}, Options{})
 	must(t, err)
-	for _, o := range []Restoring{{Overwrite: true}, {Only: []string{"/home/bob/docs/passwd"}}, {Only: []string{"/home/bob/docs"}, Overwrite: true}} {
+	for _, o := range []catalog.Restoring{{Overwrite: true}, {Only: []string{"/home/bob/docs/passwd"}}, {Only: []string{"/home/bob/docs"}, Overwrite: true}} {
 		for _, owner := range []int{4711, 0} {
 			o.To = t.TempDir()
 			link := filepath.Join(o.To, "home/bob/docs")
@@ -55,7 +56,7 @@ func TestRestoreWithoutSpaceReplacesNothing(t *testing.T) {
 	s := newStore(t)
 	image, err := s.Take(t.Context(), system, Files{Root: source}, Options{})
 	must(t, err)
-	_, err = Restore(t.Context(), s, image.Ref(), Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
 	if text, _ := os.ReadFile(filepath.Join(to, "a")); err == nil || !strings.Contains(err.Error(), "no room") || string(text) != "old" {
 		t.Errorf("%v; the file has %d bytes", err, len(text))
 	}
@@ -64,11 +65,11 @@ func TestRestoreWithoutSpaceReplacesNothing(t *testing.T) {
 // A compressor gets a signal when its output is no longer read. The error must report the underlying cause.
 func TestFullStoreIsReportedWithBzip2(t *testing.T) {
 	full := writerFunc(func([]byte) (int, error) { return 0, syscall.ENOSPC })
-	random := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	random := sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		_, err := io.CopyN(w, rand.NewChaCha8([32]byte{1}), 5<<20) // incompressible
-		return Report{}, err
+		return catalog.Report{}, err
 	})
-	_, err := Pack(t.Context(), random, full, io.Discard, Options{Compression: Bzip2, Opaque: true})
+	_, err := Pack(t.Context(), random, full, io.Discard, Options{Compression: catalog.Bzip2, Opaque: true})
 	if !errors.Is(err, syscall.ENOSPC) {
 		t.Error(err)
 	}
@@ -100,8 +101,8 @@ func TestUnreadableImageDoesNotCount(t *testing.T) {
 	take(t, s, 3)
 	disk := &brokenDisk{place: s.at, broken: true}
 	s = &Store{at: disk}
-	ref := Ref{Subject: system.Subject, Number: 1}
-	if i, err := s.Check(t.Context(), ref, Options{}); err == nil || errors.Is(err, ErrDamaged) || i.State != backup.Unknown {
+	ref := catalog.Ref{Subject: system.Subject, Number: 1}
+	if i, err := s.Check(t.Context(), ref, Options{}); err == nil || errors.Is(err, catalog.ErrDamaged) || i.State != backup.Unknown {
 		t.Errorf("%s: %v", i.State, err)
 	}
 	disk.broken = false
@@ -110,7 +111,7 @@ func TestUnreadableImageDoesNotCount(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("stopped"))
-	if _, err := s.Check(ctx, ref, Options{}); err == nil || errors.Is(err, ErrDamaged) {
+	if _, err := s.Check(ctx, ref, Options{}); err == nil || errors.Is(err, catalog.ErrDamaged) {
 		t.Errorf("a check that was stopped: %v", err)
 	}
 }

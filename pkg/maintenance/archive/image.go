@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 )
 
-func incompleteDir(r Ref) string { return r.String() + incomplete }
+func incompleteDir(r catalog.Ref) string { return r.String() + incomplete }
 
 // incomplete is the suffix of the directory's name until the image is valid.
 const incomplete = ".incomplete"
 
 // NoImage returns the error for an image that is not in a store.
-func NoImage(r Ref, store string) error {
-	return fmt.Errorf("%w %s in %s; clmgr query image shows the names", ErrNoImage, r, store)
+func NoImage(r catalog.Ref, store string) error {
+	return fmt.Errorf("%w %s in %s; clmgr query image shows the names", catalog.ErrNoImage, r, store)
 }
 
 const (
@@ -38,10 +38,10 @@ var errLater = errors.New("a later version of Holdfast wrote " + recordFile)
 
 type record struct {
 	Version int `json:"version"`
-	Image
+	catalog.Image
 }
 
-func encodeImage(i Image) ([]byte, error) {
+func encodeImage(i catalog.Image) ([]byte, error) {
 	r := record{1, i}
 	if r.Mark = (seal.Mark{}); i.Encrypted {
 		r.Version = recordFormat
@@ -50,19 +50,19 @@ func encodeImage(i Image) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-func decodeImage(data []byte) (Image, error) {
+func decodeImage(data []byte) (catalog.Image, error) {
 	var r record
 	if err := json.Unmarshal(data, &r); err != nil {
-		return Image{}, fmt.Errorf("%s cannot be read: %w", recordFile, err)
+		return catalog.Image{}, fmt.Errorf("%s cannot be read: %w", recordFile, err)
 	}
 	if r.Version > recordFormat {
-		return Image{}, errLater
+		return catalog.Image{}, errLater
 	}
 	return r.Image, checkFormat(r.About)
 }
 
 // checkFormat rejects a format that would yield a path outside the image's directory.
-func checkFormat(a About) error {
+func checkFormat(a catalog.About) error {
 	if strings.ContainsAny(a.Format, "/\x00\n") {
 		return fmt.Errorf("%q cannot be the format of an image", a.Format)
 	}
@@ -70,7 +70,7 @@ func checkFormat(a About) error {
 }
 
 // howToRestore returns instructions for someone who has only the image's directory.
-func howToRestore(i Image) string {
+func howToRestore(i catalog.Image) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: a backup of %s, read on %s at %s.\n\nCheck the files:\n  sha256sum -c %s\n\n", i.Ref(), i.Of, i.Node, i.Begun.UTC().Format(time.RFC3339), digestFile)
 	file, list, decrypt := i.File(), "gzip -dc "+listFile, ""
@@ -84,14 +84,14 @@ func howToRestore(i Image) string {
 			fmt.Fprintf(&b, "Decrypt it into a directory DIR:\n  age --decrypt --identity KEY --output DIR/%s %s\n\n", file, i.File())
 		}
 		fmt.Fprintf(&b, "%s is what the source wrote. Restore it with the source's own program", file)
-		if i.Compression != Plain {
+		if i.Compression != catalog.Plain {
 			fmt.Fprintf(&b, ", after %s -d", i.Compression)
 		}
 		b.WriteString(".\n")
 		return b.String()
 	}
 	program := ""
-	if i.Compression != Plain {
+	if i.Compression != catalog.Plain {
 		program = "--" + string(i.Compression) + " "
 	}
 	fmt.Fprintf(&b, "Show the files:\n  %s | less\n\nRestore them with GNU tar, as root, into an empty directory DIR (they come from %s):\n", list, i.Root)

@@ -37,7 +37,7 @@ func TestListIsIndependentOfChunking(t *testing.T) {
 		return out.String()
 	}
 	whole := list(0)
-	if !strings.Contains(whole, string(Sparse)) {
+	if !strings.Contains(whole, string(listing.Sparse)) {
 		t.Fatalf("the file is not listed as sparse:\n%s", whole)
 	}
 	for cut := 1; cut < min(stream.Len(), 8<<10); cut += 31 {

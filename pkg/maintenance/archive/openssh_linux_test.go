@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -132,9 +133,9 @@ func TestLostConnectionIsNotReportedAsDamage(t *testing.T) {
 	s, err := Create(t.Context(), server.url+dir, "cluster1")
 	must(t, err)
 	defer s.Close()
-	image, err := s.Take(t.Context(), system, sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	image, err := s.Take(t.Context(), system, sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		_, err := io.CopyN(w, zeroReader{}, 30<<20)
-		return Report{}, err
+		return catalog.Report{}, err
 	}), Options{Opaque: true})
 	must(t, err)
 	reading, err := s.Read(image.Ref())
@@ -142,13 +143,13 @@ func TestLostConnectionIsNotReportedAsDamage(t *testing.T) {
 	defer reading.Close()
 	reading.Guard()
 	server.signal(t, syscall.SIGKILL)
-	if err := drain(t.Context(), reading.Packed); err == nil || errors.Is(err, ErrDamaged) {
+	if err := drain(t.Context(), reading.Packed); err == nil || errors.Is(err, catalog.ErrDamaged) {
 		t.Errorf("a read that was cut off: %v", err)
 	}
 	if found, _ := s.Find(image.Ref()); len(found) != 1 || found[0].State != backup.Unknown {
 		t.Errorf("%+v", found)
 	}
-	if _, err := s.Check(t.Context(), image.Ref(), Options{}); err == nil || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNoImage) {
+	if _, err := s.Check(t.Context(), image.Ref(), Options{}); err == nil || errors.Is(err, catalog.ErrDamaged) || errors.Is(err, catalog.ErrNoImage) {
 		t.Error(err)
 	}
 	if images, err := s.List(""); err == nil {
@@ -194,7 +195,7 @@ func BenchmarkListFarAway(b *testing.B) {
 				must(b, err)
 				images, err := s.List("")
 				must(b, err, s.Close())
-				if len(images) != 300 || slices.ContainsFunc(images, func(i Image) bool { return i.Mark.Signer == "" }) {
+				if len(images) != 300 || slices.ContainsFunc(images, func(i catalog.Image) bool { return i.Mark.Signer == "" }) {
 					b.Fatalf("%d images, or unsigned ones", len(images))
 				}
 			}

@@ -16,23 +16,22 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/crypt"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/tee"
 )
 
 // Options control how an image is created.
 type Options struct {
-	Compression Compression
-	Opaque      bool          // the source does not write tar: the list has one entry, with the digest of everything
-	Bandwidth   int64         // maximum bytes per second read from the source; 0 for no limit
-	Idle        time.Duration // give up if the source or the store stalls for this long; 0 for never
-	Number      uint64        // the image's number, if stores share a sequence; 0 for the next one
-	Above       uint64        // the next number must be higher: the store may have lost images and its counter
-	Progress    *Progress     // may be nil
-	Recipients  []string      // public age keys to which the image and list are encrypted
-	Encrypted   bool          // for Begin: another node has encrypted them
-	Watch       func(*Entry)  // called for each entry read from the source; may be nil
+	Compression catalog.Compression
+	Opaque      bool                 // the source does not write tar: the list has one entry, with the digest of everything
+	Bandwidth   int64                // maximum bytes per second read from the source; 0 for no limit
+	Idle        time.Duration        // give up if the source or the store stalls for this long; 0 for never
+	Number      uint64               // the image's number, if stores share a sequence; 0 for the next one
+	Above       uint64               // the next number must be higher: the store may have lost images and its counter
+	Progress    *Progress            // may be nil
+	Recipients  []string             // public age keys to which the image and list are encrypted
+	Encrypted   bool                 // for Begin: another node has encrypted them
+	Watch       func(*listing.Entry) // called for each entry read from the source; may be nil
 }
 
 // A Progress holds counters that are updated during the work. It is safe to read concurrently.
@@ -47,16 +46,16 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Pack reads a source once and writes the image and its list (as list.gz). The image is valid only if there was no
 // error. Reading it back must yield the same Sum.
-func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) (Sum, error) {
+func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) (catalog.Sum, error) {
 	if o.Progress == nil {
 		o.Progress = &Progress{}
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	t := tee.New(ctx, 2, tee.Options{Bandwidth: o.Bandwidth, Idle: o.Idle, Read: &o.Progress.Read})
+	t := newTee(ctx, 2, teeOptions{Bandwidth: o.Bandwidth, Idle: o.Idle, Read: &o.Progress.Read})
 	go t.Watch(stop)
 
-	var sum Sum
+	var sum catalog.Sum
 	var work errgroup.Group
 	try := func(what func() error) {
 		work.Go(func() error {
@@ -70,7 +69,7 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 	try(func() error {
 		out := &counter{w: image, sum: crc32.New(castagnoli), count: &o.Progress.Written}
 		buffer := bufio.NewWriterSize(out, 256<<10)
-		sealed, err := crypt.Encrypt(buffer, o.Recipients)
+		sealed, err := encrypt(buffer, o.Recipients)
 		if err != nil {
 			return err
 		}
@@ -90,7 +89,7 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 		return nil
 	})
 	try(func() error {
-		sealed, err := crypt.Encrypt(list, o.Recipients)
+		sealed, err := encrypt(list, o.Recipients)
 		if err != nil {
 			return err
 		}
@@ -98,8 +97,8 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 		l := listing.New(w.line, o.Progress.Files.Store)
 		l.Watch = o.Watch
 		if f, local := source.(Files); local {
-			above := parents{root: f.Root, found: map[string]Parent{}}
-			sum.Parents, l.Watch = above.found, func(e *Entry) {
+			above := parents{root: f.Root, found: map[string]catalog.Parent{}}
+			sum.Parents, l.Watch = above.found, func(e *listing.Entry) {
 				if above.see(e); o.Watch != nil {
 					o.Watch(e)
 				}
@@ -120,9 +119,9 @@ func Pack(ctx context.Context, source Source, image, list io.Writer, o Options) 
 	}
 	if failed := work.Wait(); err != nil || failed != nil {
 		if cause := context.Cause(ctx); cause != nil {
-			return Sum{}, cause
+			return catalog.Sum{}, cause
 		}
-		return Sum{}, errors.Join(err, failed)
+		return catalog.Sum{}, errors.Join(err, failed)
 	}
 	sum.Length, sum.Report = t.Length(), report
 	return sum, nil

@@ -27,7 +27,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-var system = About{Subject: Subject{Job: "system", Of: "node1"}, Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
+var system = catalog.About{Subject: catalog.Subject{Job: "system", Of: "node1"}, Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
 
 func newStore(t testing.TB) *Store {
 	t.Helper()
@@ -37,30 +37,32 @@ func newStore(t testing.TB) *Store {
 }
 
 // sourceFunc adapts a function to a Source.
-type sourceFunc func(ctx context.Context, w io.Writer) (Report, error)
+type sourceFunc func(ctx context.Context, w io.Writer) (catalog.Report, error)
 
-func (f sourceFunc) Stream(ctx context.Context, w io.Writer) (Report, error) { return f(ctx, w) }
+func (f sourceFunc) Stream(ctx context.Context, w io.Writer) (catalog.Report, error) {
+	return f(ctx, w)
+}
 
 // files writes an archive with this many small files.
 func files(n int) Source {
-	return sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	return sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		t := tar.NewWriter(w)
 		for i := range n {
 			content := fmt.Sprint("content of ", i)
 			h := tar.Header{Name: fmt.Sprintf("./file%d", i), Mode: 0o644, Size: int64(len(content)), ModTime: time.Unix(1.7e9, 5), Format: tar.FormatPAX}
 			h.Uid, h.Gid = os.Getuid(), os.Getgid() // only root could restore another owner
 			if err := t.WriteHeader(&h); err != nil {
-				return Report{}, err
+				return catalog.Report{}, err
 			}
 			if _, err := io.WriteString(t, content); err != nil {
-				return Report{}, err
+				return catalog.Report{}, err
 			}
 		}
-		return Report{}, t.Close()
+		return catalog.Report{}, t.Close()
 	})
 }
 
-func pack(t testing.TB, source Source, o Options) (image, list []byte, sum Sum) {
+func pack(t testing.TB, source Source, o Options) (image, list []byte, sum catalog.Sum) {
 	t.Helper()
 	var i, l bytes.Buffer
 	sum, err := Pack(t.Context(), source, &i, &l, o)
@@ -78,7 +80,7 @@ func TestDamageIsDetected(t *testing.T) {
 		image, list, sum := pack(t, files(3), Options{Compression: c})
 		try := func(what string, image, list []byte) {
 			t.Helper()
-			if _, err := check(t.Context(), bytes.NewReader(image), bytes.NewReader(list), sum, Options{Compression: c}); !errors.Is(err, ErrDamaged) {
+			if _, err := check(t.Context(), bytes.NewReader(image), bytes.NewReader(list), sum, Options{Compression: c}); !errors.Is(err, catalog.ErrDamaged) {
 				t.Errorf("%s, %s: %v", c, what, err)
 			}
 		}
@@ -86,7 +88,7 @@ func TestDamageIsDetected(t *testing.T) {
 			t.Fatal(err)
 		}
 		step := stride
-		if c == Plain {
+		if c == catalog.Plain {
 			step = 13 * stride // most of its bytes are zeros at the end of a block
 			for at := 0; at < len(image); at += listing.TarBlock {
 				try(fmt.Sprint("cut at ", at), image[:at], list)
@@ -115,9 +117,9 @@ func TestDamageIsDetected(t *testing.T) {
 func TestTruncatedStreamsAreRejected(t *testing.T) {
 	whole, _, _ := pack(t, files(5), Options{})
 	text := func(b []byte) Source {
-		return sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+		return sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 			_, err := w.Write(b)
-			return Report{}, err
+			return catalog.Report{}, err
 		})
 	}
 	for name, c := range map[string]struct {
@@ -134,7 +136,7 @@ func TestTruncatedStreamsAreRejected(t *testing.T) {
 		"a command that is killed":  {Command{Path: "sh", Args: []string{"-c", "kill -9 $$"}}, "signal: killed"},
 		"a missing directory":       {Files{Root: "/", Names: []string{"/no/such/file"}}, `exit status 2: "tar: ./no/such/file: Cannot stat`},
 	} {
-		_, err := Pack(t.Context(), c.source, io.Discard, io.Discard, Options{Compression: Zstd})
+		_, err := Pack(t.Context(), c.source, io.Discard, io.Discard, Options{Compression: catalog.Zstd})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
@@ -147,10 +149,10 @@ func TestMemoryIsBounded(t *testing.T) {
 		t.Skip("the race detector needs memory of its own")
 	}
 	peak := uint64(0)
-	watching := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {
+	watching := sourceFunc(func(ctx context.Context, w io.Writer) (catalog.Report, error) {
 		for range 4 {
 			if _, err := files(10_000).Stream(ctx, withoutEnd{w}); err != nil {
-				return Report{}, err
+				return catalog.Report{}, err
 			}
 			runtime.GC()
 			var m runtime.MemStats
@@ -158,12 +160,12 @@ func TestMemoryIsBounded(t *testing.T) {
 			peak = max(peak, m.HeapAlloc)
 		}
 		_, err := w.Write(make([]byte, 1024))
-		return Report{}, err
+		return catalog.Report{}, err
 	})
 	var before runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	sum, err := Pack(t.Context(), watching, io.Discard, io.Discard, Options{Compression: Zstd})
+	sum, err := Pack(t.Context(), watching, io.Discard, io.Discard, Options{Compression: catalog.Zstd})
 	must(t, err)
 	if sum.Files != 40_000 || peak > before.HeapAlloc+48<<20 {
 		t.Errorf("%d files, and %d MiB more memory", sum.Files, (peak-before.HeapAlloc)>>20)
@@ -183,15 +185,15 @@ func (w withoutEnd) Write(p []byte) (int, error) {
 func TestSilentSourceTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		silent := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {
+		silent := sourceFunc(func(ctx context.Context, w io.Writer) (catalog.Report, error) {
 			for range 3 {
 				time.Sleep(90 * time.Second)
 				if _, err := w.Write([]byte{0}); err != nil {
-					return Report{}, err
+					return catalog.Report{}, err
 				}
 			}
 			<-ctx.Done()
-			return Report{}, ctx.Err()
+			return catalog.Report{}, ctx.Err()
 		})
 		_, err := Pack(t.Context(), silent, io.Discard, io.Discard, Options{Opaque: true, Idle: 2 * time.Minute})
 		if err == nil || err.Error() != "no data for 2m0s" {
@@ -206,13 +208,13 @@ func TestSilentSourceTimesOut(t *testing.T) {
 func TestBandwidth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		source := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+		source := sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 			_, err := w.Write(make([]byte, 20<<20))
 			time.Sleep(time.Minute) // must not allow a burst later
 			if err == nil {
 				_, err = w.Write(make([]byte, 10<<20))
 			}
-			return Report{}, err
+			return catalog.Report{}, err
 		})
 		var progress Progress
 		_, err := Pack(t.Context(), source, io.Discard, io.Discard, Options{Opaque: true, Bandwidth: 1 << 20, Progress: &progress})

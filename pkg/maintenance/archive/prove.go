@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/target"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
@@ -17,24 +18,24 @@ import (
 // A Provable is a store whose images can be tested.
 type Provable interface {
 	Readable
-	Proven(r Ref) error
+	Proven(r catalog.Ref) error
 }
 
 // Prove restores an image into a new directory below scratch, compares every file with the image's list, and removes
 // the directory. If everything matches, the image is proven.
-func Prove(ctx context.Context, s Provable, r Ref, scratch string, o Restoring) (Restored, error) {
+func Prove(ctx context.Context, s Provable, r catalog.Ref, scratch string, o catalog.Restoring) (catalog.Restored, error) {
 	tree, err := target.Open(scratch)
 	if err != nil {
-		return Restored{}, err
+		return catalog.Restored{}, err
 	}
 	defer tree.Close()
 	if _, err := tree.Inspect(0); err != nil {
-		return Restored{}, err
+		return catalog.Restored{}, err
 	}
 	removeAbandoned(scratch)
 	dir, err := os.MkdirTemp(scratch, fmt.Sprintf("%s%d-*", scratchName, os.Getpid()))
 	if err != nil {
-		return Restored{}, err
+		return catalog.Restored{}, err
 	}
 	defer os.RemoveAll(dir)
 	o.To, o.Only, o.Overwrite = dir+"/files", nil, false // dir stays private, whatever mode the image's root has
@@ -55,8 +56,8 @@ func Prove(ctx context.Context, s Provable, r Ref, scratch string, o Restoring) 
 }
 
 // Proven records that a test has restored the image.
-func (s *Store) Proven(r Ref) error {
-	_, err := s.update(r, func(i *Image) error {
+func (s *Store) Proven(r catalog.Ref) error {
+	_, err := s.update(r, func(i *catalog.Image) error {
 		if i.State == backup.Damaged {
 			return fmt.Errorf("image %s is %s: %s", r, i.State, i.Reason)
 		}

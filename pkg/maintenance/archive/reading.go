@@ -14,7 +14,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/crypt"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -22,7 +22,7 @@ import (
 
 // A Reading is an image opened from a store. Its signature has been checked, but its two streams have not.
 type Reading struct {
-	Image  Image
+	Image  catalog.Image
 	List   io.Reader // list.gz
 	Packed io.Reader // the image as stored
 	close  []func()
@@ -30,8 +30,8 @@ type Reading struct {
 
 // A Readable opens images and marks damaged ones, as a Store does.
 type Readable interface {
-	Read(r Ref) (*Reading, error)
-	Check(ctx context.Context, r Ref, o Options) (Image, error)
+	Read(r catalog.Ref) (*Reading, error)
+	Check(ctx context.Context, r catalog.Ref, o Options) (catalog.Image, error)
 }
 
 // OnClose registers a function for Close to call.
@@ -48,7 +48,7 @@ func (r *Reading) Close() {
 var ErrMarked error = problem.ImageMarked
 
 // Read opens an image that is not known to be damaged. The image is not deleted before Close.
-func (s *Store) Read(r Ref) (*Reading, error) {
+func (s *Store) Read(r catalog.Ref) (*Reading, error) {
 	if err := r.CheckName(); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s *Store) Read(r Ref) (*Reading, error) {
 	return out, nil
 }
 
-func (s *Store) fill(out *Reading, r Ref) (err error) {
+func (s *Store) fill(out *Reading, r catalog.Ref) (err error) {
 	i := &out.Image
 	if *i, err = s.Image(r); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (g *guarded) Read(p []byte) (int, error) {
 	n, err := g.r.Read(p)
 	g.sum.Write(p[:n])
 	if errors.Is(err, io.EOF) && hex.EncodeToString(g.sum.Sum(nil)) != g.want {
-		return n, fmt.Errorf("%w: the SHA-256 digest of %s has changed", ErrDamaged, g.name)
+		return n, fmt.Errorf("%w: the SHA-256 digest of %s has changed", catalog.ErrDamaged, g.name)
 	}
 	return n, err
 }
@@ -146,14 +146,14 @@ func drain(ctx context.Context, r io.Reader) error {
 type catalogue struct {
 	*io.SectionReader
 	file *os.File
-	key  *crypt.Identity
+	key  *Identity
 }
 
 // smallList is the size up to which a list stays in memory.
 const smallList = 2 << 20
 
 // loadCatalogue reads a list to its end. key is nil unless the image is encrypted.
-func loadCatalogue(ctx context.Context, r *Reading, key *crypt.Identity) (*catalogue, error) {
+func loadCatalogue(ctx context.Context, r *Reading, key *Identity) (*catalogue, error) {
 	from := &fetch{ctx: ctx, r: r.List}
 	head, err := io.ReadAll(io.LimitReader(from, smallList))
 	if err != nil {
@@ -198,12 +198,12 @@ func (c *catalogue) verify(want string) error {
 		_, err = io.Copy(sum, text)
 	}
 	switch {
-	case errors.Is(err, crypt.ErrKey):
+	case errors.Is(err, ErrKey):
 		return err
 	case err != nil:
-		return fmt.Errorf("%w: its list cannot be read: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: its list cannot be read: %w", catalog.ErrDamaged, err)
 	case hex.EncodeToString(sum.Sum(nil)) != want:
-		return fmt.Errorf("%w: its list is not the one that was made when the source was read", ErrDamaged)
+		return fmt.Errorf("%w: its list is not the one that was made when the source was read", catalog.ErrDamaged)
 	}
 	return nil
 }
@@ -217,13 +217,13 @@ func (c *catalogue) text() (io.Reader, error) {
 }
 
 // each calls f with every entry and its position.
-func (c *catalogue) each(f func(at int, e *Entry) error) error {
+func (c *catalogue) each(f func(at int, e *listing.Entry) error) error {
 	text, err := c.text()
 	if err != nil {
 		return err
 	}
 	at := 0
-	for e, err := range Entries(text) {
+	for e, err := range listing.Entries(text) {
 		if err == nil {
 			err = f(at, &e)
 		}
@@ -252,7 +252,7 @@ func (c *catalogue) close() {
 }
 
 // Entries lists the contents of an unencrypted image.
-func (s *Store) Entries(r Ref, each func(Entry) error) error {
+func (s *Store) Entries(r catalog.Ref, each func(listing.Entry) error) error {
 	reading, err := s.Read(r)
 	if err != nil {
 		return err
@@ -263,5 +263,5 @@ func (s *Store) Entries(r Ref, each func(Entry) error) error {
 		return err
 	}
 	defer c.close()
-	return c.each(func(_ int, e *Entry) error { return each(*e) })
+	return c.each(func(_ int, e *listing.Entry) error { return each(*e) })
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"path"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // rescueDir is the directory in a store that holds the nodes' rescue systems.
@@ -21,7 +23,7 @@ type Rescue struct {
 
 func (f Rescue) String() string { return rescueDir + "/" + f.Node + "." + f.Kind }
 
-func (f Rescue) check() error { return Subject{Job: f.Node, Of: f.Kind}.CheckName() }
+func (f Rescue) check() error { return catalog.Subject{Job: f.Node, Of: f.Kind}.CheckName() }
 
 // PutRescue stores a file with its checksum next to it, and returns its location. The old file is kept until the new
 // one is complete. Each call of content starts at the beginning of the file.

@@ -9,7 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/crypt"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/target"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -27,12 +28,12 @@ var (
 // Restore restores files of an image on this machine. It reads the image twice: first to verify that it is intact, and
 // then to write the files. Unlike staging a copy, this needs no more space than the largest file, and works across
 // mount points.
-func Restore(ctx context.Context, s Readable, r Ref, o Restoring) (Restored, error) {
+func Restore(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (catalog.Restored, error) {
 	return restore(ctx, s, r, o, func(*catalogue) error { return nil })
 }
 
 // restore calls the function then once all files are written.
-func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*catalogue) error) (out Restored, err error) {
+func restore(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring, then func(*catalogue) error) (out catalog.Restored, err error) {
 	var x *extraction
 	defer func() { x.close() }()
 	err = withImage(ctx, &o, s, r, &out, func(reading *Reading) (err error) {
@@ -51,7 +52,7 @@ func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*cat
 	}
 	err = x.run(ctx, reading.Packed)
 	reading.Close()
-	if errors.Is(err, ErrDamaged) {
+	if errors.Is(err, catalog.ErrDamaged) {
 		markDamaged(ctx, &o, s, r)
 	}
 	if err != nil {
@@ -62,7 +63,7 @@ func restore(ctx context.Context, s Readable, r Ref, o Restoring, then func(*cat
 
 // Extract restores an image that a member has checked and sends, in one pass. Each file is compared with the list before
 // it gets its name.
-func Extract(ctx context.Context, i Image, list, packed io.Reader, o Restoring) (out Restored, err error) {
+func Extract(ctx context.Context, i catalog.Image, list, packed io.Reader, o catalog.Restoring) (out catalog.Restored, err error) {
 	reading := &Reading{Image: i, List: list, Packed: packed}
 	x, err := prepareRestore(ctx, &o, reading, &out)
 	if err != nil {
@@ -80,7 +81,7 @@ const copiesTried = 8
 
 // withImage calls use with a trusted image. If use finds damage, the image is marked, and use is called again with
 // another copy if there is one.
-func withImage(ctx context.Context, o *Restoring, s Readable, r Ref, out *Restored, use func(*Reading) error) error {
+func withImage(ctx context.Context, o *catalog.Restoring, s Readable, r catalog.Ref, out *catalog.Restored, use func(*Reading) error) error {
 	var damage error
 	for range copiesTried {
 		reading, err := s.Read(r)
@@ -89,25 +90,25 @@ func withImage(ctx context.Context, o *Restoring, s Readable, r Ref, out *Restor
 				err = use(reading)
 			}
 			reading.Close()
-		} else if damage != nil && !errors.Is(err, ErrDamaged) {
+		} else if damage != nil && !errors.Is(err, catalog.ErrDamaged) {
 			break // there is no other copy
-		} else if !errors.Is(err, ErrDamaged) {
+		} else if !errors.Is(err, catalog.ErrDamaged) {
 			return err
 		}
 		if err == nil {
 			return nil
 		}
 		damage = fmt.Errorf("image %s: %w", r, err)
-		if !errors.Is(err, ErrDamaged) || !markDamaged(ctx, o, s, r) {
+		if !errors.Is(err, catalog.ErrDamaged) || !markDamaged(ctx, o, s, r) {
 			break
 		}
 	}
 	return damage
 }
 
-func admit(o *Restoring, reading *Reading, out *Restored) error {
+func admit(o *catalog.Restoring, reading *Reading, out *catalog.Restored) error {
 	mark := reading.Image.Mark
-	*out = Restored{Signature: o.Trust.Judge(mark), Signer: mark.Signer}
+	*out = catalog.Restored{Signature: o.Trust.Judge(mark), Signer: mark.Signer}
 	warning, err := o.Trust.Admit(mark)
 	if warning != "" {
 		out.Warnings = []string{warning}
@@ -118,7 +119,7 @@ func admit(o *Restoring, reading *Reading, out *Restored) error {
 
 // markDamaged has the store read the image again, so that a transfer error does not get a good image marked. It reports
 // whether other copies can be tried.
-func markDamaged(ctx context.Context, o *Restoring, s Readable, r Ref) bool {
+func markDamaged(ctx context.Context, o *catalog.Restoring, s Readable, r catalog.Ref) bool {
 	i, _ := s.Check(ctx, r, Options{}) // the result is in the image's state
 	if i.State == backup.Damaged && o.OnDamage != nil {
 		o.OnDamage(i)
@@ -126,14 +127,14 @@ func markDamaged(ctx context.Context, o *Restoring, s Readable, r Ref) bool {
 	return i.State == backup.Damaged && len(i.Keepers) > 0
 }
 
-func identityFor(o *Restoring, i *Image) (*crypt.Identity, error) {
+func identityFor(o *catalog.Restoring, i *catalog.Image) (*Identity, error) {
 	if !i.Encrypted {
 		return nil, nil
 	}
-	return crypt.ReadIdentity(o.Identity)
+	return ReadIdentity(o.Identity)
 }
 
-func readCatalogue(ctx context.Context, o *Restoring, reading *Reading) (*catalogue, error) {
+func readCatalogue(ctx context.Context, o *catalog.Restoring, reading *Reading) (*catalogue, error) {
 	key, err := identityFor(o, &reading.Image)
 	if err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func readCatalogue(ctx context.Context, o *Restoring, reading *Reading) (*catalo
 }
 
 // prepareRestore reads the list and checks whether its files can be restored. It changes nothing.
-func prepareRestore(ctx context.Context, o *Restoring, reading *Reading, out *Restored) (_ *extraction, err error) {
+func prepareRestore(ctx context.Context, o *catalog.Restoring, reading *Reading, out *catalog.Restored) (_ *extraction, err error) {
 	i, to := &reading.Image, filepath.Clean(o.To)
 	switch {
 	case !filepath.IsAbs(to):
@@ -182,7 +183,7 @@ type room struct {
 // plan checks the destination of each file.
 func (x *extraction) plan(ctx context.Context) error {
 	taken, first, rooms := 0, "", map[uint64]*room{}
-	err := x.list.each(func(at int, e *Entry) (err error) {
+	err := x.list.each(func(at int, e *listing.Entry) (err error) {
 		if at == 0 {
 			owner := 0
 			if rooted(e.Name) == "/" {
@@ -197,11 +198,11 @@ func (x *extraction) plan(ctx context.Context) error {
 			return context.Cause(ctx)
 		case slices.Contains(strings.Split(e.Name+"/"+hardLink(e), "/"), ".."):
 			return fmt.Errorf("the name %q leads out of the directory", e.Name)
-		case e.Kind == Hardlink && !x.chosen.has(e.Link):
+		case e.Kind == listing.Hardlink && !x.chosen.has(e.Link):
 			return fmt.Errorf("%s is a hard link to %s: name both in FILES", e.Name, e.Link)
 		}
 		x.last = at
-		p, err := x.tree.Look(e.Name, e.Kind == Directory)
+		p, err := x.tree.Look(e.Name, e.Kind == listing.Directory)
 		if err != nil {
 			return err
 		}
@@ -217,7 +218,7 @@ func (x *extraction) plan(ctx context.Context) error {
 			}
 			rooms[p.Device] = r
 		}
-		if r := rooms[p.Device]; e.Kind == File { // the old file is removed only when the new one is complete
+		if r := rooms[p.Device]; e.Kind == listing.File { // the old file is removed only when the new one is complete
 			r.peak = max(r.peak, r.used+e.Size)
 			r.used += e.Size - p.Frees
 		}
@@ -242,8 +243,8 @@ func (x *extraction) plan(ctx context.Context) error {
 	return nil
 }
 
-func hardLink(e *Entry) string {
-	if e.Kind == Hardlink {
+func hardLink(e *listing.Entry) string {
+	if e.Kind == listing.Hardlink {
 		return e.Link
 	}
 	return ""

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // A restore never replaces a file unless asked to. A refused restore changes nothing.
@@ -27,7 +29,7 @@ func TestRestoreOverFiles(t *testing.T) {
 	must(t, os.Symlink("/nowhere", filepath.Join(to, "etc/none")), os.Chmod(to, 0o711))
 	before := describe(t, to+"/etc").text + describe(t, to+"/etc/hosts").text
 
-	refused := func(want error, o Restoring) {
+	refused := func(want error, o catalog.Restoring) {
 		t.Helper()
 		if o.To == "" {
 			o.To = to
@@ -39,30 +41,30 @@ func TestRestoreOverFiles(t *testing.T) {
 			t.Errorf("%+v changed something:\n%s\n%s", o, before, after)
 		}
 	}
-	refused(ErrExists, Restoring{})
-	refused(ErrExists, Restoring{Only: []string{"/etc/hosts"}})
-	refused(ErrExists, Restoring{Only: []string{"etc/n*"}})
-	refused(ErrNoMatch, Restoring{Only: []string{"/etc/passwd"}})
-	refused(ErrForeign, Restoring{To: source, Node: "node2"})
+	refused(ErrExists, catalog.Restoring{})
+	refused(ErrExists, catalog.Restoring{Only: []string{"/etc/hosts"}})
+	refused(ErrExists, catalog.Restoring{Only: []string{"etc/n*"}})
+	refused(ErrNoMatch, catalog.Restoring{Only: []string{"/etc/passwd"}})
+	refused(ErrForeign, catalog.Restoring{To: source, Node: "node2"})
 
-	restored, err := Restore(t.Context(), s, image.Ref(), Restoring{To: to, Only: []string{"/etc/da*", "/fifo"}})
+	restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Only: []string{"/etc/da*", "/fifo"}})
 	if err != nil || restored.Entries != 2 {
 		t.Errorf("%+v, %v", restored, err)
 	}
 	if info, err := os.Stat(to); err != nil || info.Mode().Perm() != 0o711 {
 		t.Errorf("the directory itself was changed: %v", err)
 	}
-	if _, err := Restore(t.Context(), s, image.Ref(), Restoring{To: to, Only: []string{"/etc/second name"}}); err == nil || !strings.Contains(err.Error(), "hard link to ./etc/hosts") {
+	if _, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Only: []string{"/etc/second name"}}); err == nil || !strings.Contains(err.Error(), "hard link to ./etc/hosts") {
 		t.Error(err)
 	}
 	must(t, os.Rename(filepath.Join(to, "etc"), filepath.Join(to, "real")), os.Symlink("real", filepath.Join(to, "etc")))
-	_, err = Restore(t.Context(), s, image.Ref(), Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
 	must(t, err)
 	if link, err := os.Readlink(filepath.Join(to, "etc")); err != nil || link != "real" {
 		t.Errorf("a link to a directory was replaced: %v", err)
 	}
 	must(t, os.Remove(filepath.Join(to, "etc")), os.Rename(filepath.Join(to, "real"), filepath.Join(to, "etc")))
-	_, err = Restore(t.Context(), s, image.Ref(), Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
 	must(t, err)
 	sameTrees(t, source, to)
 }
@@ -100,7 +102,7 @@ func TestCompareDetectsEachDifference(t *testing.T) {
 		},
 	} {
 		must(t, os.RemoveAll(source), os.Mkdir(source, 0o755))
-		_, err := Restore(t.Context(), s, image.Ref(), Restoring{To: source})
+		_, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: source})
 		must(t, err, change())
 		list, err := s.openList(image.String())
 		must(t, err)
@@ -134,7 +136,7 @@ func TestFilesChangedDuringBackupAreCounted(t *testing.T) {
 		write(t, filepath.Join(source, name), large)
 	}
 	var once sync.Once
-	reading := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {
+	reading := sourceFunc(func(ctx context.Context, w io.Writer) (catalog.Report, error) {
 		return Files{Root: source}.Stream(ctx, writerFunc(func(p []byte) (int, error) {
 			once.Do(func() { // tar blocks in the first file, because its output is not being read
 				f, err := os.OpenFile(filepath.Join(source, "1 grows"), os.O_APPEND|os.O_WRONLY, 0)
@@ -151,7 +153,7 @@ func TestFilesChangedDuringBackupAreCounted(t *testing.T) {
 	if r := image.Sum.Report; r.Changed != 3 || !slices.ContainsFunc(r.Messages, func(m string) bool { return strings.Contains(m, "3 vanishes: File removed") }) {
 		t.Errorf("%+v", r)
 	}
-	if _, err := Prove(t.Context(), s, image.Ref(), t.TempDir(), Restoring{}); err != nil {
+	if _, err := Prove(t.Context(), s, image.Ref(), t.TempDir(), catalog.Restoring{}); err != nil {
 		t.Error(err)
 	}
 }

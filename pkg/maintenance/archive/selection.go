@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -34,12 +35,12 @@ func choose(c *catalogue, only []string) (selection, error) {
 	for i := range only {
 		asked[i] = rooted(only[i])
 	}
-	err := c.each(func(_ int, e *Entry) error {
+	err := c.each(func(_ int, e *listing.Entry) error {
 		name := rooted(e.Name)
 		for i, p := range asked {
 			exact[i] = exact[i] || below(name, p)
 			matched[i] = matched[i] || backup.IsPattern(p) && backup.Covers(p, name)
-			if e.Kind == Symlink && name != p && below(p, name) {
+			if e.Kind == listing.Symlink && name != p && below(p, name) {
 				hint = fmt.Sprintf("; %s is a symbolic link to %s there", name, e.Link)
 			}
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // A store on a server behaves like a store in a local directory.
@@ -16,17 +18,17 @@ func TestStoreOverSSH(t *testing.T) {
 	server, source, dir := startOpenSSH(t, 0, "", ""), t.TempDir(), filepath.Join(t.TempDir(), "export/backups")
 	makeTree(t, source)
 	where := server.url + dir
-	if _, err := Open(t.Context(), where, "cluster1"); !errors.Is(err, ErrNoStore) {
+	if _, err := Open(t.Context(), where, "cluster1"); !errors.Is(err, catalog.ErrNoStore) {
 		t.Fatal(err)
 	}
 	s, err := Create(t.Context(), where, "cluster1")
 	must(t, err)
-	for _, c := range []Compression{Plain, Zstd, Zstd} {
+	for _, c := range []catalog.Compression{catalog.Plain, catalog.Zstd, catalog.Zstd} {
 		_, err := s.Take(t.Context(), system, Files{Root: source}, Options{Compression: c})
 		must(t, err)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	_, err = Restore(t.Context(), s, Ref{Subject: system.Subject, Number: 2}, Restoring{To: to})
+	_, err = Restore(t.Context(), s, catalog.Ref{Subject: system.Subject, Number: 2}, catalog.Restoring{To: to})
 	must(t, err)
 	sameTrees(t, source, to)
 	deleted, _, err := s.Prune(system.Subject, 1)
@@ -37,7 +39,7 @@ func TestStoreOverSSH(t *testing.T) {
 
 	local, err := Open(t.Context(), dir, "cluster1")
 	must(t, err)
-	if _, err := local.Check(t.Context(), Ref{Subject: system.Subject, Number: 3}, Options{}); err != nil {
+	if _, err := local.Check(t.Context(), catalog.Ref{Subject: system.Subject, Number: 3}, Options{}); err != nil {
 		t.Error(err)
 	}
 }
@@ -47,13 +49,13 @@ func TestLostConnectionFailsBackup(t *testing.T) {
 	server, dir := startOpenSSH(t, 0, "", ""), t.TempDir()
 	s, err := Create(t.Context(), server.url+dir, "cluster1")
 	must(t, err)
-	_, err = s.Take(t.Context(), system, sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	_, err = s.Take(t.Context(), system, sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		if _, err := io.CopyN(w, zeroReader{}, 5<<20); err != nil {
-			return Report{}, err
+			return catalog.Report{}, err
 		}
 		server.signal(t, syscall.SIGKILL)
 		_, err := io.CopyN(w, zeroReader{}, 50<<20)
-		return Report{}, err
+		return catalog.Report{}, err
 	}), Options{Opaque: true})
 	if err == nil {
 		t.Error("it succeeded")

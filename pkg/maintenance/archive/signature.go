@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 )
 
@@ -17,13 +18,13 @@ const signatureFile = "signature.json"
 
 // A statement is the data that the cluster signs: all the immutable parts of an image.
 type statement struct {
-	About
-	Number      uint64            `json:"number"`
-	Compression Compression       `json:"compression"`
-	Opaque      bool              `json:"opaque,omitempty"`
-	Encrypted   bool              `json:"encrypted,omitempty"`
-	Sum         Sum               `json:"sum"`
-	Files       map[string]string `json:"files"` // SHA-256 digests, by name
+	catalog.About
+	Number      uint64              `json:"number"`
+	Compression catalog.Compression `json:"compression"`
+	Opaque      bool                `json:"opaque,omitempty"`
+	Encrypted   bool                `json:"encrypted,omitempty"`
+	Sum         catalog.Sum         `json:"sum"`
+	Files       map[string]string   `json:"files"` // SHA-256 digests, by name
 }
 
 // SignWith makes the store sign new images. With nil they are unsigned.
@@ -35,7 +36,7 @@ func digestOf(data []byte) string {
 }
 
 // describe writes the small files of a new image.
-func (s *Store) describe(dir string, i *Image) error {
+func (s *Store) describe(dir string, i *catalog.Image) error {
 	how := []byte(howToRestore(*i))
 	sums := fmt.Appendf(nil, "%s  %s\n%s  %s\n%s  %s\n", i.SHA256, i.File(), i.ListSHA256, i.ListName(), digestOf(how), restoreFile)
 	files := map[string][]byte{restoreFile: how, digestFile: sums}
@@ -64,7 +65,7 @@ func (s *Store) describe(dir string, i *Image) error {
 
 // readSignature fills in the Mark of an image. If the signature matches, the signed values replace those in the record.
 // An error means that the store could not be read.
-func (s *Store) readSignature(i *Image) error {
+func (s *Store) readSignature(i *catalog.Image) error {
 	i.Mark = seal.Mark{Expected: i.Signed, Inherited: s.inherited()}
 	data, err := s.at.read(i.String() + "/" + signatureFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +79,7 @@ func (s *Store) readSignature(i *Image) error {
 	if err == nil {
 		err = json.Unmarshal(text, &st)
 	}
-	switch ref := (Ref{Subject: st.Subject, Number: st.Number}); {
+	switch ref := (catalog.Ref{Subject: st.Subject, Number: st.Number}); {
 	case err != nil:
 		i.Mark.Fault = err.Error()
 	case ref != i.Ref():
@@ -93,7 +94,7 @@ func (s *Store) readSignature(i *Image) error {
 }
 
 // fits compares the keys that every version preserves in a record.
-func (st *statement) fits(i *Image) bool {
+func (st *statement) fits(i *catalog.Image) bool {
 	a, b := &st.Sum, &i.Sum
 	return st.Run == i.Run && st.Node == i.Node && st.Begun.Equal(i.Begun) && st.Root == i.Root && st.Format == i.Format &&
 		st.Compression == i.Compression && st.Opaque == i.Opaque && st.Encrypted == i.Encrypted && st.Files[i.File()] == i.SHA256 &&
@@ -102,9 +103,9 @@ func (st *statement) fits(i *Image) bool {
 }
 
 // checkTexts verifies the signed files that people read and copy commands from.
-func (s *Store) checkTexts(i *Image) error {
+func (s *Store) checkTexts(i *catalog.Image) error {
 	if i.Mark.Fault != "" {
-		return fmt.Errorf("%w: %s", ErrDamaged, i.Mark.Fault)
+		return fmt.Errorf("%w: %s", catalog.ErrDamaged, i.Mark.Fault)
 	}
 	if i.Mark.Signer == "" {
 		return nil
@@ -115,7 +116,7 @@ func (s *Store) checkTexts(i *Image) error {
 			return lacking(err)
 		}
 		if digestOf(data) != i.Digests[name] {
-			return fmt.Errorf("%w: %s was changed after the image was signed", ErrDamaged, name)
+			return fmt.Errorf("%w: %s was changed after the image was signed", catalog.ErrDamaged, name)
 		}
 	}
 	return nil
@@ -124,15 +125,15 @@ func (s *Store) checkTexts(i *Image) error {
 // lacking reports a file that is missing from an image's directory as damage.
 func lacking(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: %w", catalog.ErrDamaged, err)
 	}
 	return err
 }
 
 // expectSignatures marks the images that follow a signed image of the same subject. That is the only evidence in the
 // store of a lost cluster. A live cluster has better knowledge of which of its own images it signed.
-func expectSignatures(images []Image) {
-	signed := map[Subject]bool{}
+func expectSignatures(images []catalog.Image) {
+	signed := map[catalog.Subject]bool{}
 	for n := range images {
 		i := &images[n]
 		signed[i.Subject] = signed[i.Subject] || i.Signed

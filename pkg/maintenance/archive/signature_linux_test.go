@@ -19,7 +19,6 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/crypt"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
@@ -77,8 +76,8 @@ func flip(t testing.TB, name string) {
 // A change to any file of an image stops a restore before it has written anything, and marks the image.
 func TestEveryImageFileIsSigned(t *testing.T) {
 	key, recipients := newIdentity(t)
-	for _, o := range []Options{{}, {Compression: Zstd, Recipients: recipients}} {
-		sample := Image{Compression: o.Compression, Encrypted: o.Recipients != nil}
+	for _, o := range []Options{{}, {Compression: catalog.Zstd, Recipients: recipients}} {
+		sample := catalog.Image{Compression: o.Compression, Encrypted: o.Recipients != nil}
 		changes := map[string]func(dir string){
 			"the root": func(dir string) { editRecord(t, dir, func(k map[string]any) { k["root"] = "/etc" }) },
 			"another list": func(dir string) {
@@ -99,15 +98,15 @@ func TestEveryImageFileIsSigned(t *testing.T) {
 				_, err := s.Take(t.Context(), system, files(5+n), o)
 				must(t, err)
 			}
-			ref, to, alarms := Ref{Subject: system.Subject, Number: 2}, t.TempDir(), 0
+			ref, to, alarms := catalog.Ref{Subject: system.Subject, Number: 2}, t.TempDir(), 0
 			change(s.at.path(ref.String()))
 			write(t, to+"/file0", "mine")
-			how := Restoring{To: to, Overwrite: true, Trust: trust, Identity: key, OnDamage: func(Image) { alarms++ }}
+			how := catalog.Restoring{To: to, Overwrite: true, Trust: trust, Identity: key, OnDamage: func(catalog.Image) { alarms++ }}
 			_, err := Restore(t.Context(), s, ref, how)
 			_, again := Restore(t.Context(), s, ref, how)
 			left, _ := os.ReadDir(to)
 			text, _ := os.ReadFile(to + "/file0")
-			if i, _ := s.Image(ref); !errors.Is(err, ErrDamaged) || !errors.Is(again, ErrMarked) || i.State != backup.Damaged || alarms != 1 ||
+			if i, _ := s.Image(ref); !errors.Is(err, catalog.ErrDamaged) || !errors.Is(again, ErrMarked) || i.State != backup.Damaged || alarms != 1 ||
 				len(left) != 1 || string(text) != "mine" {
 				t.Errorf("%s: %v; then %v; %s, %d alarms, %d files", what, err, again, i.State, alarms, len(left))
 			}
@@ -121,7 +120,7 @@ func TestMissingAndForeignSignatures(t *testing.T) {
 	dir := s.at.path(ref.String())
 	expect := func(trust seal.Trust, want seal.Verdict, refused bool) {
 		t.Helper()
-		out, err := Restore(t.Context(), s, ref, Restoring{To: t.TempDir(), Trust: trust})
+		out, err := Restore(t.Context(), s, ref, catalog.Restoring{To: t.TempDir(), Trust: trust})
 		if out.Signature != want || errors.Is(err, seal.ErrUntrusted) != refused || !refused && (err != nil || (len(out.Warnings) == 0) != (want == seal.Verified)) {
 			t.Errorf("%+v, %v; want %s", out, err, want)
 		}
@@ -148,17 +147,17 @@ func TestStoreOfLostCluster(t *testing.T) {
 	for range 3 {
 		take(t, old, 2)
 	}
-	stripped, good := Ref{Subject: system.Subject, Number: 3}, Ref{Subject: system.Subject, Number: 2}
+	stripped, good := catalog.Ref{Subject: system.Subject, Number: 3}, catalog.Ref{Subject: system.Subject, Number: 2}
 	must(t, os.Remove(old.at.path(stripped.String()+"/"+signatureFile)))
 	editRecord(t, old.at.path(stripped.String()), asOlderVersion)
 	s, err := Open(t.Context(), old.at.String(), "cluster2")
 	must(t, err)
 	for want, trust := range map[seal.Verdict]seal.Trust{seal.Foreign: {}, seal.Verified: trust} {
-		if out, err := Restore(t.Context(), s, good, Restoring{To: t.TempDir(), Trust: trust}); err != nil || out.Signature != want {
+		if out, err := Restore(t.Context(), s, good, catalog.Restoring{To: t.TempDir(), Trust: trust}); err != nil || out.Signature != want {
 			t.Errorf("%+v, %v", out, err)
 		}
 	}
-	if _, err := Verify(t.Context(), s, stripped, Restoring{}); !errors.Is(err, seal.ErrUntrusted) {
+	if _, err := Verify(t.Context(), s, stripped, catalog.Restoring{}); !errors.Is(err, seal.ErrUntrusted) {
 		t.Errorf("an unsigned image after signed ones: %v", err)
 	}
 	_, _, pruned := s.Prune(system.Subject, 1)
@@ -205,7 +204,7 @@ func TestEncryptedImages(t *testing.T) {
 	s, trust := signedStore(t)
 	compressions := catalog.Compressions
 	if testing.Short() {
-		compressions = []Compression{Plain, Zstd}
+		compressions = []catalog.Compression{catalog.Plain, catalog.Zstd}
 	}
 	for _, c := range compressions {
 		image, err := s.Take(t.Context(), system, Files{Root: source}, Options{Compression: c, Recipients: append(second, recipients...)})
@@ -218,15 +217,15 @@ func TestEncryptedImages(t *testing.T) {
 			}
 			return nil
 		}))
-		_, err = Verify(t.Context(), s, ref, Restoring{Trust: trust})
+		_, err = Verify(t.Context(), s, ref, catalog.Restoring{Trust: trust})
 		must(t, err)
 		for _, identity := range []string{"", wrong, source + "/salaries.txt"} {
-			_, err := View(t.Context(), s, ref, Restoring{Trust: trust, Identity: identity})
-			if !errors.Is(err, crypt.ErrKey) || strings.Contains(err.Error(), "secret") {
+			_, err := View(t.Context(), s, ref, catalog.Restoring{Trust: trust, Identity: identity})
+			if !errors.Is(err, ErrKey) || strings.Contains(err.Error(), "secret") {
 				t.Errorf("with the key %q: %v", identity, err)
 			}
 		}
-		_, err = Prove(t.Context(), s, ref, t.TempDir(), Restoring{Trust: trust, Identity: other})
+		_, err = Prove(t.Context(), s, ref, t.TempDir(), catalog.Restoring{Trust: trust, Identity: other})
 		must(t, err)
 
 		t.Run("with age and tar alone/"+string(c), func(t *testing.T) {
@@ -257,7 +256,7 @@ func TestRepairedImageIsValidAgain(t *testing.T) {
 	image := take(t, s, 2)
 	for _, want := range []backup.ImageState{backup.Damaged, backup.Good} {
 		flip(t, s.at.path(image.String()+"/"+image.File()))
-		_, err := Verify(t.Context(), s, image.Ref(), Restoring{Trust: trust})
+		_, err := Verify(t.Context(), s, image.Ref(), catalog.Restoring{Trust: trust})
 		if i, _ := s.Image(image.Ref()); i.State != want || (err == nil) != (want == backup.Good) {
 			t.Errorf("%s, %v", i.State, err)
 		}

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
@@ -50,7 +51,7 @@ func Create(ctx context.Context, where, owner string, ssh ...string) (*Store, er
 		return nil, err
 	}
 	s, err := open(at, owner)
-	if errors.Is(err, ErrNoStore) {
+	if errors.Is(err, catalog.ErrNoStore) {
 		if err = (storeRecord{Version: 1, ID: rand.Text(), Owner: owner}).save(at); err == nil {
 			s, err = open(at, owner)
 		}
@@ -113,7 +114,7 @@ func (s *Store) Close() error { return s.at.close() }
 func open(at place, owner string) (*Store, error) {
 	data, err := at.read(storeFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w (%s is missing)", at, ErrNoStore, storeFile)
+		return nil, fmt.Errorf("%s: %w (%s is missing)", at, catalog.ErrNoStore, storeFile)
 	}
 	if err != nil {
 		return nil, err
@@ -140,7 +141,7 @@ func Free(dir string) (int64, error) { return freeBytes(dir) }
 
 // CheckRoom refuses a backup unless there is space for the subject's last image plus a fifth. Nothing is deleted to
 // make room.
-func (s *Store) CheckRoom(subject Subject) error {
+func (s *Store) CheckRoom(subject catalog.Subject) error {
 	if err := s.Writable(); err != nil {
 		return err
 	}
@@ -155,7 +156,7 @@ func (s *Store) CheckRoom(subject Subject) error {
 	for _, i := range slices.Backward(images) {
 		if i.State.Counts() {
 			if need := backup.Room(i.Sum.Size); free < need {
-				return fmt.Errorf("%w: %s has %d MiB free, and a backup of %s needs about %d MiB", ErrFull, s.at, free>>20, subject, need>>20)
+				return fmt.Errorf("%w: %s has %d MiB free, and a backup of %s needs about %d MiB", catalog.ErrFull, s.at, free>>20, subject, need>>20)
 			}
 			break
 		}
@@ -185,15 +186,15 @@ func gather[Q, A any](s *Store, items []Q, ask func(Q) ([]A, error)) ([]A, error
 }
 
 // Subjects lists all subjects that have images in the store, sorted by name.
-func (s *Store) Subjects() ([]Subject, error) { return s.subjects("") }
+func (s *Store) Subjects() ([]catalog.Subject, error) { return s.subjects("") }
 
-func (s *Store) subjects(only string) ([]Subject, error) {
+func (s *Store) subjects(only string) ([]catalog.Subject, error) {
 	jobs, err := s.at.list(".")
 	if err != nil {
 		return nil, err
 	}
-	out, err := gather(s, jobs, func(job fs.FileInfo) (found []Subject, err error) {
-		if !job.IsDir() || (Subject{Job: job.Name(), Of: "x"}).CheckName() != nil || only != "" && job.Name() != only {
+	out, err := gather(s, jobs, func(job fs.FileInfo) (found []catalog.Subject, err error) {
+		if !job.IsDir() || (catalog.Subject{Job: job.Name(), Of: "x"}).CheckName() != nil || only != "" && job.Name() != only {
 			return nil, nil
 		}
 		of, err := s.at.list(job.Name())
@@ -201,22 +202,22 @@ func (s *Store) subjects(only string) ([]Subject, error) {
 			return nil, nil
 		}
 		for _, o := range of {
-			if subject := (Subject{Job: job.Name(), Of: o.Name()}); o.IsDir() && subject.CheckName() == nil {
+			if subject := (catalog.Subject{Job: job.Name(), Of: o.Name()}); o.IsDir() && subject.CheckName() == nil {
 				found = append(found, subject)
 			}
 		}
 		return found, err
 	})
-	out, failed := gather(s, out, func(subject Subject) ([]Subject, error) {
+	out, failed := gather(s, out, func(subject catalog.Subject) ([]catalog.Subject, error) {
 		switch _, err := s.at.stat(subject.String() + "/" + counterFile); {
 		case errors.Is(err, fs.ErrNotExist), s.othersOwn(subject.String(), err):
 			return nil, nil
 		case err != nil:
 			return nil, err
 		}
-		return []Subject{subject}, nil
+		return []catalog.Subject{subject}, nil
 	})
-	slices.SortFunc(out, func(a, b Subject) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(out, func(a, b catalog.Subject) int { return strings.Compare(a.String(), b.String()) })
 	return out, cmp.Or(err, failed)
 }
 
@@ -233,22 +234,22 @@ func (s *Store) othersOwn(dir string, err error) bool {
 
 // List lists the images of a job, or of all jobs if the name is empty. On error, it also returns the images that could
 // be listed.
-func (s *Store) List(job string) ([]Image, error) {
+func (s *Store) List(job string) ([]catalog.Image, error) {
 	subjects, err := s.subjects(job)
 	images, failed := s.images(subjects)
 	return images, cmp.Or(err, failed)
 }
 
 // Images lists the images of a subject, oldest first, including incomplete, damaged and unreadable ones.
-func (s *Store) Images(subject Subject) ([]Image, error) {
+func (s *Store) Images(subject catalog.Subject) ([]catalog.Image, error) {
 	if err := subject.CheckName(); err != nil {
 		return nil, err
 	}
-	return s.images([]Subject{subject})
+	return s.images([]catalog.Subject{subject})
 }
 
-func (s *Store) images(subjects []Subject) ([]Image, error) {
-	names, err := gather(s, subjects, func(subject Subject) (found []Image, err error) {
+func (s *Store) images(subjects []catalog.Subject) ([]catalog.Image, error) {
+	names, err := gather(s, subjects, func(subject catalog.Subject) (found []catalog.Image, err error) {
 		entries, err := s.at.list(subject.String())
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, nil
@@ -256,18 +257,18 @@ func (s *Store) images(subjects []Subject) ([]Image, error) {
 		for _, e := range entries {
 			name, partial := strings.CutSuffix(e.Name(), incomplete)
 			if number, err := strconv.ParseUint(name, 10, 64); err == nil && e.IsDir() {
-				found = append(found, Image{About: About{Subject: subject}, Number: number})
+				found = append(found, catalog.Image{About: catalog.About{Subject: subject}, Number: number})
 				if partial {
 					found[len(found)-1].State = backup.Incomplete
 				}
 			}
 		}
-		slices.SortFunc(found, func(a, b Image) int { return cmp.Compare(a.Number, b.Number) })
+		slices.SortFunc(found, func(a, b catalog.Image) int { return cmp.Compare(a.Number, b.Number) })
 		return found, err
 	})
-	out, failed := gather(s, names, func(i Image) ([]Image, error) {
+	out, failed := gather(s, names, func(i catalog.Image) ([]catalog.Image, error) {
 		if i.State == backup.Incomplete {
-			return []Image{s.partial(i.Ref())}, nil
+			return []catalog.Image{s.partial(i.Ref())}, nil
 		}
 		return s.Find(i.Ref())
 	})
@@ -276,25 +277,25 @@ func (s *Store) images(subjects []Subject) ([]Image, error) {
 }
 
 // Find is like List for a single image, and does not read the others. The result is empty if the image does not exist.
-func (s *Store) Find(r Ref) ([]Image, error) {
+func (s *Store) Find(r catalog.Ref) ([]catalog.Image, error) {
 	i, err := s.Image(r)
 	if err == nil && i.State.Counts() {
 		err = s.checkFileIsThere(&i)
 	}
 	switch {
-	case errors.Is(err, ErrNoImage):
+	case errors.Is(err, catalog.ErrNoImage):
 		return nil, nil
-	case errors.Is(err, ErrDamaged):
-		i = Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
+	case errors.Is(err, catalog.ErrDamaged):
+		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
 	case err != nil:
-		i = Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Unknown, Reason: err.Error()}
+		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Unknown, Reason: err.Error()}
 	}
-	return []Image{i}, nil
+	return []catalog.Image{i}, nil
 }
 
 // checkFileIsThere lists an image as damaged while its archive is missing, for example after a clean-up that removes
 // only large or old files. The record is not changed, so the image counts again when the archive is put back.
-func (s *Store) checkFileIsThere(i *Image) error {
+func (s *Store) checkFileIsThere(i *catalog.Image) error {
 	if there, err := s.has(i.String() + "/" + i.File()); there || err != nil {
 		return err
 	}
@@ -316,43 +317,43 @@ func (s *Store) has(name string) (bool, error) {
 	return err == nil, err
 }
 
-func (s *Store) exists(r Ref) bool {
+func (s *Store) exists(r catalog.Ref) bool {
 	there, _ := s.has(r.String()) // the next step fails in the same way
 	return there
 }
 
 // Image returns the store's record of a complete image. An error is ErrDamaged only if the store responded.
-func (s *Store) Image(r Ref) (Image, error) {
+func (s *Store) Image(r catalog.Ref) (catalog.Image, error) {
 	if err := r.CheckName(); err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	data, err := s.at.read(r.String() + "/" + recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		if there, failed := s.has(r.String()); failed != nil {
 			err = failed
 		} else if !there {
-			return Image{}, NoImage(r, s.at.String())
+			return catalog.Image{}, NoImage(r, s.at.String())
 		}
 	}
 	if err != nil {
-		return Image{}, fmt.Errorf("%s cannot be read: %w", recordFile, lacking(err))
+		return catalog.Image{}, fmt.Errorf("%s cannot be read: %w", recordFile, lacking(err))
 	}
 	i, err := decodeImage(data)
 	switch {
 	case errors.Is(err, errLater):
-		return Image{}, err
+		return catalog.Image{}, err
 	case err != nil:
-		return Image{}, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return catalog.Image{}, fmt.Errorf("%w: %w", catalog.ErrDamaged, err)
 	case i.Ref() != r:
-		return Image{}, fmt.Errorf("%w: it is a copy of %s, which was made of something else", ErrDamaged, i.Ref())
+		return catalog.Image{}, fmt.Errorf("%w: it is a copy of %s, which was made of something else", catalog.ErrDamaged, i.Ref())
 	}
 	err = s.readSignature(&i)
 	return i, err
 }
 
 // partial describes an incomplete image, including how long it has been idle by the store's own clock.
-func (s *Store) partial(r Ref) Image {
-	i := Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Incomplete}
+func (s *Store) partial(r catalog.Ref) catalog.Image {
+	i := catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Incomplete}
 	unlock, used := s.at.lock(incompleteDir(r)+"/"+lockName, true)
 	unlock()
 	i.Used = used
@@ -376,7 +377,7 @@ func (s *Store) partial(r Ref) Image {
 }
 
 // update changes the record of an image.
-func (s *Store) update(r Ref, change func(*Image) error) (Image, error) {
+func (s *Store) update(r catalog.Ref, change func(*catalog.Image) error) (catalog.Image, error) {
 	i, err := s.Image(r)
 	if err != nil {
 		return i, err
@@ -392,22 +393,22 @@ func (s *Store) update(r Ref, change func(*Image) error) (Image, error) {
 }
 
 // Keep sets or clears the mark that stops Prune from deleting an image.
-func (s *Store) Keep(r Ref, keep bool) (Image, error) {
-	return s.update(r, func(i *Image) error { i.Keep = keep; return s.Writable() })
+func (s *Store) Keep(r catalog.Ref, keep bool) (catalog.Image, error) {
+	return s.update(r, func(i *catalog.Image) error { i.Keep = keep; return s.Writable() })
 }
 
 // Accept records that the changes since the previous image are legitimate, so that Prune resumes (see Image.Sudden).
-func (s *Store) Accept(r Ref) (Image, error) {
-	return s.update(r, func(i *Image) error { i.Accepted = true; return s.Writable() })
+func (s *Store) Accept(r catalog.Ref) (catalog.Image, error) {
+	return s.update(r, func(i *catalog.Image) error { i.Accepted = true; return s.Writable() })
 }
 
 // Check reads an image again. If it has changed since it was written, it is marked as damaged. If its disk reports an
 // error, it is marked as unknown, because a lost share reports the same error. In both cases it does not count until a
 // check finds it intact.
-func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
+func (s *Store) Check(ctx context.Context, r catalog.Ref, o Options) (catalog.Image, error) {
 	i, err := s.Image(r)
-	if errors.Is(err, ErrDamaged) { // a broken record cannot be marked, and does not need to be
-		i = Image{About: About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
+	if errors.Is(err, catalog.ErrDamaged) { // a broken record cannot be marked, and does not need to be
+		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
 	}
 	if err != nil {
 		return i, err
@@ -418,14 +419,14 @@ func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
 		_, err = s.readBack(ctx, r.String(), i, o)
 	}
 	err = lacking(err)
-	if err != nil && !errors.Is(err, ErrDamaged) {
+	if err != nil && !errors.Is(err, catalog.ErrDamaged) {
 		if err = fmt.Errorf("image %s could not be checked: %w", r, err); !errors.Is(err, syscall.EIO) || i.State == backup.Damaged {
 			return i, err
 		}
 	}
-	i, noted := s.update(r, func(i *Image) error {
+	i, noted := s.update(r, func(i *catalog.Image) error {
 		switch {
-		case errors.Is(err, ErrDamaged):
+		case errors.Is(err, catalog.ErrDamaged):
 			i.State, i.Reason = backup.Damaged, err.Error()
 		case err != nil:
 			i.State, i.Reason = backup.Unknown, err.Error()
@@ -441,7 +442,7 @@ func (s *Store) Check(ctx context.Context, r Ref, o Options) (Image, error) {
 
 // readBack reads an image from the disk, and compares it with the known digests. Unless the image is encrypted, it also
 // compares each file in it with the list.
-func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (digest string, err error) {
+func (s *Store) readBack(ctx context.Context, dir string, i catalog.Image, o Options) (digest string, err error) {
 	image, err := s.at.open(dir + "/" + i.File())
 	if err != nil {
 		return "", err
@@ -460,14 +461,14 @@ func (s *Store) readBack(ctx context.Context, dir string, i Image, o Options) (d
 		err = drain(ctx, list)
 	}
 	if err == nil && i.SHA256 != "" && digest != i.SHA256 {
-		err = fmt.Errorf("%w: its SHA-256 digest has changed", ErrDamaged)
+		err = fmt.Errorf("%w: its SHA-256 digest has changed", catalog.ErrDamaged)
 	}
 	return digest, cmp.Or(list.failed, err)
 }
 
 // Delete removes an image in any state, because an administrator has asked for it by name. It refuses an image that is
 // in use.
-func (s *Store) Delete(r Ref) error {
+func (s *Store) Delete(r catalog.Ref) error {
 	if err := r.CheckName(); err != nil {
 		return err
 	}
@@ -484,7 +485,7 @@ func (s *Store) Delete(r Ref) error {
 // ErrUsed means that an image cannot be deleted because it is being read or written.
 var ErrUsed = errors.New("the image is in use")
 
-func (s *Store) remove(r Ref, dir string) error {
+func (s *Store) remove(r catalog.Ref, dir string) error {
 	if err := s.Writable(); err != nil {
 		return err
 	}
@@ -506,7 +507,7 @@ func (s *Store) remove(r Ref, dir string) error {
 
 // Prune deletes the images of a subject that are no longer needed (backup.Prune). suspects are images with sudden
 // changes. While there are any, no good image is deleted, and an administrator must accept or delete them.
-func (s *Store) Prune(subject Subject, keep int) (deleted, suspects []uint64, err error) {
+func (s *Store) Prune(subject catalog.Subject, keep int) (deleted, suspects []uint64, err error) {
 	images, err := s.Images(subject)
 	if err != nil {
 		return nil, nil, err
@@ -524,7 +525,7 @@ func (s *Store) Prune(subject Subject, keep int) (deleted, suspects []uint64, er
 	}
 	deletable, suspects := backup.Prune(rule, keep)
 	for _, n := range deletable {
-		r := Ref{Subject: subject, Number: n}
+		r := catalog.Ref{Subject: subject, Number: n}
 		dir := r.String()
 		if partial[n] {
 			dir = incompleteDir(r)

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -27,9 +29,9 @@ func names(t testing.TB, s *Store, dir string) []string {
 	return out
 }
 
-func take(t testing.TB, s *Store, n int) Image {
+func take(t testing.TB, s *Store, n int) catalog.Image {
 	t.Helper()
-	i, err := s.Take(t.Context(), system, files(n), Options{Compression: Zstd})
+	i, err := s.Take(t.Context(), system, files(n), Options{Compression: catalog.Zstd})
 	must(t, err)
 	return i
 }
@@ -44,13 +46,13 @@ func TestFullStoreKeepsExistingImages(t *testing.T) {
 	s, err := Create(t.Context(), dir, "cluster1")
 	must(t, err)
 	first := take(t, s, 10)
-	large := sourceFunc(func(_ context.Context, w io.Writer) (Report, error) {
+	large := sourceFunc(func(_ context.Context, w io.Writer) (catalog.Report, error) {
 		_, err := io.CopyN(w, zeroReader{}, 50<<20)
-		return Report{}, err
+		return catalog.Report{}, err
 	})
 	for range 2 {
 		_, err = s.Take(t.Context(), system, large, Options{Opaque: true})
-		if !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "after 2 MiB") {
+		if !errors.Is(err, catalog.ErrFull) || !strings.Contains(err.Error(), "after 2 MiB") {
 			t.Errorf("%v", err)
 		}
 	}
@@ -60,9 +62,9 @@ func TestFullStoreKeepsExistingImages(t *testing.T) {
 	if _, err := s.Check(t.Context(), first.Ref(), Options{}); err != nil {
 		t.Error(err)
 	}
-	_, err = s.update(first.Ref(), func(i *Image) error { i.Sum.Size = 4 << 20; return nil })
+	_, err = s.update(first.Ref(), func(i *catalog.Image) error { i.Sum.Size = 4 << 20; return nil })
 	must(t, err)
-	if err := s.CheckRoom(system.Subject); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "needs about 4 MiB") {
+	if err := s.CheckRoom(system.Subject); !errors.Is(err, catalog.ErrFull) || !strings.Contains(err.Error(), "needs about 4 MiB") {
 		t.Error(err)
 	}
 	if same, err := SameFileSystem(dir+"/not/there", dir); !same || err != nil {
@@ -83,7 +85,7 @@ func TestStoreInsideSourceIsExcluded(t *testing.T) {
 	image, err := s.Take(t.Context(), system, Files{Root: root}, Options{})
 	must(t, err)
 	var have []string
-	must(t, s.Entries(image.Ref(), func(e Entry) error { have = append(have, e.Name); return nil }))
+	must(t, s.Entries(image.Ref(), func(e listing.Entry) error { have = append(have, e.Name); return nil }))
 	if want := []string{"./", "./file", "./link", "./var/", "./var/[*]/", "./var/[*]/store/"}; !slices.Equal(have, want) || image.Root != root {
 		t.Errorf("%q, below %s", have, image.Root)
 	}
@@ -95,7 +97,7 @@ func (zeroReader) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 func TestRefusedStores(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := Open(t.Context(), dir, "cluster1"); !errors.Is(err, ErrNoStore) {
+	if _, err := Open(t.Context(), dir, "cluster1"); !errors.Is(err, catalog.ErrNoStore) {
 		t.Errorf("an empty directory, as below a share that is not mounted: %v", err)
 	}
 	if _, err := Create(t.Context(), "backup", "cluster1"); err == nil {
@@ -113,7 +115,7 @@ func TestRefusedStores(t *testing.T) {
 		s, err := open(t.Context(), dir, "cluster1")
 		must(t, err)
 		subjects, err := s.Subjects()
-		if err != nil || !slices.Equal(subjects, []Subject{system.Subject}) {
+		if err != nil || !slices.Equal(subjects, []catalog.Subject{system.Subject}) {
 			t.Errorf("%v, %v", subjects, err)
 		}
 	}
@@ -137,7 +139,7 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 	for range 4 {
 		take(t, s, 30)
 	}
-	last := Ref{Subject: system.Subject, Number: 4}
+	last := catalog.Ref{Subject: system.Subject, Number: 4}
 	image, err := s.Image(last)
 	must(t, err)
 	path := s.at.path(last.String() + "/" + image.File())
@@ -145,13 +147,13 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 	must(t, err)
 	content[len(content)/2] ^= 1
 	must(t, os.WriteFile(path, content, 0o600))
-	if image, err = s.Check(t.Context(), last, Options{}); !errors.Is(err, ErrDamaged) || image.State != backup.Damaged || image.Reason == "" {
+	if image, err = s.Check(t.Context(), last, Options{}); !errors.Is(err, catalog.ErrDamaged) || image.State != backup.Damaged || image.Reason == "" {
 		t.Fatalf("%s is %s: %v", image, image.State, err)
 	}
-	if _, err := Restore(t.Context(), s, last, Restoring{To: t.TempDir()}); err == nil {
+	if _, err := Restore(t.Context(), s, last, catalog.Restoring{To: t.TempDir()}); err == nil {
 		t.Error("a damaged image is restored as if it were good")
 	}
-	reading, err := s.Read(Ref{Subject: system.Subject, Number: 2}) // a restore is using it
+	reading, err := s.Read(catalog.Ref{Subject: system.Subject, Number: 2}) // a restore is using it
 	must(t, err)
 	prune := func(keep int, want ...uint64) {
 		t.Helper()
@@ -161,14 +163,14 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 		}
 	}
 	prune(1) // image 1 is the first of its month
-	if err := s.Delete(Ref{Subject: system.Subject, Number: 2}); !errors.Is(err, ErrUsed) {
+	if err := s.Delete(catalog.Ref{Subject: system.Subject, Number: 2}); !errors.Is(err, ErrUsed) {
 		t.Error(err)
 	}
 	reading.Close()
 	prune(1, 2)
 	prune(1)
 	must(t, s.Delete(last))
-	if err := s.Delete(last); !errors.Is(err, ErrNoImage) {
+	if err := s.Delete(last); !errors.Is(err, catalog.ErrNoImage) {
 		t.Error(err)
 	}
 	if next := take(t, s, 1); next.Number != 5 {
@@ -180,9 +182,9 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 	if err != nil || len(deleted) > 0 || !slices.Equal(suspects, []uint64{5, 6}) {
 		t.Errorf("deleted %d in spite of %d, %v", deleted, suspects, err)
 	}
-	_, err = s.Accept(Ref{Subject: system.Subject, Number: 6})
+	_, err = s.Accept(catalog.Ref{Subject: system.Subject, Number: 6})
 	must(t, err)
-	_, err = s.Keep(Ref{Subject: system.Subject, Number: 3}, true)
+	_, err = s.Keep(catalog.Ref{Subject: system.Subject, Number: 3}, true)
 	must(t, err)
 	prune(1, 5)
 }
@@ -220,7 +222,7 @@ func TestIncompleteImages(t *testing.T) {
 	sum, err := Pack(t.Context(), files(3), living, living.List(), Options{})
 	must(t, err)
 	sum.Checksum++ // differs from what the other side sent
-	if _, err := living.Keep(t.Context(), sum); !errors.Is(err, ErrDamaged) {
+	if _, err := living.Keep(t.Context(), sum); !errors.Is(err, catalog.ErrDamaged) {
 		t.Error(err)
 	}
 	living.Abandon()
@@ -234,7 +236,7 @@ func TestMisplacedImageIsRejected(t *testing.T) {
 	s := newStore(t)
 	take(t, s, 3)
 	must(t, os.MkdirAll(s.at.path("system/node2"), 0o700), os.Rename(s.at.path("system/node1/1"), s.at.path("system/node2/1")))
-	images, err := s.Images(Subject{Job: "system", Of: "node2"})
+	images, err := s.Images(catalog.Subject{Job: "system", Of: "node2"})
 	if err != nil || len(images) != 1 || images[0].State != backup.Damaged || !strings.Contains(images[0].Reason, "is a copy of system/node1/1") {
 		t.Errorf("%v, %v", images, err)
 	}
@@ -245,7 +247,7 @@ func TestCancelledBackupLeavesNothingBehind(t *testing.T) {
 	s := newStore(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	pid := make(chan int, 1)
-	source := sourceFunc(func(ctx context.Context, w io.Writer) (Report, error) {
+	source := sourceFunc(func(ctx context.Context, w io.Writer) (catalog.Report, error) {
 		return Command{Path: "sh", Args: []string{"-c", "echo $$; sleep 1000 & exec sleep 1000"}}.Stream(ctx, writerFunc(func(p []byte) (int, error) {
 			var n int
 			for _, c := range strings.TrimSpace(string(p)) {
@@ -281,17 +283,17 @@ func TestTakeFileWithExternalProgram(t *testing.T) {
 	s := newStore(t)
 	about := system
 	about.Format = "mksysb"
-	i, err := s.TakeFile(t.Context(), about, func(_ context.Context, path string) (Report, error) {
-		return Report{Messages: []string{"0512-038"}}, os.WriteFile(path, []byte("a boot image"), 0o644)
-	}, Options{Compression: Zstd})
+	i, err := s.TakeFile(t.Context(), about, func(_ context.Context, path string) (catalog.Report, error) {
+		return catalog.Report{Messages: []string{"0512-038"}}, os.WriteFile(path, []byte("a boot image"), 0o644)
+	}, Options{Compression: catalog.Zstd})
 	must(t, err)
 	if i.File() != "image.mksysb" || i.Sum.Size != 12 || i.Sum.Entries != 1 || i.Sum.Report.Messages[0] != "0512-038" {
 		t.Errorf("%s: %+v", i.File(), i.Sum)
 	}
-	if _, err := Restore(t.Context(), s, i.Ref(), Restoring{To: "/tmp"}); !errors.Is(err, ErrOpaque) {
+	if _, err := Restore(t.Context(), s, i.Ref(), catalog.Restoring{To: "/tmp"}); !errors.Is(err, ErrOpaque) {
 		t.Error(err)
 	}
-	_, err = s.TakeFile(t.Context(), about, func(context.Context, string) (Report, error) { return Report{}, errors.New("0512-009") }, Options{})
+	_, err = s.TakeFile(t.Context(), about, func(context.Context, string) (catalog.Report, error) { return catalog.Report{}, errors.New("0512-009") }, Options{})
 	if err == nil || err.Error() != "0512-009" {
 		t.Error(err)
 	}

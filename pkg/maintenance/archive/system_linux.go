@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
+	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 )
 
 // enlarge increases a pipe's capacity, so that both sides wake up less often.
@@ -49,7 +49,7 @@ func lockFile(path string, exclusive bool) (unlock func(), used bool) {
 // An uncached file is read without the page cache. Over NFS, this machine would otherwise read back only its own cached
 // writes.
 type uncached struct {
-	f     directio.File
+	f     ondisk.DirectFile
 	buf   []byte
 	rest  []byte
 	plain bool // the file system does not support direct reads
@@ -65,7 +65,7 @@ func openUncached(path string) (io.ReadCloser, error) {
 		f.Close()
 		f = direct
 	}
-	return &uncached{f: directio.File{File: f}, buf: make([]byte, 1<<20)}, nil
+	return &uncached{f: ondisk.DirectFile{File: f}, buf: make([]byte, 1<<20)}, nil
 }
 
 func (u *uncached) Read(p []byte) (int, error) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
@@ -28,7 +29,7 @@ const counterFile = "counter"
 
 // Take creates an image of a source. It writes the image, reads it back from the disk, and compares the two. On any
 // failure it removes the image and returns the cause. A Files source never includes the store itself.
-func (s *Store) Take(ctx context.Context, about About, source Source, o Options) (Image, error) {
+func (s *Store) Take(ctx context.Context, about catalog.About, source Source, o Options) (catalog.Image, error) {
 	if f, ok := source.(Files); ok {
 		about.Root = f.Root
 		if local := s.at.path("."); local != "" {
@@ -38,12 +39,12 @@ func (s *Store) Take(ctx context.Context, about About, source Source, o Options)
 	}
 	in, err := s.Begin(about, o)
 	if err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	defer in.Abandon()
 	sum, err := Pack(ctx, source, in, in.List(), o)
 	if err != nil {
-		return Image{}, in.Explain(err)
+		return catalog.Image{}, in.Explain(err)
 	}
 	return in.Keep(ctx, sum)
 }
@@ -53,27 +54,27 @@ func (s *Store) Mounted() bool { return s.at.path(".") != "" }
 
 // TakeFile creates an image with a program that writes the file itself, as mksysb and savevg do. write runs the
 // program. The image is not compressed.
-func (s *Store) TakeFile(ctx context.Context, about About, write func(ctx context.Context, path string) (Report, error), o Options) (Image, error) {
+func (s *Store) TakeFile(ctx context.Context, about catalog.About, write func(ctx context.Context, path string) (catalog.Report, error), o Options) (catalog.Image, error) {
 	if len(o.Recipients) > 0 {
-		return Image{}, fmt.Errorf("%s would write into the store unencrypted: name a directory with SCRATCH", about.Format)
+		return catalog.Image{}, fmt.Errorf("%s would write into the store unencrypted: name a directory with SCRATCH", about.Format)
 	}
-	o.Compression, o.Opaque = Plain, true
+	o.Compression, o.Opaque = catalog.Plain, true
 	in, err := s.Begin(about, o)
 	if err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	defer in.Abandon()
 	path := s.at.path(in.dir + "/" + in.made.File())
 	if path == "" {
-		return Image{}, fmt.Errorf("%s can write only into a directory of this machine, not to %s", about.Format, s.at)
+		return catalog.Image{}, fmt.Errorf("%s can write only into a directory of this machine, not to %s", about.Format, s.at)
 	}
 	report, err := write(ctx, path)
 	if err != nil {
-		return Image{}, in.Explain(err)
+		return catalog.Image{}, in.Explain(err)
 	}
 	sum, err := Pack(ctx, written{path, report}, io.Discard, in.List(), o)
 	if err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	return in.Keep(ctx, sum)
 }
@@ -81,17 +82,17 @@ func (s *Store) TakeFile(ctx context.Context, about About, write func(ctx contex
 // written is a file that a program has written.
 type written struct {
 	path   string
-	report Report
+	report catalog.Report
 }
 
-func (w written) Stream(_ context.Context, out io.Writer) (Report, error) {
+func (w written) Stream(_ context.Context, out io.Writer) (catalog.Report, error) {
 	f, err := os.OpenFile(w.path, os.O_RDWR, 0)
 	if err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	defer f.Close()
 	if err := errors.Join(f.Chmod(0o600), f.Sync()); err != nil {
-		return Report{}, err
+		return catalog.Report{}, err
 	}
 	_, err = io.Copy(out, struct{ io.Reader }{f})
 	return w.report, err
@@ -100,7 +101,7 @@ func (w written) Stream(_ context.Context, out io.Writer) (Report, error) {
 // An Incoming is an image that is being written. It is incomplete until Keep has returned.
 type Incoming struct {
 	store  *Store
-	made   Image
+	made   catalog.Image
 	dir    string
 	image  file
 	size   int64 // bytes written so far
@@ -114,15 +115,15 @@ type Incoming struct {
 
 // Begin reserves a number and creates the files of an image. Pass the image from Pack to Write. Always call Abandon at
 // the end.
-func (s *Store) Begin(about About, o Options) (*Incoming, error) {
+func (s *Store) Begin(about catalog.About, o Options) (*Incoming, error) {
 	if err := errors.Join(about.CheckName(), checkFormat(about), s.Writable()); err != nil {
 		return nil, err
 	}
-	o.Compression = cmp.Or(o.Compression, Plain)
+	o.Compression = cmp.Or(o.Compression, catalog.Plain)
 	if about.Begun.IsZero() {
 		about.Begun = time.Now().UTC()
 	}
-	in := &Incoming{store: s, made: Image{About: about, State: backup.Incomplete, Compression: o.Compression, Opaque: o.Opaque}, o: o, digest: sha256.New(), unlock: func() {}}
+	in := &Incoming{store: s, made: catalog.Image{About: about, State: backup.Incomplete, Compression: o.Compression, Opaque: o.Opaque}, o: o, digest: sha256.New(), unlock: func() {}}
 	if in.made.Encrypted = o.Encrypted || len(o.Recipients) > 0; in.made.Encrypted {
 		in.sealed = sha256.New()
 	}
@@ -177,7 +178,7 @@ func (in *Incoming) reserve() error {
 }
 
 // Count records that another store has assigned a number to an image, and returns the highest number known here.
-func (s *Store) Count(r Ref) (uint64, error) {
+func (s *Store) Count(r catalog.Ref) (uint64, error) {
 	if err := errors.Join(r.CheckName(), s.Writable()); err != nil {
 		return 0, err
 	}
@@ -192,7 +193,7 @@ func (s *Store) Count(r Ref) (uint64, error) {
 }
 
 // highest returns the highest number that any image of the subject has had.
-func (s *Store) highest(subject Subject) (uint64, error) {
+func (s *Store) highest(subject catalog.Subject) (uint64, error) {
 	number := uint64(0)
 	data, err := s.at.read(subject.String() + "/" + counterFile)
 	if err == nil {
@@ -214,7 +215,7 @@ func (s *Store) highest(subject Subject) (uint64, error) {
 }
 
 // Ref returns the name that the image will have.
-func (in *Incoming) Ref() Ref { return in.made.Ref() }
+func (in *Incoming) Ref() catalog.Ref { return in.made.Ref() }
 
 func (in *Incoming) Write(p []byte) (int, error) {
 	n, err := in.image.Write(p)
@@ -233,40 +234,40 @@ func (in *Incoming) Explain(err error) error {
 	if !durable.IsFull(err) {
 		return err
 	}
-	return fmt.Errorf("%w: %s had no room after %d MiB of the image: %w", ErrFull, in.store.at, in.size>>20, err)
+	return fmt.Errorf("%w: %s had no room after %d MiB of the image: %w", catalog.ErrFull, in.store.at, in.size>>20, err)
 }
 
 // Keep commits the image: it flushes it, reads it back from the disk, compares it with the sum and the list, and gives
 // it its final name.
-func (in *Incoming) Keep(ctx context.Context, sum Sum) (Image, error) {
+func (in *Incoming) Keep(ctx context.Context, sum catalog.Sum) (catalog.Image, error) {
 	if err := errors.Join(in.image.Sync(), in.image.Close(), in.list.Sync(), in.list.Close()); err != nil {
-		return Image{}, in.Explain(err)
+		return catalog.Image{}, in.Explain(err)
 	}
 	i, at := &in.made, in.store.at
 	i.Written = time.Now().UTC()
 	i.Sum, i.ListSHA256 = sum, hex.EncodeToString(in.digest.Sum(nil))
 	if i.Encrypted {
-		i.SHA256, i.Sum.Report = hex.EncodeToString(in.sealed.Sum(nil)), Report{Changed: sum.Report.Changed} // the rest of the report contains file names
+		i.SHA256, i.Sum.Report = hex.EncodeToString(in.sealed.Sum(nil)), catalog.Report{Changed: sum.Report.Changed} // the rest of the report contains file names
 	}
 	var err error
 	if i.SHA256, err = in.store.readBack(ctx, in.dir, *i, in.o); err != nil {
-		return Image{}, fmt.Errorf("image %s was not read back as it was written: %w", i.Ref(), err)
+		return catalog.Image{}, fmt.Errorf("image %s was not read back as it was written: %w", i.Ref(), err)
 	}
 	i.Checked, i.State = time.Now().UTC(), backup.Good
 	if err := in.compareWithLast(); err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	if err := in.store.describe(in.dir, i); err != nil {
-		return Image{}, in.Explain(err)
+		return catalog.Image{}, in.Explain(err)
 	}
 	if err := ctx.Err(); err != nil { // cancelled: the image is no longer wanted
-		return Image{}, context.Cause(ctx)
+		return catalog.Image{}, context.Cause(ctx)
 	}
 	if err := at.sync(in.dir); err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	if err := at.rename(in.dir, i.String()); err != nil {
-		return Image{}, err
+		return catalog.Image{}, err
 	}
 	in.done = true
 	in.unlock()

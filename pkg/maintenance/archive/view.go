@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -11,7 +13,7 @@ import (
 const viewLimit = 5000
 
 // View lists the first entries that a restore would write.
-func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err error) {
+func View(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (out catalog.Viewed, err error) {
 	err = withImage(ctx, &o, s, r, &out.Restored, func(reading *Reading) error {
 		c, err := readCatalogue(ctx, &o, reading)
 		if err != nil {
@@ -22,7 +24,7 @@ func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err 
 		if err != nil {
 			return err
 		}
-		return c.each(func(_ int, e *Entry) error {
+		return c.each(func(_ int, e *listing.Entry) error {
 			switch {
 			case !chosen.has(e.Name):
 			case len(out.Content) == viewLimit:
@@ -37,7 +39,7 @@ func View(ctx context.Context, s Readable, r Ref, o Restoring) (out Viewed, err 
 }
 
 // Verify checks the signature and all digests of an image. It needs no private key, but if one is given it must match.
-func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, err error) {
+func Verify(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (out catalog.Restored, err error) {
 	unknown := false
 	verify := func(reading *Reading) error {
 		unknown = reading.Image.State == backup.Unknown
@@ -52,7 +54,7 @@ func Verify(ctx context.Context, s Readable, r Ref, o Restoring) (out Restored, 
 }
 
 // Examine reads an image that a member sends, to check whether Extract will succeed with it.
-func Examine(ctx context.Context, reading *Reading, o Restoring) error {
+func Examine(ctx context.Context, reading *Reading, o catalog.Restoring) error {
 	if _, err := identityFor(&o, &reading.Image); err != nil {
 		return err
 	}
@@ -63,7 +65,7 @@ func Examine(ctx context.Context, reading *Reading, o Restoring) error {
 	return examine(ctx, &o, reading)
 }
 
-func examine(ctx context.Context, o *Restoring, reading *Reading) error {
+func examine(ctx context.Context, o *catalog.Restoring, reading *Reading) error {
 	if reading.Image.Encrypted && o.Identity == "" {
 		if err := drain(ctx, reading.List); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 )
 
@@ -53,19 +54,19 @@ func checkStateLeftOut(state string) error {
 // takeAIX stores an image from mksysb or savevg. Both get a file to write, because writing to a pipe is not documented.
 // The file is in the store if this machine has it mounted and the image is not encrypted, and otherwise in the job's
 // scratch directory.
-func (o *task) takeAIX(ctx context.Context, s stores.Store, image *archive.AIXImage, options archive.Options) (archive.Image, error) {
+func (o *task) takeAIX(ctx context.Context, s stores.Store, image *archive.AIXImage, options archive.Options) (catalog.Image, error) {
 	if local, ok := s.(*archive.Store); ok && local.Mounted() && o.Host == "" && len(o.Encrypt) == 0 {
 		return local.TakeFile(ctx, o.About, image.Write, options)
 	}
 	if o.Scratch == "" {
-		return archive.Image{}, finalError{fmt.Errorf("%s cannot write into this store directly. Name a directory on %s with room "+
+		return catalog.Image{}, finalError{fmt.Errorf("%s cannot write into this store directly. Name a directory on %s with room "+
 			"for the image: clmgr modify backup %s SCRATCH=/scratch", image.Program(), cmp.Or(o.Host, o.About.Node), o.About.Job)}
 	}
 	staged, err := image.Stage(ctx, fmt.Sprintf("%s/holdfast-%s-%s", o.Scratch, o.About.Job, o.About.Of))
 	if err != nil {
-		return archive.Image{}, err
+		return catalog.Image{}, err
 	}
 	defer staged.Remove(ctx)
-	options.Compression = archive.Plain // NIM reads the file as it is
+	options.Compression = catalog.Plain // NIM reads the file as it is
 	return s.Take(ctx, o.About, staged, options)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 )
 
@@ -51,7 +52,7 @@ func TestRemoteAIXHostUsesMksysb(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := task{Backup: orders.Backup{Host: "db9", Compress: "zstd", About: archive.About{Subject: archive.Subject{Job: "others", Of: "db9"}}}}
+	o := task{Backup: orders.Backup{Host: "db9", Compress: "zstd", About: catalog.About{Subject: catalog.Subject{Job: "others", Of: "db9"}}}}
 	take := func(want string) {
 		t.Helper()
 		if err := o.take(t.Context(), s, nil, &orders.Report{}); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	rules "github.com/holdfast-ha/holdfast/pkg/model/backup"
@@ -20,8 +22,8 @@ import (
 // read lists the regular files that a source writes, without the directory.
 func read(t *testing.T, source archive.Source, dir string) (names []string) {
 	t.Helper()
-	_, err := archive.Pack(t.Context(), source, &strings.Builder{}, &strings.Builder{}, archive.Options{Compression: archive.Plain, Watch: func(e *archive.Entry) {
-		if e.Kind == archive.File {
+	_, err := archive.Pack(t.Context(), source, &strings.Builder{}, &strings.Builder{}, archive.Options{Compression: catalog.Plain, Watch: func(e *listing.Entry) {
+		if e.Kind == listing.File {
 			names = append(names, strings.TrimPrefix(e.Name, "."+dir+"/"))
 		}
 	}})
@@ -116,9 +118,9 @@ func TestPathsLongerThanTheKernelTakesAreRestored(t *testing.T) {
 		t.Fatalf("%s, %v", r.Notes, err)
 	}
 	to := t.TempDir()
-	_, err = archive.Prove(t.Context(), s.real, r.Image.Ref(), to, archive.Restoring{Trust: seal.Trust{Anyway: true}})
+	_, err = archive.Prove(t.Context(), s.real, r.Image.Ref(), to, catalog.Restoring{Trust: seal.Trust{Anyway: true}})
 	need(t, err)
-	_, err = archive.Restore(t.Context(), s.real, r.Image.Ref(), archive.Restoring{To: to, Trust: seal.Trust{Anyway: true}})
+	_, err = archive.Restore(t.Context(), s.real, r.Image.Ref(), catalog.Restoring{To: to, Trust: seal.Trust{Anyway: true}})
 	need(t, err)
 	restored, err := os.OpenRoot(to + s.data)
 	need(t, err)
@@ -164,7 +166,7 @@ func TestBusySourceWithoutOutputIsNotIdle(t *testing.T) {
 		if works { // it runs for two periods, each longer than a busy machine's pause
 			idle, limit = 3*time.Second, 7*time.Second
 		}
-		options := archive.Options{Compression: archive.Plain, Opaque: true, Idle: idle}
+		options := archive.Options{Compression: catalog.Plain, Opaque: true, Idle: idle}
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		_, err := archive.Pack(ctx, archive.Command{Path: "sh", Args: []string{"-c", script}, Watch: true}, &strings.Builder{}, &strings.Builder{}, options)
 		if cancel(); err == nil || strings.Contains(err.Error(), "no data") == works {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -51,7 +52,7 @@ func (o *task) listInto(ctx context.Context, r *orders.Report, answers *atomic.I
 		r.Exposed = s.Exposed()
 		return err
 	}
-	ref, err := archive.ParseRef(o.Image)
+	ref, err := catalog.ParseRef(o.Image)
 	if err == nil {
 		r.Images, err = s.Find(ref)
 	}
@@ -63,24 +64,24 @@ func (o *task) onImage(ctx context.Context, s stores.Store, p *archive.Progress,
 	if o.Do == api.StoreAdopt {
 		return s.Adopt()
 	}
-	ref, err := archive.ParseRef(o.Image)
+	ref, err := catalog.ParseRef(o.Image)
 	if err != nil {
 		return err
 	}
-	o.Restore.OnDamage = func(i archive.Image) { r.Damaged = append(r.Damaged, i) }
+	o.Restore.OnDamage = func(i catalog.Image) { r.Damaged = append(r.Damaged, i) }
 	switch o.Do {
 	case "restore":
 		r.Restored, err = archive.Restore(ctx, s, ref, o.Restore)
 	case "verify":
 		r.Restored, err = archive.Verify(ctx, s, ref, o.Restore)
 	case "check":
-		var i archive.Image
+		var i catalog.Image
 		i, err = s.Check(ctx, ref, archive.Options{Bandwidth: o.Bandwidth, Idle: idleLimit, Progress: p})
 		r.Image = &i
 	case "prove":
 		r.Restored, err = archive.Prove(ctx, s, ref, o.Restore.To, o.Restore)
 	case "view":
-		var v archive.Viewed
+		var v catalog.Viewed
 		v, err = archive.View(ctx, s, ref, o.Restore)
 		r.Restored, r.Content, r.More = v.Restored, v.Content, v.More
 	case api.ImageKeep, api.ImageUnkeep:

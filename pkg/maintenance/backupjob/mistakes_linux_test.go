@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 )
 
@@ -41,7 +42,7 @@ func (b bench) do(o task) orders.Report {
 // take backs up the files of a node.
 func (b bench) take(node string, change func(*task)) orders.Report {
 	b.Helper()
-	o := task{Backup: orders.Backup{Do: "take", About: archive.About{Subject: archive.Subject{Job: "system", Of: node}, Node: node}, Files: []string{b.path("files")}, Compress: "gzip", Keep: 5}}
+	o := task{Backup: orders.Backup{Do: "take", About: catalog.About{Subject: catalog.Subject{Job: "system", Of: node}, Node: node}, Files: []string{b.path("files")}, Compress: "gzip", Keep: 5}}
 	if change != nil {
 		change(&o)
 	}
@@ -84,7 +85,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 				b.Fatal(err)
 			}
 			tar := archive.Command{Path: "/bin/sh", Args: []string{"-c", "tar --create /bin/sh; exit 2"}}
-			if _, err = s.Take(b.Context(), archive.About{Subject: archive.Subject{Job: "system", Of: "db1"}, Node: "db1"}, tar, archive.Options{Compression: archive.Gzip}); err != nil {
+			if _, err = s.Take(b.Context(), catalog.About{Subject: catalog.Subject{Job: "system", Of: "db1"}, Node: "db1"}, tar, archive.Options{Compression: catalog.Gzip}); err != nil {
 				return orders.Report{Error: err.Error()}
 			}
 			return orders.Report{}
@@ -171,7 +172,7 @@ func TestImageCorruptedInTransitIsRejected(t *testing.T) {
 			return err
 		},
 	} {
-		in, err := s.Begin(archive.About{Subject: archive.Subject{Job: "system", Of: "db1"}, Node: "db1", Begun: time.Now()}, archive.Options{Opaque: true})
+		in, err := s.Begin(catalog.About{Subject: catalog.Subject{Job: "system", Of: "db1"}, Node: "db1", Begun: time.Now()}, archive.Options{Opaque: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +194,7 @@ func TestImageCorruptedInTransitIsRejected(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		in.Abandon()
-		if left, err := s.Images(archive.Subject{Job: "system", Of: "db1"}); err != nil || len(left) > 0 {
+		if left, err := s.Images(catalog.Subject{Job: "system", Of: "db1"}); err != nil || len(left) > 0 {
 			t.Errorf("%s: left: %+v %v", name, left, err)
 		}
 	}

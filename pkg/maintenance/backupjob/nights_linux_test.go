@@ -40,10 +40,10 @@ func (s *smallStore) used() (bytes int64) {
 }
 
 // Take fails like a disk that fills up during the backup.
-func (s *smallStore) Take(ctx context.Context, about archive.About, source archive.Source, o archive.Options) (archive.Image, error) {
+func (s *smallStore) Take(ctx context.Context, about catalog.About, source archive.Source, o archive.Options) (catalog.Image, error) {
 	image, err := s.Store.Take(ctx, about, source, o)
 	if err == nil && s.used() > s.size {
-		return archive.Image{}, errors.Join(archive.ErrFull, s.Delete(image.Ref()))
+		return catalog.Image{}, errors.Join(catalog.ErrFull, s.Delete(image.Ref()))
 	}
 	return image, err
 }
@@ -76,7 +76,7 @@ func newSite(t *testing.T, keep int) *site {
 	need(t, err)
 	s.store = &smallStore{s.real, dir + "/store", 1 << 40}
 	s.order = task{Backup: orders.Backup{State: t.TempDir(), Files: []string{s.data}, Compress: "none", Keep: keep,
-		About: archive.About{Subject: archive.Subject{Job: "db", Of: "n1"}}}}
+		About: catalog.About{Subject: catalog.Subject{Job: "db", Of: "n1"}}}}
 	return s
 }
 
@@ -92,7 +92,7 @@ func (s *site) backUp() (r orders.Report, err error) {
 	return r, err
 }
 
-func (s *site) images() []archive.Image {
+func (s *site) images() []catalog.Image {
 	images, err := s.real.List("db")
 	need(s.t, err)
 	return images

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // Machines outside the cluster (HOSTS) are read over SSH: GNU tar runs there, and this node writes its output to the
@@ -103,14 +104,14 @@ func (l *limited) Write(p []byte) (int, error) {
 }
 
 // over runs a shell command on the remote machine.
-func (o *task) over(line string, judge func(int, *archive.Output) (archive.Report, error)) archive.Command {
+func (o *task) over(line string, judge func(int, *archive.Output) (catalog.Report, error)) archive.Command {
 	args := append(slices.Clone(sshCommand[1:]), "-T", "-n", "--", o.Host, line)
-	return archive.Command{Path: sshCommand[0], Args: args, Judge: func(status int, output *archive.Output) (archive.Report, error) {
+	return archive.Command{Path: sshCommand[0], Args: args, Judge: func(status int, output *archive.Output) (catalog.Report, error) {
 		switch {
 		case status == 255:
-			return archive.Report{}, fmt.Errorf("node %s cannot back up %s over SSH%s%s", o.About.Node, o.Host, output.Tail(), o.remedy(output.Tail()))
+			return catalog.Report{}, fmt.Errorf("node %s cannot back up %s over SSH%s%s", o.About.Node, o.Host, output.Tail(), o.remedy(output.Tail()))
 		case status == 127:
-			return archive.Report{}, finalError{fmt.Errorf("%s lacks a program that the backup needs%s", o.Host, output.Tail())}
+			return catalog.Report{}, finalError{fmt.Errorf("%s lacks a program that the backup needs%s", o.Host, output.Tail())}
 		case judge != nil:
 			r, err := judge(status, output)
 			if err != nil {
@@ -118,9 +119,9 @@ func (o *task) over(line string, judge func(int, *archive.Output) (archive.Repor
 			}
 			return r, err
 		case status != 0:
-			return archive.Report{}, fmt.Errorf("%s does not answer as expected (exit status %d)%s", o.Host, status, output.Tail())
+			return catalog.Report{}, fmt.Errorf("%s does not answer as expected (exit status %d)%s", o.Host, status, output.Tail())
 		}
-		return archive.Report{}, nil
+		return catalog.Report{}, nil
 	}}
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/test/fake/sshd"
 )
@@ -43,7 +43,7 @@ func TestBackupOfRemoteHost(t *testing.T) {
 	write(t, files+"/b.tmp", "left out")
 	do := func(o task) orders.Report {
 		o.Report, o.Store, o.State, o.Owner = dir+"/report", store, "/proc", "c"
-		o.About, o.Compress, o.Keep = archive.About{Subject: archive.Subject{Job: "others", Of: "127.0.0.1"}, Node: "n1"}, "gzip", 2
+		o.About, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "others", Of: "127.0.0.1"}, Node: "n1"}, "gzip", 2
 		if err := work(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
@@ -59,13 +59,13 @@ func TestBackupOfRemoteHost(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	to := t.TempDir()
-	if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: archive.Restoring{To: to}}}); r.Error != "" {
+	if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
 	if text, err := os.ReadFile(to + files + "/a"); string(text) != "content" {
 		t.Errorf("%q %v", text, err)
 	}
-	whole := task{Backup: orders.Backup{Host: "127.0.0.1", About: archive.About{Node: "n1"}}}
+	whole := task{Backup: orders.Backup{Host: "127.0.0.1", About: catalog.About{Node: "n1"}}}
 	if _, table, err := whole.ask(t.Context()); err != nil || !strings.Contains(table, " / ") {
 		t.Errorf("%q %v", table, err)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
@@ -28,7 +27,7 @@ func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
 			deletable := rules.MakeRoom(facts, x.Keep)
 			for _, i := range facts {
 				if chosen(i.State) && slices.Contains(deletable, i.Number) {
-					freed = s.Delete(archive.Ref{Subject: x.Subject, Number: i.Number}) == nil || freed
+					freed = s.Delete(catalog.Ref{Subject: x.Subject, Number: i.Number}) == nil || freed
 				}
 			}
 			return freed
@@ -49,7 +48,7 @@ func (o *task) waysToMakeRoom(s stores.Store) []func() bool {
 }
 
 // judge reports what is wrong with a new image, given the earlier ones. note is a remark on an image that passes.
-func judge(before []archive.Image, image archive.Image) (note string, err error) {
+func judge(before []catalog.Image, image catalog.Image) (note string, err error) {
 	review := rules.Judge(catalog.Facts(append(slices.Clip(before), image), image.Subject))
 	if why := review.Doubt(image.Number); why != "" {
 		return "", finalError{fmt.Errorf("image %s does not count, and older ones are kept: %s. Check the data and its mounts. "+

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -26,7 +27,7 @@ type frozen struct {
 }
 
 // Stream mounts the snapshots and reads them.
-func (f frozen) Stream(ctx context.Context, w io.Writer) (r archive.Report, err error) {
+func (f frozen) Stream(ctx context.Context, w io.Writer) (r catalog.Report, err error) {
 	done := make(chan struct{})
 	go onThread(func() {
 		defer close(done)

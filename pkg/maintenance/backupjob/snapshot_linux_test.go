@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
@@ -50,7 +50,7 @@ func TestReadVolumes(t *testing.T) {
 	}
 	do := func(o task) orders.Report {
 		o.Report, o.Store, o.State, o.Owner = dir+"/report", store, "/proc", "c"
-		o.About, o.Compress, o.Keep = archive.About{Subject: archive.Subject{Job: "data", Of: "datavg"}, Node: "n1"}, "gzip", 2
+		o.About, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "data", Of: "datavg"}, Node: "n1"}, "gzip", 2
 		if err := work(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +76,7 @@ func TestReadVolumes(t *testing.T) {
 			t.Fatalf("%q: %+v", c.live, r)
 		}
 		to := t.TempDir()
-		if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: archive.Restoring{To: to}}}); r.Error != "" {
+		if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}}); r.Error != "" {
 			t.Fatal(r.Error)
 		}
 		for path, want := range map[string]string{"/db/file": c.outer, "/db/log/file": c.inner} {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A survey collects the warnings for a backup's result: anything that is not in the image, or that cannot be restored
@@ -29,7 +29,7 @@ type some struct {
 
 func (s *some) add(name string) {
 	if s.count++; len(s.first) < 8 {
-		s.first = append(s.first, shorten.Middle(name, 100))
+		s.first = append(s.first, phrase.ShortenMiddle(name, 100))
 	}
 }
 
@@ -50,9 +50,9 @@ func (s *survey) notef(format string, args ...any) {
 const longestPath = 4095
 
 // watch is called for each entry of the image.
-func (s *survey) watch(e *archive.Entry) {
+func (s *survey) watch(e *listing.Entry) {
 	name := strings.TrimPrefix(e.Name, ".")
-	if e.Kind == archive.File || e.Kind == archive.Sparse || e.Kind == archive.Stream {
+	if e.Kind == listing.File || e.Kind == listing.Sparse || e.Kind == listing.Stream {
 		s.bytes += e.Size
 	}
 	if len(name) > longestPath {
@@ -84,5 +84,5 @@ func (s *survey) String() string {
 
 // short shortens a text for a report, which is stored on all nodes.
 func short(text string) string {
-	return shorten.Middle(strings.Join(strings.Fields(text), " "), 400)
+	return phrase.ShortenMiddle(strings.Join(strings.Fields(text), " "), 400)
 }

@@ -21,13 +21,13 @@ func (o *task) take(ctx context.Context, s stores.Store, p *archive.Progress, r 
 	before, _ := s.List(subject.Job) // Prune checks again, and deletes no image that could not be read
 	baseline := rules.Judge(catalog.Facts(before, subject)).Next
 	o.watched, baseline.Filled, baseline.Guard = baseline.Filled, nil, o.Guard
-	unseen := o.Above != 0 && !slices.ContainsFunc(before, func(i archive.Image) bool { return i.Subject == subject && i.Number == o.Above })
+	unseen := o.Above != 0 && !slices.ContainsFunc(before, func(i catalog.Image) bool { return i.Subject == subject && i.Number == o.Above })
 	if unseen {
 		baseline.Unseen = o.LastSize
 	}
 	err := o.makeImage(ctx, s, baseline, p, r)
 	for _, makeRoom := range o.waysToMakeRoom(s) {
-		if errors.Is(err, archive.ErrFull) && ctx.Err() == nil && makeRoom() {
+		if errors.Is(err, catalog.ErrFull) && ctx.Err() == nil && makeRoom() {
 			err = o.makeImage(ctx, s, baseline, p, r)
 		}
 	}
@@ -72,7 +72,7 @@ func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Bas
 	o.About.Begun, o.About.Root, o.About.Format = time.Now().UTC(), from.root, from.format
 	options := archive.Options{Compression: compression, Opaque: from.opaque, Recipients: o.Encrypt, Bandwidth: o.Bandwidth, Idle: idleLimit, Progress: p,
 		Watch: o.found.watch, Above: o.Above}
-	var image archive.Image
+	var image catalog.Image
 	if from.aix != nil {
 		image, err = o.takeAIX(ctx, s, from.aix, options)
 	} else {

@@ -1,4 +1,4 @@
-// Package backups implements `clworker backup`: it creates, lists, checks and restores images, and serves a keeper's
+// Package backupjob implements `clworker backup`: it creates, lists, checks and restores images, and serves a keeper's
 // store. The daemon's side, which does the scheduling, is pkg/daemon/feature/backup.
 package backupjob
 
@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
@@ -46,7 +46,7 @@ func Work(in io.Reader, stdout, stderr io.Writer) int {
 	err := worker.Decode(input, &o.Backup)
 	if err != nil {
 		if o.Do == "serve" {
-			_ = wire.Refuse(stdout, err) // the requesting node sees only this stream
+			_ = catalog.Refuse(stdout, err) // the requesting node sees only this stream
 		}
 		fmt.Fprintln(stderr, err)
 		return 1
@@ -83,9 +83,9 @@ func work(ctx context.Context, o task) error {
 	go func() {
 		var r orders.Report
 		if err := o.run(ctx, progress, &r, watch); err != nil {
-			r.Error, r.Missing = err.Error(), errors.Is(err, archive.ErrNoImage) || errors.Is(err, archive.ErrNoMatch)
-			r.Cause, r.Full = problem.CodeOf(err), errors.Is(err, archive.ErrFull)
-			r.Final = r.Full || errors.Is(err, archive.ErrNoStore) || errors.Is(err, errFinal)
+			r.Error, r.Missing = err.Error(), errors.Is(err, catalog.ErrNoImage) || errors.Is(err, archive.ErrNoMatch)
+			r.Cause, r.Full = problem.CodeOf(err), errors.Is(err, catalog.ErrFull)
+			r.Final = r.Full || errors.Is(err, catalog.ErrNoStore) || errors.Is(err, errFinal)
 		}
 		r.Done = true
 		done <- r

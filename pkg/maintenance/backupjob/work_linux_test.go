@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
@@ -44,7 +44,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		return orders.ReadReport(o.Report)
 	}
 	conf := func(o *task) {
-		o.About, o.Files, o.Compress, o.Keep = archive.About{Subject: archive.Subject{Job: "conf", Of: "n1"}, Node: "n1"}, []string{files}, "gzip", 2
+		o.About, o.Files, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1"}, []string{files}, "gzip", 2
 	}
 	if r := do("take", conf); !strings.Contains(r.Error, "not a store") || !r.Final {
 		t.Errorf("without a store: %+v", r)
@@ -67,7 +67,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	restore := func(o *task) {
-		o.Image, o.Restore = "conf/n1/3", archive.Restoring{To: dir + "/back", Only: []string{files + "/deep/a"}}
+		o.Image, o.Restore = "conf/n1/3", catalog.Restoring{To: dir + "/back", Only: []string{files + "/deep/a"}}
 	}
 	if r := do("restore", restore); r.Error != "" {
 		t.Error(r.Error)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -109,7 +109,7 @@ func (d *Dispatcher) Load(raw []byte) error {
 }
 
 // Wake triggers a pass. It never blocks.
-func (d *Dispatcher) Wake() { wakeup.Send(d.wake) }
+func (d *Dispatcher) Wake() { syncs.Wake(d.wake) }
 
 // Run dispatches until the context ends. Then it waits for its goroutines and saves the queue.
 func (d *Dispatcher) Run(ctx context.Context, ledger Ledger) {

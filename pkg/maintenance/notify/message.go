@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // An Event is one line of the cluster's history.
@@ -98,5 +98,5 @@ func line(s string) string {
 
 // cut truncates a text to n bytes, at a character boundary.
 func cut(s string, n int) string {
-	return shorten.Middle(s, n)
+	return phrase.ShortenMiddle(s, n)
 }

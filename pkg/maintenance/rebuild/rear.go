@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // Layout lists the disks that ReaR would recreate, from its file disklayout.conf. Lines for excluded disks start with
@@ -50,26 +50,26 @@ func (r *Record) Settings(program, iso, own string) string {
 	set("# Holdfast has written this file. Settings of your own belong in /etc/holdfast/rear.conf.")
 	set("ISO_RECOVER_MODE=unattended") // otherwise ReaR ends in a menu instead of booting the restored system
 	set("%s", strings.TrimRight(own, "\n"))
-	set("OUTPUT=ISO OUTPUT_URL= ISO_DIR=%s ISO_PREFIX=%s", shellquote.Always(iso), shellquote.Always(r.Node))
+	set("OUTPUT=ISO OUTPUT_URL= ISO_DIR=%s ISO_PREFIX=%s", shellwords.Quote(iso), shellwords.Quote(r.Node))
 	set("BACKUP=EXTERNAL EXTERNAL_CHECK=true EXTERNAL_IGNORE_ERRORS=()")
 	// ReaR keeps the console on descriptors 6, 7 and 8, and sends everything else to its log.
-	set("EXTERNAL_RESTORE=( %s )", shellquote.Always(program+" rescue restore 1>&7 2>&8"))
+	set("EXTERNAL_RESTORE=( %s )", shellwords.Quote(program+" rescue restore 1>&7 2>&8"))
 	// ReaR ignores the exit status of this script: without Error it would go on, and choose a disk by its size.
-	set("PRE_RECOVERY_SCRIPT=( %s )", shellquote.Always(program+` rescue disk 1>&7 2>&8 || Error "No disk was changed. The reason is above. Type: rear recover, to try again"`))
+	set("PRE_RECOVERY_SCRIPT=( %s )", shellwords.Quote(program+` rescue disk 1>&7 2>&8 || Error "No disk was changed. The reason is above. Type: rear recover, to try again"`))
 	// Must be upper case, or the kernel argument "unattended" disables the mapping.
 	set("MIGRATION_MODE=TRUE")
 	set("DISKS_TO_BE_WIPED=false")
-	set("COPY_AS_IS+=( %s )", shellquote.Always(program))
+	set("COPY_AS_IS+=( %s )", shellwords.Quote(program))
 	for _, dir := range append([]string{"/etc/holdfast"}, r.Left...) { // keep secrets out of the rescue system
-		set("COPY_AS_IS_EXCLUDE+=( %s %s )", shellquote.Always(dir), shellquote.Always(dir+"/*"))
+		set("COPY_AS_IS_EXCLUDE+=( %s %s )", shellwords.Quote(dir), shellwords.Quote(dir+"/*"))
 	}
 	set("REQUIRED_PROGS+=( tar blkid blockdev )")
 	set("PROGS+=( mount.nfs mount.nfs4 umount.nfs )") // for a restore without the cluster
 	for _, d := range r.Others {
-		set("EXCLUDE_COMPONENTS+=( %s )", shellquote.Always(d.Name))
+		set("EXCLUDE_COMPONENTS+=( %s )", shellwords.Quote(d.Name))
 	}
 	for _, g := range r.Groups {
-		set("EXCLUDE_VG+=( %s )", shellquote.Always(g))
+		set("EXCLUDE_VG+=( %s )", shellwords.Quote(g))
 	}
 	// An unattended recovery asks nothing. USER_INPUT_LAYOUT_CODE_RUN must stay unset: it would repeat a failed script for ever.
 	set("USER_INPUT_TIMEOUT=20 USER_INPUT_INTERRUPT_TIMEOUT=5")

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Runner runs a command, like executor.Runner's Run method.
@@ -105,7 +105,7 @@ func Stream(ctx context.Context, w io.Writer, args ...string) error {
 		return copied
 	case err != nil:
 		text, code, _ := strings.Cut(stderr.String(), "\x00")
-		return fmt.Errorf("%s has failed (%w): %w", Name, err, problem.Received(code, shorten.Middle(strings.TrimSpace(text), 2000)))
+		return fmt.Errorf("%s has failed (%w): %w", Name, err, problem.Received(code, phrase.ShortenMiddle(strings.TrimSpace(text), 2000)))
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/condition"
 )
 
 func conditionClass() Class {
@@ -34,13 +33,13 @@ func conditionClass() Class {
 			func(c *C) *[]string { return &c.Ping }),
 		text(Attribute{Name: "GROUP", Kind: KindName, Refers: "resource_group", Doc: "a group with STARTUP=OAAN that must be online on the node"},
 			func(c *C) *string { return &c.Group }),
-		seconds(Attribute{Name: "INTERVAL", Default: cluster.FormatSeconds(condition.DefaultInterval), noDefault: unchecked,
+		seconds(Attribute{Name: "INTERVAL", Default: cluster.FormatSeconds(cluster.DefaultConditionInterval), noDefault: unchecked,
 			Doc: "the time between two checks, and the time limit of each; 0.1 s or more"}, func(c *C) *time.Duration { return &c.Interval }),
 		integer(Attribute{Name: "FALL", Doc: "how many checks in a row must fail; default: 1 for PROCESSES, 2 for SCRIPT, and for PING " +
 			"enough to outlast the cluster's TOLERANCE; PORT and URL are like PING while silent, and otherwise like SCRIPT"},
-			1, condition.MaxInARow, func(c *C) *int { return &c.Fall }),
-		integer(Attribute{Name: "RISE", Default: strconv.Itoa(condition.DefaultRise), noDefault: unchecked,
-			Doc: "how many checks in a row must pass after a failure"}, 1, condition.MaxInARow, func(c *C) *int { return &c.Rise }),
+			1, cluster.MaxConditionInARow, func(c *C) *int { return &c.Fall }),
+		integer(Attribute{Name: "RISE", Default: strconv.Itoa(cluster.DefaultConditionRise), noDefault: unchecked,
+			Doc: "how many checks in a row must pass after a failure"}, 1, cluster.MaxConditionInARow, func(c *C) *int { return &c.Rise }),
 		boolean(Attribute{Name: "REQUIRED", Default: "false",
 			Doc: "a group goes offline while the condition fails on all its nodes; otherwise it keeps running"},
 			func(c *C) bool { return c.Required }, func(c *C, v bool) { c.Required = v }),

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // These checks apply to attributes of every kind. They are here rather than in each kind so that new attributes get
@@ -65,7 +65,7 @@ func (a *Attribute) lists() bool {
 func bounded(err error) error {
 	const most = 600
 	if text := err.Error(); len(text) > most {
-		return errors.New(shorten.Middle(text, most))
+		return errors.New(phrase.ShortenMiddle(text, most))
 	}
 	return err
 }

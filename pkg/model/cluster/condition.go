@@ -4,15 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/condition"
 )
-
-// A Condition bars a node from a group while it fails there.
-type Condition = condition.Condition
-
-// DefaultConditionInterval is the default time between two checks.
-const DefaultConditionInterval = condition.DefaultInterval
 
 // Condition returns the condition of that name, or nil.
 func (d *Definition) Condition(name string) *Condition {

@@ -3,8 +3,6 @@ package cluster
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/condition"
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/mirror"
 	"github.com/holdfast-ha/holdfast/pkg/util/unset"
 )
 
@@ -85,7 +83,7 @@ func (d *Definition) Defaults() {
 	for i := range d.Conditions { // left empty: the methods of a condition supply them
 		c := &d.Conditions[i]
 		drop(&c.Interval, DefaultConditionInterval)
-		drop(&c.Rise, condition.DefaultRise)
+		drop(&c.Rise, DefaultConditionRise)
 	}
 	s := &d.Settings
 	drop(&s.ActionPlan, ActionPlanReboot) // these are left empty: see verification.go
@@ -152,7 +150,7 @@ func (d *Definition) eachDefault(how treatment) {
 		usual(how, &d.RawDisks[i].Permissions, DefaultRawDiskPermissions)
 	}
 	for i := range d.MirroredDisks {
-		usual(how, &d.MirroredDisks[i].Port, mirror.DefaultPort)
+		usual(how, &d.MirroredDisks[i].Port, DefaultMirrorPort)
 	}
 	for i := range d.ApplicationControllers {
 		usual(how, &d.ApplicationControllers[i].StartupMode, "foreground")

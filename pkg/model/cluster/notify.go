@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/happening"
 )
 
 // MethodNotify is the type of a method that sends event notifications.
@@ -112,7 +110,7 @@ func (v methodRules) notifies(p string, m *Method) {
 	v.distinct(p+"events", m.Events)
 	for i, e := range m.Events {
 		if FindHappening(e) == nil {
-			all := happening.Names()
+			all := happeningNames()
 			v.add(fmt.Sprintf("%sevents[%d]", p, i), "one of "+strings.Join(all, ", "), "unknown event %q%s", Shortened(e), DidYouMean(e, all))
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/happening"
 )
 
 func notifyDefinition(m Method) *Definition {
@@ -113,7 +111,7 @@ func TestMailServers(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	seen := map[string]bool{}
-	for _, name := range happening.Names() {
+	for _, name := range happeningNames() {
 		h := FindHappening(name)
 		if seen[h.Name] || !slices.Contains(Severities, string(h.Severity)) || h.Severity == SeverityError && h.Advice == "" {
 			t.Errorf("%+v", h)

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/order"
 )
 
 // The order inside a group. By default it is PowerHA's: the mirrored disk, raw disks, volume groups, service IPs, file systems, exports, applications (with FSBeforeIP
@@ -21,10 +19,7 @@ import (
 // The release is the reverse. What the resources need by their nature is kept in any case: a file system comes after the mirrored disk and
 // all volume groups of the group and after the file system that it lies in, an export after the file system that holds its directory.
 
-// A Step is one resource of a group, by its class and name.
-type Step = order.Step
-
-// Phase returns the position of a class in the group's default acquisition order, from 0 to order.Phases-1. A group
+// Phase returns the position of a class in the group's default acquisition order, from 0 to OrderPhases-1. A group
 // that exports directories acquires its addresses after the exports and releases them first. An NFS client that finds
 // the address without the export is told that its files are gone for good (ESTALE), whereas one that finds no address
 // waits. A nil group has the default order.
@@ -47,7 +42,7 @@ func (g *ResourceGroup) Phase(class string) int {
 	case "nfs_export":
 		return 5
 	}
-	return order.Phases - 1
+	return OrderPhases - 1
 }
 
 // Ordered reports whether the group refines the default order of its resources.
@@ -61,8 +56,8 @@ func (d *Definition) Stages(g *ResourceGroup) [][]Step {
 }
 
 // newGroupOrder lists the group's resources in the default order, with their inherent dependencies.
-func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
-	o := order.New(order.Rules{After: g.After, Serial: g.Serial, Parallel: g.Parallel,
+func newGroupOrder(d *Definition, g *ResourceGroup) *OrderGraph {
+	o := newOrderGraph(OrderRules{After: g.After, Serial: g.Serial, Parallel: g.Parallel,
 		FileSystemsOneByOne: g.RecoveryMethod == RecoverSequentially}, DidYouMean)
 	var all []string
 	if g.AllFileSystems {
@@ -90,7 +85,7 @@ func newGroupOrder(d *Definition, g *ResourceGroup) *order.Graph {
 }
 
 // naturalOrder adds the inherent dependencies between resources.
-func naturalOrder(d *Definition, o *order.Graph) {
+func naturalOrder(d *Definition, o *OrderGraph) {
 	files, exports := map[int]*FileSystem{}, map[int]*NFSExport{}
 	var groups, systems, alls []int
 	for at, s := range o.Steps() {

@@ -2,12 +2,7 @@ package cluster
 
 import (
 	"cmp"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/mirror"
 )
-
-// A MirroredDisk is a block device with one copy on each of its group's two nodes.
-type MirroredDisk = mirror.Disk
 
 // The promotable agents that Holdfast can run. In both, the primary judges its standbys.
 const (

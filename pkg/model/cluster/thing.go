@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/order"
 )
 
 // A Thing is one resource of a group as a unit of acquisition and release. A change of the definition can add it to a
@@ -86,10 +84,6 @@ func ServiceIPKey(label, address string) string { return "service_ip/" + label +
 func FileSystemKey(f *FileSystem) string {
 	return "file_system/" + f.Name + "/" + f.Device + "/" + f.MountPoint
 }
-
-// FileSystemsOf is the class of the resource that stands for all file systems of a volume group. The resource has the
-// volume group's name.
-const FileSystemsOf = order.FileSystemsOf
 
 // FileSystemsOfKey is the key of all file systems of a volume group.
 func FileSystemsOfKey(volumeGroup string) string { return FileSystemsOf + "/" + volumeGroup }

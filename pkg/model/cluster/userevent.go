@@ -5,13 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/happening"
 )
-
-// UserEventName is the name of every user-defined event in the history. The entry's sentence starts with the event's
-// own name.
-const UserEventName = happening.UserEvent
 
 // A UserEvent is a user-defined event: a condition that is checked on nodes, and the action to take when it becomes
 // true.

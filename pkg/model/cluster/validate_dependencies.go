@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/order"
 )
 
 // dependencies checks that each relation between groups is complete, that none contradicts another, and that there are
@@ -116,7 +114,7 @@ func (v *validator) group(name string) *ResourceGroup {
 
 // orders checks that no start and no stop waits for itself, and that no group is more important than itself.
 func (v dependencyRules) orders() {
-	start, stop, yields := order.Waits{}, order.Waits{}, order.Waits{}
+	start, stop, yields := Waits{}, Waits{}, Waits{}
 	for i, x := range v.d.Dependencies {
 		p := fmt.Sprintf("dependencies[%d]", i)
 		start.Add(x.Child, x.Parent, p)
@@ -148,7 +146,7 @@ func (v dependencyRules) apart(p string, x *Dependency) {
 		return
 	}
 	first, second := x.Apart[0], x.Apart[1]
-	parents := order.Waits{}
+	parents := Waits{}
 	for i, o := range v.d.Dependencies {
 		parents.Add(o.Child, o.Parent, "")
 		switch groups := o.Groups(); {

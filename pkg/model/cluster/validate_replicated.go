@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/mirror"
 )
 
 func (v resourceRules) promotable(p string, a *ApplicationController) {
@@ -38,7 +36,7 @@ func (v resourceRules) mirroredDisks() {
 	for i, m := range v.d.MirroredDisks {
 		p := fmt.Sprintf("mirrored_disks[%d].", i)
 		switch {
-		case !strings.HasPrefix(m.Disk, "/dev/") || Below(m.Disk, mirror.DeviceDir) || strings.HasPrefix(m.Disk, "/dev/drbd"):
+		case !strings.HasPrefix(m.Disk, "/dev/") || Below(m.Disk, MirrorDeviceDir) || strings.HasPrefix(m.Disk, "/dev/drbd"):
 			v.add(p+"disk", "the local disk that stores the copy, by a path that is the same on both nodes, for example /dev/vg0/shop",
 				"the disk %q is not valid", m.Disk)
 		case !v.absolute(p+"disk", m.Disk):
@@ -85,14 +83,14 @@ func (v groupRules) replicated() {
 		}
 	}
 	for i, r := range v.d.RawDisks {
-		name, ok := strings.CutPrefix(r.Device, mirror.DeviceDir+"/")
+		name, ok := strings.CutPrefix(r.Device, MirrorDeviceDir+"/")
 		if at, used := v.usedBy["raw_disk"][r.Name]; ok && used && v.has("mirrored_disk", name) && !slices.Contains(v.d.ResourceGroups[at].MirroredDisks, name) {
 			v.add(fmt.Sprintf("raw_disks[%d].device", i), "name the mirrored disk in group "+v.d.ResourceGroups[at].Name+" too",
 				"%s exists only where the group of mirrored_disk %s runs", r.Device, name)
 		}
 	}
 	for i, f := range v.d.FileSystems {
-		name, ok := strings.CutPrefix(f.Device, mirror.DeviceDir+"/")
+		name, ok := strings.CutPrefix(f.Device, MirrorDeviceDir+"/")
 		at := v.groupOf(f.Name)
 		if ok && at >= 0 && v.has("mirrored_disk", name) && !slices.Contains(v.d.ResourceGroups[at].MirroredDisks, name) {
 			v.add(fmt.Sprintf("file_systems[%d].device", i), "name the mirrored disk in group "+v.d.ResourceGroups[at].Name+" too",

@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
@@ -182,7 +182,7 @@ func TurnsText(r rune) bool {
 
 // Shortened formats a value for a message: truncated, on one line and without terminal control characters.
 func Shortened(v string) string {
-	v = shorten.Head(v, 80)
+	v = phrase.ShortenToHead(v, 80)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || TurnsText(r) || r == utf8.RuneError {
 			return '?'

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Fault is one thing that is wrong with a file.
@@ -88,7 +88,7 @@ func (r *report) spoil(at place, key, format string, args ...any) {
 
 // clip truncates a value so that hostile input cannot fill the screen.
 func clip(s string) string {
-	return shorten.Middle(s, 600)
+	return phrase.ShortenMiddle(s, 600)
 }
 
 // find returns the position of a key or, if the file lacks the key, of the nearest enclosing value.

@@ -1,4 +1,4 @@
-// Package cause says what is wrong as a value, and holds the catalogue that puts such values into words.
+// Package problem says what is wrong as a value, and holds the catalogue that puts such values into words.
 //
 // Code that finds a fault names its Kind and its subject:
 //

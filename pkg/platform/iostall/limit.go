@@ -1,4 +1,4 @@
-// Package stall provides timeouts that pause while disks stall.
+// Package iostall provides timeouts that pause while disks stall.
 //
 // A storage path needs up to a minute to fail over. A monitor or script that waits for it has not failed, and neither a
 // restart nor a stop could work meanwhile. So slow work triggers a test of the disks, and the time during which they do

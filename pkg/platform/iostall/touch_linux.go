@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
+	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 )
 
 var systemDirs = []string{"/", "/tmp", "/var"}
@@ -20,7 +20,7 @@ func forget(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED
 
 func readProgram(path string) {
 	if f, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECT, 0); err == nil {
-		_, _ = directio.File{File: f}.Read(make([]byte, blockSize))
+		_, _ = ondisk.DirectFile{File: f}.Read(make([]byte, blockSize))
 		_ = f.Close()
 	}
 }

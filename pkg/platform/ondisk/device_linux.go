@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
 )
 
 // DevicePath resolves any form of a device's name to its file.
@@ -31,7 +29,7 @@ func Peek(path string) (Content, error) {
 	}
 	defer f.Close()
 	head := make([]byte, size)
-	n, err := directio.File{File: f}.ReadAt(head, 0)
+	n, err := DirectFile{File: f}.ReadAt(head, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return Content{}, err
 	}

@@ -1,4 +1,4 @@
-// Package echo sends pings: the echo requests of ICMP (RFC 792) and ICMPv6 (RFC 4443).
+// Package ping sends pings: the echo requests of ICMP (RFC 792) and ICMPv6 (RFC 4443).
 package ping
 
 import (

@@ -1,4 +1,4 @@
-// Package installed asks dpkg and rpm which package a file belongs to, and whether it is still as it was installed.
+// Package pkgdb asks dpkg and rpm which package a file belongs to, and whether it is still as it was installed.
 package pkgdb
 
 import (

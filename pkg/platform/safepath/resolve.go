@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 const maxLinks = 40
@@ -35,7 +35,7 @@ func ResolveBeneath(path string, mounted func(string) bool) (string, error) {
 		}
 		if user := ownerOf(info); !isTrusted(user) && !isClosed(filepath.Dir(link)) && !ownsPartOf(user, visible) {
 			return end, fmt.Errorf("the symbolic link %s belongs to user %d, but leads to %q, which does not. If the link is right, run: chown -h root %s",
-				shellquote.Always(link), user, end, shellquote.Always(link))
+				shellwords.Quote(link), user, end, shellwords.Quote(link))
 		}
 	}
 	return end, nil

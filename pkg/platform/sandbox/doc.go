@@ -1,4 +1,4 @@
-// Package view runs an application's programs when Holdfast only wants to look. On Linux they get a private view of the
+// Package sandbox runs an application's programs when Holdfast only wants to look. On Linux they get a private view of the
 // machine, in which writes go nowhere. Where no view can be had, they never run as root.
 //
 // It guards against a program's side effects, not against malice: a program can still ask a server to change something.

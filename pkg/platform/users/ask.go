@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // A question is one thing to ask the system.
@@ -124,7 +124,7 @@ func parseList(q question, text string) (answer, error) {
 // Command returns the command with which an administrator asks for an account.
 func Command(kind Kind, name string) string {
 	if host.OnAIX() {
-		return "ls" + string(kind) + " " + shellquote.IfNeeded(name)
+		return "ls" + string(kind) + " " + shellwords.QuoteIfNeeded(name)
 	}
-	return "getent " + kind.database() + " " + shellquote.IfNeeded(name)
+	return "getent " + kind.database() + " " + shellwords.QuoteIfNeeded(name)
 }

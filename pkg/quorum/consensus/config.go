@@ -96,7 +96,7 @@ type Config struct {
 	Exit func(reason string)
 
 	// StoreTimeout is how long one store call may take before the process exits. It is meant for the repository voter,
-	// which another host can replace, and defaults to 1 s there. A node has no timeout by default; package stall deals
+	// which another host can replace, and defaults to 1 s there. A node has no timeout by default; package consensus deals
 	// with its stalls.
 	StoreTimeout time.Duration
 	// BeforeStoreCall is a test hook. It runs in every store call and can block the call to simulate a stalled disk.

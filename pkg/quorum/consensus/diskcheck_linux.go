@@ -27,7 +27,7 @@ func openDiskCheck(dir string) *diskCheck {
 	if err != nil {
 		return nil
 	}
-	block, err := unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_SHARED) // see pkg/platform/ondisk/directio
+	block, err := unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_SHARED) // see pkg/platform/ondisk
 	if err != nil {
 		_ = unix.Close(fd)
 		return nil

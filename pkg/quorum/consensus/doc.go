@@ -11,7 +11,7 @@
 // entry in a newer term. Raft does neither before the write of that term has returned, and the term is noted just
 // before it returns. So the answer is true while the write hangs, and true after a restart, because every noted term is
 // on the disk. A newer leader's first commit needs a majority that has noted its term, so from then on no majority
-// confirms an older one. The process ends when its store has stalled for stall.Limit while a majority without it could
+// confirms an older one. The process ends when its store has stalled for stallLimit while a majority without it could
 // write.
 //
 // It does not promise that a Lead is still the leader while its context is live, because a deposed leader finds out

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 )
 
 // A Node is one server of the cluster's log.
@@ -27,7 +26,7 @@ type Node struct {
 	disk   *disk
 	fsm    *machine
 	trans  *transport
-	stalls *stall.Watch
+	stalls *stallWatch
 	beside atomic.Pointer[contact]   // see answerForRaft
 	raft   atomic.Pointer[raft.Raft] // nil until Open finishes; the transport may read it before then
 

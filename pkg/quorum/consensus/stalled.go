@@ -10,17 +10,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 )
 
 // Raft's main loop writes to the store itself, so it blocks when the disk does. This file holds the code that keeps
 // running meanwhile.
-
-// Stalls holds a server's knowledge, gained outside the log, of stalled stores and of a leader that cannot commit.
-type Stalls = stall.Report
-
-// A StalledStore is an entry of Stalls.
-type StalledStore = stall.Store
 
 // Stalled reports whether this server's store is stalled, and how long its oldest call has been running.
 func (n *Node) Stalled() (d time.Duration, ok bool) {
@@ -29,7 +22,7 @@ func (n *Node) Stalled() (d time.Duration, ok bool) {
 }
 
 // Stalls returns what this server knows about stalls on all servers. It does not block.
-func (n *Node) Stalls() Stalls {
+func (n *Node) Stalls() StallReport {
 	leader, _ := n.Leader()
 	return n.stalls.Report(leader, n.uncommitted())
 }
@@ -37,9 +30,9 @@ func (n *Node) Stalls() Stalls {
 // slowAfter returns how long a call of the store may take before the store is said to stall.
 func slowAfter(p lease.Params) time.Duration { return max(time.Second, 2*p.RaftElection) }
 
-func (n *Node) newWatch() *stall.Watch {
-	return stall.New(stall.Config{
-		Self: n.cfg.ID, Place: n.cfg.place(), Calls: n.guard.open, Log: n.log, Wait: min(n.cfg.Params.RaftElection, stall.Interval),
+func (n *Node) newWatch() *stallWatch {
+	return newStallWatch(stallConfig{
+		Self: n.cfg.ID, Place: n.cfg.place(), Calls: n.guard.open, Log: n.log, Wait: min(n.cfg.Params.RaftElection, stallInterval),
 		Ask: n.probe, Write: n.disk.stable.testWrite, Go: n.spawn,
 		Servers: func() (all, voting []string) {
 			servers := n.Configuration()
@@ -55,7 +48,7 @@ func (n *Node) newWatch() *stall.Watch {
 }
 
 // probe sends a probe as a confirmation request without a term.
-func (n *Node) probe(ctx context.Context, server string, p stall.Probe) (*stall.Result, error) {
+func (n *Node) probe(ctx context.Context, server string, p stallProbe) (*stallResult, error) {
 	reply, err := n.cfg.Ask(ctx, server, ConfirmRequest{ClusterID: n.cfg.ClusterID, Leader: n.cfg.ID, Probe: &p})
 	if err == nil && (reply.ServerID != server || reply.Term == 0) {
 		err = errors.New("the server takes no part")

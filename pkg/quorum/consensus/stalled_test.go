@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/voting"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 )
 
 // disks can stall the stores of servers a, b and c in a cluster.
@@ -134,7 +133,7 @@ func TestStallOfAnEmptyServerIsKnown(t *testing.T) {
 		d.stall("d")
 		defer d.resume("d")
 		must(t, lead.node.AddNonvoter(d.timeout(time.Second), "d"))
-		d.confirms(lead, 2*stall.Limit)
+		d.confirms(lead, 2*stallLimit)
 		if got := lead.node.Stalls(); len(got.Stores) != 1 || got.Stores[0].Server != "d" {
 			t.Errorf("the leader knows %+v", got)
 		}
@@ -162,7 +161,7 @@ func TestStaggeredDiskRecoveryIsTolerated(t *testing.T) {
 		d.confirms(lead, 55*time.Second)
 		select {
 		case <-d.server("a").exits:
-		case <-time.After(stall.Limit):
+		case <-time.After(stallLimit):
 			t.Error("a goes on beyond the limit")
 		}
 	})

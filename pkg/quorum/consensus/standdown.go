@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -48,7 +47,7 @@ func (l *Lead) standDown() {
 		}
 		began := time.Now()
 		to := l.successor(n.stalls.Writers(l.Ctx, idle))
-		wait = stall.Interval - time.Since(began)
+		wait = stallInterval - time.Since(began)
 		if to == "" {
 			// Disks that stalled together recover together, and this leader then needs a moment to commit.
 			notBefore = time.Now().Add(n.commitLimit())

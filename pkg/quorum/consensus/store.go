@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
@@ -27,7 +26,7 @@ import (
 // and is retried with space from the reserve.
 type guard struct {
 	limit  time.Duration // 0: none
-	open   *stall.Calls
+	open   *stallCalls
 	before func() // see Config.BeforeStoreCall
 	exit   func(reason string)
 	what   string // the store's name for the operator: its directory
@@ -43,7 +42,7 @@ type guard struct {
 }
 
 func newGuard(cfg Config) *guard {
-	return &guard{limit: cfg.StoreTimeout, open: stall.NewCalls(slowAfter(cfg.Params)), before: cfg.BeforeStoreCall,
+	return &guard{limit: cfg.StoreTimeout, open: newStallCalls(slowAfter(cfg.Params)), before: cfg.BeforeStoreCall,
 		exit: cfg.Exit, what: cfg.place(), dir: cfg.Dir, released: make(chan struct{})}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/boltcheck"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 )
 
 // badLogs is a log store that hangs or fails on demand.
@@ -81,7 +80,7 @@ func TestB6HungStoreTerminatesProcess(t *testing.T) {
 				start := time.Now()
 				select {
 				case reason := <-c.server(victim).exits:
-					if took := time.Since(start); took < stall.Limit || took > stall.Limit+late {
+					if took := time.Since(start); took < stallLimit || took > stallLimit+late {
 						t.Errorf("the process ended after %v", took)
 					}
 					if !strings.Contains(reason, "hangs") || !strings.Contains(reason, filepath.Join(c.dir, victim)) {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/era"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus/stall"
 )
 
 // A ConfirmRequest asks a voter whether the leader's term is still the newest that the voter has taken part in.
@@ -19,7 +18,7 @@ type ConfirmRequest struct {
 	Leader    string `json:"leader"` // server id
 	Round     uint64 `json:"round"`  // echoed in the answer, so that an answer to an earlier round does not count in a later one
 	// Probe is sent with Term 0, which confirms nothing. Leader then names the sender, whether or not it is the leader.
-	Probe *stall.Probe `json:"probe,omitempty"`
+	Probe *stallProbe `json:"probe,omitempty"`
 	// Eras is always true. Without it, a voter of the last release would admit itself. Admits is for this voter.
 	Eras   bool           `json:"eras,omitempty"`
 	Admits *era.Admission `json:"admits,omitempty"`
@@ -38,7 +37,7 @@ type ConfirmReply struct {
 	// conservative for a reader with a different clock (lease.Confirmations).
 	Age time.Duration `json:"age"`
 	// Probe is the answer to a probe.
-	Probe *stall.Result `json:"probe,omitempty"`
+	Probe *stallResult `json:"probe,omitempty"`
 	// Newcomer names the voter's process until it is admitted. Its answer then counts only if it is Hosted: that of a
 	// repository voter on the leader's own machine.
 	Newcomer string `json:"newcomer,omitempty"`

@@ -16,8 +16,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/holdfast-ha/holdfast/pkg/platform/host/priority"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // DefaultPort is the gossip port, for UDP and TCP, on each cluster network.
@@ -109,7 +109,7 @@ func (c *Config) complete() error {
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
-	marked := net.ListenConfig{Control: priority.Raise}
+	marked := net.ListenConfig{Control: host.RaisePriority}
 	if c.ListenPacket == nil {
 		c.ListenPacket = func(a string) (net.PacketConn, error) { return marked.ListenPacket(context.Background(), "udp", a) }
 	}
@@ -118,7 +118,7 @@ func (c *Config) complete() error {
 	}
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, a string) (net.Conn, error) {
-			return (&net.Dialer{Control: priority.Raise}).DialContext(ctx, "tcp", a)
+			return (&net.Dialer{Control: host.RaisePriority}).DialContext(ctx, "tcp", a)
 		}
 	}
 	return nil
@@ -307,7 +307,7 @@ func (e *events) set(network, node string, up bool) bool {
 	}
 	e.mu.Unlock()
 	if changed {
-		wakeup.Send(e.wake)
+		syncs.Wake(e.wake)
 	}
 	return changed
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -78,7 +78,7 @@ func (r *ring) stop() {
 	r.publish()
 }
 
-func (r *ring) poke() { wakeup.Send(r.kick) }
+func (r *ring) poke() { syncs.Wake(r.kick) }
 
 // run listens, then keeps asking absent members to join.
 func (r *ring) run(ctx context.Context) {

@@ -10,7 +10,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 const (
@@ -98,7 +98,7 @@ func (s *serverConn) reply(id uint32, answer []byte, err error) {
 	}
 	if err != nil {
 		sendCode(&s.w, id, err)
-		_ = send(&s.w, kindFailure, id, 0, "", shorten.Middle(err.Error(), maxErrorText))
+		_ = send(&s.w, kindFailure, id, 0, "", phrase.ShortenMiddle(err.Error(), maxErrorText))
 		return
 	}
 	_ = send(&s.w, kindReply, id, 0, "", answer)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/platform/host/priority"
+	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 )
 
 // How long sent data may remain unacknowledged by the remote kernel.
@@ -33,13 +33,13 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interva
 
 // prepare sets the options that must hold from a connection's first packet.
 func prepare(network, address string, c syscall.RawConn) error {
-	return errors.Join(limitSegments(network, address, c), priority.Raise(network, address, c))
+	return errors.Join(limitSegments(network, address, c), host.RaisePriority(network, address, c))
 }
 
 // clearPriority makes a connection ordinary traffic.
 func clearPriority(c net.Conn) {
 	if raw := socketOf(c); raw != nil {
-		priority.Clear(raw)
+		host.ClearPriority(raw)
 	}
 }
 
@@ -97,7 +97,7 @@ type tuned struct{ net.Listener }
 func (t tuned) Accept() (net.Conn, error) {
 	c, err := t.Listener.Accept()
 	if raw := socketOf(c); raw != nil {
-		_ = priority.Raise("", "", raw) // not all of it is inherited
+		_ = host.RaisePriority("", "", raw) // not all of it is inherited
 		tune(c, userTimeout)
 	}
 	return c, err

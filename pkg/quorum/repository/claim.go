@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // ErrSuperseded means that another node has claimed the repository voter, with a higher ballot.
@@ -164,7 +164,7 @@ func (v *Volume) Claim(ctx context.Context) (*Voter, error) {
 // other evidence that the host is dead. A mistimed claim costs no more than a restart of the voter.
 func (v *Volume) Hurry() {
 	v.hurried.Store(new(time.Now()))
-	wakeup.Send(v.hurry)
+	syncs.Wake(v.hurry)
 }
 
 // hostLimit returns how long the host must have been silent before this node tries.

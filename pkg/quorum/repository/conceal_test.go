@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
+	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
 )
 
@@ -98,11 +98,11 @@ func TestFileModeIsKeptOnNetworkFileSystem(t *testing.T) {
 	}
 	defer f.Close()
 	keepPrivate(f, true)
-	if warning := publicFile(directio.File{File: f}, path); !strings.Contains(warning, "mode is 0666") {
+	if warning := publicFile(ondisk.DirectFile{File: f}, path); !strings.Contains(warning, "mode is 0666") {
 		t.Errorf("the mode was changed, or nobody is warned: %q", warning)
 	}
 	keepPrivate(f, false)
-	if warning := publicFile(directio.File{File: f}, path); warning != "" {
+	if warning := publicFile(ondisk.DirectFile{File: f}, path); warning != "" {
 		t.Errorf("elsewhere: %s", warning)
 	}
 }

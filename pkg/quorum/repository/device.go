@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk/directio"
+	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -169,7 +169,7 @@ func OpenDevice(path string, writable, lab bool) (Device, int64, error) {
 	if writable {
 		keepPrivate(f, onNetwork(f))
 	}
-	return directio.File{File: f}, size, nil
+	return ondisk.DirectFile{File: f}, size, nil
 }
 
 // keepPrivate removes other users' access to a volume's file, which was probably created with the usual umask. Files of
@@ -187,7 +187,7 @@ func othersMayUse(info os.FileInfo) bool {
 
 // publicFile returns a warning if other users can access the volume's file, and "" otherwise.
 func publicFile(d Device, path string) string {
-	f, ok := d.(directio.File)
+	f, ok := d.(ondisk.DirectFile)
 	if !ok {
 		return ""
 	}
@@ -201,7 +201,7 @@ func publicFile(d Device, path string) string {
 
 // refusePublic refuses a file that is still accessible to other users after OpenDevice has tried to restrict it.
 func refusePublic(d Device, path string) error {
-	f, ok := d.(directio.File)
+	f, ok := d.(ondisk.DirectFile)
 	if !ok || onNetwork(f.File) {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 )
 
-// The daemon starts monitors while it reads the volume. This fails without pkg/platform/ondisk/directio only on a kernel
+// The daemon starts monitors while it reads the volume. This fails without pkg/platform/ondisk only on a kernel
 // before 6.5 with pages that are larger than a block, so test/vm/power.sh runs it on such a machine.
 func TestReadsSurviveForks(t *testing.T) {
 	path, want := filepath.Join(t.TempDir(), "volume"), bytes.Repeat([]byte{0xa5}, BlockSize)

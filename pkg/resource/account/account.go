@@ -20,7 +20,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
 )
 
 // A User is a user as recorded in the node's local files.
@@ -367,7 +366,7 @@ func said(o executor.Outcome) error {
 	if text == "" || o.Exit < 0 {
 		return o.Err
 	}
-	return fmt.Errorf("exit status %d: %q", o.Exit, shorten.Middle(text, 400))
+	return fmt.Errorf("exit status %d: %q", o.Exit, phrase.ShortenMiddle(text, 400))
 }
 
 var commandDirs = []string{"/usr/sbin", "/usr/bin", "/sbin", "/bin"}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/flight"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Commands test the disks, because an ordinary open of a disk may reserve it, and so lock its holder out. lqueryvg reads a
@@ -137,10 +137,10 @@ func (s *System) testDisks(ctx context.Context, r executor.Resource, open bool, 
 			}
 			return nil
 		})
-		switch pending := errors.Is(err, flight.ErrPending); {
+		switch pending := errors.Is(err, syncs.ErrPending); {
 		case err == nil:
 			t.Answer = executor.DiskAnswers
-		case errors.Is(err, flight.ErrHeld):
+		case errors.Is(err, syncs.ErrHeld):
 			t.Why = "the disk is being opened"
 		case pending && time.Since(began) >= leastSilence:
 			t.Answer, t.Why = executor.DiskSilent, "a request does not return"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/flight"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Defaults of Options.
@@ -65,9 +65,9 @@ type System struct {
 	exports *executor.Holdings[string]
 	uplinks *executor.Holdings[bool] // the interfaces whose uplink was up in this boot
 
-	tests     flight.Group // the commands that test disks, by disk
-	sizes     sync.Map     // an lvm.VolumeGroup for each name, as it was when this node last changed it
-	diskLists sync.Map     // a diskList for each resource
+	tests     syncs.Flights // the commands that test disks, by disk
+	sizes     sync.Map      // an lvm.VolumeGroup for each name, as it was when this node last changed it
+	diskLists sync.Map      // a diskList for each resource
 }
 
 // New creates a System.
@@ -186,7 +186,7 @@ func failed(o executor.Outcome) error {
 		return o.Err
 	}
 	text := strings.Join(messages, " ")
-	text = shorten.Middle(text, 400)
+	text = phrase.ShortenMiddle(text, 400)
 	return fmt.Errorf("%w: %q", errStatus(o), text)
 }
 
@@ -231,7 +231,7 @@ func errMissing(what string) error {
 
 // LogError writes up to 1024 bytes to the system's error log, where errpt shows the entry as OPMSG.
 func (s *System) LogError(ctx context.Context, text string) error {
-	text = shorten.Middle(text, 1024)
+	text = phrase.ShortenMiddle(text, 1024)
 	o := s.run(ctx, step{r: executor.Resource{Kind: "errlog", Name: "errlogger"}, op: "errlogger", timeout: s.o.QueryTimeout, look: true,
 		command: "errlogger", args: []string{text}})
 	if o.Err != nil {

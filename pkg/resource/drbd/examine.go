@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/lvmconf"
 )
 
 // A Setup describes how DRBD is set up for one mirrored disk on this node.
@@ -47,7 +46,7 @@ func (x *Mirrors) Examine(ctx context.Context, r executor.Resource, withLVM bool
 		s.AutoPromotes = out.Err == nil && !noAutoPromote.MatchString(out.Output)
 	}
 	if withLVM { // the volume group's own check reports a failure of LVM
-		out := m.query(ctx, "lvm", "pvs", "--config", lvmconf.Output, "--all", "--foreign", "--readonly", "--noheadings", "--options", "pv_name")
+		out := m.query(ctx, "lvm", "pvs", "--config", executor.LVMOutputConfig, "--all", "--foreign", "--readonly", "--noheadings", "--options", "pv_name")
 		for line := range strings.Lines(out.Output) {
 			if name := strings.TrimSpace(line); strings.HasPrefix(name, "/dev/") {
 				s.SeenByLVM = append(s.SeenByLVM, name)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -48,7 +48,7 @@ func (x *Mirrors) Hear(_ context.Context, r executor.Resource, n replica.Notice)
 	}
 	m := x.mirror(r)
 	if old := m.invitation.Swap(&list[0]); old == nil || *old != list[0] {
-		wakeup.Send(m.heard)
+		syncs.Wake(m.heard)
 	}
 	return nil
 }

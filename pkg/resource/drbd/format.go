@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr/selinux"
+	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
@@ -176,10 +176,10 @@ func (m mirror) makeSource(ctx context.Context, t Task) error {
 // label gives a new file system its SELinux label. Only confined services need one, so a failure is left to the
 // verification.
 func (m mirror) label(ctx context.Context, device, point string) {
-	if point == "" || !selinux.Enabled() {
+	if point == "" || !fileattr.SELinuxEnabled() {
 		return
 	}
-	c := executor.Command{Scope: m.scope, Op: "label", Args: selinux.LabelArgs(device, point)}
+	c := executor.Command{Scope: m.scope, Op: "label", Args: fileattr.LabelArgs(device, point)}
 	if out := m.host.run(ctx, c, "unshare"); out.Err != nil {
 		m.log.Warn("the new file system has no SELinux label", "cause", out.Err.Error(), "output", out.LastLine())
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -56,7 +56,7 @@ func (x *Mirrors) Lead(ctx context.Context, r executor.Resource) {
 	l := &leader{mirror: x.mirror(r)}
 	l.differingKiB.Store(0)
 	rung := make(chan struct{}, 1)
-	if err := l.system.Listen(ctx, l.bell(), func() { wakeup.Send(rung) }); err != nil {
+	if err := l.system.Listen(ctx, l.bell(), func() { syncs.Wake(rung) }); err != nil {
 		l.log.Warn("a lost connection will be noticed up to a second later", "error", err)
 	}
 	last := ""

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
 )
 
 // openExclusive makes the opening of a block device fail while the kernel uses it.
@@ -59,8 +58,8 @@ func (system) Unused(ctx context.Context, disk string) error {
 	} else if err != nil {
 		return fmt.Errorf("open %s: %w", disk, err)
 	}
-	if users := busy.UsersOfDevice(numbers...); len(users) > 0 {
-		return fmt.Errorf("%s is open%s", disk, busy.NameUsers(users))
+	if users := blockdev.UsersOfDevice(numbers...); len(users) > 0 {
+		return fmt.Errorf("%s is open%s", disk, blockdev.NameUsers(users))
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // These tests use real programs where they are installed. None needs the module.
@@ -133,7 +133,7 @@ func TestHandlerWakesTheDaemonAndFails(t *testing.T) {
 	rung := make(chan struct{}, 1)
 	for _, listening := range []bool{false, true} {
 		if listening && err == nil {
-			err = system{}.Listen(t.Context(), k.bell(), func() { wakeup.Send(rung) })
+			err = system{}.Listen(t.Context(), k.bell(), func() { syncs.Wake(rung) })
 		}
 		run := exec.Command("/bin/sh", "-c", handler)
 		if _ = run.Run(); err != nil || run.ProcessState.ExitCode() != 1 {

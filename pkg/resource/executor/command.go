@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
@@ -154,7 +154,7 @@ func (o Outcome) wholeLastLine() string {
 // A message must put it between quotes, as Quoted does, because that hides it from all but administrators.
 func (o Outcome) LastLine() string {
 	// The line ends up in a message that is sent by email.
-	last := shorten.Middle(scrub.Line(cmp.Or(o.censored, o.wholeLastLine())), 250) // scrub first: a cut could separate a secret from its keyword
+	last := phrase.ShortenMiddle(redact.Line(cmp.Or(o.censored, o.wholeLastLine())), 250) // scrub first: a cut could separate a secret from its keyword
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '

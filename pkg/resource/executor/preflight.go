@@ -3,7 +3,7 @@ package executor
 import (
 	"context"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // A Preflighter is an Executor of applications that the system can also run by itself. Preflight lists the steps needed
@@ -40,4 +40,4 @@ type Step struct {
 }
 
 // ShellWord quotes a word for a command that an administrator will paste into a shell.
-func ShellWord(s string) string { return shellquote.IfNeeded(s) }
+func ShellWord(s string) string { return shellwords.QuoteIfNeeded(s) }

@@ -20,7 +20,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
 	"github.com/holdfast-ha/holdfast/pkg/platform/opens"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
@@ -647,7 +647,7 @@ func (r *Runner) logEnd(c Command, out Outcome) {
 		attrs = append(attrs, "cause", out.Err.Error())
 	}
 	if s := strings.TrimSpace(out.Output); s != "" && !c.Private {
-		attrs = append(attrs, "output", scrub.Line(s))
+		attrs = append(attrs, "output", redact.Line(s))
 	}
 	r.log.Log(context.Background(), level, "command ended", attrs...)
 }

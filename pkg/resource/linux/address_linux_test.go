@@ -16,7 +16,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/frames"
 )
 
 func service(w *network, host string) executor.Resource {
@@ -206,16 +205,16 @@ func TestAddressIsAnnouncedImmediatelyAndRepeatedly(t *testing.T) {
 		addr  string
 		proto uint16
 		per   int // frames per announcement
-	}{{w.ip("101"), frames.EtherARP, 2}, {fmt.Sprintf("fd09:%d::101", w.n), frames.EtherIPv6, 1}} {
+	}{{w.ip("101"), EtherARP, 2}, {fmt.Sprintf("fd09:%d::101", w.n), EtherIPv6, 1}} {
 		r := service(w, "101")
 		r.IP.Address, r.IP.Interface = c.addr, w.names[0]
 		addr := netip.MustParseAddr(c.addr)
-		claim := frames.ARPSender
+		claim := ARPSender
 		if addr.Is6() {
-			claim = frames.NeighbourClaim
+			claim = neighbourClaim
 		}
 		listener := p.listen(t, c.proto)
-		check(t, listener.joinMulticast(frames.AllNodesMAC))
+		check(t, listener.joinMulticast(AllNodesMAC))
 		x := newIP(t)
 		x.wait = -1 // the IPv6 probe would also be a frame with the address
 		if res := x.Start(t.Context(), r); res.Err != nil {
@@ -232,7 +231,7 @@ func TestAddressIsAnnouncedImmediatelyAndRepeatedly(t *testing.T) {
 				t.Errorf("%s is announced at %s, it is at %s", addr, who, mac)
 			}
 		}
-		if c.per == 2 && (got[0][21] != frames.ARPRequest || got[1][21] != frames.ARPReply) {
+		if c.per == 2 && (got[0][21] != ARPRequest || got[1][21] != ARPReply) {
 			t.Errorf("announced by operations %d and %d, wanted request and reply", got[0][21], got[1][21])
 		}
 		check(t, x.Announce(t.Context(), r))

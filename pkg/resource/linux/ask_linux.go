@@ -7,8 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/frames"
 )
 
 // Ask probes for the targets on one interface, by ARP and neighbour solicitation, and reports whether any of them
@@ -74,9 +72,9 @@ func (i *netInterface) ask(ctx context.Context, own []net.HardwareAddr, from []n
 }
 
 func (i *netInterface) askFamily(ctx context.Context, own []net.HardwareAddr, from []netip.Prefix, targets []netip.Addr, six bool, wait time.Duration) (bool, error) {
-	protocol, claim := uint16(frames.EtherARP), frames.ARPAnswerTo(i.mac)
+	protocol, claim := uint16(EtherARP), ARPAnswerTo(i.mac)
 	if six {
-		protocol, claim = frames.EtherIPv6, frames.NeighbourClaim
+		protocol, claim = EtherIPv6, neighbourClaim
 	}
 	w, err := openWire(i, protocol)
 	if err != nil {
@@ -84,14 +82,14 @@ func (i *netInterface) askFamily(ctx context.Context, own []net.HardwareAddr, fr
 	}
 	defer w.close()
 	if six {
-		if err := w.joinMulticast(frames.AllNodesMAC); err != nil {
+		if err := w.joinMulticast(AllNodesMAC); err != nil {
 			return false, fmt.Errorf("listen for neighbour advertisements on %s: %w", i.name, err)
 		}
 	}
 	wanted := map[netip.Addr]bool{}
 	for _, t := range targets {
 		wanted[t] = true
-		if err := w.send(frames.Question(i.mac, from, t)); err != nil {
+		if err := w.send(neighbourQuestion(i.mac, from, t)); err != nil {
 			return false, fmt.Errorf("check whether another machine uses %s on %s: %w", t, i.name, err)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/frames"
 )
 
 func ifc(name string, usable bool, addrs ...string) *netInterface {
@@ -77,28 +76,28 @@ func TestChoose(t *testing.T) {
 func TestFrames(t *testing.T) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	v4, v6 := netip.MustParseAddr("10.0.0.9"), netip.MustParseAddr("fd00::9")
-	for _, f := range frames.GratuitousARP(mac, v4) {
-		if who, addr, ok := frames.ARPSender(f); !ok || who.String() != mac.String() || addr != v4 {
+	for _, f := range gratuitousARP(mac, v4) {
+		if who, addr, ok := ARPSender(f); !ok || who.String() != mac.String() || addr != v4 {
 			t.Errorf("gratuitous ARP reads as %v %v %v", who, addr, ok)
 		}
 	}
-	if _, addr, ok := frames.ARPSender(frames.ARPProbe(mac, v4)); !ok || !addr.IsUnspecified() {
+	if _, addr, ok := ARPSender(ARPProbe(mac, v4)); !ok || !addr.IsUnspecified() {
 		t.Errorf("a probe claims %v", addr)
 	}
-	for _, f := range [][]byte{frames.UnsolicitedAdvertisement(mac, v6), frames.NeighbourProbe(mac, v6)} {
-		if who, addr, ok := frames.NeighbourClaim(f); !ok || who.String() != mac.String() || addr != v6 {
+	for _, f := range [][]byte{unsolicitedAdvertisement(mac, v6), neighbourProbe(mac, v6)} {
+		if who, addr, ok := neighbourClaim(f); !ok || who.String() != mac.String() || addr != v6 {
 			t.Errorf("neighbour message reads as %v %v %v", who, addr, ok)
 		}
 		body := f[54:]
 		src, dst := netip.AddrFrom16([16]byte(f[22:38])), netip.AddrFrom16([16]byte(f[38:54]))
-		if sum := frames.ICMPChecksum(src, dst, body); sum != 0 {
+		if sum := ICMPChecksum(src, dst, body); sum != 0 {
 			t.Errorf("checksum over the whole message is %#x, wanted 0", sum)
 		}
 	}
 	for n := range 80 { // a truncated frame is not a claim, and causes no panic
-		frames.ARPSender(make([]byte, n))
-		f := frames.UnsolicitedAdvertisement(mac, v6)
-		if _, _, ok := frames.NeighbourClaim(f[:min(n, 77)]); ok {
+		ARPSender(make([]byte, n))
+		f := unsolicitedAdvertisement(mac, v6)
+		if _, _, ok := neighbourClaim(f[:min(n, 77)]); ok {
 			t.Errorf("a frame of %d bytes is taken for a claim", n)
 		}
 	}
@@ -106,10 +105,10 @@ func TestFrames(t *testing.T) {
 
 func FuzzFrames(f *testing.F) {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
-	f.Add(frames.ARPProbe(mac, netip.MustParseAddr("10.0.0.9")))
-	f.Add(frames.UnsolicitedAdvertisement(mac, netip.MustParseAddr("fd00::9")))
+	f.Add(ARPProbe(mac, netip.MustParseAddr("10.0.0.9")))
+	f.Add(unsolicitedAdvertisement(mac, netip.MustParseAddr("fd00::9")))
 	f.Fuzz(func(_ *testing.T, frame []byte) {
-		frames.ARPSender(frame)
-		frames.NeighbourClaim(frame)
+		ARPSender(frame)
+		neighbourClaim(frame)
 	})
 }

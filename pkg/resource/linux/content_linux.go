@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
-	"github.com/holdfast-ha/holdfast/pkg/platform/mtab/mountopts"
 	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
@@ -35,7 +34,7 @@ func (x *FileSystems) CheckContent(ctx context.Context, r executor.Resource) err
 	case !anyType && typeFamilies[have] != typeFamilies[f.Type]:
 		return fmt.Errorf("%s, the device of file system %s, contains %s and not %s; correct DEVICE or TYPE", f.Device, f.Name, have, f.Type)
 	case typeFamilies[have] != "":
-		if err := mountopts.Check(have, f.Options); err != nil {
+		if err := mtab.CheckOptions(have, f.Options); err != nil {
 			return fmt.Errorf("file system %s could not be mounted: %w; correct OPTIONS", f.Name, err)
 		}
 	}

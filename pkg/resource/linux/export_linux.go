@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/exportfs"
 )
 
 // exportQuery is the timeout for querying exportfs, which may have to resolve host names.
@@ -36,7 +35,7 @@ const exportTable = "/var/lib/nfs/etab"
 // docs/tasks/nfs.md describes the effect on clients.
 type Exports struct {
 	run    *executor.Runner
-	server *exportfs.Server
+	server *NFSServer
 	ask    time.Duration              // timeout for querying exportfs
 	held   *executor.Holdings[string] // the directory, as exportfs lists it
 	log    *slog.Logger
@@ -49,7 +48,7 @@ func NewExport(o ExportOptions) *Exports {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	server := &exportfs.Server{Dir: cmp.Or(o.ServerDir, nfsServerDir), Proc: cmp.Or(o.ProcDir, "/proc")}
+	server := &NFSServer{Dir: cmp.Or(o.ServerDir, nfsServerDir), Proc: cmp.Or(o.ProcDir, "/proc")}
 	return &Exports{run: o.Runner, server: server, ask: exportQuery,
 		held: executor.NewHoldings[string](o.Runner, executor.KindNFSExport, o.Logger), log: o.Logger.With("component", "export")}
 }
@@ -78,7 +77,7 @@ func (x *Exports) Validate(_ context.Context, r executor.Resource) error {
 }
 
 // shown lists the current exports of the directory.
-func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.Entry, error) {
+func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportEntry, error) {
 	tool, err := findTool("exportfs")
 	if err != nil {
 		return nil, err
@@ -100,14 +99,14 @@ func (x *Exports) shown(ctx context.Context, r executor.Resource) ([]exportfs.En
 			return nil, fmt.Errorf("list the exported directories: %s cannot be read", exportTable)
 		}
 	}
-	all, err := exportfs.Parse(o.Output)
+	all, err := parseExports(o.Output)
 	if err != nil {
 		return nil, err
 	}
 	dir, err := executor.ExportedAs(x.held, r.Export.Directory, func(dir string) bool {
-		return slices.ContainsFunc(all, func(e exportfs.Entry) bool { return e.Directory == dir })
+		return slices.ContainsFunc(all, func(e exportEntry) bool { return e.Directory == dir })
 	}, resolved)
-	return slices.DeleteFunc(all, func(e exportfs.Entry) bool { return e.Directory != dir }), err
+	return slices.DeleteFunc(all, func(e exportEntry) bool { return e.Directory != dir }), err
 }
 
 // resolved returns the path with all symbolic links resolved, which is the path that exportfs exports.
@@ -151,11 +150,11 @@ func (x *Exports) Probe(ctx context.Context, r executor.Resource) executor.Resul
 	if len(have) == 0 {
 		return say(executor.Stopped, "directory %s is not exported", e.Directory)
 	}
-	if missing := exportfs.MissingClients(exportfs.ClientsOf(e), have); len(missing) > 0 {
+	if missing := missingClients(clientsOf(e), have); len(missing) > 0 {
 		return say(executor.Degraded, "directory %s is not exported to %s", e.Directory, strings.Join(missing, ", "))
 	}
 	for _, h := range have {
-		if lacks := h.Lacks(exportfs.Options(e)); len(lacks) > 0 {
+		if lacks := h.Lacks(exportOptions(e)); len(lacks) > 0 {
 			return say(executor.Degraded, "directory %s is exported to %s without %s", e.Directory, h.Client, strings.Join(lacks, ", "))
 		}
 	}
@@ -203,8 +202,8 @@ func (x *Exports) export(ctx context.Context, r executor.Resource) error {
 	defer x.held.Save(e.Directory, dir) // a watcher that probed too early has dropped it
 	x.held.Save(e.Directory, dir)
 	var errs []error
-	for _, c := range exportfs.ClientsOf(e) {
-		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportfs.Options(e), ","), exportfs.ClientArg(c)+":"+dir); o.Err != nil {
+	for _, c := range clientsOf(e) {
+		if o := x.exportfs(ctx, r, "export", "-o", strings.Join(exportOptions(e), ","), clientArg(c)+":"+dir); o.Err != nil {
 			errs = append(errs, fmt.Errorf("export %s to %s: %w", e.Directory, c, lastSaid(o)))
 		}
 	}
@@ -247,7 +246,7 @@ func (x *Exports) unexport(ctx context.Context, r executor.Resource) error {
 		return err
 	}
 	for _, h := range have {
-		if o := x.exportfs(ctx, r, "unexport", "-u", exportfs.ClientArg(h.Client)+":"+h.Directory); o.Err != nil {
+		if o := x.exportfs(ctx, r, "unexport", "-u", clientArg(h.Client)+":"+h.Directory); o.Err != nil {
 			return lastSaid(o)
 		}
 	}

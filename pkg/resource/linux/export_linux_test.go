@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/exportfs"
 )
 
 // The tests run the real exportfs on a private table. A directory stands in for the kernel's server, because the table
@@ -96,14 +95,14 @@ func TestExportOptions(t *testing.T) {
 		}
 	}
 	must(executor.Running, "is exported", x.Start(t.Context(), r))
-	for _, o := range []string{"ro", "no_root_squash", "async", "fsid=" + exportfs.FileSystemID(r.Export)} {
+	for _, o := range []string{"ro", "no_root_squash", "async", "fsid=" + fileSystemID(r.Export)} {
 		if !slices.Contains(strings.FieldsFunc(etab(t), func(c rune) bool { return strings.ContainsRune("(),", c) }), o) {
 			t.Errorf("%s is not among the options: %s", o, etab(t))
 		}
 	}
 	// The file system ID is the same on another node, and different for another export.
-	if other := (&cluster.NFSExport{Name: "exp1", Directory: r.Export.Directory}); exportfs.FileSystemID(other) == exportfs.FileSystemID(r.Export) || len(exportfs.FileSystemID(other)) != 36 {
-		t.Error(exportfs.FileSystemID(other))
+	if other := (&cluster.NFSExport{Name: "exp1", Directory: r.Export.Directory}); fileSystemID(other) == fileSystemID(r.Export) || len(fileSystemID(other)) != 36 {
+		t.Error(fileSystemID(other))
 	}
 	r.Export.Options = "rw,fsid=7"
 	res := x.Probe(t.Context(), r)
@@ -174,21 +173,21 @@ func TestExportClients(t *testing.T) {
 		{"*", "*", ""}, {"*", "10.1.1.1", "*"}, {"10.1.1.7/24", "10.1.1.0/24", ""}, {"fd00::/64", "fd00::/64", ""}, {"fd00::1", "fd00:0::1", ""},
 		{"web", "web.example.com", ""}, {"www", "host7.example.com", ""}, {"web www", "web.example.com", "www"}, {"web", "10.1.1.1", "web"},
 		{"WEB", "web", ""}, {"10.1.1.1", "", "10.1.1.1"}, {"@admins", "@admins", ""}} {
-		var have []exportfs.Entry
+		var have []exportEntry
 		for _, s := range strings.Fields(c.shown) {
-			have = append(have, exportfs.Entry{Client: s})
+			have = append(have, exportEntry{Client: s})
 		}
-		if got := strings.Join(exportfs.MissingClients(strings.Fields(c.want), have), " "); got != c.missing {
+		if got := strings.Join(missingClients(strings.Fields(c.want), have), " "); got != c.missing {
 			t.Errorf("%q shown as %q: missing %q, wanted %q", c.want, c.shown, got, c.missing)
 		}
 	}
 	for in, want := range map[string]string{"fd00::/64": "[fd00::]/64", "fd00::1": "[fd00::1]", "10.1.1.1": "10.1.1.1", "web": "web", "[fd00::1]": "[fd00::1]"} {
-		if got := exportfs.ClientArg(in); got != want {
+		if got := clientArg(in); got != want {
 			t.Errorf("%s is written as %s", in, got)
 		}
 	}
 	for _, text := range []string{"/data", "/data x", "data x(rw)", "/data (rw)", "/data x(rw) y(ro)", "exportfs: No host name given"} {
-		if got, err := exportfs.Parse(text); err == nil {
+		if got, err := parseExports(text); err == nil {
 			t.Errorf("%q gives %v", text, got)
 		}
 	}

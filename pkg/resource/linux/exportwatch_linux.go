@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 var _ executor.Alarm = (*Exports)(nil)
@@ -49,7 +49,7 @@ func fileChanges(ctx context.Context, path string) (<-chan struct{}, error) {
 			if !about(buf[:n], name) {
 				continue
 			}
-			wakeup.Send(out)
+			syncs.Wake(out)
 		}
 	}()
 	return out, nil

@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/diskprobe"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
@@ -624,7 +623,7 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.M
 			return err
 		}
 		if ctx.Err() != nil || out.Exit < 0 {
-			return fmt.Errorf("unmount %s: %w%s", m.Point, out.Err, busy.NameUsers(users))
+			return fmt.Errorf("unmount %s: %w%s", m.Point, out.Err, blockdev.NameUsers(users))
 		}
 		if len(users) == 0 && !strings.Contains(out.Output, "busy") {
 			return fmt.Errorf("unmount %s: %w", m.Point, out.Err)
@@ -641,20 +640,20 @@ func (x *FileSystems) unmount(ctx context.Context, r executor.Resource, m mtab.M
 		}
 		x.signal(users, sig, done, m)
 		if sleep.For(ctx, min(50*time.Millisecond, timeout/20)) != nil {
-			return fmt.Errorf("unmount %s: still busy after %s%s", m.Point, timeout, busy.NameUsers(users))
+			return fmt.Errorf("unmount %s: still busy after %s%s", m.Point, timeout, blockdev.NameUsers(users))
 		}
 	}
 }
 
 // usersWithCopies lists the processes that keep a mount busy, also through the copies that propagation has made of it.
-func usersWithCopies(m mtab.Mount) ([]busy.User, error) {
+func usersWithCopies(m mtab.Mount) ([]blockdev.User, error) {
 	mounts, err := mtab.Read("self")
 	if err != nil {
 		return nil, err
 	}
-	var all []busy.User
+	var all []blockdev.User
 	for _, c := range append(mtab.CopiesOf(m, mounts), m) {
-		users, err := busy.Users(c)
+		users, err := blockdev.Users(c)
 		if err != nil {
 			return nil, err
 		}
@@ -664,7 +663,7 @@ func usersWithCopies(m mtab.Mount) ([]busy.User, error) {
 }
 
 // signal sends each user the signal once.
-func (x *FileSystems) signal(users []busy.User, sig syscall.Signal, done map[int]bool, m mtab.Mount) {
+func (x *FileSystems) signal(users []blockdev.User, sig syscall.Signal, done map[int]bool, m mtab.Mount) {
 	for _, u := range users {
 		if done[u.PID] || u.PID == os.Getpid() || u.PID == 1 || diskprobe.IsHelper(u.PID) {
 			continue

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
 )
 
 func fileSystem(name, device, point, fsType, options string) executor.Resource {
@@ -222,7 +222,7 @@ func TestOwnForkIsNotCountedAsMountUser(t *testing.T) {
 	}()
 	own := 0
 	for range 60 {
-		users, err := busy.Users(mtab.Mount{Point: r.FileSystem.MountPoint})
+		users, err := blockdev.Users(mtab.Mount{Point: r.FileSystem.MountPoint})
 		check(t, err)
 		for _, u := range users {
 			if u.PID == os.Getpid() {
@@ -289,7 +289,7 @@ func TestBusyMountIsNeverReportedAsStopped(t *testing.T) {
 	if res.Err == nil || res.Status != executor.Running || !mounted(t, r) {
 		t.Fatalf("stop of a busy mount: %+v", res)
 	}
-	if want := fmt.Sprintf("%d (%s, has open %s)", os.Getpid(), busy.CommandOf("self"), f.Name()); !strings.Contains(res.Detail, want) {
+	if want := fmt.Sprintf("%d (%s, has open %s)", os.Getpid(), blockdev.CommandOf("self"), f.Name()); !strings.Contains(res.Detail, want) {
 		t.Errorf("the holder %q is not named: %s", want, res.Detail)
 	}
 	check(t, f.Close())

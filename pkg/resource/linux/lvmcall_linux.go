@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/lvmconf"
 )
 
 // Per-call LVM settings. A version that does not know a setting warns and continues.
@@ -35,7 +34,7 @@ func withSettings(args []string, settings ...string) []string {
 		settings = append([]string{noHints}, settings...)
 	}
 	if slices.Contains(read, args[0]) {
-		settings = append([]string{lvmconf.Output}, settings...)
+		settings = append([]string{executor.LVMOutputConfig}, settings...)
 	}
 	if len(settings) == 0 {
 		return args

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/lvmsnapshot"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
@@ -49,7 +48,7 @@ const tagNew = "holdfast_new"
 
 // ofBackup reports whether the volume is a snapshot that a backup reads.
 func (l *lvReport) ofBackup() bool {
-	return slices.Contains(strings.Split(l.Tags, ","), lvmsnapshot.Tag)
+	return slices.Contains(strings.Split(l.Tags, ","), SnapshotTag)
 }
 
 // unfinished reports whether the volume's file system was never created.

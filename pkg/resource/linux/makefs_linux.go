@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr/selinux"
+	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
@@ -90,10 +90,10 @@ func (x *VolumeGroups) makeIn(ctx context.Context, r executor.Resource, n execut
 // label gives a new file system its SELinux label. Only confined services need one, so a failure is left to the
 // verification.
 func (x *VolumeGroups) label(ctx context.Context, r executor.Resource, device, point string) {
-	if !selinux.Enabled() {
+	if !fileattr.SELinuxEnabled() {
 		return
 	}
-	if o := x.command(ctx, r, "label", "unshare", selinux.LabelArgs(device, point)...); o.Err != nil {
+	if o := x.command(ctx, r, "label", "unshare", fileattr.LabelArgs(device, point)...); o.Err != nil {
 		x.log.Warn("the new file system has no SELinux label", "device", device, "cause", lastSaid(o).Error())
 	}
 }

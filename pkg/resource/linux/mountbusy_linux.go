@@ -11,21 +11,21 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // freeFromKernel stops the kernel's own uses of files in a mount: swap files, and loop devices with their mounts. It
 // returns the processes that have such a loop device open.
-func (x *FileSystems) freeFromKernel(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) ([]busy.User, error) {
+func (x *FileSystems) freeFromKernel(ctx context.Context, r executor.Resource, m mtab.Mount, timeout time.Duration) ([]blockdev.User, error) {
 	if ofNetwork(m.Type) { // any file query would block if the server is gone
 		return nil, nil
 	}
 	if err := x.swapOff(ctx, r, func(path string) bool { return mtab.Below(path, m.Point) }); err != nil {
 		return nil, err
 	}
-	var users []busy.User
-	for _, l := range busy.Loops(m.Point) {
+	var users []blockdev.User
+	for _, l := range blockdev.Loops(m.Point) {
 		numbers, holders := l.WithPartitions()
 		if len(holders) > 0 {
 			return nil, fmt.Errorf("its file %s is the loop device %s, which %s uses; remove that device (lsblk %s)", l.File, l.Node, holders[0], l.Node)
@@ -44,7 +44,7 @@ func (x *FileSystems) freeFromKernel(ctx context.Context, r executor.Resource, m
 		if err := l.Detach(); err != nil {
 			return nil, err
 		}
-		if open := busy.UsersOfDevice(numbers...); !l.Replaced() {
+		if open := blockdev.UsersOfDevice(numbers...); !l.Replaced() {
 			users = append(users, open...)
 		}
 	}
@@ -52,7 +52,7 @@ func (x *FileSystems) freeFromKernel(ctx context.Context, r executor.Resource, m
 }
 
 func (x *FileSystems) swapOff(ctx context.Context, r executor.Resource, is func(path string) bool) error {
-	for _, path := range busy.Swaps() {
+	for _, path := range blockdev.Swaps() {
 		if !is(path) {
 			continue
 		}
@@ -110,7 +110,7 @@ func (x *FileSystems) awaitGone(ctx context.Context, r executor.Resource, s sigh
 	m := mtab.Mount{Point: s.held.Point}
 	began, asked, killed := time.Now(), map[int]bool{}, map[int]bool{}
 	for quiet := began; s.lingers != nil; {
-		users := busy.UsersOfUnmounted(s.held.Disk.Number)
+		users := blockdev.UsersOfUnmounted(s.held.Disk.Number)
 		if len(users) > 0 {
 			quiet = time.Now()
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
 )
 
 var _ executor.Tracker = (*FileSystems)(nil)
@@ -192,7 +191,7 @@ func lingering(ctx context.Context, s *sight) error {
 	if h.Disk.Number == 0 {
 		return nil
 	}
-	for _, pid := range busy.OtherNamespaces() {
+	for _, pid := range blockdev.OtherNamespaces() {
 		mounts, _ := mtab.Read(pid) // the process may have exited
 		for _, m := range mounts {
 			if !h.Device.is(m, s.r.FileSystem) {
@@ -200,7 +199,7 @@ func lingering(ctx context.Context, s *sight) error {
 			}
 			if _, shared := ownerAt(s.r, m.Point, mounts); !shared {
 				return fmt.Errorf("file system %s is unmounted here but still mounted in the mount namespace of process %s (%s), so it is "+
-					"still in use. End that process; for the cluster it %w", name, pid, busy.CommandOf(pid), executor.ErrStuck)
+					"still in use. End that process; for the cluster it %w", name, pid, blockdev.CommandOf(pid), executor.ErrStuck)
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
 )
 
 // MountUsers implements executor.Unmounter.
@@ -38,7 +38,7 @@ func (x *AllFileSystems) MountUsers(_ context.Context, r executor.Resource) ([]e
 func usersOfMounts(mounts []mtab.Mount) ([]executor.MountUser, error) {
 	var out []executor.MountUser
 	for _, m := range mounts {
-		users, err := busy.Users(m)
+		users, err := blockdev.Users(m)
 		if err != nil {
 			return nil, err
 		}

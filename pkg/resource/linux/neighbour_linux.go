@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/frames"
 )
 
 // networkOrder converts a protocol number to the byte order that the kernel expects in a link-layer address.
@@ -100,9 +98,9 @@ func inUse(ctx context.Context, i *netInterface, own []net.HardwareAddr, addr ne
 	if !i.broadcast || wait < 0 {
 		return nil, nil
 	}
-	probe, protocol, claim := frames.ARPProbe(i.mac, addr), uint16(frames.EtherARP), frames.ARPSender
+	probe, protocol, claim := ARPProbe(i.mac, addr), uint16(EtherARP), ARPSender
 	if addr.Is6() {
-		probe, protocol, claim = frames.NeighbourProbe(i.mac, addr), frames.EtherIPv6, frames.NeighbourClaim
+		probe, protocol, claim = neighbourProbe(i.mac, addr), EtherIPv6, neighbourClaim
 	}
 	w, err := openWire(i, protocol)
 	if err != nil {
@@ -110,7 +108,7 @@ func inUse(ctx context.Context, i *netInterface, own []net.HardwareAddr, addr ne
 	}
 	defer w.close()
 	if addr.Is6() {
-		if err := w.joinMulticast(frames.AllNodesMAC); err != nil {
+		if err := w.joinMulticast(AllNodesMAC); err != nil {
 			return nil, fmt.Errorf("listen for neighbour advertisements on %s: %w", i.name, err)
 		}
 	}
@@ -171,10 +169,10 @@ func (s *speakers) announce(i *netInterface, addr netip.Addr) (err error) {
 		}
 		s.wires[i.index] = w
 	}
-	list := frames.GratuitousARP
+	list := gratuitousARP
 	if addr.Is6() {
 		list = func(mac net.HardwareAddr, a netip.Addr) [][]byte {
-			return [][]byte{frames.UnsolicitedAdvertisement(mac, a)}
+			return [][]byte{unsolicitedAdvertisement(mac, a)}
 		}
 	}
 	for _, f := range list(i.mac, addr) {

@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/diskprobe"
 )
 
@@ -332,7 +331,7 @@ func (x *RawDisks) end(ctx context.Context, r executor.Resource, numbers []uint6
 // uses lists the potential writers of a disk.
 type uses struct {
 	kernel  []string // "it is mounted on /data"
-	writers []busy.User
+	writers []blockdev.User
 }
 
 func (u uses) any() bool { return len(u.kernel)+len(u.writers) > 0 }
@@ -372,8 +371,8 @@ func (x *RawDisks) usesOf(ctx context.Context, path string, disks ...uint64) (us
 		if err != nil {
 			return u, err
 		}
-		u.writers = slices.DeleteFunc(again, func(w busy.User) bool {
-			return !slices.ContainsFunc(first, func(f busy.User) bool { return f.PID == w.PID })
+		u.writers = slices.DeleteFunc(again, func(w blockdev.User) bool {
+			return !slices.ContainsFunc(first, func(f blockdev.User) bool { return f.PID == w.PID })
 		})
 	}
 	switch err := blockdev.Claim(ctx, path); {
@@ -406,7 +405,7 @@ func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
 		}
 	}
 	look(own, "")
-	for _, pid := range busy.OtherNamespaces() {
+	for _, pid := range blockdev.OtherNamespaces() {
 		if len(out) > 0 {
 			break
 		}
@@ -418,7 +417,7 @@ func mountsEverywhere(numbers map[uint64]bool) ([]string, error) {
 
 func swapsOn(numbers map[uint64]bool) []string {
 	var out []string
-	for _, path := range busy.Swaps() {
+	for _, path := range blockdev.Swaps() {
 		if n, ok := numberOf(path); ok && numbers[n] {
 			out = append(out, "it is used as swap space")
 		}
@@ -427,16 +426,16 @@ func swapsOn(numbers map[uint64]bool) []string {
 }
 
 // writersTo lists the processes that have one of the devices open or mapped for writing, under any name.
-func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]busy.User, error) {
+func (x *RawDisks) writersTo(numbers map[uint64]bool) ([]blockdev.User, error) {
 	pids, err := executor.Processes()
 	if err != nil {
 		return nil, err
 	}
-	var out []busy.User
+	var out []blockdev.User
 	for _, pid := range pids {
 		if how, what := x.writes("/proc/"+pid, numbers); how != "" {
 			n, _ := strconv.Atoi(pid)
-			out = append(out, busy.User{PID: n, Command: busy.CommandOf(pid), How: how, What: what})
+			out = append(out, blockdev.User{PID: n, Command: blockdev.CommandOf(pid), How: how, What: what})
 		}
 	}
 	return out, nil

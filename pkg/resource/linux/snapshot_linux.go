@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/lvmsnapshot"
 )
 
 var _ executor.Snapshotter = (*VolumeGroups)(nil)
@@ -55,7 +54,7 @@ func (n snapshotNode) Mounted(group, volume string) (point, fsType string, err e
 }
 
 // isSnapshot reports whether a device belongs to a snapshot of a backup.
-func (d dmDevice) isSnapshot() bool { return strings.Contains(d.name, "-"+lvmsnapshot.Tag) }
+func (d dmDevice) isSnapshot() bool { return strings.Contains(d.name, "-"+SnapshotTag) }
 
 // letGo stops the backups of a volume group that is about to be deactivated, and returns a function to call afterwards.
 // It costs nothing if there is no snapshot.

@@ -20,9 +20,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev/busy"
-	"github.com/holdfast-ha/holdfast/pkg/resource/linux/lvmsnapshot"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -42,8 +41,8 @@ type VolumeGroups struct {
 
 	held *executor.Holdings[string] // the UUID of a volume group that is active here
 
-	snapshots lvmsnapshot.Snapshots // for backups
-	lastDisks sync.Map              // the names of each volume group's disks, as LVM last reported them
+	snapshots Snapshots // for backups
+	lastDisks sync.Map  // the names of each volume group's disks, as LVM last reported them
 }
 
 var (
@@ -605,11 +604,11 @@ func (d dmDevice) is(m mtab.Mount) bool { return m.Major == d.major && m.Minor =
 
 // elsewhere finds the device in the mount namespaces of other processes.
 func (d dmDevice) elsewhere() []string {
-	for _, pid := range busy.OtherNamespaces() {
+	for _, pid := range blockdev.OtherNamespaces() {
 		mounts, _ := mtab.Read(pid)
 		for _, m := range mounts {
 			if d.is(m) {
-				return []string{fmt.Sprintf("%s is mounted on %s in the mount namespace of process %s (%s)", d.name, m.Point, pid, busy.CommandOf(pid))}
+				return []string{fmt.Sprintf("%s is mounted on %s in the mount namespace of process %s (%s)", d.name, m.Point, pid, blockdev.CommandOf(pid))}
 			}
 		}
 	}
@@ -630,7 +629,7 @@ func (d dmDevice) processes() []string {
 			}
 			var st unix.Stat_t
 			if unix.Stat(path, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && st.Rdev == unix.Mkdev(d.major, d.minor) {
-				out = append(out, fmt.Sprintf("%s is open in process %s (%s)", d.name, pid, busy.CommandOf(pid)))
+				out = append(out, fmt.Sprintf("%s is open in process %s (%s)", d.name, pid, blockdev.CommandOf(pid)))
 				break
 			}
 		}
@@ -715,7 +714,7 @@ func lastSaid(o executor.Outcome) error {
 		}
 	}
 	text := strings.Join(lines, " ")
-	text = shorten.Middle(text, 400)
+	text = phrase.ShortenMiddle(text, 400)
 	switch {
 	case o.Err == nil:
 		return fmt.Errorf("it printed %q", text)

@@ -10,7 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // WatchLinks reports the state of every network interface, and then each change of carrier, flags or addresses within
@@ -93,7 +93,7 @@ func subscribe(ctx context.Context) (<-chan struct{}, error) {
 			if !ok {
 				return
 			}
-			wakeup.Send(out)
+			syncs.Wake(out)
 		}
 	}()
 	return out, nil

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // A service manager needs a moment to clean up after a process, so it is polled with increasing pauses.
@@ -28,7 +28,7 @@ func watchCrashes(ctx context.Context, c Config) <-chan struct{} {
 			pid, failed := c.MainProcess(ctx)
 			if failed && pause < lastCrashPause {
 				pause = lastCrashPause
-				wakeup.Send(crashed)
+				syncs.Wake(crashed)
 			} else if pid > 0 && awaitEnd(ctx, pid) {
 				pause = firstCrashPause
 			}

@@ -5,5 +5,5 @@
 // environment that the OCF resource agent API describes, and maps its exit statuses. It believes an agent's monitor, and
 // nothing that was not asked of it: after a start and after a stop the monitor is asked whether it was so. It promises no more
 // than the agent keeps; an agent whose monitor lies cannot be told from one that does not. Promotable agents are refused;
-// package promotable runs those of PostgreSQL.
+// package postgres runs those of PostgreSQL.
 package ocf

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Meta is an agent's metadata.
@@ -109,7 +109,7 @@ func ParseMeta(text string) (*Meta, error) {
 }
 
 // line joins the lines of a text and shortens it.
-func line(s string) string { return shorten.Middle(paragraph(s), maxLine) }
+func line(s string) string { return phrase.ShortenMiddle(paragraph(s), maxLine) }
 
 func paragraph(s string) string { return strings.Join(strings.Fields(s), " ") }
 

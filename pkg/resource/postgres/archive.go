@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -34,7 +33,7 @@ func (f *follower) archive(ctx context.Context, s pgserver.Server) bool {
 	defer f.archiving.Unlock()
 	round, cancel := context.WithTimeout(ctx, archiveLimit)
 	defer cancel()
-	slow := time.AfterFunc(archivePause, panics.Guard(ctx, func() {
+	slow := time.AfterFunc(archivePause, pgserver.GuardPanic(ctx, func() {
 		f.standbyRisks.set(ofArchive, owedRisk(s.Layout, "archive_command is slow, or hangs"))
 	}))
 	defer slow.Stop()

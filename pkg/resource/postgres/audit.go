@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -86,7 +86,7 @@ func (l *leader) auditPrimary(ctx context.Context) {
 	announce()
 	l.keepAuditing(ctx, pgserver.Primary, func(s pgserver.Server, _ int, lost pgserver.Losses) {
 		l.primaryRisks.set(ofFiles, l.lossRisks(s.Layout, lost, problem.FilesLost, problem.WALLost)...)
-		announce(append([]string{strings.ReplaceAll(shorten.Middle(lost.Unreadable, 100), "|", "?")}, lost.Files...)...)
+		announce(append([]string{strings.ReplaceAll(phrase.ShortenMiddle(lost.Unreadable, 100), "|", "?")}, lost.Files...)...)
 	})
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 const (
@@ -21,7 +20,7 @@ const (
 // TestDisks implements executor.DiskTester for the disks of this node's copy, in either role.
 func (x *Applications) TestDisks(ctx context.Context, r executor.Resource, _ executor.DiskUse) (found []executor.DiskTest) {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, func(err error) {
+	defer pgserver.CatchPanic(ctx, func(err error) {
 		found = []executor.DiskTest{{Disk: "of " + string(a.dir), Answer: executor.DiskUntested, Why: err.Error()}}
 	})
 	if x.o.Disks == nil {
@@ -33,7 +32,7 @@ func (x *Applications) TestDisks(ctx context.Context, r executor.Resource, _ exe
 // EndlessQueues implements executor.Queuer.
 func (x *Applications) EndlessQueues(ctx context.Context, r executor.Resource) []string {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	if x.o.Disks == nil {
 		return nil
 	}
@@ -45,7 +44,7 @@ func (a app) places(ctx context.Context) pgserver.Places {
 	ctx, cancel := context.WithTimeout(ctx, linksLimit)
 	defer cancel()
 	_ = a.looks.Do(ctx, "places", func() error {
-		defer panics.Catch(ctx, nil)
+		defer pgserver.CatchPanic(ctx, nil)
 		found := a.dir.Places()
 		a.lastPlaces.Store(&found)
 		return nil

@@ -1,4 +1,4 @@
-// Package promotable runs PostgreSQL with standbys. An application names the OCF agent pgsql or pgsqlms, whose
+// Package postgres runs PostgreSQL with standbys. An application names the OCF agent pgsql or pgsqlms, whose
 // parameters and time limits apply. But the agents' actions are not run: as root they write where the database's user
 // chooses, and they promote and stop a server without regard to its position.
 //

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
+	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
 )
 
 // A panic fails its application, and nothing else. The call in which it happens has an error or an unknown result. The
@@ -16,14 +16,14 @@ import (
 // enter begins a call. Its panics must be caught with the returned context.
 func (x *Applications) enter(ctx context.Context, r executor.Resource) (context.Context, app) {
 	a := x.app(r)
-	return panics.With(ctx, func(e *panics.Error) {
+	return pgserver.OnPanic(ctx, func(e *pgserver.Panic) {
 		a.fault.Store(e)
 		a.logPanic(e)
 	}), a
 }
 
 // logPanic does not repeat itself, because a panic may come back each second.
-func (a app) logPanic(e *panics.Error) {
+func (a app) logPanic(e *pgserver.Panic) {
 	if last := a.logged.Swap(e); last == nil || last.Value != e.Value {
 		a.log.Error("panic in the executor of a database", "application", a.r.Name, "panic", e.Value, "stack", e.Stack)
 	}
@@ -40,7 +40,7 @@ func (a app) failure() error {
 
 // unlessPanics returns the error of a step that the caller can do without.
 func unlessPanics(ctx context.Context, step func() error) (err error) {
-	defer panics.Catch(ctx, func(e error) { err = e })
+	defer pgserver.CatchPanic(ctx, func(e error) { err = e })
 	return step()
 }
 
@@ -51,12 +51,12 @@ func together(ctx context.Context, tasks ...func(context.Context)) error {
 	var running sync.WaitGroup
 	for _, task := range tasks {
 		running.Go(func() {
-			defer panics.Catch(ctx, cancel)
+			defer pgserver.CatchPanic(ctx, cancel)
 			task(ctx)
 		})
 	}
 	running.Wait()
-	if e, ok := errors.AsType[*panics.Error](context.Cause(ctx)); ok {
+	if e, ok := errors.AsType[*pgserver.Panic](context.Cause(ctx)); ok {
 		return e
 	}
 	return nil

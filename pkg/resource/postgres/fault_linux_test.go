@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
+	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 )
 
@@ -79,7 +79,7 @@ func TestPanicOfAReadThatWasGivenUpIsAFault(t *testing.T) {
 		ctx, cancel := context.WithCancel(ctx)
 		cancel()
 		answers := make(chan struct{})
-		if _, err := panics.Await(ctx, func() (int, error) { <-answers; panic("planted") }); err == nil {
+		if _, err := pgserver.AwaitGuarded(ctx, func() (int, error) { <-answers; panic("planted") }); err == nil {
 			t.Error("it has not given up")
 		}
 		close(answers)
@@ -137,7 +137,7 @@ func TestNextDaemonStopsAPrimaryWithItsLastGoodSettings(t *testing.T) {
 	}
 }
 
-// A goroutine or a timer that does not go through package panics could end the daemon.
+// A goroutine or a timer that does not go through package pgserver could end the daemon.
 func TestEveryGoroutineCatchesItsPanics(t *testing.T) {
 	own, _ := filepath.Glob("*.go")
 	below, _ := filepath.Glob("postgres/*.go")

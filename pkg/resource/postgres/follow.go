@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
@@ -71,7 +70,7 @@ type follower struct {
 // Follow keeps the standby up until ctx ends. After a panic it returns early, and is called again.
 func (x *Applications) Follow(ctx context.Context, r executor.Resource, report func(copies.Standby)) {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	a.fault.Store(nil)
 	defer a.fault.Store(nil) // a standby's fault must not fail the primary that follows it
 	f := &follower{app: a, send: report, answered: time.Now()}

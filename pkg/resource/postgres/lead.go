@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
@@ -57,7 +56,7 @@ type stall struct {
 // on the server, on the log, on another node, or on the disk. After a panic it returns early, and is called again.
 func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	l := &leader{app: a}
 	l.watch.restart(l.synchronous())
 	defer l.primaryRisks.clear()

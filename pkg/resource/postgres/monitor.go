@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 )
 
@@ -19,7 +18,7 @@ const faultsToFail = 3
 func (x *Applications) Monitor(ctx context.Context, r executor.Resource, _ int) (res executor.Result) {
 	ctx, a := x.enter(ctx, r)
 	failed := func(err error) { res = a.result(executor.Degraded, "has failed: %v", err) }
-	defer panics.Catch(ctx, failed)
+	defer pgserver.CatchPanic(ctx, failed)
 	res = x.Probe(ctx, r)
 	if err := a.failure(); err != nil && res.Status != executor.Stopped {
 		failed(err)

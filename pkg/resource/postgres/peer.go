@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 )
 
@@ -34,7 +33,7 @@ type description struct {
 // Describe asks this node's standby for its positions.
 func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind bool) (_ json.RawMessage, err error) {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, func(e error) { err = e })
+	defer pgserver.CatchPanic(ctx, func(e error) { err = e })
 	if err := a.failure(); err != nil {
 		return nil, err
 	}

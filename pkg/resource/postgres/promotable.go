@@ -14,10 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/ocf"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/flight"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Options configure the executor. Runner and Cluster are required.
@@ -83,13 +82,13 @@ type instance struct {
 	welcome atomic.Pointer[pgserver.Welcome] // of the server in either role
 	watch   watch
 
-	looks      flight.Group
+	looks      syncs.Flights
 	lastPlaces atomic.Pointer[pgserver.Places]
 
 	good   atomic.Pointer[pgserver.Configuration] // the last that was read whole
 	stored *pgserver.Configuration                // guarded by the lock of its record
 
-	fault, logged atomic.Pointer[panics.Error]
+	fault, logged atomic.Pointer[pgserver.Panic]
 
 	primaryRisks, standbyRisks findings
 	suspected                  suspicions
@@ -143,7 +142,7 @@ func (a app) take(ctx context.Context) (release func(), err error) {
 
 // Fit checks that the agent is installed and knows the parameters.
 func (x *Applications) Fit(ctx context.Context, r executor.Resource) (err error) {
-	defer panics.Catch(panics.With(ctx, x.app(r).logPanic), func(e error) { err = e })
+	defer pgserver.CatchPanic(pgserver.OnPanic(ctx, x.app(r).logPanic), func(e error) { err = e })
 	_, err = x.agents.Command(ctx, r, "start")
 	return err
 }
@@ -151,7 +150,7 @@ func (x *Applications) Fit(ctx context.Context, r executor.Resource) (err error)
 // Validate checks the agent, PostgreSQL's programs, the copy method, and what a first start would cost.
 func (x *Applications) Validate(ctx context.Context, r executor.Resource) (err error) {
 	a := x.app(r)
-	defer panics.Catch(panics.With(ctx, a.logPanic), func(e error) { err = e }) // the definition may only be a proposal
+	defer pgserver.CatchPanic(pgserver.OnPanic(ctx, a.logPanic), func(e error) { err = e }) // the definition may only be a proposal
 	if err := x.Fit(ctx, r); err != nil {
 		return err
 	}
@@ -176,7 +175,7 @@ func (a app) checkFirstStart() error {
 // Limit returns the time that an operation may take, across all its actions.
 func (x *Applications) Limit(ctx context.Context, r executor.Resource, op string) time.Duration {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	actions := map[string][]string{
 		executor.OpStart: {"start", "start", "promote", "promote", "monitor"}, // for the recovery, the start, the replay and the promotion
 		executor.OpStop:  {"demote", "monitor"},
@@ -207,7 +206,7 @@ func (a app) sight(ctx context.Context) (pgserver.Sight, error) {
 
 // unlessHung returns the result of read, or gives up when ctx ends, because the data's disk may hang.
 func unlessHung[T any](ctx context.Context, read func() (T, error)) (T, error) {
-	return panics.Await(ctx, read)
+	return pgserver.AwaitGuarded(ctx, read)
 }
 
 // windUp is how long an action may go on after its time, to end the server's processes.
@@ -216,10 +215,10 @@ const windUp = 20 * time.Second
 // act runs an action, and gives it up if it hangs past its time. It then keeps its turn, so no other action succeeds
 // until it has ended.
 func (a app) act(ctx context.Context, action func(context.Context) executor.Result) (res executor.Result) {
-	defer panics.Catch(ctx, func(err error) { res = a.unknown(err) })
+	defer pgserver.CatchPanic(ctx, func(err error) { res = a.unknown(err) })
 	patience, giveUp := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer giveUp(nil)
-	defer context.AfterFunc(ctx, panics.Guard(ctx, func() {
+	defer context.AfterFunc(ctx, pgserver.GuardPanic(ctx, func() {
 		_ = sleep.For(patience, windUp)
 		giveUp(fmt.Errorf("%s does not answer", a.dir))
 	}))()
@@ -234,7 +233,7 @@ func (a app) act(ctx context.Context, action func(context.Context) executor.Resu
 // processes is stopped, because a standby may still act on the order.
 func (x *Applications) Probe(ctx context.Context, r executor.Resource) (res executor.Result) {
 	ctx, a := x.enter(ctx, r)
-	defer panics.Catch(ctx, func(err error) { res = a.unknown(err) })
+	defer pgserver.CatchPanic(ctx, func(err error) { res = a.unknown(err) })
 	if err := x.o.Runner.Blocked(executor.ScopeOf(r)); err != nil {
 		return a.unknown(err)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 // Start promotes this node's standby, and starts it first if it is down.
@@ -58,7 +57,7 @@ func (a app) limitRestores(ctx context.Context) (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var done sync.WaitGroup
-	done.Go(panics.Guard(ctx, func() {
+	done.Go(pgserver.GuardPanic(ctx, func() {
 		if a.dir.LimitRestores(ctx, limit) > 0 {
 			a.log.Warn("the server did not wait for restore_command", "application", a.r.Name, "limit", limit)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 )
 
@@ -68,14 +67,14 @@ func (f *findings) all() []replica.Risk {
 // StandbyRisks names what would go wrong if this node's standby took over, and what its copy still holds.
 func (x *Applications) StandbyRisks(r executor.Resource) []replica.Risk {
 	ctx, a := x.enter(context.Background(), r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	return explained(a.standbyRisks.all())
 }
 
 // Risks names what is wrong with a primary that runs.
 func (x *Applications) Risks(r executor.Resource) []replica.Risk {
 	ctx, a := x.enter(context.Background(), r)
-	defer panics.Catch(ctx, nil)
+	defer pgserver.CatchPanic(ctx, nil)
 	out := a.primaryRisks.all()
 	a.watch.with(func(l *standbyTracker) {
 		if out = append(out, commitRisks(l)...); l.seen.Waiting != 0 && a.watch.answered.Sub(a.watch.waitingFrom) >= hangLimit {

@@ -5,13 +5,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/check"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/define"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/differences"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/imports"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/lock"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/manual"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/powerha"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/replicated"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/scriptcheck"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/testtool"
 )
@@ -21,7 +18,7 @@ func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), siteCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
 		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), turnCommands(), agentCommands(),
-		replicated.Commands(), newDataCommands(), differences.Commands(),
+		replicatedCommands(), newDataCommands(), differenceCommands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands(), powerha.Commands(), scriptcheck.Commands())
 	powerha.Translate(grammar.Actions)
@@ -80,7 +77,7 @@ func actions() []grammar.Action {
 				"the changes. If the file has errors, clmgr shows each with its line and column, and changes nothing",
 			Options: define.ApplyOptions, Attrs: []grammar.Argument{grammar.TimeoutAttr}}},
 		{Name: "export", Doc: "the definition as YAML", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Export, Verbatim: true, Doc: "print the active definition as one YAML file"}},
-		imports.Action(),
+		importAction(),
 		{Name: "compare", Doc: "compare snapshots, or the nodes of a group"},
 		{Name: "accept", Doc: "accept differences between the nodes of a group"},
 

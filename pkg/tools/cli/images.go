@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/direct"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
@@ -92,7 +91,7 @@ func goodImages(t *grammar.Target) error {
 }
 
 // takeStore reads the attributes that choose a store. here is nil unless clmgr reads the store directly.
-func takeStore(ctx context.Context, s *session.Session, q *api.RestoreImage) (here *direct.Store, err error) {
+func takeStore(ctx context.Context, s *session.Session, q *api.RestoreImage) (here *directStore, err error) {
 	if v, given := s.Take("SIGNER"); given {
 		if q.Signers = cluster.SplitList(v); len(q.Signers) == 0 { // an empty variable in a script must not disable the check
 			return nil, exit.Fail(exit.Incorrect, "SIGNER= is empty; name a fingerprint, or leave it out")
@@ -100,7 +99,7 @@ func takeStore(ctx context.Context, s *session.Session, q *api.RestoreImage) (he
 	}
 	key, _ := s.Take("KEY_FILE")
 	if q.Store, _ = s.Take("STORE"); strings.Contains(q.Store, "/") {
-		return directStore(ctx, s, q.Store, key), nil
+		return newDirectStore(ctx, s, q.Store, key), nil
 	}
 	if key != "" {
 		return nil, exit.Fail(exit.Incorrect, "KEY_FILE= needs STORE=sftp://USER@HOST/PATH")
@@ -111,11 +110,11 @@ func takeStore(ctx context.Context, s *session.Session, q *api.RestoreImage) (he
 // directPatience is how long a command that needs no cluster waits for what the cluster knows.
 const directPatience = 3 * time.Second
 
-// directStore adds what the cluster knows, if a daemon answers, to a store that clmgr reads itself.
-func directStore(ctx context.Context, s *session.Session, where, key string) *direct.Store {
+// newDirectStore adds what the cluster knows, if a daemon answers, to a store that clmgr reads itself.
+func newDirectStore(ctx context.Context, s *session.Session, where, key string) *directStore {
 	ctx, cancel := context.WithTimeout(ctx, directPatience)
 	defer cancel()
-	store := &direct.Store{Where: where, Key: key}
+	store := &directStore{Where: where, Key: key}
 	d, _, err := s.Definition(ctx)
 	if err != nil {
 		return store

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/foretell"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
@@ -129,9 +128,9 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 		}
 	}
 	session.Announce(ctx, s, r)
-	foretell.WarnOfLastCopy(s, st, r)
-	foretell.WarnOfNeededVote(ctx, s, r)
-	if err := foretell.ConfirmStranded(ctx, s, t.What(), r); err != nil {
+	warnOfLastCopy(s, st, r)
+	warnOfNeededVote(ctx, s, r)
+	if err := confirmStranded(ctx, s, t.What(), r); err != nil {
 		return err
 	}
 	return s.Do(ctx, t.What(), r, goal.StopGoal(nodes, r.Manage))

@@ -7,9 +7,8 @@ import (
 	"unicode"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/redact"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
 )
 
 // hideSecrets replaces each parameter, option and argument that holds a secret with a marked place.
@@ -57,10 +56,10 @@ func (b *Builder) hideArgs(in Object, key, program string, args []string) {
 const maxText = 1000
 
 // clean makes a text fit for the report or a comment: one line of limited length, without secrets.
-func clean(text string) string { return printable(scrub.Sentence(text)) }
+func clean(text string) string { return printable(redact.Sentence(text)) }
 
 func printable(text string) string {
-	return shorten.Middle(strings.Map(func(r rune) rune {
+	return phrase.ShortenMiddle(strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return ' '
 		}

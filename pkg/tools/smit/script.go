@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // scriptName is the record of what was run, below the home directory: a script that runs it again.
@@ -17,7 +17,7 @@ const scriptName = ".holdfast/clsmit.script"
 func quote(words []string) string {
 	var out []string
 	for _, w := range words {
-		out = append(out, shellquote.IfNeeded(w))
+		out = append(out, shellwords.QuoteIfNeeded(w))
 	}
 	return strings.Join(out, " ")
 }

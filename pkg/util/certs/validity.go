@@ -1,4 +1,4 @@
-// Package validity says for which names and how long clients accept a server's certificate, and when its renewal is overdue.
+// Package certs says for which names and how long clients accept a server's certificate, and when its renewal is overdue.
 package certs
 
 import (

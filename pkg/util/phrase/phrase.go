@@ -68,3 +68,19 @@ func OneLine(text string) string {
 		return r
 	}, text)
 }
+
+// Colon puts ": " before s, unless s is empty.
+func Colon(s string) string {
+	if s == "" {
+		return ""
+	}
+	return ": " + s
+}
+
+// Then returns s as a further sentence, or "" if s is empty.
+func Then(s string) string {
+	if s == "" {
+		return ""
+	}
+	return ". " + strings.ToUpper(s[:1]) + s[1:]
+}

@@ -1,4 +1,4 @@
-// Package secret holds the one rule that says what a secret is: the value of a certain name, the argument of a certain
+// Package redact holds the one rule that says what a secret is: the value of a certain name, the argument of a certain
 // option, or a text of a certain shape. It is used to mask the definition, the output of programs, messages, collected
 // logs and imported files. The package is pure.
 //

@@ -4,8 +4,6 @@ package shellwords
 import (
 	"fmt"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
 )
 
 // Split splits a command line into words as the shell does with plain words, '...', "..." and \x; it knows no
@@ -54,7 +52,7 @@ func Join(words []string) string {
 	var out []string
 	for _, w := range words {
 		if w == "" || strings.ContainsAny(w, " \t\n'\"\\") {
-			w = shellquote.Always(w)
+			w = Quote(w)
 		}
 		out = append(out, w)
 	}

@@ -1,4 +1,4 @@
-// Package zone has the time zones of schedules and timers. It reads no files, because AIX may have no zone files and
+// Package timezone has the time zones of schedules and timers. It reads no files, because AIX may have no zone files and
 // all nodes must compute the same times. Its table has only the rules from 2025 on, which take a thirtieth of the whole
 // database.
 //

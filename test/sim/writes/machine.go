@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
-	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan/turn"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 )
@@ -29,7 +28,7 @@ type machine struct {
 
 // A daemon has what a restart of the daemon forgets.
 type daemon struct {
-	turn      turn.Turn
+	turn      nodeplan.CopyTurn
 	drop      *drop
 	look      *look
 	report    *proposal
@@ -45,7 +44,7 @@ type drop struct {
 
 // A look finds out whether a standby has caught up.
 type look struct {
-	turn.Look
+	nodeplan.CopyLook
 	seen bool
 }
 
@@ -78,7 +77,7 @@ func (m *machine) crash() {
 }
 
 func (m *machine) demote() {
-	m.primary, m.orphan, m.turn, m.drop, m.look = nil, "", turn.Turn{}, nil, nil
+	m.primary, m.orphan, m.turn, m.drop, m.look = nil, "", nodeplan.CopyTurn{}, nil, nil
 }
 
 // restartDaemon leaves the database running. The new daemon acts only once it has caught up with the log.
@@ -219,7 +218,7 @@ func (m *machine) lookAtStandby() {
 			return
 		}
 		if begun, ok := m.turn.Look(o.name, set.Version); ok {
-			m.look = &look{Look: begun}
+			m.look = &look{CopyLook: begun}
 		}
 	case !l.seen:
 		if l.seen = m.caughtUp(l.Node); !l.seen {
@@ -230,7 +229,7 @@ func (m *machine) lookAtStandby() {
 		if m.w.fault == ReadsVersionLast {
 			l.Version = set.Version
 		}
-		if m.look = nil; m.turn.Accept(l.Look) || m.w.fault == ReadsVersionLast {
+		if m.look = nil; m.turn.Accept(l.CopyLook) || m.w.fault == ReadsVersionLast {
 			m.send(copies.Command{Current: &copies.Current{Node: l.Node, Version: l.Version}})
 		}
 	}

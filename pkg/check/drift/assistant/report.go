@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // The words with which a line may begin, beside the code of a problem.
@@ -76,5 +76,5 @@ func shown(text string) string {
 			return ' '
 		}
 		return r
-	}, shorten.Middle(scrub.Line(strings.TrimSpace(text)), maxText))
+	}, phrase.ShortenMiddle(redact.Line(strings.TrimSpace(text)), maxText))
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/users"
 )
 
@@ -41,7 +42,7 @@ func (l *Look) user(ctx context.Context, name string) user {
 	return u
 }
 
-func subjectOf(a Account) string {
+func subjectOf(a drift.Account) string {
 	if a.Group {
 		return "group " + a.Name
 	}
@@ -49,30 +50,30 @@ func subjectOf(a Account) string {
 }
 
 // compareAccount cares for the number only if the group has storage, whose files belong to numbers.
-func (l *Look) compareAccount(ctx context.Context, a Account, holder string) Difference {
+func (l *Look) compareAccount(ctx context.Context, a drift.Account, holder string) drift.Difference {
 	id, _, err := l.m.Directory.Find(ctx, a.Name, a.Group)
-	d := Difference{Subject: subjectOf(a), Weight: Likely}
+	d := drift.Difference{Subject: subjectOf(a), Weight: drift.Likely}
 	switch {
 	case errors.Is(err, ErrNoAccount):
 		if d.Fault, d.Aspect = "does not exist", "existence"; a.Vital {
-			d.Weight = Certain
+			d.Weight = drift.Certain
 		}
 	case err != nil:
 		if d.Fault, d.Aspect = "cannot be looked up: "+err.Error(), "directory"; !a.Group {
-			d.Weight = WhileItLasts
+			d.Weight = drift.WhileItLasts
 		}
 	case id != a.ID && a.Shared:
 		d.Fault = fmt.Sprintf("has the number %d, but %d on %s, and files on shared storage belong to numbers", id, a.ID, holder)
 		d.Aspect = fmt.Sprint("number ", min(id, a.ID), max(id, a.ID))
 		// The owner of a file can use it whatever its group, but pg_ctlcluster refuses a group that has no name.
 		if a.Group && l.m.Directory.Name(a.ID, true) != "" {
-			d.Weight = Note
+			d.Weight = drift.Note
 		} else if a.Owner && a.Vital {
-			d.Weight = Certain
+			d.Weight = drift.Certain
 		}
 	case a.Login:
 		if why, _ := l.m.Directory.Closed(ctx, a.Name); why != "" {
-			d.Fault, d.Aspect, d.Weight = why+", so su cannot start the application", "login", WhileItLasts
+			d.Fault, d.Aspect, d.Weight = why+", so su cannot start the application", "login", drift.WhileItLasts
 		}
 	}
 	return d

@@ -12,12 +12,12 @@ import (
 )
 
 // An answer serves one call.
-type answer func(ctx context.Context, m *Machine, site Site, question json.RawMessage) (json.RawMessage, error)
+type answer func(ctx context.Context, m *Machine, site drift.Site, question json.RawMessage) (json.RawMessage, error)
 
 var answers = map[string]answer{}
 
-func serve[Q, A any](call drift.Call[Q, A], f func(ctx context.Context, m *Machine, site Site, q Q) (A, error)) {
-	answers[string(call)] = func(ctx context.Context, m *Machine, site Site, question json.RawMessage) (json.RawMessage, error) {
+func serve[Q, A any](call drift.Call[Q, A], f func(ctx context.Context, m *Machine, site drift.Site, q Q) (A, error)) {
+	answers[string(call)] = func(ctx context.Context, m *Machine, site drift.Site, question json.RawMessage) (json.RawMessage, error) {
 		var q Q
 		if err := json.Unmarshal(question, &q); err != nil {
 			return nil, fmt.Errorf("the question cannot be read, so restart the daemon: %w", err)
@@ -32,7 +32,7 @@ func serve[Q, A any](call drift.Call[Q, A], f func(ctx context.Context, m *Machi
 
 // serveLook serves a call that needs a look at the files.
 func serveLook[Q, A any](call drift.Call[Q, A], f func(ctx context.Context, l *Look, q Q) A) {
-	serve(call, func(ctx context.Context, m *Machine, site Site, q Q) (A, error) {
+	serve(call, func(ctx context.Context, m *Machine, site drift.Site, q Q) (A, error) {
 		l := m.resume(site)
 		defer m.pause(l)
 		return f(ctx, l, q), nil
@@ -40,7 +40,7 @@ func serveLook[Q, A any](call drift.Call[Q, A], f func(ctx context.Context, l *L
 }
 
 // Look implements drift.Looker.
-func (m *Machine) Look(ctx context.Context, call string, site Site, question json.RawMessage) (json.RawMessage, error) {
+func (m *Machine) Look(ctx context.Context, call string, site drift.Site, question json.RawMessage) (json.RawMessage, error) {
 	f := answers[call]
 	if f == nil {
 		return nil, fmt.Errorf("this clworker does not know the call %q, so restart the daemon", call)
@@ -49,33 +49,35 @@ func (m *Machine) Look(ctx context.Context, call string, site Site, question jso
 }
 
 func init() {
-	serve(drift.Inspect, func(_ context.Context, m *Machine, _ Site, pids []int) (Running, error) {
+	serve(drift.Inspect, func(_ context.Context, m *Machine, _ drift.Site, pids []int) (drift.Running, error) {
 		return m.Processes.Inspect(pids), nil
 	})
-	serve(drift.SocketsOfInit, func(_ context.Context, m *Machine, _ Site, _ struct{}) ([]uint32, error) {
+	serve(drift.SocketsOfInit, func(_ context.Context, m *Machine, _ drift.Site, _ struct{}) ([]uint32, error) {
 		return m.Processes.SocketsOfInit(), nil
 	})
-	serve(drift.Receives, func(_ context.Context, m *Machine, _ Site, sockets map[uint32][]int) (bool, error) {
-		return m.Processes.Receives(Running{Sockets: sockets}), nil
+	serve(drift.Receives, func(_ context.Context, m *Machine, _ drift.Site, sockets map[uint32][]int) (bool, error) {
+		return m.Processes.Receives(drift.Running{Sockets: sockets}), nil
 	})
-	serve(drift.Firewall, func(ctx context.Context, m *Machine, _ Site, q drift.Clients) (map[uint16]drift.Treatment, error) {
+	serve(drift.Firewall, func(ctx context.Context, m *Machine, _ drift.Site, q drift.Clients) (map[uint16]drift.Treatment, error) {
 		return m.treatments(ctx, q)
 	})
-	serve(drift.Storage, func(ctx context.Context, m *Machine, site Site, q drift.OnStorage) (drift.Stored, error) {
+	serve(drift.Storage, func(ctx context.Context, m *Machine, site drift.Site, q drift.OnStorage) (drift.Stored, error) {
 		return m.lookAtStorage(ctx, site, q)
 	})
 	serveLook(drift.Describe, describeGroup)
 	serveLook(drift.Compare, compareGroup)
 	serveLook(drift.ChangedSince, func(ctx context.Context, l *Look, q drift.Since) bool { return l.ChangedSince(ctx, q.Group, q.Time) })
 	serveLook(drift.Scripts, parseScripts)
-	serveLook(drift.Expiring, func(_ context.Context, l *Look, files []File) []Expiry { return l.Expiring(&Description{Files: files}) })
+	serveLook(drift.Expiring, func(_ context.Context, l *Look, files []drift.File) []drift.Expiry {
+		return l.Expiring(&drift.Description{Files: files})
+	})
 	serveLook(drift.Missed, func(_ context.Context, l *Look, q drift.Loads) (a drift.Lags) {
 		a.Here, a.There = l.Missed(q.List, l.Standing(q.PIDs))
 		return a
 	})
-	serveLook(drift.Loaded, func(_ context.Context, l *Look, q drift.Loads) []Load {
+	serveLook(drift.Loaded, func(_ context.Context, l *Look, q drift.Loads) []drift.Load {
 		began := l.Standing(q.PIDs)
-		return slices.DeleteFunc(q.List, func(x Load) bool { return l.StillMissed(x, began) })
+		return slices.DeleteFunc(q.List, func(x drift.Load) bool { return l.StillMissed(x, began) })
 	})
 	serveLook(drift.Stray, func(_ context.Context, l *Look, q drift.Sharing) (a drift.Strayed) {
 		a.PID, a.Missed = l.Stray(q.Loads, q.Sockets)
@@ -125,7 +127,7 @@ func parseScripts(ctx context.Context, l *Look, q drift.ToParse) drift.Parsed {
 const roundLasts = time.Second
 
 // resume returns the look of a round, or a new one.
-func (m *Machine) resume(site Site) *Look {
+func (m *Machine) resume(site drift.Site) *Look {
 	m.mu.Lock()
 	l := m.paused[site.Round]
 	delete(m.paused, site.Round)

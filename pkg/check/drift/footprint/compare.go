@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/pkgdb"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
@@ -28,12 +29,12 @@ type origin struct {
 type comparison struct {
 	*Look
 	holder    string
-	found     []Difference
+	found     []drift.Difference
 	unchecked []string
 }
 
 // Compare returns how this node differs from a holder, the worst first, and what it could not compare.
-func (l *Look) Compare(ctx context.Context, d *Description, holder string) (found []Difference, unchecked []string) {
+func (l *Look) Compare(ctx context.Context, d *drift.Description, holder string) (found []drift.Difference, unchecked []string) {
 	c := &comparison{Look: l, holder: holder}
 	for _, disk := range d.Disks {
 		c.add(l.compareDisk(disk, holder))
@@ -48,12 +49,12 @@ func (l *Look) Compare(ctx context.Context, d *Description, holder string) (foun
 	c.add(c.compareLocales(d.Locales))
 	c.files(ctx, d)
 	c.extras(d)
-	slices.SortStableFunc(c.found, func(a, b Difference) int { return cmp.Compare(b.Weight, a.Weight) })
+	slices.SortStableFunc(c.found, func(a, b drift.Difference) int { return cmp.Compare(b.Weight, a.Weight) })
 	return c.found, c.unchecked
 }
 
 // add gives a difference its ID. That of release 4f6b9466 came from the sentence, unless two contents were compared.
-func (c *comparison) add(d Difference) {
+func (c *comparison) add(d drift.Difference) {
 	if d.Fault != "" {
 		old := c.digest([]byte(d.Subject + "\x00" + cmp.Or(d.ID, d.Fault)))
 		if d.ID = c.digest([]byte(d.Subject + "\x00" + cmp.Or(d.ID, d.Aspect))); d.ID != old {
@@ -65,9 +66,9 @@ func (c *comparison) add(d Difference) {
 
 // unequal returns the difference between two versions of a file. Time decides whether it matters, unless this node lacks
 // what the holder uses.
-func (c *comparison) unequal(want, here File) Difference {
-	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
-		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == Config,
+func (c *comparison) unequal(want, here drift.File) drift.Difference {
+	d := drift.Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
+		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == drift.Config,
 		Timed: here.Form == want.Form || want.Form == formMissing, OfNode: here.Form == want.Form && (want.Form == formPEM || ofOneNode.MatchString(want.Path))}
 	if e := c.at(want.Path); here.Form == formText {
 		d.Written = max(e.changed, e.linked, e.moved)
@@ -81,23 +82,23 @@ func (c *comparison) unequal(want, here File) Difference {
 }
 
 // pair names two versions of a file, whichever node has which.
-func pair(a, b File) string {
+func pair(a, b drift.File) string {
 	x, y := string(a.Form)+a.Digest, string(b.Form)+b.Digest
 	return min(x, y) + "\x00" + max(x, y)
 }
 
-func same(a, b File) bool {
+func same(a, b drift.File) bool {
 	return a.Form == b.Form && a.Digest == b.Digest || a.Anonymous != "" && a.Anonymous == b.Anonymous ||
 		!a.Binds && fits(a.Outline, b.Outline)
 }
 
 // silent reports whether a configuration file says nothing: it is missing or empty, or has only comments.
-func (c *comparison) silent(f File) bool {
+func (c *comparison) silent(f drift.File) bool {
 	return f.Form == formMissing || f.Form == formEmpty || f.Form == formText && f.Digest == c.digest(nil)
 }
 
-func (c *comparison) files(ctx context.Context, d *Description) {
-	var doubtful [][2]File
+func (c *comparison) files(ctx context.Context, d *drift.Description) {
+	var doubtful [][2]drift.File
 	for _, want := range d.Files {
 		if !filepath.IsAbs(want.Path) || want.Form == formUnread || c.at(filepath.Dir(want.Path)).place == away {
 			continue
@@ -106,19 +107,19 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 		c.addOpenness(ctx, d, want, c.keys(want))
 		switch {
 		case want.Binds && want.Digest == here.Digest:
-			c.add(Difference{Subject: want.Path, Weight: weigh(want), Aspect: "address",
+			c.add(drift.Difference{Subject: want.Path, Weight: weigh(want), Aspect: "address",
 				Fault: "names " + c.holder + ", at whose own address the group listens there. Use the service address, or all addresses"})
 		case want.Script && (here.Form == formMissing || here.Form == formDangling || here.Form == formAway):
-		case want.Own && want.Role == Output:
+		case want.Own && want.Role == drift.Output:
 		case same(want, here):
 			c.add(c.rights(ctx, want))
-		case want.Role == Config && c.silent(want) && c.silent(here) && (here.Form != formMissing || c.at(filepath.Dir(want.Path)).exists && slices.Contains(d.Lists, filepath.Dir(want.Path))):
-		case want.Role == Config:
+		case want.Role == drift.Config && c.silent(want) && c.silent(here) && (here.Form != formMissing || c.at(filepath.Dir(want.Path)).exists && slices.Contains(d.Lists, filepath.Dir(want.Path))):
+		case want.Role == drift.Config:
 			c.add(c.unequal(want, here))
-		case want.Role == Output:
+		case want.Role == drift.Output:
 			c.add(c.output(want, here))
 		case c.at(want.Path).place != away:
-			doubtful = append(doubtful, [2]File{want, here})
+			doubtful = append(doubtful, [2]drift.File{want, here})
 		}
 	}
 	c.versions(ctx, doubtful)
@@ -126,23 +127,23 @@ func (c *comparison) files(ctx context.Context, d *Description) {
 
 // copies reports whether a file collection could put the holder's file in the place of this node's. A file that names
 // a member may have to name another on each node.
-func (c *comparison) copies(want, here File) bool {
+func (c *comparison) copies(want, here drift.File) bool {
 	e := c.at(want.Path)
-	namesMember := func(f File) bool { return f.Anonymous != "" && f.Anonymous != f.Digest }
+	namesMember := func(f drift.File) bool { return f.Anonymous != "" && f.Anonymous != f.Digest }
 	return !namesMember(want) && !namesMember(here) && !want.Link && !here.Link && want.Form != formDirectory && (!e.exists || e.is(unix.S_IFREG)) && c.onlyRoots(filepath.Dir(want.Path))
 }
 
-func weigh(f File) Weight {
+func weigh(f drift.File) drift.Weight {
 	switch {
 	case f.Optional:
-		return Note
+		return drift.Note
 	case f.Vital:
-		return Certain
+		return drift.Certain
 	}
-	return Likely
+	return drift.Likely
 }
 
-func (c *comparison) unlike(want, here File) string {
+func (c *comparison) unlike(want, here drift.File) string {
 	switch {
 	case here.Form == formMissing:
 		return "is missing"
@@ -154,24 +155,24 @@ func (c *comparison) unlike(want, here File) string {
 	return "differs from the one on " + c.holder
 }
 
-func (c *comparison) output(want, here File) Difference {
-	d := Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: Likely, Aspect: "form"}
+func (c *comparison) output(want, here drift.File) drift.Difference {
+	d := drift.Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: drift.Likely, Aspect: "form"}
 	switch {
 	case here.Form == formAway, here.Form == formSpecial, here.Form == formMissing && want.Form != formDirectory:
-		return Difference{}
+		return drift.Difference{}
 	case here.Form == formMissing && (want.Optional || inRun(want.Path)) && !c.madeAtBoot(want.Path):
-		d.Weight = Note
+		d.Weight = drift.Note
 	}
 	return d
 }
 
 // rights finds a file that is there, but that the application could not use as it does on the holder.
-func (c *comparison) rights(ctx context.Context, want File) Difference {
+func (c *comparison) rights(ctx context.Context, want drift.File) drift.Difference {
 	e, u := c.at(want.Path), c.user(ctx, want.User)
 	if !e.exists || u.err != nil || want.User != "" && u.groups == nil {
-		return Difference{}
+		return drift.Difference{}
 	}
-	d := Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
+	d := drift.Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
 	lacks := want.Access &^ c.access(e, u)
 	if lacks != 0 && !slices.ContainsFunc(e.through, func(dir *entry) bool { return !c.enters(dir, u) }) {
 		d.DeniedSince = max(e.changed, e.linked)
@@ -179,8 +180,8 @@ func (c *comparison) rights(ctx context.Context, want File) Difference {
 	if want.Access&mayWrite != 0 && unix.Access(c.m.Root+e.real, unix.W_OK) != nil { // it is immutable, or its file system read-only
 		lacks |= mayWrite
 	}
-	if want.Role == Output {
-		d.Weight = Likely
+	if want.Role == drift.Output {
+		d.Weight = drift.Likely
 	}
 	verb := "run"
 	switch {
@@ -198,38 +199,38 @@ func (c *comparison) rights(ctx context.Context, want File) Difference {
 }
 
 // versions tells damage from another version, which a rolling update needs. Only the node's own package manager can.
-func (c *comparison) versions(ctx context.Context, list [][2]File) {
+func (c *comparison) versions(ctx context.Context, list [][2]drift.File) {
 	origins, err := c.originsOf(ctx, list)
 	if err != nil {
 		c.unchecked = append(c.unchecked, "whether files that differ are damaged: "+err.Error())
 	}
-	updated := slices.ContainsFunc(list, func(f [2]File) bool {
-		return f[0].Role == Program && f[0].Form == f[1].Form && origins[f[0].Path] == pkgdb.Intact
+	updated := slices.ContainsFunc(list, func(f [2]drift.File) bool {
+		return f[0].Role == drift.Program && f[0].Form == f[1].Form && origins[f[0].Path] == pkgdb.Intact
 	})
 	for _, f := range list {
 		want, here, origin := f[0], f[1], origins[f[0].Path]
 		d := c.unequal(want, here)
 		switch {
 		case here.Form == formMissing && origin != pkgdb.Changed && updated && shellscript.OfSystem(want.Path):
-			d.Fault, d.Weight, d.Own = "is missing, but the node has another version of the program", Note, false
+			d.Fault, d.Weight, d.Own = "is missing, but the node has another version of the program", drift.Note, false
 		case here.Form != want.Form && (origin != pkgdb.Intact || here.Form == formDangling || here.Form == formDirectory):
 		case systemTable.MatchString(want.Path):
 			d = c.rights(ctx, want)
 		case origin == pkgdb.Changed && !below(want.Path, "/etc"):
-			d.Fault, d.Timed, d.Weight = d.Fault+", and from its package", false, Likely
+			d.Fault, d.Timed, d.Weight = d.Fault+", and from its package", false, drift.Likely
 		case origin == pkgdb.Intact && !below(want.Path, "/etc"), err != nil, updated && shellscript.OfSystem(want.Path):
 			c.add(c.rights(ctx, want))
-			d.Fault, d.Weight, d.Own = "has another version than on "+c.holder, Note, false
+			d.Fault, d.Weight, d.Own = "has another version than on "+c.holder, drift.Note, false
 		default:
 			c.add(c.rights(ctx, want))
-			d.Weight = min(d.Weight, Likely)
+			d.Weight = min(d.Weight, drift.Likely)
 		}
 		c.add(d)
 	}
 }
 
 // originsOf returns the origins by the path that the holder has named.
-func (c *comparison) originsOf(ctx context.Context, list [][2]File) (map[string]pkgdb.Origin, error) {
+func (c *comparison) originsOf(ctx context.Context, list [][2]drift.File) (map[string]pkgdb.Origin, error) {
 	out, ask := map[string]pkgdb.Origin{}, []string{}
 	c.m.mu.Lock()
 	for _, f := range list {
@@ -265,7 +266,7 @@ func (o *origin) due(now time.Time) bool {
 }
 
 // extras finds configuration that only this node has.
-func (c *comparison) extras(d *Description) {
+func (c *comparison) extras(d *drift.Description) {
 	var paths []string
 	for _, root := range d.Trees {
 		if filepath.IsAbs(root) {
@@ -288,9 +289,9 @@ func (c *comparison) extras(d *Description) {
 		if _, known := d.File(path); known || document.MatchString(path) && !slices.Contains(d.Trees, path) {
 			continue
 		}
-		if here := c.describe(path, Config); here.Form != formDirectory && here.Form != formSpecial && !c.silent(here) {
+		if here := c.describe(path, drift.Config); here.Form != formDirectory && here.Form != formSpecial && !c.silent(here) {
 			parent, _ := d.File(filepath.Dir(path))
-			c.add(c.unequal(File{Path: path, Role: Config, Changed: parent.Changed}, here))
+			c.add(c.unequal(drift.File{Path: path, Role: drift.Config, Changed: parent.Changed}, here))
 		}
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
-func (n *node) expect(holder *node, g Group, want string) {
+func (n *node) expect(holder *node, g drift.Group, want string) {
 	n.t.Helper()
 	if got := n.faults(holder, g); got != want {
 		n.t.Errorf("got %q, want %q", got, want)
@@ -98,7 +100,7 @@ func TestAccountThatSuCannotBecome(t *testing.T) {
 
 func TestConfigurationOfAProcessThatRunsEverywhere(t *testing.T) {
 	holder, standby := twoNodes(t)
-	g := Group{Applications: []Application{{Everywhere: true, Standing: []string{"shop"}}}}
+	g := drift.Group{Applications: []drift.Application{{Everywhere: true, Standing: []string{"shop"}}}}
 	standby.expect(holder, g, "")
 	standby.sh("rm etc/shop/conf.d/a.conf")
 	standby.expect(holder, g, "/etc/shop/conf.d/a.conf is missing")
@@ -111,7 +113,7 @@ func TestWorkingDirectory(t *testing.T) {
 	g.Applications[0].Running.Directory = "/srv/shop"
 	standby.expect(holder, g, "/srv/shop is missing")
 	g.Applications[0].Places = []string{"/srv/shop", "/data/shop"}
-	if found := standby.compare(holder, g); found[0].Weight != Certain {
+	if found := standby.compare(holder, g); found[0].Weight != drift.Certain {
 		t.Errorf("systemd would not start the unit: %v", found)
 	}
 	g.Applications[0].Made = []string{"/srv/shop"}
@@ -179,7 +181,7 @@ func TestLibraryThatTheApplicationUnpacks(t *testing.T) {
 	holder, standby := twoNodes(t)
 	began := time.Now().Add(-time.Minute)
 	holder.write("/opt/shop/tmp/lib123.so", "\x7fELF")
-	g := Group{Applications: []Application{{Running: Running{Users: []uint32{uint32(os.Geteuid())}, Libraries: []string{"/opt/shop/tmp/lib123.so"}}}}}
+	g := drift.Group{Applications: []drift.Application{{Running: drift.Running{Users: []uint32{uint32(os.Geteuid())}, Libraries: []string{"/opt/shop/tmp/lib123.so"}}}}}
 	holder.users["shop"], standby.users["shop"] = uint32(os.Geteuid()), uint32(os.Geteuid())
 	standby.expect(holder, g, "/opt/shop/tmp/lib123.so is missing")
 	if g.Applications[0].Running.Began = began; bornAfter(holder.Root+"/opt/shop/tmp/lib123.so", began) { // not every file system knows

@@ -75,7 +75,7 @@ func consult(ctx context.Context, l *Look, q drift.Consultation) (reports []drif
 var longOption, commentLine = regexp.MustCompile(`--([A-Za-z][\w-]*)`), regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
 // mentionedOptions lists the names of the long options in all that may add to an application's command line.
-func (l *Look) mentionedOptions(a *Application) (names []string) {
+func (l *Look) mentionedOptions(a *drift.Application) (names []string) {
 	texts, roots := append([]string{a.CommandLine}, a.Hints...), slices.Concat(a.Settings, a.Declared, a.Read)
 	l.walkScripts(slices.Concat(a.Scripts, a.Programs), func(path, _ string, _ *shellscript.Script) { roots = append(roots, path) })
 	for _, root := range roots {
@@ -127,7 +127,7 @@ func (l *Look) assist(ctx context.Context, head drift.Report, j assistant.Job, a
 }
 
 // candidates lists the files that may configure an application. If its start was not watched, its unit or script names them.
-func (l *Look) candidates(a *Application) []string {
+func (l *Look) candidates(a *drift.Application) []string {
 	paths := slices.Concat(a.Settings, a.Read, a.Hints, a.Running.Arguments, a.Declared)
 	for _, root := range slices.Concat(a.Scripts, a.Read, a.Settings) {
 		if !a.Started.IsZero() || l.at(root).place != onSystem {

@@ -18,7 +18,7 @@ func TestAssistantLearnsOfHiddenOptionsAndServerInAnotherRootIsNotChecked(t *tes
 		mentioned = j.Order.Mentioned
 		return a, nil
 	}
-	a := Application{Scripts: []string{"/opt/start"}, Running: Running{Runners: []drift.Runner{{PID: 1, Program: "/usr/bin/redis-server"}},
+	a := drift.Application{Scripts: []string{"/opt/start"}, Running: drift.Running{Runners: []drift.Runner{{PID: 1, Program: "/usr/bin/redis-server"}},
 		Apart: []string{"/usr/bin/redis-server", "/usr/sbin/nginx", "/usr/sbin/nginx"}}}
 	got := consult(t.Context(), n.Begin(n.site), drift.Consultation{Question: drift.Settings, Application: a})
 	if !slices.Equal(mentioned, []string{"appendfsync", "port"}) || len(got) != 2 || got[0].Unknown != "" || got[1].Unknown == "" {

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
@@ -36,10 +37,10 @@ const (
 // content is what is known of a file with that stamp.
 type content struct {
 	stamp
-	form         Form
+	form         drift.Form
 	whole, lines string // digests of all bytes, and without comments
 	anonymous    string
-	outline      Outline
+	outline      drift.Outline
 	keys
 	since int64 // when it got this content
 	// A text may name other files, and name this node and no other.
@@ -66,9 +67,9 @@ func (c *content) script(l *Look, e *entry) *shellscript.Script {
 }
 
 // describe returns an entry as a file of that role, without its access.
-func (l *Look) describe(path string, role Role) File {
-	f, e := File{Path: path, Role: role}, l.at(path)
-	if role != Output {
+func (l *Look) describe(path string, role drift.Role) drift.File {
+	f, e := drift.File{Path: path, Role: role}, l.at(path)
+	if role != drift.Output {
 		f.Changed = max(e.changed, e.linked)
 	}
 	switch f.Link = e.link; {
@@ -82,12 +83,12 @@ func (l *Look) describe(path string, role Role) File {
 		f.Form = formDirectory
 	case !e.is(unix.S_IFREG):
 		f.Form = formSpecial
-	case role == Output:
+	case role == drift.Output:
 		f.Form = formFile
 	default:
 		c := l.content(e)
 		f.Changed = max(c.since, e.linked)
-		if f.Form, f.Digest = c.form, c.whole; c.lines != "" && (role == Config || below(path, "/etc")) {
+		if f.Form, f.Digest = c.form, c.whole; c.lines != "" && (role == drift.Config || below(path, "/etc")) {
 			f.Digest, f.Anonymous, f.Outline = c.lines, c.anonymous, c.outline
 		}
 	}
@@ -184,7 +185,7 @@ func (l *Look) digest(b []byte) string {
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }
 
-func formOf(head []byte) Form {
+func formOf(head []byte) drift.Form {
 	switch {
 	case len(head) == 0:
 		return formEmpty

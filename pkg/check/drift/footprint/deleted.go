@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/proc"
 )
 
@@ -26,8 +27,8 @@ type deletion struct {
 
 // Deleted finds the data files on the group's disks that somebody has deleted, and that the application goes on writing.
 // A stop would destroy them. A temporary file loses its name at once, so no look has seen it with one.
-func (s *Storage) Deleted(seen *Deletions) []Difference {
-	now, found := Deletions{Deleted: map[string]deletion{}}, map[string]Difference{}
+func (s *Storage) Deleted(seen *Deletions) []drift.Difference {
+	now, found := Deletions{Deleted: map[string]deletion{}}, map[string]drift.Difference{}
 	for _, a := range s.applications() {
 		nameless := map[string]bool{}
 		for _, file := range a.Running.Deleted {
@@ -52,7 +53,7 @@ func (s *Storage) Deleted(seen *Deletions) []Difference {
 			// A rotated log is text, and an emptied one begins with zeros.
 			data := r.Size > 0 && (database.MatchString(path) || binaryHead(head, s.withinDisk(path)))
 			if now.Deleted[path] = x; data && x.Changes >= changesOfLiveFile {
-				found[path] = Difference{Subject: path, Weight: Likely, Fault: "is deleted, but the application still writes to it"}
+				found[path] = drift.Difference{Subject: path, Weight: drift.Likely, Fault: "is deleted, but the application still writes to it"}
 			} else if data {
 				now.Undecided = true
 			}

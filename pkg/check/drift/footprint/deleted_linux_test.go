@@ -5,10 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // inspect looks at a real process, whose files lie below the node's root.
-func (n *node) inspect(g Group, pid int) {
+func (n *node) inspect(g drift.Group, pid int) {
 	root, _ := filepath.EvalSymlinks(n.Root)
 	r := Proc{}.Inspect([]int{pid})
 	r.Directory = strings.TrimPrefix(r.Directory, root)

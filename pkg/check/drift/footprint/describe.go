@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -19,9 +20,9 @@ const maxFiles = 5000
 // A describer collects one description.
 type describer struct {
 	*Look
-	files    map[string]File
+	files    map[string]drift.File
 	trees    map[string]bool
-	accounts map[string]Account
+	accounts map[string]drift.Account
 	usedBy   map[string]int  // the first application that uses each file
 	written  map[string]bool // by identity
 	sourced  map[string]bool // by a script
@@ -29,12 +30,12 @@ type describer struct {
 	inListed map[string]bool // the files of the directories that the configuration names
 	current  int
 	outside  []string
-	out      Description
+	out      drift.Description
 }
 
 // Describe says what a group uses now.
-func (l *Look) Describe(ctx context.Context, g Group) *Description {
-	d := &describer{Look: l, files: map[string]File{}, trees: map[string]bool{}, accounts: map[string]Account{}, usedBy: map[string]int{},
+func (l *Look) Describe(ctx context.Context, g drift.Group) *drift.Description {
+	d := &describer{Look: l, files: map[string]drift.File{}, trees: map[string]bool{}, accounts: map[string]drift.Account{}, usedBy: map[string]int{},
 		written: map[string]bool{}, sourced: map[string]bool{}, lists: map[string]bool{}, inListed: map[string]bool{}, outside: g.Outside}
 	for i := range g.Applications {
 		for _, path := range slices.Concat(g.Applications[i].Written, g.Applications[i].Running.Written) {
@@ -45,7 +46,7 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 	for i := range g.Applications {
 		a := &g.Applications[i]
 		if d.current = i; a.OwnFiles {
-			a = &Application{Declared: a.Declared}
+			a = &drift.Application{Declared: a.Declared}
 		}
 		d.application(ctx, a, d.runsAs(ctx, a, g.Storage, owners))
 		started := a.Started
@@ -58,7 +59,7 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 		d.out.Starting = d.out.Starting || a.Starting
 	}
 	for _, path := range g.Named {
-		d.named(ctx, &Application{}, path, "")
+		d.named(ctx, &drift.Application{}, path, "")
 	}
 	for _, path := range g.Pending {
 		d.pending(ctx, path)
@@ -69,7 +70,7 @@ func (l *Look) Describe(ctx context.Context, g Group) *Description {
 	d.out.Loads = d.loads(g)
 	for _, path := range slices.Sorted(maps.Keys(d.files)) {
 		f := d.files[path]
-		f.Binds = g.Bound && f.Role == Config && f.Form == formText && d.content(d.at(path)).namesSelf
+		f.Binds = g.Bound && f.Role == drift.Config && f.Form == formText && d.content(d.at(path)).namesSelf
 		if maySecret(&f, d.at(path)) {
 			f.Secrecy = d.secrecy(d.at(path))
 		}
@@ -89,18 +90,18 @@ func (d *describer) pending(ctx context.Context, path string) {
 	if _, known := d.files[path]; known || !filepath.IsAbs(path) || d.at(path).place == away {
 		return
 	}
-	d.input(ctx, &Application{}, path, "")
-	if f := d.describe(path, Config); f.Form == formMissing || f.Form == formDangling {
+	d.input(ctx, &drift.Application{}, path, "")
+	if f := d.describe(path, drift.Config); f.Form == formMissing || f.Form == formDangling {
 		d.files[path] = f
 	}
 }
 
 // ChangedSince reports whether a group's configuration has changed since that time. A removed file changes its directory.
-func (l *Look) ChangedSince(ctx context.Context, g Group, t time.Time) bool {
+func (l *Look) ChangedSince(ctx context.Context, g drift.Group, t time.Time) bool {
 	g.Devices = nil
 	d := l.Describe(ctx, g)
-	return slices.ContainsFunc(d.Files, func(f File) bool {
-		return (f.Role == Config && !f.Own || slices.Contains(d.Lists, f.Path)) && l.at(f.Path).changed > t.UnixNano()
+	return slices.ContainsFunc(d.Files, func(f drift.File) bool {
+		return (f.Role == drift.Config && !f.Own || slices.Contains(d.Lists, f.Path)) && l.at(f.Path).changed > t.UnixNano()
 	})
 }
 
@@ -117,7 +118,7 @@ func (d *describer) unchecked(what string) { d.out.Unchecked = append(d.out.Unch
 
 // disks returns the users who own the top of a file system. It looks only at file systems on a disk, which cannot hang
 // for a server, and holds none for longer than a system call.
-func (d *describer) disks(g Group) (owners []uint32) {
+func (d *describer) disks(g drift.Group) (owners []uint32) {
 	for _, device := range slices.Sorted(maps.Keys(g.Devices)) {
 		disk, number, ok := d.m.Measure(device)
 		if !ok {
@@ -135,11 +136,11 @@ func (d *describer) disks(g Group) (owners []uint32) {
 
 // runsAs notes the application's accounts, and returns the user who must reach its files. That is root, or "", if any
 // of its processes is root's, because such a one opens the files for the others.
-func (d *describer) runsAs(ctx context.Context, a *Application, storage bool, owners []uint32) (name string) {
+func (d *describer) runsAs(ctx context.Context, a *drift.Application, storage bool, owners []uint32) (name string) {
 	users := a.Running.Users
 	unprivileged := len(users) > 0 && !slices.Contains(users, 0)
 	add := func(id uint32, group bool) {
-		account := Account{Group: group, ID: id, Shared: storage && (unprivileged || !group),
+		account := drift.Account{Group: group, ID: id, Shared: storage && (unprivileged || !group),
 			Owner: !group && (unprivileged || slices.Contains(owners, id)), Vital: a.Unit}
 		if id == 0 {
 			return
@@ -166,10 +167,10 @@ func (d *describer) runsAs(ctx context.Context, a *Application, storage bool, ow
 }
 
 // usesSu reports whether su has started the application.
-func (d *describer) usesSu(a *Application) bool { return d.ran(a, "su") }
+func (d *describer) usesSu(a *drift.Application) bool { return d.ran(a, "su") }
 
 // ran reports whether the start has run one of these commands. If it was not watched, its scripts say.
-func (d *describer) ran(a *Application, commands ...string) (yes bool) {
+func (d *describer) ran(a *drift.Application, commands ...string) (yes bool) {
 	if a.Started.IsZero() {
 		d.walkScripts(a.Scripts, func(_, _ string, s *shellscript.Script) { yes = yes || s.Uses(commands...) })
 	}
@@ -177,8 +178,8 @@ func (d *describer) ran(a *Application, commands ...string) (yes bool) {
 }
 
 // application adds the files. The first role of a file stays: what is written is no configuration, wherever it lies.
-func (d *describer) application(ctx context.Context, a *Application, user string) {
-	add := func(path string, role Role, change func(*File)) { d.add(ctx, path, role, user, change) }
+func (d *describer) application(ctx context.Context, a *drift.Application, user string) {
+	add := func(path string, role drift.Role, change func(*drift.File)) { d.add(ctx, path, role, user, change) }
 	// Most scripts only use their directories. What an agent or the application makes by itself is not known.
 	made := !a.Unit && (len(a.Scripts) == 0 || d.ran(a, "mkdir", "install"))
 	optional := func(dir string) bool {
@@ -190,14 +191,14 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 			if owner := d.at(dir).uid; owner != 0 && slices.Contains(a.Running.Users, owner) { // root would not need the directory given away
 				writer = d.m.Directory.Name(owner, false)
 			}
-			d.add(ctx, dir, Output, writer, func(f *File) { f.Optional = optional(dir) })
-			d.add(ctx, path, Output, writer, func(f *File) { f.Optional = true })
+			d.add(ctx, dir, drift.Output, writer, func(f *drift.File) { f.Optional = optional(dir) })
+			d.add(ctx, path, drift.Output, writer, func(f *drift.File) { f.Optional = true })
 		}
 	}
 	d.declared(ctx, a, user)
 	for _, dir := range append(slices.Clone(a.Places), a.Running.Directory) {
 		if dir != "" && dir != "/" && !inRun(dir) && d.outputDirectory(a, dir) {
-			add(dir, Input, func(f *File) { f.Optional = optional(dir) })
+			add(dir, drift.Input, func(f *drift.File) { f.Optional = optional(dir) })
 			if f, known := d.files[dir]; known && slices.Contains(a.Places, dir) && !optional(dir) {
 				f.Optional, f.Vital = false, true
 				d.files[dir] = f
@@ -206,11 +207,11 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 	}
 	for i, path := range slices.Concat(a.Programs, a.Running.Programs) {
 		if e := d.at(path); d.comparable(e) && !temporary(e.real) {
-			role := Program
+			role := drift.Program
 			if !shellscript.OfSystem(e.real) && d.content(e).form == formText {
-				role = Config
+				role = drift.Config
 			}
-			d.add(ctx, path, role, "", func(f *File) { f.Vital = a.Unit && i <= len(a.Programs) && role == Program })
+			d.add(ctx, path, role, "", func(f *drift.File) { f.Vital = a.Unit && i <= len(a.Programs) && role == drift.Program })
 			d.mustRun(ctx, path, user)
 		}
 	}
@@ -220,7 +221,7 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 	d.locales(a)
 	compared := false
 	for path, f := range d.files {
-		compared = compared || d.usedBy[path] == d.current && f.Role == Config && !f.Script && !f.Optional && f.Digest != ""
+		compared = compared || d.usedBy[path] == d.current && f.Role == drift.Config && !f.Script && !f.Optional && f.Digest != ""
 	}
 	if !compared && a.Name != "" && (!a.Started.IsZero() || len(a.Standing) > 0) {
 		d.unchecked("the configuration of " + a.Name + ": it has read none from a local disk of the system. If it has one, name it in CONFIG=")
@@ -229,20 +230,20 @@ func (d *describer) application(ctx context.Context, a *Application, user string
 
 // selfMade reports whether the running application has probably made something itself, such as a library that it unpacks.
 // An update replaces the system's files under it too.
-func (d *describer) selfMade(a *Application, path string) bool {
+func (d *describer) selfMade(a *drift.Application, path string) bool {
 	e := d.at(path)
 	return !a.Running.Began.IsZero() && slices.Contains(a.Running.Users, e.uid) && e.changed > a.Running.Began.Add(-time.Second).UnixNano() &&
 		!slices.ContainsFunc([]string{"/etc", "/lib", "/lib64", "/usr"}, func(dir string) bool { return below(e.real, dir) }) &&
 		bornAfter(d.m.Root+e.real, a.Running.Began)
 }
 
-func (d *describer) outputDirectory(a *Application, dir string) bool {
+func (d *describer) outputDirectory(a *drift.Application, dir string) bool {
 	e := d.at(dir)
 	return e.place == onSystem && e.is(unix.S_IFDIR) && !temporary(filepath.Dir(dir)) && !slices.ContainsFunc(a.Made, func(made string) bool { return below(dir, made) })
 }
 
-func (d *describer) add(ctx context.Context, path string, role Role, user string, change func(*File)) {
-	if _, known := d.files[path]; known || !filepath.IsAbs(path) || role != Config && role != Program &&
+func (d *describer) add(ctx context.Context, path string, role drift.Role, user string, change func(*drift.File)) {
+	if _, known := d.files[path]; known || !filepath.IsAbs(path) || role != drift.Config && role != drift.Program &&
 		slices.ContainsFunc(d.outside, func(dir string) bool { return below(path, dir) }) {
 		return
 	}
@@ -258,7 +259,7 @@ func (d *describer) add(ctx context.Context, path string, role Role, user string
 		d.unchecked(path + ", which cannot be read")
 	}
 	if u := d.user(ctx, user); e.exists && u.err == nil {
-		if f.User, f.Access = user, d.access(e, u)&needed(&f); role == Config && f.Form == formText && d.content(e).runnable {
+		if f.User, f.Access = user, d.access(e, u)&needed(&f); role == drift.Config && f.Form == formText && d.content(e).runnable {
 			f.Access = d.access(e, u) & (mayRead | mayExecute)
 		}
 	}
@@ -273,20 +274,20 @@ func (d *describer) mustRun(ctx context.Context, path, user string) {
 	if u := d.user(ctx, user); u.err != nil || u.groups == nil || d.access(d.at(path), u)&mayExecute == 0 {
 		user = f.User
 	}
-	if u := d.user(ctx, user); known && u.err == nil && f.Role != Output {
+	if u := d.user(ctx, user); known && u.err == nil && f.Role != drift.Output {
 		f.User, f.Access = user, d.access(d.at(path), u)&(mayRead|mayExecute)
 		d.files[path] = f
 	}
 }
 
 // needed returns the rights that matter for a file, if the holder has them.
-func needed(f *File) uint8 {
+func needed(f *drift.File) uint8 {
 	switch {
-	case f.Role == Output && f.Form == formDirectory:
+	case f.Role == drift.Output && f.Form == formDirectory:
 		return mayWrite | mayExecute
-	case f.Role == Output:
+	case f.Role == drift.Output:
 		return mayWrite
-	case f.Role == Config && f.Form != formDirectory, strings.Contains(filepath.Base(f.Path), ".so"):
+	case f.Role == drift.Config && f.Form != formDirectory, strings.Contains(filepath.Base(f.Path), ".so"):
 		return mayRead
 	}
 	return mayRead | mayExecute

@@ -3,6 +3,8 @@ package footprint
 import (
 	"fmt"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // rereadAfter keeps a node from reading shared disks in every round. A name that has moved is read at once.
@@ -31,8 +33,8 @@ func (l *Look) format(device, number string) *format {
 }
 
 // compareDisk leaves a missing disk, and one with another file system, to the checks of readiness.
-func (l *Look) compareDisk(want Disk, holder string) Difference {
-	d := Difference{Subject: want.Device, Weight: Certain}
+func (l *Look) compareDisk(want drift.Disk, holder string) drift.Difference {
+	d := drift.Difference{Subject: want.Device, Weight: drift.Certain}
 	here, number, ok := l.m.Measure(want.Device)
 	switch {
 	case !ok:
@@ -41,15 +43,15 @@ func (l *Look) compareDisk(want Disk, holder string) Difference {
 	case here.Bytes < want.Bytes:
 		d.Fault = fmt.Sprintf("has %s, but %s on %s: let the node rescan the disk", size(here.Bytes), size(want.Bytes), holder)
 		if d.Aspect = fmt.Sprint("size ", here.Bytes, want.Bytes); here.Bytes >= want.Used {
-			d.Weight = Likely
+			d.Weight = drift.Likely
 		}
 	case here.Sector != want.Sector:
 		d.Aspect = "sectors"
-		d.Fault, d.Weight = fmt.Sprintf("has sectors of %d bytes, but of %d on %s", here.Sector, want.Sector, holder), Likely
+		d.Fault, d.Weight = fmt.Sprintf("has sectors of %d bytes, but of %d on %s", here.Sector, want.Sector, holder), drift.Likely
 	case want.Format == "":
 	default:
 		if f := l.format(want.Device, number); f.err != nil { // a reservation may keep a standby out until the takeover
-			d.Fault, d.Aspect, d.Weight = "cannot be read: "+f.err.Error(), "reading", Likely
+			d.Fault, d.Aspect, d.Weight = "cannot be read: "+f.err.Error(), "reading", drift.Likely
 		} else if f.name != want.Format {
 			d.Aspect = "format"
 			d.Fault = fmt.Sprintf("lacks the %s file system that %s has mounted, so it is another disk", want.Format, holder)

@@ -31,10 +31,10 @@ const key = "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
 type node struct {
 	*Machine
 	t        *testing.T
-	site     Site
+	site     drift.Site
 	users    map[string]uint32
 	packaged map[string]string // what the package manager has installed
-	disk     Disk
+	disk     drift.Disk
 	format   string
 	closed   string // why su cannot become any user
 	silent   bool   // its directory of users
@@ -45,12 +45,12 @@ const shopUser = 54321
 
 func newNode(t *testing.T, name, address, otherName, otherAddress string) *node {
 	n := &node{t: t, users: map[string]uint32{"shop": shopUser, "staff": 50}, packaged: map[string]string{}, format: "xfs",
-		disk: Disk{Device: "/dev/data", Bytes: 2 << 30, Sector: 512},
-		site: Site{Key: "k", Own: []string{name, address}, Others: []string{otherName, otherAddress}, Shared: []string{"/data"}}}
+		disk: drift.Disk{Device: "/dev/data", Bytes: 2 << 30, Sector: 512},
+		site: drift.Site{Key: "k", Own: []string{name, address}, Others: []string{otherName, otherAddress}, Shared: []string{"/data"}}}
 	n.Machine = &Machine{Root: t.TempDir(), Directory: n, Origins: n.origins,
 		Began:    func([]int) (_, _ time.Time) { return },
 		Mounts:   func() ([]mtab.Mount, error) { return []mtab.Mount{{Point: "/net", Type: "nfs"}}, nil },
-		Measure:  func(string) (Disk, string, bool) { return n.disk, fmt.Sprint(n.disk, n.format), true },
+		Measure:  func(string) (drift.Disk, string, bool) { return n.disk, fmt.Sprint(n.disk, n.format), true },
 		Identify: func(string) (string, error) { return n.format, nil }}
 	n.install("/usr/bin/shop", "\x7fELF shop 1")
 	n.install("/usr/lib/libx.so.1.0", "\x7fELF x 1.0")
@@ -120,13 +120,13 @@ func (n *node) Closed(context.Context, string) (string, bool) {
 	return n.closed, !strings.Contains(n.closed, "shell")
 }
 
-func shop() Group {
-	return Group{Storage: true, Devices: map[string]string{"/dev/data": "/data"}, Applications: []Application{{Unit: true,
+func shop() drift.Group {
+	return drift.Group{Storage: true, Devices: map[string]string{"/dev/data": "/data"}, Applications: []drift.Application{{Unit: true,
 		Makeup: executor.Makeup{Started: time.Now().Add(time.Hour), Written: []string{"/run/shop/pid"},
 			Settings: []string{"/etc/systemd/system/shop.service.d"},
 			Read: []string{"/etc/shop/shop.conf", "/etc/shop/conf.d", "/etc/shop/conf.d/a.conf", "/etc/ssl/shop.key", "/etc/ssl/openssl.cnf",
 				"/etc/hosts", "/usr/share/shop/words", "/data/table", "/net/home/file"}},
-		Running: Running{Oldest: 1, Users: []uint32{shopUser}, Groups: []uint32{50}, Programs: []string{"/usr/bin/shop"}, Libraries: []string{"/usr/lib/libx.so.1.0"},
+		Running: drift.Running{Oldest: 1, Users: []uint32{shopUser}, Groups: []uint32{50}, Programs: []string{"/usr/bin/shop"}, Libraries: []string{"/usr/lib/libx.so.1.0"},
 			Written: []string{"/var/log/shop/log", "/data/table"}}}}}
 }
 
@@ -140,9 +140,9 @@ func twoNodes(t *testing.T) (holder, standby *node) {
 }
 
 // compare sends the description as the daemons do.
-func (n *node) compare(holder *node, g Group) []Difference {
+func (n *node) compare(holder *node, g drift.Group) []drift.Difference {
 	text, err := json.Marshal(holder.Begin(holder.site).Describe(n.t.Context(), g))
-	var d Description
+	var d drift.Description
 	if err = errors.Join(err, json.Unmarshal(text, &d)); err != nil {
 		n.t.Fatal(err)
 	}
@@ -150,14 +150,14 @@ func (n *node) compare(holder *node, g Group) []Difference {
 		n.t.Errorf("content travels: %s", text)
 	}
 	found, _ := n.Begin(n.site).Compare(n.t.Context(), &d, "node1")
-	return slices.DeleteFunc(found, func(d Difference) bool { return d.OfNode }) // package drift judges those
+	return slices.DeleteFunc(found, func(d drift.Difference) bool { return d.OfNode }) // package drift judges those
 }
 
 func TestChangesOfStandby(t *testing.T) {
 	sh := func(script string) func(*node) { return func(n *node) { n.sh(script) } }
 	for name, c := range map[string]struct {
 		change func(standby *node)
-		weight Weight
+		weight drift.Weight
 		want   string // the worst difference begins with it; empty if there is no more than a note
 	}{
 		"nothing":       {change: sh("true")},
@@ -173,41 +173,41 @@ func TestChangesOfStandby(t *testing.T) {
 		"a new major version": {change: func(n *node) { n.install("/usr/bin/shop", "\x7fELF shop 22"); n.sh("rm usr/lib/libx.so.1") }},
 		"a larger disk":       {change: func(n *node) { n.disk.Bytes *= 2 }},
 
-		"a setting":           {sh("echo port 81 >>etc/shop/shop.conf"), Likely, "/etc/shop/shop.conf differs from the one on node1"},
-		"the holder's name":   {sh("sed -i s/node2/node3x/ etc/shop/shop.conf"), Likely, "/etc/shop/shop.conf differs"},
-		"carriage returns":    {sh("sed -i 's/$/\\r/' etc/shop/conf.d/a.conf"), Likely, "/etc/shop/conf.d/a.conf differs"},
-		"a missing site":      {sh("rm etc/shop/conf.d/a.conf"), Likely, "/etc/shop/conf.d/a.conf is missing"},
-		"another site":        {sh("echo c >etc/shop/conf.d/c.conf"), Likely, "/etc/shop/conf.d/c.conf is not on node1"},
-		"a link to nothing":   {sh("ln -s gone etc/shop/conf.d/c.conf"), Likely, "/etc/shop/conf.d/c.conf is not on node1"},
-		"a loop of links":     {sh("cd etc/shop/conf.d; rm a.conf; ln -s a.conf a.conf"), Likely, "/etc/shop/conf.d/a.conf is a link to nothing"},
-		"a pipe":              {sh("rm etc/shop/shop.conf; mkfifo etc/shop/shop.conf"), Likely, "/etc/shop/shop.conf is a special file"},
-		"a drop-in":           {func(n *node) { n.write("/etc/systemd/system/shop.service.d/x.conf", "User=x") }, Likely, "/etc/systemd/system/shop.service.d/x.conf is not"},
-		"a locked key":        {sh("chmod 600 etc/ssl/shop.key"), Likely, "/etc/ssl/shop.key cannot be read by shop"},
-		"a locked parent":     {sh("chmod 700 usr/share"), Likely, "/usr/share/shop/words cannot be read by shop"},
-		"a key cut off":       {sh("truncate -s 30 etc/ssl/shop.key"), Likely, "/etc/ssl/shop.key is text, but a key"},
-		"a shared setting":    {sh("echo bad >>etc/ssl/openssl.cnf"), Likely, "/etc/ssl/openssl.cnf differs"},
-		"a damaged library":   {sh("echo bad >>usr/lib/libx.so.1.0"), Likely, "/usr/lib/libx.so.1 differs from the one on node1, and from its package"},
-		"no link of a soname": {sh("rm usr/lib/libx.so.1"), Likely, "/usr/lib/libx.so.1 is missing"},
-		"no program":          {sh("rm usr/bin/shop"), Certain, "/usr/bin/shop is missing"},
-		"a locked program":    {sh("chmod 644 usr/bin/shop"), Certain, "/usr/bin/shop cannot be run by shop"},
-		"a program of root":   {sh("chmod 744 usr/bin/shop"), Certain, "/usr/bin/shop cannot be run by shop"},
-		"no log directory":    {sh("rmdir var/log/shop"), Likely, "/var/log/shop is missing"},
-		"a locked directory":  {sh("chmod 755 run/shop"), Likely, "/run/shop cannot be written by shop"},
-		"no run directory":    {sh("rmdir run/shop"), Likely, "/run/shop is missing"},
-		"no user":             {func(n *node) { delete(n.users, "shop") }, Certain, "user shop does not exist"},
-		"a silent directory":  {func(n *node) { n.silent = true }, WhileItLasts, "user shop cannot be looked up"},
-		"another number":      {func(n *node) { n.users["shop"] = 777 }, Certain, "user shop has the number 777, but 54321 on node1"},
-		"a nameless group":    {func(n *node) { n.users["staff"] = 51 }, Likely, "group staff has the number 51, but 50"},
+		"a setting":           {sh("echo port 81 >>etc/shop/shop.conf"), drift.Likely, "/etc/shop/shop.conf differs from the one on node1"},
+		"the holder's name":   {sh("sed -i s/node2/node3x/ etc/shop/shop.conf"), drift.Likely, "/etc/shop/shop.conf differs"},
+		"carriage returns":    {sh("sed -i 's/$/\\r/' etc/shop/conf.d/a.conf"), drift.Likely, "/etc/shop/conf.d/a.conf differs"},
+		"a missing site":      {sh("rm etc/shop/conf.d/a.conf"), drift.Likely, "/etc/shop/conf.d/a.conf is missing"},
+		"another site":        {sh("echo c >etc/shop/conf.d/c.conf"), drift.Likely, "/etc/shop/conf.d/c.conf is not on node1"},
+		"a link to nothing":   {sh("ln -s gone etc/shop/conf.d/c.conf"), drift.Likely, "/etc/shop/conf.d/c.conf is not on node1"},
+		"a loop of links":     {sh("cd etc/shop/conf.d; rm a.conf; ln -s a.conf a.conf"), drift.Likely, "/etc/shop/conf.d/a.conf is a link to nothing"},
+		"a pipe":              {sh("rm etc/shop/shop.conf; mkfifo etc/shop/shop.conf"), drift.Likely, "/etc/shop/shop.conf is a special file"},
+		"a drop-in":           {func(n *node) { n.write("/etc/systemd/system/shop.service.d/x.conf", "User=x") }, drift.Likely, "/etc/systemd/system/shop.service.d/x.conf is not"},
+		"a locked key":        {sh("chmod 600 etc/ssl/shop.key"), drift.Likely, "/etc/ssl/shop.key cannot be read by shop"},
+		"a locked parent":     {sh("chmod 700 usr/share"), drift.Likely, "/usr/share/shop/words cannot be read by shop"},
+		"a key cut off":       {sh("truncate -s 30 etc/ssl/shop.key"), drift.Likely, "/etc/ssl/shop.key is text, but a key"},
+		"a shared setting":    {sh("echo bad >>etc/ssl/openssl.cnf"), drift.Likely, "/etc/ssl/openssl.cnf differs"},
+		"a damaged library":   {sh("echo bad >>usr/lib/libx.so.1.0"), drift.Likely, "/usr/lib/libx.so.1 differs from the one on node1, and from its package"},
+		"no link of a soname": {sh("rm usr/lib/libx.so.1"), drift.Likely, "/usr/lib/libx.so.1 is missing"},
+		"no program":          {sh("rm usr/bin/shop"), drift.Certain, "/usr/bin/shop is missing"},
+		"a locked program":    {sh("chmod 644 usr/bin/shop"), drift.Certain, "/usr/bin/shop cannot be run by shop"},
+		"a program of root":   {sh("chmod 744 usr/bin/shop"), drift.Certain, "/usr/bin/shop cannot be run by shop"},
+		"no log directory":    {sh("rmdir var/log/shop"), drift.Likely, "/var/log/shop is missing"},
+		"a locked directory":  {sh("chmod 755 run/shop"), drift.Likely, "/run/shop cannot be written by shop"},
+		"no run directory":    {sh("rmdir run/shop"), drift.Likely, "/run/shop is missing"},
+		"no user":             {func(n *node) { delete(n.users, "shop") }, drift.Certain, "user shop does not exist"},
+		"a silent directory":  {func(n *node) { n.silent = true }, drift.WhileItLasts, "user shop cannot be looked up"},
+		"another number":      {func(n *node) { n.users["shop"] = 777 }, drift.Certain, "user shop has the number 777, but 54321 on node1"},
+		"a nameless group":    {func(n *node) { n.users["staff"] = 51 }, drift.Likely, "group staff has the number 51, but 50"},
 		"exchanged groups":    {change: func(n *node) { n.users["staff"], n.users["staff2"] = 51, 50 }},
-		"a read-only disk":    {func(n *node) { n.disk.ReadOnly = true }, Certain, "/dev/data is read-only"},
-		"a blank disk":        {func(n *node) { n.format = "" }, Certain, "/dev/data lacks the xfs file system"},
-		"a smaller disk":      {func(n *node) { n.disk.Bytes = 1 << 20 }, Certain, "/dev/data has 1 MiB, but 2048 MiB on node1"},
+		"a read-only disk":    {func(n *node) { n.disk.ReadOnly = true }, drift.Certain, "/dev/data is read-only"},
+		"a blank disk":        {func(n *node) { n.format = "" }, drift.Certain, "/dev/data lacks the xfs file system"},
+		"a smaller disk":      {func(n *node) { n.disk.Bytes = 1 << 20 }, drift.Certain, "/dev/data has 1 MiB, but 2048 MiB on node1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			holder, standby := twoNodes(t)
 			standby.compare(holder, shop()) // what it remembers must not hide the change
 			c.change(standby)
-			found := slices.DeleteFunc(standby.compare(holder, shop()), func(d Difference) bool { return d.Weight == Note })
+			found := slices.DeleteFunc(standby.compare(holder, shop()), func(d drift.Difference) bool { return d.Weight == drift.Note })
 			if c.want == "" && len(found) > 0 || c.want != "" && (len(found) == 0 || found[0].Weight != c.weight || !strings.HasPrefix(found[0].String(), c.want)) {
 				t.Errorf("want %q with weight %d, got %#v", c.want, c.weight, found)
 			}
@@ -218,7 +218,7 @@ func TestChangesOfStandby(t *testing.T) {
 func TestDifferenceHasOneIDOnBothNodes(t *testing.T) {
 	a, b := twoNodes(t)
 	a.sh("echo id 1 >>etc/shop/shop.conf; echo only here >etc/shop/conf.d/c.conf")
-	ids := func(list []Difference) (out []string) {
+	ids := func(list []drift.Difference) (out []string) {
 		for _, d := range list {
 			out = append(out, d.ID)
 		}
@@ -299,10 +299,10 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-func (n *node) faults(holder *node, g Group) string {
+func (n *node) faults(holder *node, g drift.Group) string {
 	var list []string
 	for _, d := range n.compare(holder, g) {
-		if d.Weight != Note {
+		if d.Weight != drift.Note {
 			list = append(list, d.String())
 		}
 	}
@@ -331,7 +331,7 @@ func TestDirectoryIsNeededUnlessTheScriptMakesIt(t *testing.T) {
 		holder.write("/opt/start", script)
 		standby.write("/opt/start", script)
 		standby.sh("rmdir var/log/shop")
-		g := Group{Applications: []Application{{Scripts: []string{"/opt/start"}, Running: Running{Written: []string{"/var/log/shop/log"}}}}}
+		g := drift.Group{Applications: []drift.Application{{Scripts: []string{"/opt/start"}, Running: drift.Running{Written: []string{"/var/log/shop/log"}}}}}
 		if got := standby.faults(holder, g); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -26,7 +27,7 @@ func (l *Look) Missing(programs []string) []string {
 
 // Gone finds what a start script names, although this node does not have it: a program that the application runs, or a tool
 // that was beside it in a directory that is gone too.
-func (l *Look) Gone(start string, running []string) (found []Difference) {
+func (l *Look) Gone(start string, running []string) (found []drift.Difference) {
 	if running = l.Missing(running); len(running) == 0 {
 		return nil
 	}
@@ -51,7 +52,7 @@ func (l *Look) Gone(start string, running []string) (found []Difference) {
 			slices.ContainsFunc(slices.Concat(named, tested), func(p string) bool { return filepath.Base(p) == filepath.Base(path) && l.at(p).exists }) {
 			continue
 		}
-		found = append(found, Difference{Subject: path, Fault: "is missing, but " + start + " still leads to it", Weight: Likely})
+		found = append(found, drift.Difference{Subject: path, Fault: "is missing, but " + start + " still leads to it", Weight: drift.Likely})
 	}
 	return found
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // Each node has its own table of hosts. But a name in it that the configuration uses must mean the same on all.
@@ -40,13 +42,13 @@ func (l *Look) ownHosts() map[string][]string {
 	return nil
 }
 
-func (l *Look) host(name string, addresses []string) Host {
+func (l *Look) host(name string, addresses []string) drift.Host {
 	text := []byte(strings.Join(slices.Compact(slices.Sorted(slices.Values(addresses))), " "))
-	return Host{Name: name, Digest: l.digest(text), Anonymous: l.digest(l.anonymous(text))}
+	return drift.Host{Name: name, Digest: l.digest(text), Anonymous: l.digest(l.anonymous(text))}
 }
 
 // hosts leaves out the members' own names, which files have in place of each other.
-func (d *describer) hosts() (used []Host) {
+func (d *describer) hosts() (used []drift.Host) {
 	var settings []content
 	known := d.ownHosts()
 	for _, name := range slices.Sorted(maps.Keys(known)) {
@@ -63,8 +65,8 @@ func (d *describer) hosts() (used []Host) {
 	return used
 }
 
-func (c *comparison) compareHost(ctx context.Context, want Host) Difference {
-	d := Difference{Subject: "the name " + want.Name, Aspect: "address", Weight: Likely}
+func (c *comparison) compareHost(ctx context.Context, want drift.Host) drift.Difference {
+	d := drift.Difference{Subject: "the name " + want.Name, Aspect: "address", Weight: drift.Likely}
 	if addresses := c.ownHosts()[want.Name]; addresses != nil {
 		if here := c.host(want.Name, addresses); here.Digest != want.Digest && here.Anonymous != want.Anonymous {
 			d.Fault = "has another address in " + hostsFile + " than on " + c.holder

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -45,7 +46,7 @@ func holdsState(path string) bool {
 func temporary(path string) bool { return below(path, "/tmp") || below(path, "/var/tmp") }
 
 // inputs adds what the start has read, and what the processes have open.
-func (d *describer) inputs(ctx context.Context, a *Application, user string) {
+func (d *describer) inputs(ctx context.Context, a *drift.Application, user string) {
 	read := map[string]bool{}
 	for _, path := range slices.Concat(a.Read, a.Running.Reading) {
 		read[path] = true
@@ -62,7 +63,7 @@ func (d *describer) inputs(ctx context.Context, a *Application, user string) {
 	}
 	for _, path := range a.Running.Libraries {
 		if e := d.at(path); d.comparable(e) && !temporary(e.real) { // a program may unpack its own code
-			d.add(ctx, d.soname(path), Input, user, func(f *File) { f.Optional = d.selfMade(a, path) })
+			d.add(ctx, d.soname(path), drift.Input, user, func(f *drift.File) { f.Optional = d.selfMade(a, path) })
 		}
 	}
 	for _, path := range libraries {
@@ -75,9 +76,9 @@ func (d *describer) comparable(e *entry) bool {
 }
 
 // input adds one file. The packages below /usr may have another version on each node, and so may programs and keys.
-func (d *describer) input(ctx context.Context, a *Application, path, user string) {
+func (d *describer) input(ctx context.Context, a *drift.Application, path, user string) {
 	e := d.at(path)
-	if f := d.files[path]; f.Role == Output && f.Own && d.comparable(e) { // a listing has only seen its name
+	if f := d.files[path]; f.Role == drift.Output && f.Own && d.comparable(e) { // a listing has only seen its name
 		delete(d.files, path)
 	}
 	if _, known := d.files[path]; known || !d.comparable(e) {
@@ -87,18 +88,18 @@ func (d *describer) input(ctx context.Context, a *Application, path, user string
 	if own && e.size > maxText || slices.ContainsFunc(d.outside, func(dir string) bool { return below(e.real, dir) }) {
 		return
 	}
-	role := Config
+	role := drift.Config
 	if shellscript.OfSystem(e.real) || systemTable.MatchString(e.real) {
-		role = Input
+		role = drift.Input
 	} else if form := d.content(e).form; form == formProgram || form == formPEM || form == formBinary && !below(e.real, "/etc") {
-		role = Input
+		role = drift.Input
 	}
-	d.add(ctx, path, role, user, func(f *File) { f.Own, f.Optional = own, own })
+	d.add(ctx, path, role, user, func(f *drift.File) { f.Own, f.Optional = own, own })
 }
 
 // mayBeOwn reports whether the application may have written a file that it has read. One that a process keeps open, and
 // that is older than the start, was put there for it.
-func (d *describer) mayBeOwn(a *Application, e *entry) bool {
+func (d *describer) mayBeOwn(a *drift.Application, e *entry) bool {
 	switch {
 	case !slices.Contains(a.Running.Users, e.uid), below(e.real, "/etc") && e.uid == 0, shellscript.OfSystem(e.real):
 		return false
@@ -111,13 +112,13 @@ func (d *describer) mayBeOwn(a *Application, e *entry) bool {
 
 // listing adds a directory that the start has listed. If it has read most of the files there, it would read a new one
 // too. Otherwise it has only searched the directory.
-func (d *describer) listing(ctx context.Context, a *Application, dir string, read map[string]bool, user string) {
+func (d *describer) listing(ctx context.Context, a *drift.Application, dir string, read map[string]bool, user string) {
 	e := d.at(dir)
 	if e.place != onSystem || dir == "/" || temporary(dir) || ofNoApplication.MatchString(dir) || ofTheSystem.MatchString(dir+"/") {
 		return
 	}
 	own := d.mayBeOwn(a, e)
-	d.add(ctx, dir, Input, user, func(f *File) { f.Optional = own })
+	d.add(ctx, dir, drift.Input, user, func(f *drift.File) { f.Optional = own })
 	names := d.names(e)
 	var entries []string
 	unread := 0
@@ -133,7 +134,7 @@ func (d *describer) listing(ctx context.Context, a *Application, dir string, rea
 		}
 		entries = append(entries, path)
 	}
-	if own || unread > 0 || len(names) > maxTreeFiles || d.files[dir].Role != Input {
+	if own || unread > 0 || len(names) > maxTreeFiles || d.files[dir].Role != drift.Input {
 		return
 	}
 	d.lists[dir] = true
@@ -144,7 +145,7 @@ func (d *describer) listing(ctx context.Context, a *Application, dir string, rea
 			d.input(ctx, a, path, user)
 		}
 		if _, known := d.files[path]; !known { // so that it is not taken for a file that only the standby has
-			d.add(ctx, path, Output, "", func(f *File) { f.Optional, f.Own = true, true })
+			d.add(ctx, path, drift.Output, "", func(f *drift.File) { f.Optional, f.Own = true, true })
 		}
 	}
 }
@@ -158,8 +159,8 @@ func (d *describer) aliases(ctx context.Context, names []string) {
 			continue
 		}
 		for path, f := range d.files {
-			if !f.Optional && f.Role != Output && (path == e.real || strings.HasPrefix(path, e.real+"/")) {
-				d.add(ctx, filepath.Clean(name), Input, "", func(*File) {})
+			if !f.Optional && f.Role != drift.Output && (path == e.real || strings.HasPrefix(path, e.real+"/")) {
+				d.add(ctx, filepath.Clean(name), drift.Input, "", func(*drift.File) {})
 				break
 			}
 		}

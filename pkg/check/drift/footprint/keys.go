@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/util/certs"
 )
@@ -85,7 +86,7 @@ func privateKey(block *pem.Block) crypto.Signer {
 }
 
 // pairKeys notes the key of each certificate, and how well each key is protected.
-func (d *describer) pairKeys(g Group) {
+func (d *describer) pairKeys(g drift.Group) {
 	var paths []string
 	for _, path := range slices.Sorted(maps.Keys(d.files)) {
 		if d.files[path].Form == formPEM {
@@ -147,10 +148,10 @@ func (k keys) lacks(names string) string {
 
 // inUse returns a test for whether the configuration in force names a file or its directory, or else a start has read it.
 // An old file may lie beside the others, and a site that is not enabled may still name one.
-func (d *describer) inUse(g Group) func(path string) bool {
+func (d *describer) inUse(g drift.Group) func(path string) bool {
 	named, loose := map[string]bool{}, []words{}
 	for path, f := range d.files {
-		if f.Role == Config && f.Form == formText && !f.Optional && inForce(path) {
+		if f.Role == drift.Config && f.Form == formText && !f.Optional && inForce(path) {
 			c := d.content(d.at(path))
 			loose = append(loose, c.words)
 			for _, name := range c.mentions {
@@ -169,7 +170,7 @@ func (d *describer) inUse(g Group) func(path string) bool {
 }
 
 // Expiring looks at this node's own version of the certificates that a group shows to its clients, and of its revocation lists.
-func (l *Look) Expiring(d *Description) (list []Expiry) {
+func (l *Look) Expiring(d *drift.Description) (list []drift.Expiry) {
 	for _, f := range d.Files {
 		if !f.Shown || !filepath.IsAbs(f.Path) || !l.at(f.Path).is(unix.S_IFREG) {
 			continue
@@ -179,23 +180,23 @@ func (l *Look) Expiring(d *Description) (list []Expiry) {
 		// A list with a short life is fetched by a job, which may do so at the last moment.
 		watched := k.certified != "" || k.revokes && (past || k.expires.Sub(k.begins) >= 28*24*time.Hour)
 		if watched && certs.Due(k.begins, k.expires, l.now) {
-			list = append(list, Expiry{Path: f.Path, At: k.expires, Past: past, List: k.revokes})
+			list = append(list, drift.Expiry{Path: f.Path, At: k.expires, Past: past, List: k.revokes})
 		}
 	}
 	return list
 }
 
 // keys finds a key or a certificate that is there, but that a server would refuse or its clients would.
-func (c *comparison) keys(want File) Difference {
-	d, e := Difference{Subject: want.Path, Weight: weigh(want)}, c.at(want.Path)
-	if want.Form != formPEM || c.describe(want.Path, Input).Form != formPEM {
+func (c *comparison) keys(want drift.File) drift.Difference {
+	d, e := drift.Difference{Subject: want.Path, Weight: weigh(want)}, c.at(want.Path)
+	if want.Form != formPEM || c.describe(want.Path, drift.Input).Form != formPEM {
 		return d
 	}
 	switch own := c.content(e).keys; {
 	case uint8(e.mode&0o066)&want.Hidden != 0:
 		d.Aspect, d.Fault = "mode", fmt.Sprintf("is a private key with the mode %04o, which is wider than on %s", e.mode&0o777, c.holder)
 		d.OpenHere, d.Copies = true, c.closable(want, e) && fileattr.ListAt(c.m.Root+e.real) == nil // a list sets bits of the mode
-	case want.Key != "" && (own.private == "" || own.private != own.certified) && c.describe(want.Key, Input).Form == formPEM &&
+	case want.Key != "" && (own.private == "" || own.private != own.certified) && c.describe(want.Key, drift.Input).Form == formPEM &&
 		c.content(c.at(want.Key)).private != own.certified:
 		d.Aspect, d.Fault = "key", "does not fit the key "+want.Key
 	case want.Valid && c.now.After(own.expires):

@@ -9,6 +9,8 @@ import (
 	"math/big"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // issue returns a new key with a certificate for the names, and the certificate of its intermediate authority.
@@ -83,7 +85,7 @@ func TestRevocationListMustBeRenewed(t *testing.T) {
 		n.write("/etc/shop/site.conf", c.line)
 		n.write(file, string(pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})))
 		look := n.Begin(n.site)
-		got := look.Expiring(look.Describe(t.Context(), Group{Applications: []Application{{Declared: []string{"/etc/shop"}}}}))
+		got := look.Expiring(look.Describe(t.Context(), drift.Group{Applications: []drift.Application{{Declared: []string{"/etc/shop"}}}}))
 		if c.due != (len(got) == 1) || c.due && !got[0].List {
 			t.Errorf("%s: %+v", name, got)
 		}

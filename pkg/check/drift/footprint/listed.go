@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -46,10 +47,10 @@ func inForce(path string) bool {
 
 // addListed adds the certificates, keys, lists and settings in a directory that the configuration names, as if it named
 // each. It leaves out a directory that the application writes to.
-func (d *describer) addListed(ctx context.Context, a *Application, x listing, user string) {
+func (d *describer) addListed(ctx context.Context, a *drift.Application, x listing, user string) {
 	dir, e := x.dir, d.at(x.dir)
 	if e.place != onSystem || !e.is(unix.S_IFDIR) || shellscript.Fleeting(e.real+"/") || shellscript.OfSystem(e.real+"/") ||
-		ofTheSystem.MatchString(dir+"/") || ownOutput.MatchString(dir+"/") || d.files[dir].Role == Output ||
+		ofTheSystem.MatchString(dir+"/") || ownOutput.MatchString(dir+"/") || d.files[dir].Role == drift.Output ||
 		e.uid != 0 && slices.Contains(a.Running.Users, e.uid) && !below(e.real, "/etc") {
 		return
 	}

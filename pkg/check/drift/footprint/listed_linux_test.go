@@ -8,6 +8,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 const day = 24 * time.Hour
@@ -81,7 +83,7 @@ func TestCertificateInUseMustBeRenewed(t *testing.T) {
 		n.write(c.in, c.line)
 		n.bundle(file, c.age, c.left, c.own)
 		l := n.Begin(n.site)
-		got := l.Expiring(l.Describe(t.Context(), Group{Applications: []Application{{Declared: []string{"/etc/shop"}}}}))
+		got := l.Expiring(l.Describe(t.Context(), drift.Group{Applications: []drift.Application{{Declared: []string{"/etc/shop"}}}}))
 		if c.due != (len(got) == 1) || c.due && got[0].Past != (c.left < 0) {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -116,7 +118,7 @@ func TestStrayServer(t *testing.T) {
 		"started after the change": {[][]int{{worker}, {late}}, 0},
 		"one server's sockets":     {[][]int{{master}, {master, worker}}, 0},
 	} {
-		if got, _ := n.Begin(n.site).Stray([]Load{{Subject: "/etc/shop/shop.conf"}}, c.sockets); got != c.want {
+		if got, _ := n.Begin(n.site).Stray([]drift.Load{{Subject: "/etc/shop/shop.conf"}}, c.sockets); got != c.want {
 			t.Errorf("%s: process %d", name, got)
 		}
 	}

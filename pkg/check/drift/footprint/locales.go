@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
@@ -46,14 +47,14 @@ func localesIn(f io.ReaderAt) string {
 }
 
 // locales notes the names if an assistant says that the application chooses its locale by its data. Others have only the one of their environment.
-func (d *describer) locales(a *Application) {
+func (d *describer) locales(a *drift.Application) {
 	if e := d.at(localeArchive); e.is(unix.S_IFREG) && slices.Contains(a.Uses, localeArchive) {
 		d.out.Locales = strings.Fields(d.content(e).locales)
 	}
 }
 
 // compareLocales accepts a directory in place of a name in the archive, as the C library does.
-func (c *comparison) compareLocales(want []string) Difference {
+func (c *comparison) compareLocales(want []string) drift.Difference {
 	var here []string
 	if e := c.at(localeArchive); len(want) > 0 && e.is(unix.S_IFREG) {
 		here = strings.Fields(c.content(e).locales)
@@ -63,13 +64,13 @@ func (c *comparison) compareLocales(want []string) Difference {
 		return has || c.at(filepath.Join(filepath.Dir(localeArchive), name)).is(unix.S_IFDIR)
 	})
 	if len(lacks) == 0 {
-		return Difference{}
+		return drift.Difference{}
 	}
 	const shown = 5
 	id := strings.Join(lacks, " ")
 	if len(lacks) > shown {
 		lacks = append(lacks[:shown], phrase.Count(len(lacks)-shown, "other"))
 	}
-	return Difference{Subject: localeArchive, Weight: Likely, ID: id, Aspect: "names " + id,
+	return drift.Difference{Subject: localeArchive, Weight: drift.Likely, ID: id, Aspect: "names " + id,
 		Fault: "lacks " + phrase.And(lacks) + ", which a database may use on " + c.holder + ": run locale-gen or localedef"}
 }

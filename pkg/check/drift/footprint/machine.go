@@ -27,7 +27,7 @@ type Machine struct {
 	Mounts    func() ([]mtab.Mount, error)
 	Origins   func(ctx context.Context, paths []string) (map[string]pkgdb.Origin, error)
 	// Measure returns the size of a block device without opening it, and Identify reads its format. Both may be nil.
-	Measure  func(device string) (d Disk, number string, ok bool)
+	Measure  func(device string) (d drift.Disk, number string, ok bool)
 	Identify func(device string) (format string, err error)
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	// Began returns when the oldest and the newest of these processes were started, or zero times.
@@ -40,7 +40,7 @@ type Machine struct {
 
 	rules     ruleCache
 	mu        sync.Mutex
-	site      Site
+	site      drift.Site
 	contents  map[string]*content
 	origins   map[string]*origin
 	formats   map[string]*format
@@ -61,9 +61,9 @@ func System() *Machine {
 
 // Processes shows what the processes of a machine do.
 type Processes interface {
-	Inspect(pids []int) Running
+	Inspect(pids []int) drift.Running
 	SocketsOfInit() []uint32
-	Receives(Running) bool
+	Receives(drift.Running) bool
 }
 
 // Proc implements Processes for this machine.
@@ -72,7 +72,7 @@ type Proc struct{}
 // A Look sees each path once, however many groups use it. It is for one goroutine.
 type Look struct {
 	m      *Machine
-	site   Site
+	site   drift.Site
 	now    time.Time
 	began  int64            // by the clock of the files
 	places map[string]place // by mount point
@@ -83,7 +83,7 @@ type Look struct {
 }
 
 // Begin begins a look at the machine as it is now.
-func (m *Machine) Begin(site Site) *Look {
+func (m *Machine) Begin(site drift.Site) *Look {
 	l := &Look{m: m, site: site, now: time.Now(), began: drift.FileTime(), places: map[string]place{}, seen: map[string]*entry{}, users: map[string]user{},
 		listed: map[string][]string{}, named: map[accountID]string{}}
 	mounts, _ := m.Mounts() // AIX has no such table, and only declared files are compared there

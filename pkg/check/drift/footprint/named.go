@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
@@ -24,10 +25,10 @@ const maxIncludes = 4
 var looksLikeConfiguration = regexp.MustCompile(`/(etc|conf|config)/|\.(conf|cnf|cfg|ini|ya?ml|json|toml|properties|sh|ksh|py|pl)$`)
 
 // declared adds what the definition, the unit, an assistant or the arguments name.
-func (d *describer) declared(ctx context.Context, a *Application, user string) {
+func (d *describer) declared(ctx context.Context, a *drift.Application, user string) {
 	for _, path := range a.Scripts {
 		if d.at(path).is(unix.S_IFREG) {
-			d.add(ctx, filepath.Clean(path), Config, "", func(f *File) { f.Script = true })
+			d.add(ctx, filepath.Clean(path), drift.Config, "", func(f *drift.File) { f.Script = true })
 		}
 	}
 	for _, path := range a.Declared {
@@ -76,14 +77,14 @@ func (d *describer) addTree(ctx context.Context, root, user string) {
 	}
 	d.trees[root] = true
 	for _, path := range paths {
-		d.add(ctx, path, Config, user, func(f *File) { f.Optional = path != root && document.MatchString(path) })
+		d.add(ctx, path, drift.Config, user, func(f *drift.File) { f.Optional = path != root && document.MatchString(path) })
 	}
 }
 
 // settings returns the texts of the configuration that is in use.
 func (d *describer) settings() (list []content) {
 	for path, f := range d.files {
-		if f.Role == Config && f.Form == formText && !f.Optional {
+		if f.Role == drift.Config && f.Form == formText && !f.Optional {
 			list = append(list, d.content(d.at(path)))
 		}
 	}
@@ -91,12 +92,12 @@ func (d *describer) settings() (list []content) {
 }
 
 // mentioned adds the files that the configuration names. It also says which configuration no start has read yet.
-func (d *describer) mentioned(ctx context.Context, a *Application, user string) {
+func (d *describer) mentioned(ctx context.Context, a *drift.Application, user string) {
 	done, names := map[string]bool{}, slices.Clone(a.Running.Arguments)
 	for before, depth := -1, 0; len(done) != before && depth < maxIncludes; depth++ {
 		before = len(done)
 		for _, path := range slices.Sorted(maps.Keys(d.files)) {
-			if f := d.files[path]; done[path] || d.usedBy[path] != d.current || f.Role != Config || f.Form != formText || f.Optional {
+			if f := d.files[path]; done[path] || d.usedBy[path] != d.current || f.Role != drift.Config || f.Form != formText || f.Optional {
 				continue
 			}
 			done[path] = true
@@ -117,7 +118,7 @@ func (d *describer) isScript(path string, c *content) bool {
 	return c.runnable || d.files[path].Script || d.sourced[path] || shellscript.HasScriptName(path) || ofLogin.MatchString(path)
 }
 
-func (d *describer) namedBy(ctx context.Context, a *Application, path string, c *content, user string) {
+func (d *describer) namedBy(ctx context.Context, a *drift.Application, path string, c *content, user string) {
 	for _, name := range c.mentions {
 		if d.named(ctx, a, name, user); below(name, "/etc") && d.at(name).is(unix.S_IFREG) {
 			for _, other := range d.names(d.at(filepath.Dir(name))) { // such as the table that a tool has made of it
@@ -140,7 +141,7 @@ func (d *describer) namedBy(ctx context.Context, a *Application, path string, c 
 }
 
 // named adds a file that is named somewhere, unless it may be one that the application writes or serves.
-func (d *describer) named(ctx context.Context, a *Application, path, user string) {
+func (d *describer) named(ctx context.Context, a *drift.Application, path, user string) {
 	e := d.at(path)
 	if !likeOutput(path) && !temporary(e.real) && (e.size <= maxText || e.mode&0o111 != 0 || filepath.Ext(path) == ".so") {
 		d.input(ctx, a, path, user)

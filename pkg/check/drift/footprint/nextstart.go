@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // What is on a group's disk is the same for all nodes, so no comparison finds a change there that the next start refuses.
@@ -17,14 +19,14 @@ const maxRemembered = 100
 
 // ChangedRights finds the owners and modes with which a start may fail. It returns the starts for the next look, with one
 // for each application that is new.
-func (s *Storage) ChangedRights(ctx context.Context, known []Start) (found []Difference, starts []Start) {
+func (s *Storage) ChangedRights(ctx context.Context, known []drift.Start) (found []drift.Difference, starts []drift.Start) {
 	for _, a := range s.applications() {
 		dir := s.at(a.Running.Directory)
 		if dir.place != onStorage || !dir.is(unix.S_IFDIR) {
 			continue
 		}
 		u := s.userOf(ctx, a)
-		i := slices.IndexFunc(known, func(x Start) bool { // the time of a process is worked out anew each time
+		i := slices.IndexFunc(known, func(x drift.Start) bool { // the time of a process is worked out anew each time
 			_, same := x.Rights[dir.real]
 			return same && x.Oldest == a.Running.Oldest && x.Began.Sub(a.Running.Began).Abs() < time.Minute
 		})
@@ -33,14 +35,14 @@ func (s *Storage) ChangedRights(ctx context.Context, known []Start) (found []Dif
 			continue
 		}
 		starts = append(starts, known[i])
-		changed := map[string]Difference{}
+		changed := map[string]drift.Difference{}
 		for path, was := range known[i].Rights {
 			if fault := s.unfit(s.at(path), was, u, path == dir.real); fault != "" {
-				changed[path] = Difference{Subject: path, Fault: fault, Weight: Likely, Aspect: fmt.Sprint("access ", s.at(path).uid, s.at(path).mode)}
+				changed[path] = drift.Difference{Subject: path, Fault: fault, Weight: drift.Likely, Aspect: fmt.Sprint("access ", s.at(path).uid, s.at(path).mode)}
 			}
 		}
 		if d, whole := changed[dir.real]; whole { // it stands for what is in it
-			changed = map[string]Difference{dir.real: d}
+			changed = map[string]drift.Difference{dir.real: d}
 		}
 		found = append(found, sortedByKey(changed)...)
 	}
@@ -48,7 +50,7 @@ func (s *Storage) ChangedRights(ctx context.Context, known []Start) (found []Dif
 }
 
 // userOf returns root if one of the application's processes is root's.
-func (s *Storage) userOf(ctx context.Context, a *Application) user {
+func (s *Storage) userOf(ctx context.Context, a *drift.Application) user {
 	if len(a.Running.Users) == 0 || slices.Contains(a.Running.Users, 0) {
 		return user{}
 	}
@@ -56,11 +58,11 @@ func (s *Storage) userOf(ctx context.Context, a *Application) user {
 	return user{id: a.Running.Users[0], groups: slices.Concat(u.groups, a.Running.Groups), err: u.err}
 }
 
-func (s *Storage) started(a *Application, dir *entry, u user) Start {
-	x := Start{Oldest: a.Running.Oldest, Began: a.Running.Began, Rights: map[string]Rights{}}
+func (s *Storage) started(a *drift.Application, dir *entry, u user) drift.Start {
+	x := drift.Start{Oldest: a.Running.Oldest, Began: a.Running.Began, Rights: map[string]drift.Rights{}}
 	note := func(path string) {
 		if e := s.at(path); e.exists && e.place == onStorage && len(x.Rights) < maxRemembered {
-			x.Rights[path] = Rights{Owner: e.uid, Mode: e.mode & 0o777, Access: s.look.access(e, u)}
+			x.Rights[path] = drift.Rights{Owner: e.uid, Mode: e.mode & 0o777, Access: s.look.access(e, u)}
 		}
 	}
 	note(dir.real)
@@ -77,7 +79,7 @@ func (s *Storage) started(a *Application, dir *entry, u user) Start {
 var privateKeyName = regexp.MustCompile(`[./_-]key(\.pem)?$`)
 
 // unfit accepts what administrators do on ordinary days, such as letting a group read.
-func (s *Storage) unfit(e *entry, was Rights, u user, working bool) string {
+func (s *Storage) unfit(e *entry, was drift.Rights, u user, working bool) string {
 	mode, needs := e.mode&0o777, uint8(mayRead)
 	if e.is(unix.S_IFDIR) {
 		needs |= mayWrite | mayExecute
@@ -124,7 +126,7 @@ func (s *Storage) Settings() (named, untried []string, changed int64) {
 var settingsName = regexp.MustCompile(`\.(conf|cnf|cfg|ini|ya?ml|toml|properties)$`)
 
 // settingsOf lists what may configure an application: what its command line names, and what lies where it works.
-func (s *Storage) settingsOf(a *Application) []string {
+func (s *Storage) settingsOf(a *drift.Application) []string {
 	paths := slices.Concat(a.Hints, a.Running.Arguments, a.Declared)
 	if dir := s.at(a.Running.Directory); dir.place == onStorage {
 		for _, e := range s.list(dir) {

@@ -7,11 +7,13 @@ import (
 	"encoding/binary"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 const maxMembersNamed = 200
 
-func (l *Look) outlineOf(lines []byte) (o Outline) {
+func (l *Look) outlineOf(lines []byte) (o drift.Outline) {
 	h := hmac.New(sha256.New, []byte(l.site.Key))
 	for line := range bytes.Lines(lines) {
 		h.Reset()
@@ -33,7 +35,7 @@ func (l *Look) outlineOf(lines []byte) (o Outline) {
 
 // fits reports whether two texts differ only where each names itself, or another member. In the other places both name the
 // same member, as in a list of peers.
-func fits(o, p Outline) bool {
+func fits(o, p drift.Outline) bool {
 	here, there := strings.Fields(o.Members), strings.Fields(p.Members)
 	if o.Frame == "" || o.Frame != p.Frame || len(here) != len(there) {
 		return false
@@ -47,11 +49,11 @@ func fits(o, p Outline) bool {
 }
 
 // mark names the way in which two versions of a configuration differ, whichever node has which.
-func (l *Look) mark(a, b File) string {
+func (l *Look) mark(a, b drift.File) string {
 	what := pair(a, b)
 	switch x, y := a.Outline.Sum, b.Outline.Sum; {
 	case a.Form != b.Form, a.Form == formPEM: // a renewal is no new difference
-		what = pair(File{Form: a.Form}, File{Form: b.Form})
+		what = pair(drift.File{Form: a.Form}, drift.File{Form: b.Form})
 	case x != 0 && y != 0 && x != y:
 		what = strconv.FormatUint(min(x-y, y-x), 10)
 	}

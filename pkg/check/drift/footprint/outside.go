@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
@@ -58,11 +59,11 @@ type sighting struct {
 }
 
 // Outside finds the places in which the group keeps data that would not move with it. It adds to the sightings.
-func (s *Storage) Outside(seen Sightings) []Difference {
-	found := map[string]Difference{}
+func (s *Storage) Outside(seen Sightings) []drift.Difference {
+	found := map[string]drift.Difference{}
 	add := func(place, fault string) {
 		if !slices.ContainsFunc(slices.Collect(maps.Keys(found)), func(known string) bool { return below(place, known) }) {
-			found[place] = Difference{Subject: place, Fault: fault, Weight: Likely}
+			found[place] = drift.Difference{Subject: place, Fault: fault, Weight: drift.Likely}
 		}
 	}
 	for _, way := range s.waysOut() {
@@ -135,7 +136,7 @@ func (s *Storage) waysOut() (ways []string) {
 
 // dataBehind returns a file of the application at the end of a way out. It must have changed during this run, or be closed
 // to other users, as the files of a database are. busy, if set, may vouch for another file.
-func (s *Storage) dataBehind(end *entry, busy func(*Application, *entry) bool) (file string) {
+func (s *Storage) dataBehind(end *entry, busy func(*drift.Application, *entry) bool) (file string) {
 	installation := false
 	visit := func(path string, kind fs.FileMode) bool {
 		log := below(path, "/var/log") || logLike.MatchString(strings.TrimPrefix(path, filepath.Dir(end.real)))
@@ -146,7 +147,7 @@ func (s *Storage) dataBehind(end *entry, busy func(*Application, *entry) bool) (
 			return kind.IsDir()
 		}
 		e := s.at(path)
-		if e.is(unix.S_IFREG) && slices.ContainsFunc(s.applications(), func(a *Application) bool {
+		if e.is(unix.S_IFREG) && slices.ContainsFunc(s.applications(), func(a *drift.Application) bool {
 			closed := e.mode&end.mode&mayRead == 0
 			return owns(a, e) && (e.uid != 0 && (closed || changedDuring(a, e)) || changedDuring(a, e) && database.MatchString(path) ||
 				busy != nil && busy(a, e))
@@ -166,14 +167,14 @@ func (s *Storage) dataBehind(end *entry, busy func(*Application, *entry) bool) (
 	return file
 }
 
-func owns(a *Application, e *entry) bool { return slices.Contains(a.Running.Users, e.uid) }
+func owns(a *drift.Application, e *entry) bool { return slices.Contains(a.Running.Users, e.uid) }
 
-func changedDuring(a *Application, e *entry) bool {
+func changedDuring(a *drift.Application, e *entry) bool {
 	return !a.Running.Began.IsZero() && e.modified > a.Running.Began.UnixNano()
 }
 
 // savedIn returns a database in the working directory, for a program that writes it anew each time and keeps nothing open.
-func (s *Storage) savedIn(a *Application) string {
+func (s *Storage) savedIn(a *drift.Application) string {
 	dir := s.at(a.Running.Directory)
 	if dir.real == "/" || !s.outside(dir) {
 		return ""
@@ -192,7 +193,7 @@ func (s *Storage) savedIn(a *Application) string {
 
 // noteOpen notes the files that the application has open as a database has, with content that is no text: to read and write
 // them, or to write one of a numbered series. A log is text, and an export is only written.
-func (s *Storage) noteOpen(a *Application, seen Sightings) {
+func (s *Storage) noteOpen(a *drift.Application, seen Sightings) {
 	read := 0
 	journals := slices.DeleteFunc(slices.Clone(a.Running.Written), func(path string) bool {
 		name := filepath.Base(path)

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/pkgdb"
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 )
@@ -36,7 +37,7 @@ type serviceTable struct {
 }
 
 type serviceLine struct {
-	PortName
+	drift.PortName
 	name, port uint32 // as words has them
 	alias      bool
 }
@@ -51,7 +52,7 @@ func servicesIn(text []byte) (lines []serviceLine) {
 		digits, protocol, _ := strings.Cut(f[1], "/")
 		if port, err := strconv.ParseUint(digits, 10, 16); err == nil && (protocol == "tcp" || protocol == "udp") {
 			for i, name := range slices.Delete(f, 1, 2) {
-				lines = append(lines, serviceLine{PortName{Name: strings.Clone(name), Protocol: strings.Clone(protocol), Port: uint16(port)},
+				lines = append(lines, serviceLine{drift.PortName{Name: strings.Clone(name), Protocol: strings.Clone(protocol), Port: uint16(port)},
 					crc32.ChecksumIEEE([]byte(name)), crc32.ChecksumIEEE([]byte(digits)), i > 0})
 			}
 		}
@@ -86,14 +87,14 @@ func (l *Look) services() *serviceTable {
 
 // portNames adds the lines whose name or port the compared texts have, that are named after one of the group's users, or at
 // whose port it listens. A table that is as its package brought it has only lines that differ with the system's version.
-func (d *describer) portNames(ctx context.Context, g Group) {
+func (d *describer) portNames(ctx context.Context, g drift.Group) {
 	t := d.services()
-	if t == nil || len(d.files) == 0 || d.files[servicesFile].Role == Config {
+	if t == nil || len(d.files) == 0 || d.files[servicesFile].Role == drift.Config {
 		return
 	}
 	var known words
 	for path, f := range d.files {
-		if f.Form == formText && !f.Optional && f.Role == Config {
+		if f.Form == formText && !f.Optional && f.Role == drift.Config {
 			known = append(known, d.content(d.at(path)).words...)
 		}
 	}
@@ -105,7 +106,7 @@ func (d *describer) portNames(ctx context.Context, g Group) {
 			owners = append(owners, "_"+a.Name)
 		}
 	}
-	var used []PortName
+	var used []drift.PortName
 	for _, x := range t.lines {
 		byPort := !x.alias && x.Protocol == "tcp" && (x.Port >= firstUserPort && has(x.port) || slices.Contains(g.Ports, x.Port))
 		if len(used) < maxMentions && (has(x.name) || byPort || slices.ContainsFunc(owners, func(o string) bool { return strings.Contains(x.Name, o) })) {
@@ -125,7 +126,7 @@ func (d *describer) portNames(ctx context.Context, g Group) {
 	}
 }
 
-func (c *comparison) portNames(d *Description) {
+func (c *comparison) portNames(d *drift.Description) {
 	if d.Services == "" {
 		return
 	}
@@ -140,9 +141,9 @@ func (c *comparison) portNames(d *Description) {
 		}
 	}
 	if len(lacking) == 0 {
-		c.add(Difference{Subject: servicesFile, Weight: Note, Fault: "differs from the one on " + c.holder + ", but in no line that the group is known to use"})
+		c.add(drift.Difference{Subject: servicesFile, Weight: drift.Note, Fault: "differs from the one on " + c.holder + ", but in no line that the group is known to use"})
 		return
 	}
-	c.add(Difference{Subject: servicesFile, Weight: Likely, Aspect: "lines " + strings.Join(lacking, " "),
+	c.add(drift.Difference{Subject: servicesFile, Weight: drift.Likely, Aspect: "lines " + strings.Join(lacking, " "),
 		Fault: fmt.Sprintf("lacks what %s has there: %s", c.holder, strings.Join(lacking[:min(len(lacking), maxLacking)], ", "))})
 }

@@ -24,8 +24,8 @@ const (
 )
 
 // Inspect reads what a few of the processes use. It touches none of their files.
-func (Proc) Inspect(pids []int) Running {
-	r := Running{Sockets: map[uint32][]int{}}
+func (Proc) Inspect(pids []int) drift.Running {
+	r := drift.Running{Sockets: map[uint32][]int{}}
 	for _, pid := range sample(pids) {
 		uid, gid, ok := owner(pid)
 		if !ok {
@@ -148,7 +148,7 @@ func sharesRoot(pid int) bool {
 }
 
 // descriptors returns the files that a process has open. It reports its sockets.
-func descriptors(pid int, socket func(inode uint32)) (open Running) {
+func descriptors(pid int, socket func(inode uint32)) (open drift.Running) {
 	dir, err := os.Open(proc.System.Path(pid, "fd"))
 	if err != nil {
 		return open
@@ -173,7 +173,7 @@ func descriptors(pid int, socket func(inode uint32)) (open Running) {
 				open.Rewritten = append(open.Rewritten, path)
 			}
 			if path != target {
-				open.Deleted = append(open.Deleted, Deleted{Path: path, Descriptor: link})
+				open.Deleted = append(open.Deleted, drift.Deleted{Path: path, Descriptor: link})
 			}
 		}
 	}
@@ -228,7 +228,7 @@ func began(pids []int) (oldest, newest time.Time) {
 }
 
 // Receives reports whether the processes wait for datagrams from other hosts. If that cannot be read, it reports true.
-func (Proc) Receives(r Running) bool {
+func (Proc) Receives(r drift.Running) bool {
 	inodes, err := proc.System.DatagramServers()
 	return err != nil || slices.ContainsFunc(inodes, func(inode uint32) bool { return r.Sockets[inode] != nil })
 }

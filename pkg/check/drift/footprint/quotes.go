@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/redact"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
 )
 
 // A program that refuses a file often quotes it, and everybody can read a warning. So a report loses what it has from
@@ -66,9 +65,9 @@ func (l *Look) lastWords(text string) string {
 
 // privateValues returns what an administrator's assistant may have read, and need not say from where: all but the first
 // word of each line of the private files. The assistant's own words are left out, or nothing would remain of its messages.
-func (l *Look) privateValues(command []string) *scrub.Scrubber {
+func (l *Look) privateValues(command []string) *redact.Scrubber {
 	if command == nil {
-		return scrub.New(nil)
+		return redact.NewScrubber(nil)
 	}
 	own := l.at(command[0])
 	paths := slices.Concat(l.usedTexts(), command[1:])
@@ -84,11 +83,11 @@ func (l *Look) privateValues(command []string) *scrub.Scrubber {
 		values = append(append(values, strings.Trim(line, " \t\r\n\"';")), wordInText.FindAllString(line, -1)...)
 		values = append(values, valueInText.FindAllString(line, -1)...)
 	}
-	return scrub.New(values)
+	return redact.NewScrubber(values)
 }
 
 // withoutValues leaves the paths of this node's files whole.
-func (l *Look) withoutValues(text string, values *scrub.Scrubber) (clean string) {
+func (l *Look) withoutValues(text string, values *redact.Scrubber) (clean string) {
 	done := 0
 	for _, at := range pathInText.FindAllStringIndex(text, -1) {
 		if path := text[at[0]:at[1]]; l.at(path).exists {
@@ -100,7 +99,7 @@ func (l *Look) withoutValues(text string, values *scrub.Scrubber) (clean string)
 
 // withoutSettings cleans the complaint of a program that has read an application's settings. Unless it names the place,
 // it may be about any of them.
-func (l *Look) withoutSettings(quote string, r *drift.Report, a *Application) string {
+func (l *Look) withoutSettings(quote string, r *drift.Report, a *drift.Application) string {
 	if placeInText.MatchString(quote) {
 		return l.withoutWords(quote)
 	}

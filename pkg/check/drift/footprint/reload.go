@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // An application that runs on the standbys too has read its files, and looked up its names, at some time. Equal files then
@@ -78,8 +80,8 @@ func (l *Look) Standing(pids map[string][]int) Standing {
 }
 
 // load follows a file by its path, because a certificate is often renewed by changing a link.
-func (l *Look) load(subject, processes string, began Standing) Load {
-	x, e := Load{Subject: subject, Processes: processes}, l.at(hostsFile)
+func (l *Look) load(subject, processes string, began Standing) drift.Load {
+	x, e := drift.Load{Subject: subject, Processes: processes}, l.at(hostsFile)
 	if !filepath.IsAbs(subject) {
 		h := l.host(subject, l.ownHosts()[subject])
 		x.Digest, x.Anonymous = h.Digest, h.Anonymous
@@ -101,20 +103,20 @@ func (l *Look) load(subject, processes string, began Standing) Load {
 	switch {
 	case newest.IsZero():
 	case h.outdates(newest):
-		x.State = Outdated
+		x.State = drift.Outdated
 	case !newest.After(since) && !edited && !e.is(unix.S_IFDIR): // each editor touches a directory
-		x.State = Touched
+		x.State = drift.Touched
 	case !newest.After(since):
 	case renewsWorkers.MatchString(processes), (edited || x.Prompt) && oldest.Before(since):
-		x.State = Reloaded
+		x.State = drift.Reloaded
 	case edited && oldest.Sub(since) < restartedWithin:
-		x.State = Restarted
+		x.State = drift.Restarted
 	}
 	return x
 }
 
 // loads lists what the processes of conditions have read: their configuration, and the files and hosts that it names.
-func (d *describer) loads(g Group) (list []Load) {
+func (d *describer) loads(g drift.Group) (list []drift.Load) {
 	for i := range g.Applications {
 		a := &g.Applications[i]
 		if len(a.Standing) == 0 {
@@ -128,11 +130,11 @@ func (d *describer) loads(g Group) (list []Load) {
 			if d.usedBy[path] != i || f.Optional || readEachTime.MatchString(path) {
 				continue
 			}
-			if f.Role == Config && f.Form == formText {
+			if f.Role == drift.Config && f.Form == formText {
 				settings = append(settings, d.content(d.at(path)))
 			}
-			if f.Role == Config && (f.Form == formText || f.Form == formPEM || f.Form == formDirectory) ||
-				f.Role == Input && (f.Form == formPEM || f.Form == formText && !d.content(d.at(path)).runnable && !ownOutput.MatchString(path)) {
+			if f.Role == drift.Config && (f.Form == formText || f.Form == formPEM || f.Form == formDirectory) ||
+				f.Role == drift.Input && (f.Form == formPEM || f.Form == formText && !d.content(d.at(path)).runnable && !ownOutput.MatchString(path)) {
 				list = append(list, d.load(path, names, began))
 			}
 		}
@@ -146,7 +148,7 @@ func (d *describer) loads(g Group) (list []Load) {
 }
 
 // Missed compares with the loads of another node, and returns those that only this node has missed, and only the other.
-func (l *Look) Missed(theirs []Load, began Standing) (here, there []Load) {
+func (l *Look) Missed(theirs []drift.Load, began Standing) (here, there []drift.Load) {
 	for _, other := range theirs {
 		own := l.load(other.Subject, other.Processes, began)
 		alike := own.Digest == other.Digest || own.Anonymous != "" && own.Anonymous == other.Anonymous
@@ -154,28 +156,30 @@ func (l *Look) Missed(theirs []Load, began Standing) (here, there []Load) {
 		together := time.Duration(own.Changed-other.Changed).Abs() < restartedWithin
 		switch {
 		case !alike && !together:
-		case lags(own, other) && (other.State == Reloaded || other.State == Restarted):
+		case lags(own, other) && (other.State == drift.Reloaded || other.State == drift.Restarted):
 			here = append(here, own)
-		case own.State == Reloaded && lags(other, own): // a standby is restarted for many other reasons
+		case own.State == drift.Reloaded && lags(other, own): // a standby is restarted for many other reasons
 			there = append(there, own)
 		}
 	}
 	return here, there
 }
 
-func lags(x, other Load) bool { return x.State == Outdated || x.State == Touched && other.Prompt }
+func lags(x, other drift.Load) bool {
+	return x.State == drift.Outdated || x.State == drift.Touched && other.Prompt
+}
 
 // StillMissed reports whether a missed load is still due. An earlier daemon may have found it.
-func (l *Look) StillMissed(x Load, began Standing) bool {
+func (l *Look) StillMissed(x drift.Load, began Standing) bool {
 	now := l.load(x.Subject, x.Processes, began)
 	_, newest := began(x.Processes)
-	return now.State == Outdated || now.Digest == x.Digest && !newest.IsZero() && newest.UnixNano() < x.Changed
+	return now.State == drift.Outdated || now.Digest == x.Digest && !newest.IsZero() && newest.UnixNano() < x.Changed
 }
 
 // Stray finds a process that shares a port with a newer server, and that began before a change of one of the loads. sockets
 // has the holders of each socket that listens at one address. Processes of one server have a socket, or a parent with all
 // of them, in common. An old worker that only finishes its connections does not listen.
-func (l *Look) Stray(loads []Load, sockets [][]int) (pid int, missed Load) {
+func (l *Look) Stray(loads []drift.Load, sockets [][]int) (pid int, missed drift.Load) {
 	none := func(string) (oldest, newest time.Time) { return oldest, newest }
 	for _, old := range sockets {
 		_, began := l.m.Began(old)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // A file or a name changed on both nodes, only one was reloaded, and the other served the old one after a takeover.
@@ -39,7 +41,7 @@ func TestMissedReload(t *testing.T) {
 	} {
 		holder, standby := twoNodes(t)
 		pids := map[string][]int{c.program: {1}}
-		g := Group{Applications: []Application{{Everywhere: true, Standing: []string{c.program}, Declared: []string{"/etc/shop"}}}}
+		g := drift.Group{Applications: []drift.Application{{Everywhere: true, Standing: []string{c.program}, Declared: []string{"/etc/shop"}}}}
 		g.Applications[0].PIDs = pids[c.program]
 		var began time.Time
 		for n, at := range map[*node]times{holder: c.holder, standby: c.standby} {
@@ -52,7 +54,7 @@ func TestMissedReload(t *testing.T) {
 		missed := func() (subjects [2]string) {
 			look := standby.Begin(standby.site)
 			here, there := look.Missed(holder.Begin(holder.site).Describe(t.Context(), g).Loads, look.Standing(pids))
-			for i, list := range [][]Load{here, there} {
+			for i, list := range [][]drift.Load{here, there} {
 				for _, x := range list {
 					subjects[i] += x.What()
 				}
@@ -100,7 +102,7 @@ func TestEditThatWasUndoneNeedsNoReload(t *testing.T) {
 func TestReloadOfAChangeThatNobodySaw(t *testing.T) {
 	for later, missed := range map[time.Duration]bool{time.Minute: true, time.Hour: false, -time.Hour: false} {
 		holder, standby := twoNodes(t)
-		g := Group{Applications: []Application{{Everywhere: true, Standing: []string{"haproxy"}, Declared: []string{"/etc/shop/conf.d"}}}}
+		g := drift.Group{Applications: []drift.Application{{Everywhere: true, Standing: []string{"haproxy"}, Declared: []string{"/etc/shop/conf.d"}}}}
 		g.Applications[0].Processes = func() []int { return nil }
 		old := time.Now().Add(-time.Hour)
 		holder.Began = func([]int) (time.Time, time.Time) { return old, time.Now().Add(later) }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/platform/users"
 )
@@ -19,7 +20,7 @@ var ofKernel = regexp.MustCompile(`^/(dev|proc|sys)(/|$)`)
 
 // prepared adds what the scripts of a start that was not watched expect to be there: the users that they become with
 // their profiles, and the directories that they write in. What the holder lacks too is left out.
-func (d *describer) prepared(ctx context.Context, a *Application) {
+func (d *describer) prepared(ctx context.Context, a *drift.Application) {
 	var names, dirs, made, tested []string
 	d.walkScripts(a.Scripts, func(path, _ string, s *shellscript.Script) {
 		names, tested = append(names, s.Users...), append(tested, s.Optional...)
@@ -31,7 +32,7 @@ func (d *describer) prepared(ctx context.Context, a *Application) {
 		}
 	})
 	for _, name := range names {
-		account := Account{Name: name}
+		account := drift.Account{Name: name}
 		if _, known := d.accounts[subjectOf(account)]; !known && name != "root" && d.user(ctx, name).err == nil {
 			if account.ID = d.user(ctx, name).id; d.usesSu(a) {
 				_, account.Login = d.m.Directory.Closed(ctx, name)
@@ -45,8 +46,8 @@ func (d *describer) prepared(ctx context.Context, a *Application) {
 		}
 		optional := slices.Contains(tested, dir) || slices.ContainsFunc(made, func(m string) bool { return !filepath.IsAbs(m) || below(m, dir) }) ||
 			d.selfMade(a, dir)
-		d.add(ctx, dir, Output, "", func(f *File) { f.Optional = optional })
-		if f := d.files[dir]; f.Role == Output && !optional {
+		d.add(ctx, dir, drift.Output, "", func(f *drift.File) { f.Optional = optional })
+		if f := d.files[dir]; f.Role == drift.Output && !optional {
 			f.Optional = false
 			d.files[dir] = f
 		}
@@ -80,7 +81,7 @@ func (d *describer) writable(ctx context.Context, first string) {
 	for _, path := range slices.Sorted(maps.Keys(writers)) {
 		name, dir := writers[path], filepath.Dir(path)
 		f, u := d.files[dir], d.user(ctx, name)
-		if grants || f.Role != Output || u.err != nil || u.id == 0 {
+		if grants || f.Role != drift.Output || u.err != nil || u.id == 0 {
 			continue
 		}
 		if f.User == "" {
@@ -88,7 +89,7 @@ func (d *describer) writable(ctx context.Context, first string) {
 			d.files[dir] = f
 		}
 		if !removes && d.at(path).is(unix.S_IFREG) {
-			d.add(ctx, path, Output, name, func(f *File) { f.Optional = true })
+			d.add(ctx, path, drift.Output, name, func(f *drift.File) { f.Optional = true })
 		}
 	}
 }
@@ -120,6 +121,6 @@ func (d *describer) profile(ctx context.Context, name string) {
 	}
 	at := slices.IndexFunc(names, func(name string) bool { return d.at(filepath.Join(home, name)).is(unix.S_IFREG) })
 	if at >= 0 && filepath.IsAbs(home) && home != "/" {
-		d.add(ctx, filepath.Join(home, names[at]), Config, "", func(*File) {})
+		d.add(ctx, filepath.Join(home, names[at]), drift.Config, "", func(*drift.File) {})
 	}
 }

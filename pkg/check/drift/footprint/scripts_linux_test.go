@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
-var scripted = Group{Storage: true, Applications: []Application{{Scripts: []string{"/opt/ha/start"}}}}
+var scripted = drift.Group{Storage: true, Applications: []drift.Application{{Scripts: []string{"/opt/ha/start"}}}}
 
 func withScript(t *testing.T, start string) (holder, standby *node) {
 	holder, standby = twoNodes(t)
@@ -199,11 +199,11 @@ func TestLoginProfileIsCompared(t *testing.T) {
 		if holder.write("/home/shop/.profile", profile); c.here != "" {
 			standby.write("/home/shop/.profile", c.here)
 		}
-		a := Application{Scripts: []string{"/opt/ha/start"}, Start: "/opt/ha/start"}
+		a := drift.Application{Scripts: []string{"/opt/ha/start"}, Start: "/opt/ha/start"}
 		if c.other { // it is only a monitor
 			a.Start = ""
 		}
-		if got := standby.faults(holder, Group{Applications: []Application{a}}); c.warns != strings.HasPrefix(got, "/home/shop/.profile ") || !c.warns && got != "" {
+		if got := standby.faults(holder, drift.Group{Applications: []drift.Application{a}}); c.warns != strings.HasPrefix(got, "/home/shop/.profile ") || !c.warns && got != "" {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
@@ -238,7 +238,7 @@ func TestLineOfServicesIsCompared(t *testing.T) {
 		g := scripted
 		g.Ports = []uint16{9090}
 		found := standby.compare(holder, g)
-		if len(found) != 1 || c.warns != (found[0].Weight == Likely) || c.warns && !strings.HasSuffix(found[0].Fault, c.line) {
+		if len(found) != 1 || c.warns != (found[0].Weight == drift.Likely) || c.warns && !strings.HasSuffix(found[0].Fault, c.line) {
 			t.Errorf("%+v: %v", c, found)
 		}
 	}

@@ -27,8 +27,8 @@ type accountID struct {
 	group bool
 }
 
-func maySecret(f *File, e *entry) bool {
-	return e.is(unix.S_IFREG) && (f.Role == Config || f.Role == Input && f.Form != formProgram && !shellscript.OfSystem(e.real))
+func maySecret(f *drift.File, e *entry) bool {
+	return e.is(unix.S_IFREG) && (f.Role == drift.Config || f.Role == drift.Input && f.Form != formProgram && !shellscript.OfSystem(e.real))
 }
 
 func (l *Look) nameOf(id uint32, group bool) string {
@@ -41,7 +41,7 @@ func (l *Look) nameOf(id uint32, group bool) string {
 }
 
 func (l *Look) who(id uint32, group bool) string {
-	return subjectOf(Account{Name: l.nameOf(id, group), Group: group})
+	return subjectOf(drift.Account{Name: l.nameOf(id, group), Group: group})
 }
 
 func (l *Look) secrecy(e *entry) drift.Secrecy {
@@ -80,14 +80,14 @@ func (l *Look) rightsOf(e *entry) string {
 
 // beyond lists those who may use one version of a secret and not the other. An application's own user never counts, and
 // its group only if the user owns the file, and so does not need the group.
-func beyond(open, closed drift.Secrecy, accounts []Account) []string {
+func beyond(open, closed drift.Secrecy, accounts []drift.Account) []string {
 	if closed.Users == drift.Everybody {
 		return nil
 	} else if open.Users == drift.Everybody {
 		return []string{allUsers}
 	}
 	users, allowed := strings.Split(open.Users, ","), append(strings.Split(closed.Users, ","), rootUser, rootGroup)
-	owned := slices.ContainsFunc(accounts, func(a Account) bool { return subjectOf(a) == users[0] })
+	owned := slices.ContainsFunc(accounts, func(a drift.Account) bool { return subjectOf(a) == users[0] })
 	for _, a := range accounts {
 		if !a.Group || !owned {
 			allowed = append(allowed, subjectOf(a))
@@ -98,7 +98,7 @@ func beyond(open, closed drift.Secrecy, accounts []Account) []string {
 
 // copyCloses reports whether the mode and the owner of one version would close the other, and let nobody new at it. A copy
 // leaves an access list alone.
-func copyCloses(open, closed drift.Secrecy, accounts []Account) bool {
+func copyCloses(open, closed drift.Secrecy, accounts []drift.Account) bool {
 	listed := strings.Split(open.Listed, ",")
 	return len(beyond(closed, open, accounts)) == 0 &&
 		!slices.ContainsFunc(beyond(open, closed, accounts), func(who string) bool { return slices.Contains(listed, who) })
@@ -106,30 +106,30 @@ func copyCloses(open, closed drift.Secrecy, accounts []Account) bool {
 
 // addOpenness finds a secret that is more open on a node, or on each in another way. A finding has one ID, whichever node
 // is the holder. key is what is wrong with the file as a key.
-func (c *comparison) addOpenness(ctx context.Context, d *Description, want File, key Difference) {
+func (c *comparison) addOpenness(ctx context.Context, d *drift.Description, want drift.File, key drift.Difference) {
 	e := c.at(want.Path)
 	if want.Secrecy.Users == "" || !e.is(unix.S_IFREG) {
 		c.add(key)
 		return
 	}
-	here, there, weight := c.secrecy(e), want.Secrecy, min(weigh(want), Likely)
+	here, there, weight := c.secrecy(e), want.Secrecy, min(weigh(want), drift.Likely)
 	closesHere := c.closable(want, e) && copyCloses(here, there, d.Accounts)
 	key.Copies = key.Copies && closesHere
 	c.add(key)
 	if more := phrase.And(beyond(here, there, d.Accounts)); more != "" && !key.OpenHere {
-		c.add(Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, OpenHere: true, Copies: closesHere,
+		c.add(drift.Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, OpenHere: true, Copies: closesHere,
 			Fault: fmt.Sprintf("is open to %s (%s), but not on %s (%s)", more, c.rightsOf(e), c.holder, there.Rights)})
 	}
 	usable := func() bool { return c.rights(ctx, want).Fault == "" } // or else the holder's rights are needed
 	if more := phrase.And(beyond(there, here, d.Accounts)); more != "" && usable() {
-		c.add(Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, ClosedSince: max(e.changed, e.linked),
+		c.add(drift.Difference{Subject: want.Path, Weight: weight, Aspect: "open to " + more, ClosedSince: max(e.changed, e.linked),
 			Copies: c.closable(want, e) && copyCloses(there, here, d.Accounts),
 			Fault:  fmt.Sprintf("is open to %s on %s, but not here (%s)", more, c.holder, here.Rights)})
 	}
-	x := Difference{Subject: cmp.Or(there.Behind, here.Behind), Weight: weight, Aspect: "open to " + allUsers}
+	x := drift.Difference{Subject: cmp.Or(there.Behind, here.Behind), Weight: weight, Aspect: "open to " + allUsers}
 	switch {
-	case want.Role != Config || want.Optional || here.Users != drift.Everybody || there.Users != drift.Everybody:
-	case slices.ContainsFunc(c.found, func(y Difference) bool { return y.Subject == x.Subject && y.Aspect == x.Aspect }):
+	case want.Role != drift.Config || want.Optional || here.Users != drift.Everybody || there.Users != drift.Everybody:
+	case slices.ContainsFunc(c.found, func(y drift.Difference) bool { return y.Subject == x.Subject && y.Aspect == x.Aspect }):
 	case there.Behind != "" && here.Behind == "":
 		x.OpenHere, x.Fault = true, "lets all users read "+want.Path+", but not on "+c.holder
 	case here.Behind != "" && there.Behind == "" && usable():
@@ -139,6 +139,6 @@ func (c *comparison) addOpenness(ctx context.Context, d *Description, want File,
 }
 
 // closable reports whether a copy could give a file the rights that it has on the other node.
-func (c *comparison) closable(want File, e *entry) bool {
+func (c *comparison) closable(want drift.File, e *entry) bool {
 	return !want.Link && !e.link && c.onlyRoots(filepath.Dir(want.Path))
 }

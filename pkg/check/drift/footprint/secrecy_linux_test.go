@@ -39,11 +39,11 @@ func (n named) look() *Look {
 	return l
 }
 
-func (n named) openness(holder named) []Difference {
+func (n named) openness(holder named) []drift.Difference {
 	g := shop()
 	g.Applications[0].Running.Users = []uint32{0}
 	found, _ := n.look().Compare(n.t.Context(), holder.look().Describe(n.t.Context(), g), "node1")
-	return slices.DeleteFunc(found, func(d Difference) bool { return !d.OpenHere && d.ClosedSince == 0 })
+	return slices.DeleteFunc(found, func(d drift.Difference) bool { return !d.OpenHere && d.ClosedSince == 0 })
 }
 
 func TestCopyIsOfferedOnlyIfItClosesAndOpensNothing(t *testing.T) {
@@ -72,7 +72,7 @@ func TestCopyIsOfferedOnlyIfItClosesAndOpensNothing(t *testing.T) {
 		c.both(y)
 		c.onB(y)
 		a, b := named{x, c.group}, named{y, "users"}
-		for i, found := range [][]Difference{b.openness(a), a.openness(b)} {
+		for i, found := range [][]drift.Difference{b.openness(a), a.openness(b)} {
 			got := ""
 			for _, d := range found {
 				got += fmt.Sprint(d.OpenHere, d.Copies) + ";"

@@ -29,7 +29,7 @@ const (
 // directory open, only to read it, and opens no more once the group is no longer at rest.
 type Storage struct {
 	look    *Look
-	group   Group
+	group   drift.Group
 	atRest  func() bool
 	entries int // how many it has listed
 	// byName means that a directory does not say what its entries are. Asking a mount point could hang for a server.
@@ -38,7 +38,7 @@ type Storage struct {
 
 // Storage begins such a look. unrelated are the mount points of other groups that do not move with this one. atRest must
 // turn false before any of these file systems is released.
-func (m *Machine) Storage(site Site, g Group, unrelated []string, atRest func() bool) *Storage {
+func (m *Machine) Storage(site drift.Site, g drift.Group, unrelated []string, atRest func() bool) *Storage {
 	l := m.Begin(site)
 	mounts, _ := m.Mounts() // without the table, nothing is known to be a local disk
 	for _, mount := range mounts {
@@ -119,7 +119,7 @@ func (s *Storage) walk(level []string, directories int, visit func(path string, 
 }
 
 // applications leaves out those that have files of their own on each node.
-func (s *Storage) applications() (list []*Application) {
+func (s *Storage) applications() (list []*drift.Application) {
 	for i := range s.group.Applications {
 		if a := &s.group.Applications[i]; !a.Everywhere && (a.Running.Oldest != 0 || len(a.Running.Users) > 0) {
 			list = append(list, a)
@@ -128,7 +128,7 @@ func (s *Storage) applications() (list []*Application) {
 	return list
 }
 
-func sortedByKey(found map[string]Difference) (list []Difference) {
+func sortedByKey(found map[string]drift.Difference) (list []drift.Difference) {
 	for _, subject := range slices.Sorted(maps.Keys(found)) {
 		list = append(list, found[subject])
 	}
@@ -139,7 +139,7 @@ func sortedByKey(found map[string]Difference) (list []Difference) {
 const everyProcessWithin = time.Second
 
 // lookAtStorage touches nothing more once the context is done.
-func (m *Machine) lookAtStorage(ctx context.Context, site Site, q drift.OnStorage) (a drift.Stored, err error) {
+func (m *Machine) lookAtStorage(ctx context.Context, site drift.Site, q drift.OnStorage) (a drift.Stored, err error) {
 	for i := range q.Group.Applications {
 		app := &q.Group.Applications[i]
 		if app.PIDs != nil {

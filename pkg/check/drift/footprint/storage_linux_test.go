@@ -8,12 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 )
 
 // withStorage returns a holder with a group that works in /data/main. Its table of mounts is a stand-in. The files that the
 // test makes must be handed to the application's user with give.
-func withStorage(t *testing.T) (*node, Group) {
+func withStorage(t *testing.T) (*node, drift.Group) {
 	n, _ := twoNodes(t)
 	n.Mounts = func() ([]mtab.Mount, error) {
 		return []mtab.Mount{{Point: "/net", Type: "nfs"}, {Point: "/data", Type: "xfs", Root: "/", Minor: 1}, {Point: "/bound", Type: "xfs", Root: "/x", Minor: 1},
@@ -37,11 +38,11 @@ func (n *node) give(script string) {
 		`; [ "$(id -u)" != 0 ] || chown -hR 54321 data srv wal web bound opt var`)
 }
 
-func (n *node) storage(g Group) *Storage {
+func (n *node) storage(g drift.Group) *Storage {
 	return n.Storage(n.site, g, []string{"/web"}, func() bool { return true })
 }
 
-func subjects(found []Difference) string {
+func subjects(found []drift.Difference) string {
 	var list []string
 	for _, d := range found {
 		list = append(list, d.Subject)
@@ -210,8 +211,8 @@ func TestFileNamedOnStorage(t *testing.T) {
 	}
 }
 
-func alarms(found []Difference) []Difference {
-	return slices.DeleteFunc(found, func(d Difference) bool { return d.Weight == Note })
+func alarms(found []drift.Difference) []drift.Difference {
+	return slices.DeleteFunc(found, func(d drift.Difference) bool { return d.Weight == drift.Note })
 }
 
 // Both nodes had a locale archive, but only the holder's had the locale of a database.
@@ -273,7 +274,7 @@ func TestLinksAreFollowedWithoutProcesses(t *testing.T) {
 		n, g := withStorage(t)
 		n.Mounts = func() ([]mtab.Mount, error) { return nil, os.ErrInvalid }
 		n.give("mkdir -p data/trans net; page ." + c.file + "; ln -s " + c.file + " ." + c.link)
-		if g.Applications[0].Running = (Running{Users: []uint32{n.users["shop"]}}); c.root {
+		if g.Applications[0].Running = (drift.Running{Users: []uint32{n.users["shop"]}}); c.root {
 			n.sh("chown 0 ." + c.file)
 			g.Applications[0].Running.Users = []uint32{0}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -18,13 +19,13 @@ type verdict struct {
 
 // SyntaxErrors finds the files that their shell refuses, among scripts and what they read or call. It starts a shell only
 // for a text that is new.
-func (l *Look) SyntaxErrors(ctx context.Context, scripts []string) (found []Difference) {
+func (l *Look) SyntaxErrors(ctx context.Context, scripts []string) (found []drift.Difference) {
 	l.walkScripts(scripts, func(path, shell string, _ *shellscript.Script) {
-		if shell == "" || slices.ContainsFunc(found, func(d Difference) bool { return d.Subject == path }) {
+		if shell == "" || slices.ContainsFunc(found, func(d drift.Difference) bool { return d.Subject == path }) {
 			return
 		}
 		if fault := l.syntax(ctx, path, parse{shell, l.content(l.at(path)).whole}); fault != "" {
-			found = append(found, Difference{Subject: path, Fault: fault, Weight: Likely})
+			found = append(found, drift.Difference{Subject: path, Fault: fault, Weight: drift.Likely})
 		}
 	})
 	return found

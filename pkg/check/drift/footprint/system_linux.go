@@ -10,13 +10,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 )
 
 func mounts() ([]mtab.Mount, error) { return mtab.Read("self") }
 
-func measure(device string) (d Disk, number string, ok bool) {
+func measure(device string) (d drift.Disk, number string, ok bool) {
 	var st unix.Stat_t
 	if unix.Stat(ondisk.DevicePath(device), &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
 		return d, "", false
@@ -34,7 +35,7 @@ func measure(device string) (d Disk, number string, ok bool) {
 	if sector < 0 { // a partition has the queue of its disk
 		sector = read("../queue/logical_block_size")
 	}
-	return Disk{Device: device, Bytes: sectors * 512, Sector: int(sector), ReadOnly: read("ro") == 1}, number, sectors >= 0
+	return drift.Disk{Device: device, Bytes: sectors * 512, Sector: int(sector), ReadOnly: read("ro") == 1}, number, sectors >= 0
 }
 
 // identify names only the file systems that are known by their UUID.

@@ -25,7 +25,7 @@ func (l *Look) texts(q drift.ToRead) map[string]drift.Text {
 		if !filepath.IsAbs(path) {
 			continue
 		}
-		switch e, form := l.at(path), l.describe(path, Config).Form; {
+		switch e, form := l.at(path), l.describe(path, drift.Config).Form; {
 		case form == formMissing:
 			out[path] = drift.Text{Public: true}
 		case form != formText && form != formEmpty:

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
@@ -74,7 +75,7 @@ func (l *Look) walkScripts(scripts []string, visit func(path, shell string, s *s
 }
 
 // unwatched adds what the scripts name that no watched start has run.
-func (d *describer) unwatched(ctx context.Context, a *Application) {
+func (d *describer) unwatched(ctx context.Context, a *drift.Application) {
 	scripts := slices.DeleteFunc(slices.Clone(a.Scripts), func(path string) bool { return path == a.Start && !a.Started.IsZero() })
 	d.walkScripts(scripts, func(path, _ string, s *shellscript.Script) {
 		if s.Partly && a.Started.IsZero() && len(a.Declared) == 0 {
@@ -83,7 +84,7 @@ func (d *describer) unwatched(ctx context.Context, a *Application) {
 		for _, name := range s.Sources {
 			if file := shellscript.At(path, name); d.isOwnScript(file) {
 				d.sourced[file] = true
-				d.add(ctx, file, Config, "", func(*File) {})
+				d.add(ctx, file, drift.Config, "", func(*drift.File) {})
 			}
 		}
 		for _, name := range s.Runs {
@@ -101,7 +102,7 @@ func (d *describer) unwatched(ctx context.Context, a *Application) {
 }
 
 // program adds a path if it leads to a program that somebody has installed on this node.
-func (d *describer) program(ctx context.Context, a *Application, path string) {
+func (d *describer) program(ctx context.Context, a *drift.Application, path string) {
 	e := d.at(path)
 	if d.comparable(e) && !shellscript.Fleeting(e.real) && !d.selfMade(a, path) && (shellscript.HasScriptName(path) || e.mode&0o111 != 0 && d.content(e).runnable) {
 		d.input(ctx, a, path, "")

@@ -2,6 +2,8 @@ package footprint
 
 import (
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // The program that a start script runs was missing on the standby, and nothing noticed that before the takeover.
@@ -31,10 +33,10 @@ su - shop -c "/home/shop/up.ksh now"
 			}
 			n.sh("chmod -R 755 opt home tmp var/lib")
 		}
-		g := Group{Applications: []Application{{Scripts: []string{"/opt/start"}, Commands: []string{"/opt/shop/worker", "-n"}}}}
+		g := drift.Group{Applications: []drift.Application{{Scripts: []string{"/opt/start"}, Commands: []string{"/opt/shop/worker", "-n"}}}}
 		standby.sh("rm ." + path)
 		found := standby.compare(holder, g)
-		if needed && (len(found) != 1 || found[0].String() != path+" is missing" || found[0].Weight != Likely) || !needed && len(found) > 0 {
+		if needed && (len(found) != 1 || found[0].String() != path+" is missing" || found[0].Weight != drift.Likely) || !needed && len(found) > 0 {
 			t.Errorf("without %s: %v", path, found)
 		}
 	}

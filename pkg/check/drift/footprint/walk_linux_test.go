@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 )
 
 // Each component of a path that is followed costs a copy of that path.
@@ -57,7 +59,7 @@ func TestRenamedDirectoryCountsAsWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &comparison{Look: &Look{m: &Machine{Root: root}, seen: map[string]*entry{}}}
-	here := File{Path: "/etc/app.conf", Form: formText}
+	here := drift.File{Path: "/etc/app.conf", Form: formText}
 	if d, dir := c.unequal(here, here), c.at("/etc"); d.Written < dir.changed || c.at(here.Path).moved != dir.changed {
 		t.Errorf("written at %d, and renamed at %d", d.Written, dir.changed)
 	}

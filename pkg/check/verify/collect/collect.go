@@ -21,7 +21,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/check/verify"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr/selinux"
+	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
 	"github.com/holdfast-ha/holdfast/pkg/platform/users"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -235,7 +235,7 @@ func collectFiles(ctx context.Context, l *looker) error {
 	for p, f := range m {
 		if f.Kind == "directory" {
 			f.Mounted = mounted[realPoint(p, mounted)]
-			f.Unlabelled = f.Mounted && selinux.Unlabelled(p)
+			f.Unlabelled = f.Mounted && fileattr.Unlabelled(p)
 			m[p] = f
 		}
 		if f.Kind == "file" {

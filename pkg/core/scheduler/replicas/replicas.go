@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/record"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Fitness says whether a node's copy and standby could take the group. It says nothing about the node itself.
@@ -227,7 +227,7 @@ func WayOut(v *state.State, g *state.Group, node string) string {
 func Advice(v *state.State, groups []*state.Group) string {
 	for _, g := range groups {
 		if s := Stands(v, g.Name); s != nil {
-			return record.Then(s.Sentence)
+			return phrase.Then(s.Sentence)
 		}
 	}
 	return ""

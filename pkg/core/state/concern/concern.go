@@ -12,7 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/objection"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Concern is one known failure. Its texts contain no ages or counters, because every change to them costs a log
@@ -104,7 +104,7 @@ func Tidy(list []Concern) []Concern {
 		c := &out[i]
 		for _, text := range []*string{&c.Code, &c.Class, &c.Object, &c.Group, &c.What, &c.Why, &c.Advice, &c.Command} {
 			// Invalid UTF-8 would not survive JSON: the sender would never find its text in the log, and send it for ever.
-			*text = shorten.Middle(strings.ToValidUTF8(*text, ""), maxText)
+			*text = phrase.ShortenMiddle(strings.ToValidUTF8(*text, ""), maxText)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Concern) int {

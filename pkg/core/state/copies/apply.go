@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Events of copies.
@@ -149,7 +149,7 @@ func (s *Set) stale(c *Stale, from Sender, f Facts) Outcome {
 	}
 	o := Outcome{Set: s.edit()}
 	o.Set.Version++ // also if the node was out: a Current may be on its way
-	o.leave(f.Group.Name, c.Node, Departure{At: f.At, Cause: Behind, Sentence: shorten.Middle(c.Sentence, maxSentence)})
+	o.leave(f.Group.Name, c.Node, Departure{At: f.At, Cause: Behind, Sentence: phrase.ShortenMiddle(c.Sentence, maxSentence)})
 	return o
 }
 
@@ -225,7 +225,7 @@ func (s *Set) keep(c *Keep, node string, f Facts) Outcome {
 	o := Outcome{Set: s.edit()}
 	o.Set.Kept = with(s.Kept, node)
 	if !s.IsKept(node) {
-		o.tell(EventStandbyFailed, node, "the copy of group %s on node %s is kept%s", f.Group.Name, node, colon(shorten.Middle(c.Sentence, maxSentence)))
+		o.tell(EventStandbyFailed, node, "the copy of group %s on node %s is kept%s", f.Group.Name, node, colon(phrase.ShortenMiddle(c.Sentence, maxSentence)))
 	}
 	return o
 }
@@ -245,7 +245,7 @@ func (s *Set) report(r Standby, from Sender, f Facts) Outcome {
 	case from.Applied != 0 && from.Applied < s.Reported[node].Index:
 		return refuse("the report on the standby of group %s on node %s was overtaken", f.Group.Name, node)
 	}
-	r.Sentence = shorten.Middle(r.Sentence, maxSentence)
+	r.Sentence = phrase.ShortenMiddle(r.Sentence, maxSentence)
 	o := Outcome{Set: s.edit()}
 	at := f.Stamp
 	if s.Standbys[node].State == r.State {

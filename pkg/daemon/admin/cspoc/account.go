@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/account"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Cluster-wide users and user groups. A file on shared storage is owned by a numeric ID, not by a name, so a user must
@@ -635,7 +635,7 @@ func (ops *Operations) changeAccount(q accountAsk) api.RemoteResult {
 	if len(r.Accounts) > 0 {
 		detail = strings.TrimSpace(r.Accounts[0].State + " " + r.Accounts[0].Detail + " " + detail)
 	}
-	ops.auditRemote(q.Who, text.Bounded(q.Wanted.String(), 400), string(r.State), detail, time.Since(began))
+	ops.auditRemote(q.Who, redact.Bounded(q.Wanted.String(), 400), string(r.State), detail, time.Since(began))
 	return r
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -55,7 +56,7 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 	}
 	want := r.Collection
 	if want.Source != "" && def.Node(want.Source) == nil {
-		return nothing(api.CodeNotFound, "no node %q; there are: %s", want.Source, text.ListOr(def.ServingNodes(), "none"))
+		return nothing(api.CodeNotFound, "no node %q; there are: %s", want.Source, phrase.ListOr(def.ServingNodes(), "none"))
 	}
 	var list []*cluster.FileCollection
 	concerned := map[string]bool{}
@@ -93,7 +94,7 @@ func (ops *Operations) planCollections(def *cluster.Definition, who api.Caller, 
 	if want.CompareOnly {
 		word = "compare"
 	}
-	what := word + " file_collection " + text.Bounded(strings.Join(want.Names, ","), 200)
+	what := word + " file_collection " + redact.Bounded(strings.Join(want.Names, ","), 200)
 	if want.Group != "" {
 		what = word + " differences " + want.Group
 	}
@@ -281,7 +282,7 @@ func settleFiles(r *api.RemoteResult) {
 				bad = append(bad, f.Path+" "+f.State+": "+f.Detail)
 			}
 		}
-		r.Detail = text.Bounded(strings.Join(bad, "; "), 1000)
+		r.Detail = redact.Bounded(strings.Join(bad, "; "), 1000)
 	default:
 		r.State, r.Exit = api.RemoteDone, 0
 	}
@@ -332,6 +333,6 @@ func (ops *Operations) byItself(ctx context.Context, name string) {
 	ops.auto[name] = wrong
 	ops.mu.Unlock()
 	if wrong != before && wrong != "" && !anyChange(&op) {
-		ops.tell("the file collection " + name + " is not in step: " + text.Bounded(wrong, 350))
+		ops.tell("the file collection " + name + " is not in step: " + redact.Bounded(wrong, 350))
 	}
 }

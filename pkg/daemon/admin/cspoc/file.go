@@ -16,11 +16,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc/replace"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // This node's part in the copy of a file. A copy changes only what was compared: for a collection the content, the mode
@@ -68,7 +67,7 @@ func (ops *Operations) auditFile(who api.Caller, what string, r *api.FileResult,
 }
 
 // collected checks that this node may send or receive the file, and opens it.
-func (ops *Operations) collected(ctx context.Context, q fileAsk) (*replace.File, error) {
+func (ops *Operations) collected(ctx context.Context, q fileAsk) (*replacement, error) {
 	def := ops.definitionAt(ctx, q.Version)
 	var c *cluster.FileCollection
 	if def != nil {
@@ -85,7 +84,7 @@ func (ops *Operations) collected(ctx context.Context, q fileAsk) (*replace.File,
 }
 
 // openSafely opens a file that only root can exchange, and that is not one of Holdfast's own.
-func (ops *Operations) openSafely(name string) (*replace.File, error) {
+func (ops *Operations) openSafely(name string) (*replacement, error) {
 	dir, err := ops.inside(filepath.Dir(name))
 	if err != nil {
 		return nil, errors.New("its directory is not safe: " + executor.WhyUnsafe(err))
@@ -98,7 +97,7 @@ func (ops *Operations) openSafely(name string) (*replace.File, error) {
 			}
 		}
 	}
-	return replace.Open(path)
+	return openReplacement(path)
 }
 
 func withoutLinks(path string) string {
@@ -109,7 +108,7 @@ func withoutLinks(path string) string {
 }
 
 // readCollected reads the winning copy.
-func readCollected(f *replace.File, noContent bool) (content []byte, facts fileFacts, err error) {
+func readCollected(f *replacement, noContent bool) (content []byte, facts fileFacts, err error) {
 	switch {
 	case !f.Exists:
 		return nil, facts, errors.New("the file is missing there, so the other nodes keep theirs")
@@ -134,7 +133,7 @@ func digestOf(content []byte) string {
 }
 
 // asCompared refuses a group's file that is not the one whose difference is known.
-func (ops *Operations) asCompared(q fileAsk, f *replace.File) error {
+func (ops *Operations) asCompared(q fileAsk, f *replacement) error {
 	if q.Group == "" {
 		return nil
 	}
@@ -153,7 +152,7 @@ type fileChange struct {
 	words           string
 }
 
-func changeOf(q *fileAsk, f *replace.File) (c fileChange, err error) {
+func changeOf(q *fileAsk, f *replacement) (c fileChange, err error) {
 	if c.here = factsOf(f); !f.Exists {
 		if q.NoContent {
 			return c, errors.New("it is missing here")
@@ -207,7 +206,7 @@ func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	if err != nil {
 		return result(api.FileRefused, err.Error())
 	}
-	content, store := f.Content(), replace.Store(ops.backups)
+	content, store := f.Content(), formerStore(ops.backups)
 	if c.content {
 		content = bytes.NewReader(q.Content)
 	}
@@ -221,12 +220,12 @@ func (ops *Operations) putFile(ctx context.Context, q fileAsk) api.FileResult {
 	} else if f.Exists {
 		r = result(api.FileReplaced, c.words+"; the former copy is "+store.ContentOf(f.Path))
 	}
-	r.Undo = "clmgr restore file " + shellquote.IfNeeded(q.Path) + " NODE=" + ops.Name()
+	r.Undo = "clmgr restore file " + shellwords.QuoteIfNeeded(q.Path) + " NODE=" + ops.Name()
 	return r
 }
 
 // attributesAfter returns those that the file will have, or says why the change would do harm.
-func (ops *Operations) attributesAfter(q *fileAsk, f *replace.File, c *fileChange) (fileattr.Attributes, error) {
+func (ops *Operations) attributesAfter(q *fileAsk, f *replacement, c *fileChange) (fileattr.Attributes, error) {
 	next := f.Attributes
 	if f.Obstacle != "" {
 		return next, fmt.Errorf("%s. Change it by hand", f.Obstacle)

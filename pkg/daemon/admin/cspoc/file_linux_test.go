@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc/replace"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
@@ -46,7 +45,7 @@ func (w *copyRig) must(err error) {
 
 func (w *copyRig) attributes(node string) fileattr.Attributes {
 	w.t.Helper()
-	f, err := replace.Open(w.path(node))
+	f, err := openReplacement(w.path(node))
 	w.must(err)
 	defer f.Close()
 	return f.Attributes
@@ -109,7 +108,7 @@ func TestCopyKeepsAttributesAndCanBeUndone(t *testing.T) {
 		if w.read("b", "etc/f") != "new" || !after.Equal(&before) || r.Undo != "clmgr restore file /etc/f NODE=b" {
 			w.t.Fatalf("%+v: %+v became %+v", r, before, after)
 		}
-		kept, _ := os.Stat(replace.Store(w.all["b"].backups).ContentOf(w.path("b")))
+		kept, _ := os.Stat(formerStore(w.all["b"].backups).ContentOf(w.path("b")))
 		if beside, _ := os.ReadDir(filepath.Dir(w.path("b"))); len(beside) != 1 || kept.Mode() != 0o600 {
 			w.t.Errorf("beside it: %v; the former copy: %v", beside, kept.Mode())
 		}
@@ -240,7 +239,7 @@ func TestRestoreNeedsItsOwnRecord(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	w.sync(api.CollectionSync{})
-	w.must(os.WriteFile(replace.Store(w.all["b"].backups).ContentOf(w.path("b")), []byte("of an older daemon"), 0o600))
+	w.must(os.WriteFile(formerStore(w.all["b"].backups).ContentOf(w.path("b")), []byte("of an older daemon"), 0o600))
 	if r := w.restore(); !strings.Contains(r.Detail, "by hand") || w.read("b", "etc/f") != "new" {
 		t.Errorf("%+v", r)
 	}

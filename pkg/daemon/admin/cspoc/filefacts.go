@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc/replace"
 	"github.com/holdfast-ha/holdfast/pkg/platform/fileattr"
 	"github.com/holdfast-ha/holdfast/pkg/platform/users"
 )
@@ -33,7 +32,7 @@ type fileFacts struct {
 }
 
 // factsOf leaves the digest out.
-func factsOf(f *replace.File) fileFacts {
+func factsOf(f *replacement) fileFacts {
 	facts := fileFacts{Whole: true, Size: f.Size, Mode: f.Mode & 0o777, List: f.List, AIXList: f.AIXList != "", Shut: isShut(filepath.Dir(f.Path)),
 		Owner: accountName(users.User, int(f.UID)), Group: accountName(users.Group, int(f.GID))}
 	for i := 0; f.List != nil && i < len(f.List.Named); i++ {

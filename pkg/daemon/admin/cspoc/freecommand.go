@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Free commands (clcmd, cl_nodecmd). A node first agrees to the command, which has no side effects and identifies the
@@ -123,9 +123,9 @@ func (ops *Operations) awaitRun(ctx context.Context, op *remoteOp, node, method 
 
 // take copies a node's answer into the result, enforcing the size limits.
 func take(to, from *api.RemoteResult) {
-	to.State, to.Exit, to.Detail = from.State, from.Exit, text.Bounded(from.Detail, 1000)
+	to.State, to.Exit, to.Detail = from.State, from.Exit, redact.Bounded(from.Detail, 1000)
 	to.Output = from.Output[:min(len(from.Output), api.MaxRemoteOutput)]
-	to.Accounts, to.Storage, to.Device = from.Accounts, from.Storage, text.Bounded(from.Device, 1000)
+	to.Accounts, to.Storage, to.Device = from.Accounts, from.Storage, redact.Bounded(from.Device, 1000)
 	to.VolumeGroups = from.VolumeGroups
 }
 

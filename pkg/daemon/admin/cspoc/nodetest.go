@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -41,7 +41,7 @@ type testAsk struct {
 
 // testWords describes a test for the records.
 func testWords(t *api.NodeTest) string {
-	return strings.TrimSpace("test " + string(t.Action) + " " + api.Printable(text.Bounded(t.Object, 64)))
+	return strings.TrimSpace("test " + string(t.Action) + " " + api.Printable(redact.Bounded(t.Object, 64)))
 }
 
 // quietTest reports whether the test is omitted from the history.

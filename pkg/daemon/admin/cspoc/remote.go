@@ -25,7 +25,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/resource/account"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Operations on several nodes (C-SPOC). The node that receives a request sends it to the affected nodes in parallel,
@@ -387,7 +388,7 @@ func (ops *Operations) Follow(ctx context.Context, who api.Caller, q api.RemoteQ
 func (ops *Operations) plan(def *cluster.Definition, who api.Caller, r api.RemoteRequest) (string, []string, func(context.Context, *remoteOp), error) {
 	for _, n := range r.Nodes {
 		if def.Node(n) == nil {
-			return "", nil, nil, api.Errorf(api.CodeNotFound, "no node %q; there are: %s; nothing was done", n, text.ListOr(def.ServingNodes(), "none"))
+			return "", nil, nil, api.Errorf(api.CodeNotFound, "no node %q; there are: %s; nothing was done", n, phrase.ListOr(def.ServingNodes(), "none"))
 		}
 	}
 	if err := member.RefuseWitness(def, "runs no commands, and has none of the cluster's files, users and disks", r.Nodes...); err != nil {
@@ -506,7 +507,7 @@ func (ops *Operations) auditRemote(who api.Caller, what, result, detail string, 
 	ops.audit().LogAttrs(context.Background(), slog.LevelInfo, "audit",
 		slog.String("user", who.String()), slog.Int("uid", who.UID), slog.String("role", string(who.Role)),
 		slog.String("call", "operation on node "+ops.Name()), slog.String("what", what), slog.String("result", result),
-		slog.String("detail", text.Bounded(api.Printable(detail), 500)), slog.Uint64("index", 0), slog.Duration("took", took))
+		slog.String("detail", redact.Bounded(api.Printable(detail), 500)), slog.Uint64("index", 0), slog.Duration("took", took))
 }
 
 func anyChange(s *api.RemoteOperation) bool {
@@ -540,12 +541,12 @@ func summary(s *api.RemoteOperation, request api.RemoteRequest) string {
 			}
 		}
 	}
-	sentence := fmt.Sprintf("%s by %s on %d nodes: done", text.Bounded(what, 150), s.By, len(s.Nodes))
+	sentence := fmt.Sprintf("%s by %s on %d nodes: done", redact.Bounded(what, 150), s.By, len(s.Nodes))
 	if len(bad) > 0 {
-		sentence = fmt.Sprintf("%s by %s on %d nodes: not done on %s", text.Bounded(what, 150), s.By, len(s.Nodes), text.Bounded(strings.Join(bad, ", "), 250))
+		sentence = fmt.Sprintf("%s by %s on %d nodes: not done on %s", redact.Bounded(what, 150), s.By, len(s.Nodes), redact.Bounded(strings.Join(bad, ", "), 250))
 	}
 	if len(replaced) > 0 { // somebody may have edited the wrong copy
-		sentence += "; it replaced " + text.Bounded(strings.Join(replaced, ", "), 150) + ", and kept the former content in filebackup"
+		sentence += "; it replaced " + redact.Bounded(strings.Join(replaced, ", "), 150) + ", and kept the former content in filebackup"
 	}
 	return sentence
 }
@@ -562,10 +563,10 @@ func recordText(s *api.RemoteOperation) string {
 		if r.State != api.RemoteDone {
 			word = " FAIL"
 		}
-		fmt.Fprintf(&b, "%s %s %s: rc=%d %s%s %.1f s %s\n", stamp, s.ID, r.Node, r.Exit, r.State, word, r.Seconds, api.Printable(text.Bounded(r.Detail, 500)))
+		fmt.Fprintf(&b, "%s %s %s: rc=%d %s%s %.1f s %s\n", stamp, s.ID, r.Node, r.Exit, r.State, word, r.Seconds, api.Printable(redact.Bounded(r.Detail, 500)))
 		for _, f := range r.Files {
 			if f.State != api.FileSame {
-				fmt.Fprintf(&b, "%s %s %s: %s %s %s\n", stamp, s.ID, r.Node, api.Printable(f.Path), f.State, api.Printable(text.Bounded(f.Detail, 300)))
+				fmt.Fprintf(&b, "%s %s %s: %s %s %s\n", stamp, s.ID, r.Node, api.Printable(f.Path), f.State, api.Printable(redact.Bounded(f.Detail, 300)))
 			}
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc/replace"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -538,7 +537,7 @@ func TestOversizedPreviousCopy(t *testing.T) {
 	large := strings.Repeat("x", cluster.MaxCollectionFile+1)
 	w.write("b", "etc/f", large, 0o644)
 	w.write("c", "etc/f", "", 0o644)
-	if err := os.Truncate(filepath.Join(w.dirs["c"], "etc/f"), replace.MaxKept+1); err != nil { // a sparse file
+	if err := os.Truncate(filepath.Join(w.dirs["c"], "etc/f"), MaxKept+1); err != nil { // a sparse file
 		t.Fatal(err)
 	}
 	op := w.do("a", collectionRequest("large", ""))
@@ -552,7 +551,7 @@ func TestOversizedPreviousCopy(t *testing.T) {
 	if b, err := os.ReadFile(kept[0]); err != nil || string(b) != large {
 		t.Errorf("the former copy: %d bytes, %v", len(b), err)
 	}
-	if info, err := os.Stat(filepath.Join(w.dirs["c"], "etc/f")); err != nil || info.Size() != replace.MaxKept+1 {
+	if info, err := os.Stat(filepath.Join(w.dirs["c"], "etc/f")); err != nil || info.Size() != MaxKept+1 {
 		t.Errorf("%v, %v", info, err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc/replace"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -51,7 +50,7 @@ func (ops *Operations) restoreFile(path string) api.FileResult {
 		return api.FileResult{Path: path, State: api.FileRefused, Detail: err.Error()}
 	}
 	defer f.Close()
-	done, err := replace.Store(ops.backups).Restore(f)
+	done, err := formerStore(ops.backups).Restore(f)
 	r := api.FileResult{Path: path, State: api.FileReplaced, Detail: "it is as it was before the last sync"}
 	switch {
 	case err != nil:

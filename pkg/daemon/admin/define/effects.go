@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/reconfig"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/timings"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // The effects of a definition change on running groups are computed by the same function that the nodes use (package
-// rework).
+// reconfig).
 
 // effectsOf describes a definition's effects on running groups, and which of them interrupt a service.
 func effectsOf(view *state.State, d *cluster.Definition) (effects []string, stops []api.Stop) {
@@ -56,8 +56,8 @@ func effectsOf(view *state.State, d *cluster.Definition) (effects []string, stop
 			tells("the groups %s then run in different sites; one stops and follows the others as soon as it can", strings.Join(x.SameSite, ", "))
 		}
 	}
-	was, err1 := timings.Of(old)
-	is, err2 := timings.Of(d)
+	was, err1 := member.TimingsOf(old)
+	is, err2 := member.TimingsOf(d)
 	if err1 == nil && err2 == nil && was != is {
 		tells("each node changes to the new timings, by which its lease lasts %v; groups keep running", is.Soft)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/verify"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // agentsLimit is the timeout for checking this node's agents and systemd, in parallel with the rest of an inspection.
@@ -48,7 +48,7 @@ func addAgentFindings(f *verify.Facts, found []readiness.Finding) {
 		default:
 			fix := x.Advice
 			if fix != "" {
-				fix = strings.ToLower(fix[:1]) + fix[1:] + text.Colon(x.Command)
+				fix = strings.ToLower(fix[:1]) + fix[1:] + phrase.Colon(x.Command)
 			}
 			f.Agents = append(f.Agents, verify.AgentFinding{Check: x.Check(), Application: x.Resource.Name, Saw: x.Why, Fix: fix,
 				Doubtful: x.Kind == readiness.Doubtful, Routes: x.Resource.Routes})

@@ -30,8 +30,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Support archives: `clmgr manage logs collect`. Each node builds its own archive, so that secrets are removed before
@@ -63,7 +63,7 @@ func (ins *Inspection) CollectLogs(ctx context.Context, r api.LogsRequest) (api.
 		return ins.host.logsPart(ctx, ins, r)
 	}
 	if ins.View().Node(r.Node) == nil {
-		return api.LogsPart{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, text.ListOr(ins.View().NodeNames(), "none"))
+		return api.LogsPart{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, phrase.ListOr(ins.View().NodeNames(), "none"))
 	}
 	out, err := member.Ask[logsReply](ctx, ins.Member, r.Node, rpcLogs, r)
 	if err != nil {
@@ -174,9 +174,9 @@ func (h *Host) makeLogs(ctx context.Context, m *Inspection, d *logCollection, id
 // A bundle is an archive under construction.
 type bundle struct {
 	tar   *tar.Writer
-	scrub *scrub.Scrubber
+	scrub *redact.Scrubber
 	// These hide the lines of applications' private files.
-	inLogs, inJSON *scrub.Scrubber
+	inLogs, inJSON *redact.Scrubber
 	left           int64
 	index          api.LogsIndex
 	now            time.Time
@@ -186,7 +186,7 @@ type bundle struct {
 func (h *Host) bundle(ctx context.Context, m *Inspection, w io.Writer) error {
 	z := gzip.NewWriter(w)
 	now := time.Now()
-	b := &bundle{tar: tar.NewWriter(z), scrub: scrub.New(h.secrets(m)), left: api.MaxLogs, now: now,
+	b := &bundle{tar: tar.NewWriter(z), scrub: redact.NewScrubber(h.secrets(m)), left: api.MaxLogs, now: now,
 		index: api.LogsIndex{Node: h.nameIn(m), Made: now.UTC().Format(time.RFC3339Nano), Version: h.Version, System: runtime.GOOS + "/" + runtime.GOARCH,
 			Entries: []api.LogsEntry{}, LeftOut: []string{
 				"the identity (keys and certificates), the log's own files and the repository volume are not read",
@@ -259,7 +259,7 @@ func (h *Host) secrets(m *Inspection) []string {
 
 // secretsOf returns the arguments and parameters that logs lose. Paths stay, because a log is of little use without them.
 func secretsOf(d *cluster.Definition) []string {
-	return append(d.Secrets(), slices.DeleteFunc(scrub.Distinct(d.PrivateValues()), filepath.IsAbs)...)
+	return append(d.Secrets(), slices.DeleteFunc(redact.Distinct(d.PrivateValues()), filepath.IsAbs)...)
 }
 
 // keyLines returns the lines of the private keys in a PEM text.

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 const rpcGroupLog = "group-log"
@@ -41,12 +41,12 @@ func (ins *Inspection) GroupLog(ctx context.Context, _ api.Caller, q api.GroupLo
 
 func (ins *Inspection) groupLogHere(ctx context.Context, _, group string) (api.GroupLog, error) {
 	private, _ := ins.privateLines(ctx) // an administrator needs the log most when something is broken
-	out, dir, masks := api.GroupLog{Files: []api.LogEnd{}}, ins.host.Node.LogDir, scrub.New(slices.Concat(ins.host.secrets(ins), private))
+	out, dir, masks := api.GroupLog{Files: []api.LogEnd{}}, ins.host.Node.LogDir, redact.NewScrubber(slices.Concat(ins.host.secrets(ins), private))
 	add := func(path string, wanted func(line string) bool) {
 		lines := slices.DeleteFunc(lastLines(path, masks), func(l string) bool { return !wanted(l) })
 		lines = lines[max(0, len(lines)-groupLogLines):]
 		for i, l := range lines {
-			lines[i] = shorten.Middle(l, groupLogWidth)
+			lines[i] = phrase.ShortenMiddle(l, groupLogWidth)
 		}
 		if len(lines) > 0 && len(out.Files) < groupLogFiles {
 			out.Files = append(out.Files, api.LogEnd{Path: path, Lines: lines})
@@ -63,7 +63,7 @@ func (ins *Inspection) groupLogHere(ctx context.Context, _, group string) (api.G
 }
 
 // lastLines returns the whole lines at the end of a file. A secret in a line that was cut could not be recognised.
-func lastLines(path string, masks *scrub.Scrubber) []string {
+func lastLines(path string, masks *redact.Scrubber) []string {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil

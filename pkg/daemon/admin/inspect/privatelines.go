@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // A program may print a line of its settings. If not every user may read that file, the line is a secret in any form.
@@ -33,7 +33,7 @@ func (b *bundle) hideLines(lines []string) {
 			quoted = append(quoted, string(q[1:len(q)-1]))
 		}
 	}
-	b.inLogs, b.inJSON = scrub.New(slices.Concat(lines, quoted)), scrub.New(quoted)
+	b.inLogs, b.inJSON = redact.NewScrubber(slices.Concat(lines, quoted)), redact.NewScrubber(quoted)
 }
 
 func (b *bundle) withoutPrivateLines(name string, text []byte) []byte {

@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/failover/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/timings"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/wire"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/fenceagent"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify"
@@ -30,7 +29,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -137,7 +136,7 @@ func (ins *Inspection) verifyInput(r api.VerifyRequest) (*verify.Input, subject,
 	for _, p := range append(d.Validate(), d.EdgeAddresses(ins.View().Definition)...) {
 		in.Faults = append(in.Faults, api.Fault{Key: p.Path, Message: p.Sentence()})
 	}
-	if p, err := timings.Of(d); err == nil {
+	if p, err := member.TimingsOf(d); err == nil {
 		in.Params = p
 	}
 	in.Definition = d
@@ -537,7 +536,7 @@ func (ins *Inspection) runMethods(ctx context.Context, d *cluster.Definition, on
 		}
 		out := ins.needs.Run(ctx, executor.Command{Scope: executor.Scope{Kind: "verify", Name: x.Name}, Op: "verify", Path: x.File,
 			Env: []string{"HOLDFAST_NODE=" + ins.Name(), "HOLDFAST_CLUSTER=" + d.Name, "HOLDFAST_METHOD=" + x.Name}, Timeout: x.Timeout, Unrecorded: true})
-		run := verify.MethodRun{Exit: out.Exit, Output: text.Bounded(out.Output, maxOutput), Took: out.Duration}
+		run := verify.MethodRun{Exit: out.Exit, Output: redact.Bounded(out.Output, maxOutput), Took: out.Duration}
 		if out.Err != nil && out.Exit <= 0 {
 			run.Error = out.Err.Error()
 		}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
-	"github.com/holdfast-ha/holdfast/pkg/check/health/advice"
 )
 
 // All that this node advises passes through this file on its way to a client.
@@ -20,7 +19,7 @@ func (o *Operations) Advise(s *api.Status) {
 	view := o.View()
 	for i := range s.Problems {
 		command := s.Problems[i].Command
-		if _, ok := advice.Request(command); !ok || len(asked) == mostOffers || slices.Contains(asked, command) {
+		if _, ok := health.AdvisedRequest(command); !ok || len(asked) == mostOffers || slices.Contains(asked, command) {
 			continue
 		}
 		asked = append(asked, command)
@@ -40,14 +39,14 @@ func (o *Operations) Advise(s *api.Status) {
 // AdviseIn does the same for the commands in an explanation.
 func (o *Operations) AdviseIn(e *api.Explanation) {
 	for i, sentence := range e.Sentences {
-		offer := o.offerFor(o.View(), advice.Within(sentence))
+		offer := o.offerFor(o.View(), health.CommandWithin(sentence))
 		e.Sentences[i] += cmp.Or(offer.Caveat(), offer.Harm())
 	}
 }
 
 // withFirstStep completes a refusal whose own advice needs another step first.
 func (o *Operations) withFirstStep(refusal string) string {
-	if command := advice.Within(refusal); command != "" {
+	if command := health.CommandWithin(refusal); command != "" {
 		if offer := o.offerFor(o.View(), command); offer.First != "" {
 			return refusal + offer.Caveat()
 		}

@@ -23,7 +23,7 @@
 // can fail after the gate: the adoption at a first start, a standby's catching up before a move, the lock of a rolling
 // update, and the commit. Changes of the definition have their checks in pkg/daemon/admin/define.
 //
-// Advice is stored as a command line. pkg/check/health/advice reads the request from it, operate/advise.go asks the gate,
+// Advice is stored as a command line. pkg/check/health reads the request from it, operate/advise.go asks the gate,
 // and the status carries the answers as Offers. pkg/check/health then replaces a refused command by the step before it, for
 // every client alike. Without a leader, pkg/daemon/membership/recovery/standstill.go does the same with the checks of a forced
 // configuration.

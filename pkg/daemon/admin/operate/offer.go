@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/check/health/advice"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -45,7 +45,7 @@ func (o *Operations) offerFor(view *state.State, command string) api.Offer {
 
 func (o *Operations) offer(view *state.State, command string, steps int) api.Offer {
 	out := api.Offer{Command: command}
-	r, ok := advice.Request(command)
+	r, ok := health.AdvisedRequest(command)
 	if !ok || view.Definition == nil {
 		return out
 	}

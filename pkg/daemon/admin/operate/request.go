@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // request carries out an operator's request.
@@ -118,9 +118,9 @@ func inOrder(view *state.State, r api.Request) []string {
 		return r.Groups
 	}
 	if r.Op == api.OpOffline {
-		return scheduler.InOrder(view.Definition, followersFirst(view.Definition, r.Groups), true)
+		return scheduler.SortByDependencies(view.Definition, followersFirst(view.Definition, r.Groups), true)
 	}
-	return scheduler.InOrder(view.Definition, r.Groups, false)
+	return scheduler.SortByDependencies(view.Definition, r.Groups, false)
 }
 
 // heard returns why an operator may not confirm that a node is down while this node hears it, or "" if the confirmation
@@ -162,12 +162,12 @@ func unknownNames(view *state.State, r api.Request) error {
 	}
 	for _, g := range r.Groups {
 		if view.Definition.Group(g) == nil {
-			return api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", g, text.ListOr(view.GroupNames(), "none"))
+			return api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", g, phrase.ListOr(view.GroupNames(), "none"))
 		}
 	}
 	for _, n := range append(append([]string{}, r.Nodes...), r.Node) {
 		if n != "" && view.Definition.Node(n) == nil {
-			return api.Errorf(api.CodeNotFound, "no node %q; there are: %s", n, text.ListOr(view.NodeNames(), "none"))
+			return api.Errorf(api.CodeNotFound, "no node %q; there are: %s", n, phrase.ListOr(view.NodeNames(), "none"))
 		}
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // commandsOf is like translate, and finds the nodes for a request that names a site. It takes the groups in turn, so
@@ -20,7 +20,7 @@ func commandsOf(view *state.State, r api.Request, now time.Time) (all []*state.C
 	}
 	d := view.Definition
 	if d.Site(r.Site) == nil {
-		return nil, api.Errorf(api.CodeNotFound, "no site %q; there are: %s", r.Site, text.ListOr(d.SiteNames(), "none"))
+		return nil, api.Errorf(api.CodeNotFound, "no site %q; there are: %s", r.Site, phrase.ListOr(d.SiteNames(), "none"))
 	}
 	for _, group := range r.Groups {
 		if d.Group(group).Concurrent() {

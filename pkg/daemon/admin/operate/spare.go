@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/rehearsal"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
@@ -42,7 +42,7 @@ func (o *Operations) spareCopies(view *state.State, r api.Request) (groups []str
 
 // withSpareCopies returns the view as it would be once those standbys are current.
 func (o *Operations) withSpareCopies(view *state.State, r api.Request) *state.State {
-	run := rehearsal.Run{State: view, Now: o.Wall()}
+	run := scheduler.Rehearsal{State: view, Now: o.Wall()}
 	for _, group := range o.spareCopies(view, r) {
 		holder, i := view.Group(group).Holder()
 		run.Apply(state.Command{Copy: &copies.Command{Group: group, Current: &copies.Current{Node: r.Node, Version: view.Group(group).Copies.Version},

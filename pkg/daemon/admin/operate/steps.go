@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/simulate"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/decision"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 )
@@ -60,7 +60,7 @@ func releases(view *state.State, now time.Time, commands []*state.Command, among
 	if err != nil {
 		return nil, view
 	}
-	return slices.DeleteFunc(p.Decisions, func(d simulate.Decision) bool { return d.Op != string(decision.Release) }), p.After
+	return slices.DeleteFunc(p.Decisions, func(d simulate.Decision) bool { return d.Op != string(scheduler.OpRelease) }), p.After
 }
 
 // names reports whether a request itself asks for the stop of a group on a node.

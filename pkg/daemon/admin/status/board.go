@@ -66,7 +66,7 @@ type Wrong struct {
 type Log interface {
 	Leader() (server string, term uint64)
 	Stats() consensus.Stats
-	Stalls() consensus.Stalls
+	Stalls() consensus.StallReport
 }
 
 // Needs lists this package's dependencies on the rest of the daemon.

@@ -6,17 +6,17 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Explain answers api.CallExplain.
 func (bd *Board) Explain(_ context.Context, _ api.Caller, q api.ExplainQuery) (api.Explanation, error) {
 	view := bd.View()
 	if view.Definition == nil || view.Definition.Group(q.Group) == nil {
-		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", q.Group, text.ListOr(view.GroupNames(), "none"))
+		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", q.Group, phrase.ListOr(view.GroupNames(), "none"))
 	}
 	if q.Node != "" && view.Definition.Node(q.Node) == nil {
-		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(view.NodeNames(), "none"))
+		return api.Explanation{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, phrase.ListOr(view.NodeNames(), "none"))
 	}
 	e := bd.explained(view, q.Group)
 	out := api.Explanation{Group: q.Group, Node: q.Node, Sentences: e.Sentences}

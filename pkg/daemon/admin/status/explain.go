@@ -41,7 +41,7 @@ func (bd *Board) explained(view *state.State, group string) scheduler.Explanatio
 }
 
 // countVotes returns the status's quorum in the form that the planner's explanations need.
-func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
+func (bd *Board) countVotes(view *state.State) *scheduler.VoteCount {
 	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.StaleAfter().Seconds()}
 	if at := bd.local.Load().Contact; bd.Term() != nil {
 		c.AgeSeconds = new(0.0)
@@ -49,7 +49,7 @@ func (bd *Board) countVotes(view *state.State) *scheduler.Votes {
 		c.AgeSeconds = new(bd.Wall().Sub(at).Seconds())
 	}
 	q := bd.quorum(view, &c)
-	v := &scheduler.Votes{Have: q.Have, Total: q.Voters, Alive: q.Alive, Bridge: q.Bridge}
+	v := &scheduler.VoteCount{Have: q.Have, Total: q.Voters, Alive: q.Alive, Bridge: q.Bridge}
 	for _, s := range bd.Servers() {
 		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() && !bd.lacksLog(view, node) {
 			v.Nodes = append(v.Nodes, node)

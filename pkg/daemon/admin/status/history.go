@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // historyLog writes the cluster's history to adm/cluster.log in PowerHA's line form, once per event and node, and one
@@ -111,7 +111,7 @@ func historyLine(node string, e state.Event) string {
 	case "EVENT FAILED":
 		status = " 1"
 	}
-	return fmt.Sprintf("%s %s user:notice Holdfast: %s: %s%s # %s\n", e.At.Format(time.Stamp), node, word, subject, status, text.OneLine(e.Sentence))
+	return fmt.Sprintf("%s %s user:notice Holdfast: %s: %s%s # %s\n", e.At.Format(time.Stamp), node, word, subject, status, phrase.OneLine(e.Sentence))
 }
 
 const (

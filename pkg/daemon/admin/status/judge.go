@@ -84,7 +84,7 @@ func concurrentRecovery(def *cluster.ResourceGroup, g *state.Group) *api.Recover
 // and, during an outage, when they will start elsewhere.
 func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now time.Time) {
 	outlook := scheduler.NewOutlook(view, now)
-	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
+	queued := sync.OnceValue(func() map[string]scheduler.RehearsedStart { return scheduler.Queued(view, now) })
 	for i := range groups {
 		g := &groups[i]
 		if g.Wanted == api.GroupOnline && quorum && len(g.OnlineOn()) == 0 {

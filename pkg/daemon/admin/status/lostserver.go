@@ -3,7 +3,7 @@ package status
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/proof"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 )
 
@@ -19,6 +19,6 @@ func waitsAfterServerLoss(view *state.State) bool {
 
 // disksFreeAll reports whether taking the node's disks would free all its groups, as far as is known.
 func disksFreeAll(view *state.State, node string) bool {
-	freed := proof.Takeable(view, node)
+	freed := scheduler.Takeable(view, node)
 	return len(freed) > 0 && len(freed) == len(view.Holds(node, view.Node(node).Incarnation))
 }

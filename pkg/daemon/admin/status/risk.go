@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -100,7 +100,7 @@ func (bd *Board) bridge(view *state.State, q *api.Quorum) string {
 	for i, id := range voters {
 		nodes[i] = member.NodeOf(id)
 	}
-	broken, _ := paths.Separate(view, bd.Concerns.All(view))
+	broken, _ := quality.SeparatePaths(view, bd.Concerns.All(view))
 	return broken.Bridge(view, nodes, q.Needed)
 }
 

@@ -20,7 +20,7 @@ var plannedCauses = []state.Cause{state.CauseOffline, state.CauseMove, state.Cau
 
 // services returns, for each group in a view, whether it serves its clients. The spans have no times yet.
 func services(view *state.State, now time.Time) map[string]api.Span {
-	queued := sync.OnceValue(func() map[string]scheduler.Start { return scheduler.Queued(view, now) })
+	queued := sync.OnceValue(func() map[string]scheduler.RehearsedStart { return scheduler.Queued(view, now) })
 	out := map[string]api.Span{}
 	for i := range view.Definition.ResourceGroups {
 		def := &view.Definition.ResourceGroups[i]

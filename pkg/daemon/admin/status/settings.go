@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Settings answers api.CallSettings.
@@ -15,7 +15,7 @@ func (bd *Board) Settings(_ context.Context, _ api.Caller, q api.SettingsQuery) 
 	view := bd.View()
 	if view.Definition == nil || view.Definition.Group(q.Group) == nil {
 		return api.Settings{}, api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", q.Group,
-			text.ListOr(view.GroupNames(), "none"))
+			phrase.ListOr(view.GroupNames(), "none"))
 	}
 	return settingsOf(view.Definition, q.Group)
 }

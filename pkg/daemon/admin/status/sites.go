@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
@@ -53,7 +53,7 @@ func (bd *Board) answerForSites(s *api.Status, view *state.State, fates map[stri
 			voters = append(voters, siteloss.Voter{Name: node, Answers: view.Node(node).Alive() && !bd.lacksLog(view, node)})
 		}
 	}
-	broken, _ := paths.Separate(view, bd.Concerns.All(view))
+	broken, _ := quality.SeparatePaths(view, bd.Concerns.All(view))
 	votes := siteloss.Votes{Voters: voters, Cuts: broken.Cuts()}
 	showCuts(s, votes.Cuts)
 	worst, with := api.Yes, map[api.Certainty][]string{}

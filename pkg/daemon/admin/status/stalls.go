@@ -19,9 +19,9 @@ import (
 
 // Concerns travel through the log, which a stalled disk holds up. So the nodes tell each other of stalls directly.
 
-func (bd *Board) stalls() consensus.Stalls {
+func (bd *Board) stalls() consensus.StallReport {
 	if bd.needs.Log == nil {
-		return consensus.Stalls{}
+		return consensus.StallReport{}
 	}
 	return bd.needs.Log.Stalls()
 }
@@ -87,7 +87,7 @@ func (bd *Board) stallKey() string {
 }
 
 // stallProblems returns a problem for a leader that cannot commit, and for each stalled disk.
-func stallProblems(stalls consensus.Stalls, self string, now time.Time) []api.Problem {
+func stallProblems(stalls consensus.StallReport, self string, now time.Time) []api.Problem {
 	var out []api.Problem
 	add := func(c problem.Cause, age time.Duration) {
 		p := health.ProblemOf(c)
@@ -113,11 +113,11 @@ func stallProblems(stalls consensus.Stalls, self string, now time.Time) []api.Pr
 	return out
 }
 
-func stalledDisk(s consensus.StalledStore) problem.Cause {
+func stalledDisk(s consensus.StoreHealth) problem.Cause {
 	return problem.DiskStalled.About(member.NodeOf(s.Server)).With("place", s.Place)
 }
 
-func stalledDisks(stores []consensus.StalledStore) string {
+func stalledDisks(stores []consensus.StoreHealth) string {
 	var each []string
 	for _, s := range stores {
 		each = append(each, stalledDisk(s).What())
@@ -129,7 +129,7 @@ func stalledDisks(stores []consensus.StalledStore) string {
 // returns "" if there is none.
 func (bd *Board) Stalled(target string) string {
 	stalls := bd.stalls()
-	var inTheWay []consensus.StalledStore
+	var inTheWay []consensus.StoreHealth
 	for _, s := range stalls.Stores {
 		if node := member.NodeOf(s.Server); stalls.Uncommitted > 0 || node == bd.Name() || node == target {
 			inTheWay = append(inTheWay, s)

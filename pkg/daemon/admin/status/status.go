@@ -15,8 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/failover/fencing"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/liveness/arming"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/member/timings"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality/paths"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/network/quality"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -54,7 +53,7 @@ func (bd *Board) Status() api.Status {
 	s.Pending = bd.pending(view)
 	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
-		broken, concerns := paths.Separate(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
+		broken, concerns := quality.SeparatePaths(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
 		s.Concerns = problems(slices.Concat(lostDecisions(view), broken.Merged(), concerns), bd.Name())
 		s.Concerns = append(s.Concerns, ownBlockedStart(&s, concerns)...)
 		unwatched(&s)
@@ -87,7 +86,7 @@ func (bd *Board) clusterStatus(view *state.State, loc *Local, leads bool, now ti
 		AppliedIndex: view.Index, Leader: bd.Leader(), LocalNode: bd.Name(), StaleSeconds: bd.StaleAfter().Seconds(),
 		Profile: bd.Params().Profile, DeadmanMode: string(arming.ModeOf(view)), DefinitionVersion: view.DefinitionVersion,
 		GossipKeys: view.GossipKeyNumbers(), CA: bd.needs.Keys.Authority(view), Unsynced: view.Staged != nil, StagedVersion: view.StagedVersion,
-		Patience: timings.Describe(view), ProductVersion: bd.needs.Version, OnAIX: bd.needs.OnAIX, Findings: []api.Problem{}}
+		Patience: member.DescribeTimings(view), ProductVersion: bd.needs.Version, OnAIX: bd.needs.OnAIX, Findings: []api.Problem{}}
 	if t := view.Turn; t != nil {
 		c.Turn = &api.Turn{Node: t.Node, Owner: t.Owner, Since: t.Since}
 	}

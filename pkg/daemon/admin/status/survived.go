@@ -18,13 +18,13 @@ const notableStall = 5 * time.Second
 
 // survived detects the end of stalls and blackouts.
 type survived struct {
-	stall   consensus.StalledStore // of this node's store, as last seen
-	contact lease.Instant          // the latest contact with a leader
+	stall   consensus.StoreHealth // of this node's store, as last seen
+	contact lease.Instant         // the latest contact with a leader
 }
 
 // afterStall returns a note when a long stall of the node's own store has just ended.
-func (s *survived) afterStall(self string, stalls consensus.Stalls) (note []state.Note) {
-	var now consensus.StalledStore
+func (s *survived) afterStall(self string, stalls consensus.StallReport) (note []state.Note) {
+	var now consensus.StoreHealth
 	for _, store := range stalls.Stores {
 		if member.NodeOf(store.Server) == self {
 			now = store

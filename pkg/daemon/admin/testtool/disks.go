@@ -17,7 +17,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // The trial of spare disks. Each node in turn uses a volume group on the disk and loses it to the next node, as in a
@@ -94,7 +95,7 @@ func (d *Drill) tryDisks(ctx context.Context, spare []string) api.RemoteResult {
 	nodes := trialNodes(d.View().Definition)
 	disks, err := d.prepareTrial(ctx, nodes, spare)
 	if err != nil {
-		return cspoc.Refused("%s", text.OneLine(err.Error()))
+		return cspoc.Refused("%s", phrase.OneLine(err.Error()))
 	}
 	findings, disproved := d.checkVolumeGroups(ctx), false
 	for _, disk := range disks {
@@ -180,7 +181,7 @@ func (d *Drill) checkVolumeGroups(ctx context.Context) (out []api.DiskFinding) {
 		for _, name := range g.VolumeGroups {
 			f := api.DiskFinding{Subject: name, Passed: true, Saw: "each node has its own key for exclusive reservations of all disks"}
 			if err := d.checkKeys(ctx, g.Nodes, *def.VolumeGroup(name)); err != nil {
-				f.Passed, f.Saw = false, text.OneLine(err.Error())
+				f.Passed, f.Saw = false, phrase.OneLine(err.Error())
 			}
 			out = append(out, f)
 		}
@@ -224,7 +225,7 @@ func (d *Drill) tryPair(ctx context.Context, disk, loser, taker string) (f api.D
 		unsafe = err != nil
 	}
 	if err = errors.Join(err, d.cleanUp(context.WithoutCancel(ctx), disk, []string{taker, loser})); err != nil {
-		f.Passed, f.Saw = false, text.OneLine(err.Error())
+		f.Passed, f.Saw = false, phrase.OneLine(err.Error())
 	}
 	return f, unsafe
 }
@@ -322,6 +323,6 @@ func (p *pairTrial) intrude(ctx context.Context, steps ...executor.TrialStep) {
 
 func (p *pairTrial) finds(ctx context.Context, mark string) {
 	if read := p.must(ctx, p.taker, executor.TrialRead, ""); p.err == nil && read != mark {
-		p.err = fmt.Errorf("%s does not read what was written last, but %q", p.taker, text.Bounded(read, 40))
+		p.err = fmt.Errorf("%s does not read what was written last, but %q", p.taker, redact.Bounded(read, 40))
 	}
 }

@@ -1,4 +1,4 @@
-// Package drill carries out this node's part of a cluster test: it kills the test's target, or reports a network as
+// Package testtool carries out this node's part of a cluster test: it kills the test's target, or reports a network as
 // lost. Package cspoc delivers the request, after authorising the caller.
 package testtool
 

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
-	"github.com/holdfast-ha/holdfast/pkg/check/drift/history"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
@@ -43,7 +42,7 @@ type record struct {
 	// Missed has, by group, what the processes of its conditions have yet to load.
 	Missed map[string][]drift.Load `json:"missed,omitempty"`
 	// Pairs has the files that differ, by "group/other node".
-	Pairs map[string]history.Pair `json:"pairs,omitempty"`
+	Pairs map[string]drift.Pair `json:"pairs,omitempty"`
 	// Runs has, by group, when it last came online here.
 	Runs map[string]lastRun `json:"runs,omitempty"`
 }
@@ -57,7 +56,7 @@ func pairOf(group, node string) string { return group + "/" + node }
 
 func newAcceptance(m *member.Member, dir string) *acceptance {
 	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, record: record{Accepted: map[string][]string{},
-		Starts: map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]history.Pair{}, Runs: map[string]lastRun{}}}
+		Starts: map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}}
 }
 
 // open reads the file. Its empty maps are left out, so decoding keeps those that exist.

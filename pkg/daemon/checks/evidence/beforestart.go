@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/objection"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // A fallback is due within seconds of a node's return, but a warning that the node differs waits until an administrator
@@ -99,7 +99,7 @@ func (e *Evidence) compareNow() <-chan struct{} {
 	if e.compared == nil {
 		e.compared = make(chan struct{})
 	}
-	wakeup.Send(e.wakeStandby)
+	syncs.Wake(e.wakeStandby)
 	return e.compared
 }
 

@@ -49,7 +49,7 @@
 //   - Like is compared with like. A right is needed only if the user has it on the holder, and a port must be open only
 //     if it is open there.
 //   - The standby's own package manager tells damage from an update. It is asked only about files that differ.
-//   - Time tells drift from nature (pkg/check/drift/history). Each node compares a file's change time only with its own clock's
+//   - Time tells drift from nature (pkg/check/drift). Each node compares a file's change time only with its own clock's
 //     time at the last look, so the clocks need not agree. A file that is written again with the same content keeps its
 //     time.
 //   - A run proves nothing. A broker that starts with an empty database opens its ports too.

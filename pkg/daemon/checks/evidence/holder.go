@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
-	"github.com/holdfast-ha/holdfast/pkg/check/drift/history"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -299,7 +298,7 @@ type question struct {
 	// Loaded is what the standby's processes have loaded, although the holder's have not.
 	Loaded []drift.Load `json:"loaded,omitempty"`
 	// Pair is what the standby knows of the files that differ.
-	Pair history.Pair `json:"pair,omitzero"`
+	Pair drift.Pair `json:"pair,omitzero"`
 }
 
 // An answer has no version while the holder has not looked yet.
@@ -319,9 +318,9 @@ type answer struct {
 	// Likenesses describe the processes of its applications with scripts.
 	Likenesses map[string][]executor.Likeness `json:"likenesses,omitempty"`
 	// At is when the holder has looked, and Asked when it got the question, by the clock of its files.
-	At    int64        `json:"at,omitempty"`
-	Asked int64        `json:"asked,omitempty"`
-	Pair  history.Pair `json:"pair,omitzero"`
+	At    int64      `json:"at,omitempty"`
+	Asked int64      `json:"asked,omitempty"`
+	Pair  drift.Pair `json:"pair,omitzero"`
 	// Reports have the settings by which the applications choose their data, and Users whom each of them runs as.
 	Reports []drift.Report    `json:"reports,omitempty"`
 	Users   map[string]string `json:"users,omitempty"`

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
-	"github.com/holdfast-ha/holdfast/pkg/check/drift/history"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -20,7 +19,7 @@ import (
 // lookedKept is how much older than the last look its stored time may be.
 const lookedKept = 2 * time.Minute
 
-func (l *acceptance) pair(group, node string) (p history.Pair, known bool) {
+func (l *acceptance) pair(group, node string) (p drift.Pair, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p, known = l.Pairs[pairOf(group, node)]
@@ -28,7 +27,7 @@ func (l *acceptance) pair(group, node string) (p history.Pair, known bool) {
 }
 
 // keepPair takes a pair unless this node's is newer. It writes the file when the records change, and else now and then.
-func (l *acceptance) keepPair(group, node string, p history.Pair) {
+func (l *acceptance) keepPair(group, node string, p drift.Pair) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	old, known := l.Pairs[pairOf(group, node)]
@@ -45,10 +44,10 @@ func (l *acceptance) keepPair(group, node string, p history.Pair) {
 }
 
 // records lists those of a group, by the other node.
-func (l *acceptance) records(group string) map[string][]history.Record {
+func (l *acceptance) records(group string) map[string][]drift.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out := map[string][]history.Record{}
+	out := map[string][]drift.Record{}
 	for name, p := range l.Pairs {
 		if node, ok := strings.CutPrefix(name, group+"/"); ok && len(p.Records) > 0 {
 			out[node] = p.Records
@@ -61,7 +60,7 @@ func (l *acceptance) records(group string) map[string][]history.Record {
 func (l *acceptance) drifted(group string) (paths []string) {
 	for _, list := range l.records(group) {
 		for i := range list {
-			if list[i].State == history.Drifted {
+			if list[i].State == drift.Drifted {
 				paths = append(paths, list[i].Subject)
 			}
 		}
@@ -80,7 +79,7 @@ func (s *standby) judge(group string, w *watched, c *drift.Compared, accepted fu
 		w.idle = c.At
 	}
 	ran, home := s.acceptance.lastStartOfFiles(group), dataFallsBack(s.View().Definition, group, w.holder, s.Name())
-	next := pair.Judge(&history.Comparison{Standby: s.Name(), Holder: w.holder, At: history.Times{s.Name(): c.At, w.holder: w.At},
+	next := pair.Judge(&drift.Comparison{Standby: s.Name(), Holder: w.holder, At: drift.Times{s.Name(): c.At, w.holder: w.At},
 		Ahead: w.clockAhead, Ran: ran, Idle: w.idle,
 		Now: w.Description, Last: w.last, Anew: !known && len(pair.Looked) > 0, Found: c.Found, Accepted: accepted})
 	for i := range c.Found {
@@ -104,14 +103,14 @@ func (s *standby) judge(group string, w *watched, c *drift.Compared, accepted fu
 			if x.kind, x.openOn = problem.SecretOpenOnHolder, w.holder; d.Weight == drift.Note {
 				x.kind = nil
 			}
-		case recorded && r.State == history.Unreviewed && home && d.Written > ran:
+		case recorded && r.State == drift.Unreviewed && home && d.Written > ran:
 			// No start is known to have tried it. A change on both nodes may hide a second one here, which may choose other data.
 			x.kind, x.patience = problem.ConfigDiffers, 0
-		case recorded && r.State == history.Unreviewed:
+		case recorded && r.State == drift.Unreviewed:
 			x.kind, x.patience = problem.NotReviewed, 0
-		case recorded && r.State == history.OfNode, !recorded && d.Weight == drift.Note:
+		case recorded && r.State == drift.OfNode, !recorded && d.Weight == drift.Note:
 			x.kind = nil
-		case recorded && r.State == history.Drifted && r.Holder == s.Name():
+		case recorded && r.State == drift.Drifted && r.Holder == s.Name():
 			x.kind, x.patience, x.former = problem.RunsWithOtherFile, 0, s.Name()
 		case d.DeniedSince != 0 && d.DeniedSince < ran: // the group has run here like this, so the holder may be the wrong one
 			x.kind = problem.RunsWithOtherRights
@@ -122,10 +121,10 @@ func (s *standby) judge(group string, w *watched, c *drift.Compared, accepted fu
 		case d.Config:
 			x.kind = problem.ConfigDiffers
 		}
-		if old, _ := pair.Find(d.Subject); recorded && old.State == history.Drifted && time.Duration(c.At-old.Seen[s.Name()]) > likelyAfter {
+		if old, _ := pair.Find(d.Subject); recorded && old.State == drift.Drifted && time.Duration(c.At-old.Seen[s.Name()]) > likelyAfter {
 			x.patience = 0 // it has waited before the group was restarted, or this daemon was
 		}
-		x.accepted = x.accepted || recorded && r.State == history.Accepted
+		x.accepted = x.accepted || recorded && r.State == drift.Accepted
 		x.protected = recorded && r.Protected()
 		if recorded && x.kind != nil && x.waived(s.View().Definition, s.Name(), s.Wall()) {
 			next = next.Waive(d.Subject)
@@ -156,7 +155,7 @@ func (s *standby) runsWithOtherFiles(view *state.State, group string) bool {
 	for node, list := range s.acceptance.records(group) {
 		for i := range list {
 			r := &list[i]
-			if r.State != history.Drifted || r.Holder != node || !view.Definition.Group(group).Has(node) || slices.Contains(asked, node) && view.Node(node).Alive() {
+			if r.State != drift.Drifted || r.Holder != node || !view.Definition.Group(group).Has(node) || slices.Contains(asked, node) && view.Node(node).Alive() {
 				continue
 			}
 			if latest != nil {

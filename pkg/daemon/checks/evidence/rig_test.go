@@ -69,9 +69,9 @@ type machine struct {
 	routing           executor.Routing
 	hang              chan struct{}
 	table             []mtab.Mount
-	running           footprint.Running
-	unsampled         []footprint.Deleted // of a session, which shows only if it is asked alone
-	began, reloaded   time.Time           // by the clock of the files
+	running           drift.Running
+	unsampled         []drift.Deleted // of a session, which shows only if it is asked alone
+	began, reloaded   time.Time       // by the clock of the files
 	hasRules          bool
 	says              map[drift.Question]string // its assistants; the definition's own answers the empty question
 	broken            error                     // its child
@@ -110,7 +110,7 @@ func (m *machine) start() {
 		Looker: child{m, &footprint.Machine{Root: m.root, Mounts: m.mounts, Began: m.beganAt, Processes: m, Assistants: m.assist, Directory: accounts{},
 			Firewall: func(context.Context) (footprint.Rules, error) { return standInRules{m}, nil },
 			Origins:  func(context.Context, []string) (map[string]pkgdb.Origin, error) { return nil, nil },
-			Measure:  func(string) (footprint.Disk, string, bool) { return footprint.Disk{}, "", false }}},
+			Measure:  func(string) (drift.Disk, string, bool) { return drift.Disk{}, "", false }}},
 		Released: func(string, uint64) (yes bool) { m.change(func() { yes = m.released }); return yes },
 		Proofs:   monitor.NewProofs(m.dir + "/monitors"),
 		Ports: tcpconn.System{Listeners: m.listening, Knock: m.knock,
@@ -264,8 +264,8 @@ func (m *machine) Describe(executor.Scope) executor.Makeup {
 	}}
 }
 
-func (m *machine) Inspect(pids []int) footprint.Running {
-	var r footprint.Running
+func (m *machine) Inspect(pids []int) drift.Running {
+	var r drift.Running
 	m.change(func() {
 		if r = m.running; slices.Equal(pids, []int{session}) {
 			r.Deleted = m.unsampled
@@ -291,7 +291,7 @@ func (m *machine) PIDs(names []string, _ time.Time) ([]int, error) {
 	return []int{pid}, nil
 }
 
-func (m *machine) Receives(footprint.Running) (yes bool) {
+func (m *machine) Receives(drift.Running) (yes bool) {
 	m.change(func() { yes = m.datagrams })
 	return yes
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/check/drift/footprint"
+	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/check/verify"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
@@ -18,7 +18,7 @@ func withDisk(r *rig) {
 	r.show()
 	for _, m := range r.nodes {
 		m.write("/data/main/table", "rows")
-		m.table, m.running = []mtab.Mount{{Point: "/data", Type: "xfs"}}, footprint.Running{Directory: "/data/main"}
+		m.table, m.running = []mtab.Mount{{Point: "/data", Type: "xfs"}}, drift.Running{Directory: "/data/main"}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // When the last groups leave a leader whose link loses packets, the lead and any repository voter follow them (package
-// loss). A lease that began before that would come across the bad link, and its lapse would reset the clean node. So
+// quality). A lease that began before that would come across the bad link, and its lapse would reset the clean node. So
 // this leader leaves those starts to the next. This only delays starts, and no start after a failure.
 
 // successorWait is how long the starts wait for another leader.

@@ -17,7 +17,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Fence devices are checked before they are needed. Package leader decides which one is due. Fencing takes precedence:
@@ -233,7 +234,7 @@ func (fe *Fencing) probeDevice(ctx context.Context, q fenceQuestion) fenceAnswer
 		case ctx.Err() != nil:
 			return fenceAnswer{Void: context.Cause(ctx).Error()}
 		case err != nil:
-			return fenceAnswer{Failed: text.ForLog(text.OneLine(fmt.Sprintf("node %s asked for the power state of node %s: %v", fe.Name(), node, err)))}
+			return fenceAnswer{Failed: redact.ForLog(phrase.OneLine(fmt.Sprintf("node %s asked for the power state of node %s: %v", fe.Name(), node, err)))}
 		case power == fenceagent.Off && !fe.answersNow(node):
 		case power == fenceagent.Off && device.Storage:
 			return fenceAnswer{Failed: fmt.Sprintf("node %s is up but no longer registered with its shared disks: it can neither write to them "+

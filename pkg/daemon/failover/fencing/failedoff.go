@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/fencing/fenceagent"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -41,7 +42,7 @@ func (fe *Fencing) noteOff(led *Lead, d cluster.FenceDevice, node, proof string,
 	}
 	fe.Go(func(context.Context) {
 		defer led.asking.Delete(d.Name)
-		why := text.ForLog(text.OneLine(fmt.Sprintf("its last order to switch node %s off failed: %v", node, err)))
+		why := redact.ForLog(phrase.OneLine(fmt.Sprintf("its last order to switch node %s off failed: %v", node, err)))
 		news := &state.Command{FenceCheck: &state.FenceCheck{Device: d.Name, Failed: why, Cause: problem.OffFailed.Code}}
 		if fe.View().FenceChecks[d.Name].Cause != problem.OffFailed.Code && fe.stillOn(led.Context, &d, node) {
 			fe.Submit(news)

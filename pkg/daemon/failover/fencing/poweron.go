@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/fencing/fenceagent"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -201,7 +202,7 @@ func (fe *Fencing) settle(led *Lead, view *state.State, s lease.Subject, off *sw
 			fe.staysOff(s.Node, why)
 		} else if err != nil {
 			fe.Note(state.Note{Event: eventPowerOnFailed, Node: s.Node,
-				Sentence: text.ForLog(text.OneLine(fmt.Sprintf("node %s was not switched on again: %v", s.Node, err)))})
+				Sentence: redact.ForLog(phrase.OneLine(fmt.Sprintf("node %s was not switched on again: %v", s.Node, err)))})
 		}
 		if n := fe.View().Node(s.Node); n != nil && n.SwitchedOff != nil {
 			fe.logPowerOn(led, s, "") // if this fails, a later pass finds the record again

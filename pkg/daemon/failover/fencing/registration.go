@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Storage fence devices (SCSI-3 reservations): each node registers with its disks before its first start, and only
@@ -166,7 +166,7 @@ func (fe *Fencing) gotRegistration(e registrationEnd) {
 	u.busy = false
 	fe.Shared.StatusChanged()
 	if e.err != nil {
-		u.why, u.retryAt = text.OneLine(e.err.Error()), now.Add(registrationRetry)
+		u.why, u.retryAt = phrase.OneLine(e.err.Error()), now.Add(registrationRetry)
 		fe.Log().Error("this node starts no groups, because it is not registered with its disks", "error", e.err)
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -47,7 +47,7 @@ func (fe *Fencing) watchDisks(ctx context.Context) {
 			for _, h := range now {
 				err := fe.rehearse(ctx, view, h)
 				if after, _ := fe.holdings(fe.View()); err != nil && slices.Contains(after, h) { // a move changes the reservations
-					why := text.OneLine(fmt.Sprintf("node %s could not take its disks: %v", fe.Name(), err))
+					why := phrase.OneLine(fmt.Sprintf("node %s could not take its disks: %v", fe.Name(), err))
 					faults = append(faults, concern.Of(problem.DisksNotTakeable.About(h.group).Because(why)))
 				}
 			}

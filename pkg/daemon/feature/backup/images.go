@@ -11,15 +11,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/answer"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	rules "github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // imageService is the part of Backups that answers queries about existing images.
@@ -70,7 +68,7 @@ func (svc *imageService) Images(ctx context.Context, _ api.Caller, q api.ImagesQ
 			out.Exposed[s.Name] = r.Exposed
 		}
 		trust := func(r catalog.Ref) seal.Trust { return facts.Trust(s.Where(), r.Subject.String(), r.Number) }
-		out.Images = append(out.Images, answer.Images(r.Images, s.Name, s.Where(), trust)...)
+		out.Images = append(out.Images, catalog.ImagesForAPI(r.Images, s.Name, s.Where(), trust)...)
 	}
 	if surprised {
 		b.watch.askLeader(ctx)
@@ -86,7 +84,7 @@ func (svc *imageService) Restore(ctx context.Context, _ api.Caller, q api.Restor
 		q.Node = b.Name()
 	}
 	if d == nil || d.Node(q.Node) == nil {
-		return api.ImageRestored{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(b.View().NodeNames(), "none"))
+		return api.ImageRestored{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, phrase.ListOr(b.View().NodeNames(), "none"))
 	}
 	if err := member.RefuseWitness(d, "restores no files", q.Node); err != nil {
 		return api.ImageRestored{}, err
@@ -94,7 +92,7 @@ func (svc *imageService) Restore(ctx context.Context, _ api.Caller, q api.Restor
 	if _, err := catalog.ParseRef(q.Image); err != nil {
 		return api.ImageRestored{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
-	if _, err := answer.Signers(q.Signers); err != nil {
+	if _, err := catalog.ParseSigners(q.Signers); err != nil {
 		return api.ImageRestored{}, err
 	}
 	out, err := member.AskLong[restored](ctx, b.Member, q.Node, rpcRestore, q)
@@ -153,7 +151,7 @@ func (svc *imageService) restoreHere(ctx context.Context, q api.RestoreImage) (a
 	}
 	search := imageSearch{b: b, d: d, facts: facts, ref: ref, named: q.Store}
 	r, err := search.with(ctx, func(s *cluster.Store) (_ report, err error) {
-		if o.Restore, err = answer.Restoring(&q, facts.Trust(s.Where(), ref.Subject.String(), ref.Number)); err != nil {
+		if o.Restore, err = catalog.RestoringOf(&q, facts.Trust(s.Where(), ref.Subject.String(), ref.Number)); err != nil {
 			return report{}, err
 		}
 		o.Address, o.Restore.Node = b.Address(s), b.Name()
@@ -168,7 +166,7 @@ func (svc *imageService) restoreHere(ctx context.Context, q api.RestoreImage) (a
 	if repaired {
 		b.recount(ctx, ref.Subject)
 	}
-	return answer.Restored(b.Name(), catalog.Viewed{Restored: r.Restored, Content: r.Content, More: r.More}), err
+	return catalog.RestoredForAPI(b.Name(), catalog.Viewed{Restored: r.Restored, Content: r.Content, More: r.More}), err
 }
 
 func storeNamed(d *cluster.Definition, name string) (*cluster.Store, error) {
@@ -176,7 +174,7 @@ func storeNamed(d *cluster.Definition, name string) (*cluster.Store, error) {
 	if i := slices.Index(names, name); i >= 0 {
 		return &d.Stores[i], nil
 	}
-	return nil, api.Errorf(api.CodeNotFound, "no store %q%s; there are: %s", name, cluster.DidYouMean(name, names), text.ListOr(names, "none"))
+	return nil, api.Errorf(api.CodeNotFound, "no store %q%s; there are: %s", name, cluster.DidYouMean(name, names), phrase.ListOr(names, "none"))
 }
 
 // ChangeImage keeps, accepts or deletes an image, or adopts a store. It runs locally, because all nodes share the same
@@ -226,14 +224,14 @@ func (svc *imageService) adoptStore(ctx context.Context, d *cluster.Definition, 
 	if err != nil {
 		return err
 	}
-	signers, err := answer.Signers(strings.FieldsFunc(q.Signers, func(r rune) bool { return r == ',' }))
+	signers, err := catalog.ParseSigners(strings.FieldsFunc(q.Signers, func(r rune) bool { return r == ',' }))
 	if err != nil {
 		return err
 	}
 	if _, err := b.once(ctx, order{Do: q.Do, Address: b.Address(s)}, 0); err != nil {
 		return api.Errorf(api.CodeRefused, "%v", err)
 	}
-	b.remember(ledger.Facts{Signers: signers, Stores: map[string]ledger.Store{s.Where(): {Adopted: true, Pinned: len(signers) > 0}}})
+	b.remember(SignedFacts{Signers: signers, Stores: map[string]signedStore{s.Where(): {Adopted: true, Pinned: len(signers) > 0}}})
 	b.shareSignatures(ctx)
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,7 +15,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
@@ -35,7 +34,7 @@ const (
 // Connect lets other members reach this node's stores, and local processes reach the other members' stores.
 func (b *Backups) Connect(links feature.Links) {
 	b.bulk = links
-	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route wire.Route) error {
+	b.accept(links.Listener(peer.ProtoBulk), func(ctx context.Context, c net.Conn, route catalog.Route) error {
 		return b.keepFor(ctx, c, peer.PeerOf(c), route)
 	})
 }
@@ -67,17 +66,17 @@ func (b *Backups) listen(socket string) {
 }
 
 // accept serves connections until the daemon stops. An error from serve is sent to the connecting process.
-func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, wire.Route) error) {
+func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, catalog.Route) error) {
 	one := func(ctx context.Context, c net.Conn) {
 		defer c.Close()
 		defer context.AfterFunc(ctx, func() { defer b.Recover(); c.Close() })()
 		c.SetReadDeadline(time.Now().Add(routeLimit))
-		route, err := wire.ReadRoute(c)
+		route, err := catalog.ReadRoute(c)
 		if err != nil {
 			return
 		}
 		c.SetReadDeadline(time.Time{})
-		if err := serve(ctx, c, route); err != nil && wire.Refuse(c, err) == nil {
+		if err := serve(ctx, c, route); err != nil && catalog.Refuse(c, err) == nil {
 			c.SetReadDeadline(time.Now().Add(routeLimit))
 			_, _ = io.Copy(io.Discard, c) // a reset would overtake the refusal
 		}
@@ -98,7 +97,7 @@ func (b *Backups) accept(l net.Listener, serve func(context.Context, net.Conn, w
 }
 
 // carry connects a process of this node with a keeper.
-func (b *Backups) carry(ctx context.Context, near net.Conn, route wire.Route) error {
+func (b *Backups) carry(ctx context.Context, near net.Conn, route catalog.Route) error {
 	if route.Keeper == b.Name() {
 		return b.keepFor(ctx, near, b.Name(), route)
 	}
@@ -162,7 +161,7 @@ func keptHere(d *cluster.Definition, node string) []string {
 
 // keepFor starts a process to serve a member. The process exits when its input closes, so it does not outlive the
 // daemon.
-func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route wire.Route) error {
+func (b *Backups) keepFor(ctx context.Context, c net.Conn, from string, route catalog.Route) error {
 	if d := b.View().Definition; d == nil || !slices.Contains(keptHere(d, b.Name()), route.Directory) {
 		return fmt.Errorf("it has no store in %s", route.Directory)
 	}

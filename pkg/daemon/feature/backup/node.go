@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A question is the leader's request to a node about one try: start it unless it has started, or stop it, and report
@@ -252,7 +252,7 @@ func (x *try) conclude(out report, told string, err error) {
 		x.State = rules.Success
 	}
 	text := strings.Join(slices.DeleteFunc(notes, func(n string) bool { return n == "" }), "; ")
-	x.Reason = shorten.Middle(strings.Join(strings.Fields(text), " "), longestResult)
+	x.Reason = phrase.ShortenMiddle(strings.Join(strings.Fields(text), " "), longestResult)
 }
 
 // longestResult leaves room for an error and for the names of skipped items.
@@ -268,7 +268,7 @@ func (x *try) afterFailure() string {
 
 // short truncates a reason, because reasons are sent to and stored on all nodes.
 func short(text string) string {
-	return shorten.Middle(strings.Join(strings.Fields(text), " "), 400)
+	return phrase.ShortenMiddle(strings.Join(strings.Fields(text), " "), 400)
 }
 
 func (b *Backups) orderFor(job *cluster.Backup, def *cluster.Definition, q question, env []string) order {

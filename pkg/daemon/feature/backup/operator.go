@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	rules "github.com/holdfast-ha/holdfast/pkg/model/backup"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 	"github.com/holdfast-ha/holdfast/pkg/util/timezone"
 	"github.com/holdfast-ha/holdfast/pkg/util/unset"
 )
@@ -70,7 +70,7 @@ func (b *Backups) order(ctx context.Context, name string, change func(j *cluster
 }
 
 // Wake triggers a pass. It does not block.
-func (b *Backups) Wake() { wakeup.Send(b.wake) }
+func (b *Backups) Wake() { syncs.Wake(b.wake) }
 
 func (b *Backups) job(d *cluster.Definition, name string) (*cluster.Backup, error) {
 	if d == nil {
@@ -79,7 +79,7 @@ func (b *Backups) job(d *cluster.Definition, name string) (*cluster.Backup, erro
 	if j := d.Backup(name); j != nil {
 		return j, nil
 	}
-	return nil, api.Errorf(api.CodeNotFound, "no backup %q; there are: %s", name, text.ListOr(jobNames(d), "none"))
+	return nil, api.Errorf(api.CodeNotFound, "no backup %q; there are: %s", name, phrase.ListOr(jobNames(d), "none"))
 }
 
 // List returns the leader's list of backups, or this node's copy of it.

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -18,7 +17,7 @@ import (
 type imageSearch struct {
 	b     *Backups
 	d     *cluster.Definition
-	facts ledger.Facts
+	facts SignedFacts
 	ref   catalog.Ref
 	named string // the store that the user has named, if any
 	// strict is for changes that can cost an image. It refuses to choose between two stores.

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -82,7 +81,7 @@ func TestImageIsFoundWhateverBecameOfItsJob(t *testing.T) {
 				b.needs.Runner = shelves{runner{r, "n1", "/tmp/"}, map[string]string{"/old": c.old, "/new": c.new}, &used}
 				r.Found(d)
 				for _, where := range strings.Fields(c.made) {
-					b.remember(ledger.Made(where, "conf/n1", 1, ""))
+					b.remember(MadeFacts(where, "conf/n1", 1, ""))
 				}
 				expect := func(what, want string, err error) {
 					if err == nil && used != want || err != nil && (used != "" || want[0] == '/' || !strings.Contains(err.Error(), want)) {

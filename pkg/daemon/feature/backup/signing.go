@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup/ledger"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
@@ -24,7 +23,7 @@ const ledgerEvery = 10 * time.Minute
 // signatures is the part of Backups that signs, and keeps the ledger.
 type signatures struct {
 	b      *Backups
-	signed *ledger.Ledger
+	signed *SignatureLedger
 	// When this leader last shared the ledger, and with which members. Guarded by Backups.mu.
 	shared   time.Time
 	sharedBy string
@@ -33,16 +32,16 @@ type signatures struct {
 func (sig *signatures) openSignatures() {
 	b := sig.b
 	var err error
-	if sig.signed, err = ledger.Open(filepath.Join(b.needs.StateDir, "backup-signatures.json")); err != nil {
+	if sig.signed, err = OpenSignatureLedger(filepath.Join(b.needs.StateDir, "backup-signatures.json")); err != nil {
 		b.Log().Error("the record of signed images cannot be read; this node learns it from the others", "error", err)
 	}
-	member.Serve(b.Member, rpcLedger, func(_ context.Context, _ string, theirs ledger.Facts) (ledger.Facts, error) {
+	member.Serve(b.Member, rpcLedger, func(_ context.Context, _ string, theirs SignedFacts) (SignedFacts, error) {
 		b.remember(theirs)
 		return sig.signed.Facts(), nil
 	})
 }
 
-func (sig *signatures) remember(facts ...ledger.Facts) {
+func (sig *signatures) remember(facts ...SignedFacts) {
 	b := sig.b
 	if err := sig.signed.Add(facts...); err != nil {
 		b.Log().Warn("the record of signed images cannot be saved", "error", err)
@@ -60,14 +59,14 @@ func (sig *signatures) Signer() (*seal.Key, error) {
 		return nil, fmt.Errorf("the image cannot be signed: %w", err)
 	}
 	key := &seal.Key{Certificate: ca.CA, Private: ca.Key}
-	b.remember(ledger.Facts{Signers: []string{key.Fingerprint()}})
+	b.remember(SignedFacts{Signers: []string{key.Fingerprint()}})
 	return key, nil
 }
 
 // Made records on all members that the cluster has created an image. signer is empty if the image is unsigned.
 func (sig *signatures) Made(ctx context.Context, where string, r catalog.Ref, signer string) {
 	b := sig.b
-	b.remember(ledger.Made(where, r.Subject.String(), r.Number, signer))
+	b.remember(MadeFacts(where, r.Subject.String(), r.Number, signer))
 	b.shareSignatures(ctx)
 }
 
@@ -88,17 +87,17 @@ func (sig *signatures) trustedSigners() []string {
 }
 
 // shareSignatures exchanges the ledger with the members that answer, and returns the merged facts.
-func (sig *signatures) shareSignatures(ctx context.Context) ledger.Facts {
+func (sig *signatures) shareSignatures(ctx context.Context) SignedFacts {
 	b := sig.b
 	ctx, cancel := context.WithTimeout(ctx, shareLimit)
 	defer cancel()
-	answers, _ := member.AskAll[ledger.Facts](ctx, b.Member, b.others(), rpcLedger, sig.signed.Facts())
-	var more []ledger.Facts
+	answers, _ := member.AskAll[SignedFacts](ctx, b.Member, b.others(), rpcLedger, sig.signed.Facts())
+	var more []SignedFacts
 	for _, theirs := range answers {
 		more = append(more, theirs)
 	}
 	if id := b.needs.Identity; id != nil {
-		more = append(more, ledger.Facts{Signers: []string{id.SigningCA()}})
+		more = append(more, SignedFacts{Signers: []string{id.SigningCA()}})
 	}
 	b.remember(more...)
 	b.remember(b.madeByOlder(sig.signed.Facts())...)
@@ -106,7 +105,7 @@ func (sig *signatures) shareSignatures(ctx context.Context) ledger.Facts {
 }
 
 // madeByOlder finds unsigned images of recent runs, which older daemons created.
-func (sig *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
+func (sig *signatures) madeByOlder(known SignedFacts) (out []SignedFacts) {
 	b := sig.b
 	d := b.View().Definition
 	if d == nil {
@@ -121,7 +120,7 @@ func (sig *signatures) madeByOlder(known ledger.Facts) (out []ledger.Facts) {
 		}
 		for _, p := range r.Parts {
 			if subject := r.Job + "/" + p.Of; p.Image > 0 && !known.Knows(subject, p.Image) {
-				out = append(out, ledger.Made(d.Store(j.Store).Where(), subject, p.Image, ""))
+				out = append(out, MadeFacts(d.Store(j.Store).Where(), subject, p.Image, ""))
 			}
 		}
 	}

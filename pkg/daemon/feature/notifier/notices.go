@@ -1,4 +1,4 @@
-// Package notices is the notification feature: it connects the dispatcher of package notify to the history, the
+// Package notifier is the notification feature: it connects the dispatcher of package notify to the history, the
 // leadership and the other members. The loop never waits for it, and no decision depends on it.
 package notifier
 
@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/unset"
 )
 
@@ -103,14 +103,14 @@ func (n *Notices) History(after uint64) notify.View {
 // A definedScreen is the screen of one definition.
 type definedScreen struct {
 	of *cluster.Definition
-	scrub.Screen
+	redact.Screen
 }
 
 // screenOf returns what hides arguments, parameters and output, because whoever gets a mail or a chat message has no role.
-func (n *Notices) screenOf(d *cluster.Definition) scrub.Screen {
+func (n *Notices) screenOf(d *cluster.Definition) redact.Screen {
 	s := n.screen.Load()
 	if s == nil || s.of != d {
-		s = &definedScreen{d, scrub.NewScreen(d.PrivateValues())}
+		s = &definedScreen{d, redact.NewScreen(d.PrivateValues())}
 		n.screen.Store(s)
 	}
 	return s.Screen

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 )
 
 // An admission doubles as the node's join token, and expires with it: after a day, on clmgr add token for the node, or
@@ -41,7 +41,7 @@ func current(view *state.State, node string, now time.Time) *state.Rebuild {
 func (r *Rebuilds) mayFetch(q question) (*state.Rebuild, error) {
 	now := current(r.View(), q.Node, r.Wall())
 	switch {
-	case now == nil || now.Key != q.Rescue || protocol.KeyOf(q.Secret) != now.Key:
+	case now == nil || now.Key != q.Rescue || rebuild.KeyOf(q.Secret) != now.Key:
 		return nil, fmt.Errorf("this member knows no such rebuild of node %s", q.Node)
 	case now.Step == state.RebuildFailed:
 		return nil, fmt.Errorf("the rebuild of node %s has failed: %s", q.Node, now.Sentence)

@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 )
 
 func (w *world) admit() {
 	w.t.Helper()
 	w.c.Commit(&state.Command{Proof: &state.Proof{Node: "n3", Incarnation: 1, Kind: state.ProofOperator, Sentence: "off"}})
-	if _, err := w.n1.Admit(w.t.Context(), api.Caller{}, api.RebuildNode{Node: "n3", Code: protocol.Code(protocol.KeyOf(w.secret))}); err != nil {
+	if _, err := w.n1.Admit(w.t.Context(), api.Caller{}, api.RebuildNode{Node: "n3", Code: rebuild.Code(rebuild.KeyOf(w.secret))}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -27,7 +27,7 @@ func TestAdmissionEndsWithItsToken(t *testing.T) {
 	for why, end := range map[string]func(*world){
 		"expired": func(*world) { time.Sleep(tokenTTL + time.Second) },
 		"withdrawn": func(w *world) {
-			w.c.Commit(&state.Command{TokenAdd: &state.TokenAdd{Hash: protocol.KeyOf(nil), Node: "n3", Sole: true}})
+			w.c.Commit(&state.Command{TokenAdd: &state.TokenAdd{Hash: rebuild.KeyOf(nil), Node: "n3", Sole: true}})
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestAdmissionEndsWithItsToken(t *testing.T) {
 			w.ask("", nil)
 			w.admit()
 			w.ask(state.RebuildRestoring, w.secret)
-			q := question{Node: "n3", Rescue: protocol.KeyOf(w.secret), Secret: w.secret}
+			q := question{Node: "n3", Rescue: rebuild.KeyOf(w.secret), Secret: w.secret}
 			image := whileAdmitted{w.n1, q, io.Discard}
 			if _, err := image.Write(nil); err != nil {
 				t.Fatal(err)
@@ -63,7 +63,7 @@ func TestStrangersCannotBlockRescueOrLearnNodeNames(t *testing.T) {
 		w := newWorld(t)
 		others := func() {
 			for i := range 2 * maxWaiting {
-				body, _ := json.Marshal(question{Node: []string{"n3", "n9"}[i%2], Rescue: protocol.KeyOf([]byte{byte(i), byte(i >> 8)}), From: fmt.Sprint(i)})
+				body, _ := json.Marshal(question{Node: []string{"n3", "n9"}[i%2], Rescue: rebuild.KeyOf([]byte{byte(i), byte(i >> 8)}), From: fmt.Sprint(i)})
 				if a, err := w.n1.ServeRescue(t.Context(), fmt.Sprint("192.0.2.9:", i), body); err != nil || string(a) != "{}" {
 					t.Fatalf("%s: %s %v", body, a, err)
 				}
@@ -105,7 +105,7 @@ func TestUnsignedImageNeedsConfirmation(t *testing.T) {
 				w.c.Commit(&state.Command{Proof: &state.Proof{Node: "n3", Incarnation: 1, Kind: state.ProofOperator, Sentence: "off"}})
 				w.ask("", nil)
 				if c.ask.Node = "n3"; c.admitted != "" { // the refusal comes before the code is checked
-					c.ask.Code = protocol.Code(protocol.KeyOf(w.secret))
+					c.ask.Code = rebuild.Code(rebuild.KeyOf(w.secret))
 				}
 				done, err := w.n1.Admit(t.Context(), api.Caller{}, c.ask)
 				if done.Image != c.admitted || !strings.Contains(fmt.Sprint(err), c.refusal) {

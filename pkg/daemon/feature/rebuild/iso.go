@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // isoLimit is the timeout for ReaR, which needs a few minutes on a typical machine.
@@ -23,7 +23,7 @@ const isoLimit = time.Hour
 func (r *Rebuilds) ISO(ctx context.Context, _ api.Caller, q api.NewRescueISO) (api.RescueISO, error) {
 	d := r.View().Definition
 	if d == nil || d.Node(q.Node) == nil {
-		return api.RescueISO{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(r.View().NodeNames(), "none"))
+		return api.RescueISO{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, phrase.ListOr(r.View().NodeNames(), "none"))
 	}
 	if err := member.RefuseWitness(d, noImage, q.Node); err != nil {
 		return api.RescueISO{}, err
@@ -82,7 +82,7 @@ func storeFor(d *cluster.Definition, node, named string) (*cluster.Store, error)
 		if s := d.Store(named); s != nil {
 			return s, nil
 		}
-		return nil, fmt.Errorf("there is no store %q; there are: %s", named, text.ListOr(d.StoreNames(), "none"))
+		return nil, fmt.Errorf("there is no store %q; there are: %s", named, phrase.ListOr(d.StoreNames(), "none"))
 	}
 	for i := range d.Backups {
 		j := &d.Backups[i]

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // networkLimit is how long a machine has to boot.
@@ -25,7 +25,7 @@ func (r *Rebuilds) NetworkBoot(ctx context.Context, _ api.Caller, q api.NetworkB
 	view := r.View()
 	d := view.Definition
 	if d == nil || d.Node(q.Node) == nil {
-		return api.Reply{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, text.ListOr(view.NodeNames(), "none"))
+		return api.Reply{}, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", q.Node, phrase.ListOr(view.NodeNames(), "none"))
 	}
 	if err := member.RefuseWitness(d, noImage, q.Node); err != nil {
 		return api.Reply{}, err

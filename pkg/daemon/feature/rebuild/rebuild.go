@@ -15,10 +15,10 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -118,7 +118,7 @@ func (r *Rebuilds) answer(ctx context.Context, q question) answer {
 
 // note commits a step. Only the holder of the secret can take one.
 func (r *Rebuilds) note(ctx context.Context, q question) error {
-	if protocol.KeyOf(q.Secret) != q.Rescue {
+	if rebuild.KeyOf(q.Secret) != q.Rescue {
 		return errors.New("the secret of the rescue system is wrong")
 	}
 	switch now := current(r.View(), q.Node, r.Wall()); {
@@ -181,13 +181,13 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 	var none api.NodeRebuild
 	view, node := r.View(), q.Ask.Node
 	if view.Definition == nil || view.Definition.Node(node) == nil {
-		return none, 0, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", node, text.ListOr(view.NodeNames(), "none"))
+		return none, 0, api.Errorf(api.CodeNotFound, "no node %q; there are: %s", node, phrase.ListOr(view.NodeNames(), "none"))
 	}
 	if err := member.RefuseWitness(view.Definition, noImage, node); err != nil {
 		return none, 0, err
 	}
-	code := protocol.ParseCode(q.Ask.Code)
-	if now := current(view, node, r.Wall()); now != nil && code != "" && protocol.Code(now.Key) == code { // a repeated request, or a leader died before answering
+	code := rebuild.ParseCode(q.Ask.Code)
+	if now := current(view, node, r.Wall()); now != nil && code != "" && rebuild.Code(now.Key) == code { // a repeated request, or a leader died before answering
 		return toAPI(node, now), view.Index, nil
 	}
 	if why := view.RefusesRebuild(node); why != "" {
@@ -241,7 +241,7 @@ func (r *Rebuilds) await(ctx context.Context, node, code string) (string, error)
 			return key, nil
 		}
 		if sleep.For(ctx, leaderPause) != nil {
-			return "", api.Errorf(api.CodeRefused, "no rescue system of node %s shows the code %s. Compare it with the console of that node", node, protocol.FormatCode(code))
+			return "", api.Errorf(api.CodeRefused, "no rescue system of node %s shows the code %s. Compare it with the console of that node", node, rebuild.FormatCode(code))
 		}
 	}
 }
@@ -307,6 +307,6 @@ func toAPI(node string, r *state.Rebuild) api.NodeRebuild {
 
 // The messages of a rescue system, which members also pass to the leader.
 type (
-	question = protocol.Question
-	answer   = protocol.Answer
+	question = rebuild.Question
+	answer   = rebuild.Answer
 )

@@ -13,10 +13,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup/ledger"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/feature/backup"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 )
@@ -27,7 +27,7 @@ type world struct {
 	c      *membertest.Cluster
 	n1     *Rebuilds
 	secret []byte
-	ledger *ledger.Ledger
+	ledger *backup.SignatureLedger
 
 	mu     sync.Mutex
 	method string // the leader dies at the next call of this method
@@ -42,7 +42,7 @@ type ledgerOnly struct {
 }
 
 func (l ledgerOnly) Made(_ context.Context, store string, r catalog.Ref, signer string) error {
-	return l.w.ledger.Add(ledger.Made(store, r.Subject.String(), r.Number, signer))
+	return l.w.ledger.Add(backup.MadeFacts(store, r.Subject.String(), r.Number, signer))
 }
 
 func (l ledgerOnly) Images(context.Context, api.ImagesQuery) (api.ImageList, error) {
@@ -79,7 +79,7 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w.ledger, err = ledger.Open(filepath.Join(t.TempDir(), "ledger")); err != nil {
+	if w.ledger, err = backup.OpenSignatureLedger(filepath.Join(t.TempDir(), "ledger")); err != nil {
 		t.Fatal(err)
 	}
 	day := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -109,7 +109,7 @@ func (w *world) end(method string, after bool) {
 
 // ask retries until it gets an answer, as the rescue system does.
 func (w *world) ask(step state.RebuildStep, secret []byte) answer {
-	body, err := json.Marshal(question{Node: "n3", Rescue: protocol.KeyOf(w.secret), Step: step, Secret: secret})
+	body, err := json.Marshal(question{Node: "n3", Rescue: rebuild.KeyOf(w.secret), Step: step, Secret: secret})
 	if err != nil || !Asks(body) {
 		w.t.Fatal("it is not taken for a question", err)
 	}
@@ -144,7 +144,7 @@ func TestRebuildSurvivesLeaderLossAtEachStep(t *testing.T) {
 					}
 				})
 				w.end(methodAdmit, after)
-				typed := strings.ToUpper(protocol.FormatCode(protocol.Code(protocol.KeyOf(w.secret))))
+				typed := strings.ToUpper(rebuild.FormatCode(rebuild.Code(rebuild.KeyOf(w.secret))))
 				done, err := w.n1.Admit(t.Context(), api.Caller{User: "root"}, api.RebuildNode{Node: "n3", Code: typed})
 				if err != nil || done.Step != "admitted" || done.Image != "system/n3/8" {
 					t.Fatalf("%+v %v", done, err)
@@ -158,7 +158,7 @@ func TestRebuildSurvivesLeaderLossAtEachStep(t *testing.T) {
 						}
 					}
 				}
-				use := &state.Command{TokenUse: &state.TokenUse{Hash: protocol.KeyOf(w.secret), Node: "n3"}}
+				use := &state.Command{TokenUse: &state.TokenUse{Hash: rebuild.KeyOf(w.secret), Node: "n3"}}
 				w.c.Commit(use)
 				w.c.Commit(use) // the leader died before it could admit the node
 				w.c.Commit(&state.Command{SetMember: &state.SetMember{Node: "n3", RaftID: "n3-2"}})
@@ -194,7 +194,7 @@ func TestInvalidAdmissionsAreRefused(t *testing.T) {
 				t.Errorf("%s: something was written", want)
 			}
 		}
-		code := protocol.Code(protocol.KeyOf(w.secret))
+		code := rebuild.Code(rebuild.KeyOf(w.secret))
 		w.ask("", nil)
 		before := w.c.Member("n1").View().Index
 		if a := w.ask(state.RebuildRestoring, w.secret); !strings.Contains(a.Error, "does not know this rebuild") || w.c.Member("n1").View().Index != before {
@@ -222,7 +222,7 @@ func TestInvalidAdmissionsAreRefused(t *testing.T) {
 		if a := w.ask(state.RebuildRestoring, []byte("guessed")); !strings.Contains(a.Error, "secret") {
 			t.Errorf("a step without the secret: %+v", a)
 		}
-		if err := w.n1.ServeImage(t.Context(), "", []byte(`{"node":"n3","rescue":"`+protocol.KeyOf(w.secret)+`"}`), nil); err == nil || !strings.Contains(err.Error(), "no such rebuild") {
+		if err := w.n1.ServeImage(t.Context(), "", []byte(`{"node":"n3","rescue":"`+rebuild.KeyOf(w.secret)+`"}`), nil); err == nil || !strings.Contains(err.Error(), "no such rebuild") {
 			t.Errorf("an image without the secret: %v", err)
 		}
 	})

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/crowd"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 // A waitingRoom holds, on the leader, the rescue systems that have not been admitted yet.
 type waitingRoom struct {
 	mu     sync.Mutex
-	places crowd.Room[string]
+	places syncs.Room[string]
 	byKey  map[string]waiting
 	said   time.Time
 }
@@ -33,7 +33,7 @@ type waiting struct {
 }
 
 func newWaitingRoom() *waitingRoom {
-	return &waitingRoom{places: crowd.Room[string]{Places: maxWaiting, PerAddress: waitingPerHost}, byKey: map[string]waiting{}}
+	return &waitingRoom{places: syncs.Room[string]{Places: maxWaiting, PerAddress: waitingPerHost}, byKey: map[string]waiting{}}
 }
 
 // remember records the requester, and reports whether it is worth logging. It treats all names alike, so that an
@@ -71,7 +71,7 @@ func (room *waitingRoom) keyOf(node, code string, now time.Time) (key string, er
 			continue
 		}
 		if w.code == "" {
-			w.code = protocol.Code(k)
+			w.code = rebuild.Code(k)
 			room.byKey[k] = w
 		}
 		if w.code != code {

@@ -3,7 +3,7 @@ package update
 import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // unfit names a condition that does not pass on the node, of a group that the node may have to take. An unknown one
@@ -23,7 +23,7 @@ func unfit(view *state.State, node string) string {
 			case !known:
 				return what + " has not been checked on node " + node + " yet"
 			case !r.Passing:
-				return what + " fails on node " + node + text.Colon(r.Sentence)
+				return what + " fails on node " + node + phrase.Colon(r.Sentence)
 			}
 		}
 	}

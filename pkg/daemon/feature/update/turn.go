@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A tool that updates the machines by itself asks for a turn before it takes one out. The log keeps two turns apart. A
@@ -96,11 +96,11 @@ func namesExist(view *state.State, r api.Request) error {
 	case view.Definition == nil:
 		return api.Errorf(api.CodeNotConfigured, "the cluster has no definition yet")
 	case r.Node != "" && view.Definition.Node(r.Node) == nil:
-		return api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, text.ListOr(view.NodeNames(), "none"))
+		return api.Errorf(api.CodeNotFound, "no node %q; there are: %s", r.Node, phrase.ListOr(view.NodeNames(), "none"))
 	}
 	for _, name := range r.Groups {
 		if view.Definition.Group(name) == nil {
-			return api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", name, text.ListOr(view.GroupNames(), "none"))
+			return api.Errorf(api.CodeNotFound, "no resource group %q; there are: %s", name, phrase.ListOr(view.GroupNames(), "none"))
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 	rules "github.com/holdfast-ha/holdfast/pkg/maintenance/update"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Calls between nodes.
@@ -144,7 +144,7 @@ func (u *Updates) Start() {
 }
 
 // Wake triggers a pass. It does not block.
-func (u *Updates) Wake() { wakeup.Send(u.wake) }
+func (u *Updates) Wake() { syncs.Wake(u.wake) }
 
 // Merge implements ledger.Copy. It refuses an older copy, whose sender cannot be the leader any more.
 func (u *Updates) Merge(raw []byte) error {

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption/rival"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
@@ -21,11 +20,11 @@ func surveyOf(letters string) survey {
 }
 
 func TestFirstStartNeverStopsWhatMayServeClients(t *testing.T) {
-	claim := func(c rival.Claim) func(*survey) {
-		c.Manager, c.Group = rival.Pacemaker, "web"
-		return func(s *survey) { s.Claims = []rival.Claim{c} }
+	claim := func(c Claim) func(*survey) {
+		c.Manager, c.Group = Pacemaker, "web"
+		return func(s *survey) { s.Claims = []Claim{c} }
 	}
-	idle := claim(rival.Claim{Runs: true, Idle: true})
+	idle := claim(Claim{Runs: true, Idle: true})
 	for _, c := range []struct {
 		name, n1, n2 string
 		change       func(*survey)
@@ -47,8 +46,8 @@ func TestFirstStartNeverStopsWhatMayServeClients(t *testing.T) {
 		{name: "an unknown application", n1: "---", n2: "rr?", change: idle, want: "app is unknown"},
 		{name: "a wrong address and disk", n1: "---", n2: "--r", change: idle, want: "only in part on node n2"},
 		{name: "mounted twice", n1: "-r-", n2: "rrr", want: "n1 has fs, and n2 has ip, fs"},
-		{name: "it may run on the missing node", n1: "---", change: claim(rival.Claim{}), want: "may still run on node n2"},
-		{name: "still managed", n1: "---", n2: "rrr", change: claim(rival.Claim{Runs: true}), want: "maintenance-mode"},
+		{name: "it may run on the missing node", n1: "---", change: claim(Claim{}), want: "may still run on node n2"},
+		{name: "still managed", n1: "---", n2: "rrr", change: claim(Claim{Runs: true}), want: "maintenance-mode"},
 		{name: "unreadable", n1: "---", n2: "rrr", change: func(s *survey) { s.Unreadable = "read it" }, want: "n1 cannot read it"},
 		{name: "no deadman", n1: "rrr", n2: "---", change: func(s *survey) { s.Unguarded = true }, want: "no deadman"},
 		{name: "sbd", n1: "rrr", n2: "---", change: func(s *survey) { s.Unguarded, s.SBD = true, true }, want: "sbd has the watchdog"},

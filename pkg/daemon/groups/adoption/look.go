@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/check/verify"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption/rival"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -24,7 +23,7 @@ type lookRequest struct {
 type survey struct {
 	Incarnation uint64             `json:"incarnation"`
 	Groups      map[string][]thing `json:"groups,omitempty"` // in the order of their start
-	Claims      []rival.Claim      `json:"claims,omitempty"`
+	Claims      []Claim            `json:"claims,omitempty"`
 	Unreadable  string             `json:"unreadable,omitempty"` // why claims may be missing
 	Unguarded   bool               `json:"unguarded,omitempty"`  // it has no deadman
 	SBD         bool               `json:"sbd,omitempty"`
@@ -58,10 +57,10 @@ func (a *Adoption) look(ctx context.Context, _ string, q lookRequest) (survey, e
 	view := a.View()
 	s := survey{Incarnation: a.Incarnation(view), Groups: map[string][]thing{}}
 	if s.Unguarded = !a.onLoop(ctx, a.needs.Node.Guarded); s.Unguarded {
-		s.SBD = rival.SBD(a.needs.Root)
+		s.SBD = SBDRuns(a.needs.Root)
 	}
 	var err error
-	if s.Claims, err = rival.Find(a.needs.Root, view.Definition); err != nil {
+	if s.Claims, err = findRivals(a.needs.Root, view.Definition); err != nil {
 		s.Unreadable = err.Error()
 	}
 	var mu sync.Mutex

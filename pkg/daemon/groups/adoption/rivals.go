@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption/rival"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
@@ -26,7 +25,7 @@ func (a *Adoption) Start() {
 		for pause := rivalsEvery; sleep.For(ctx, pause) == nil; {
 			began := a.Now()
 			if view := a.View(); view.Definition != nil {
-				claims, err := rival.Find(a.needs.Root, view.Definition)
+				claims, err := findRivals(a.needs.Root, view.Definition)
 				a.Concerns.Raise(source, concerns(view, a.Name(), claims, err))
 			}
 			pause = min(max(rivalsEvery, rivalsShare*a.Now().Sub(began)), time.Minute)
@@ -37,11 +36,11 @@ func (a *Adoption) Start() {
 // Fits refuses a definition that adds a group of another manager while cluster services run on one of the group's nodes,
 // because those would stop the service and start it again. Each node of that manager has its whole configuration.
 func (a *Adoption) Fits(d *cluster.Definition) error {
-	claims, _ := rival.Find(a.needs.Root, d) // a concern says if they cannot be read
+	claims, _ := findRivals(a.needs.Root, d) // a concern says if they cannot be read
 	return addsClaimed(a.View(), d, claims)
 }
 
-func addsClaimed(view *state.State, d *cluster.Definition, claims []rival.Claim) error {
+func addsClaimed(view *state.State, d *cluster.Definition, claims []Claim) error {
 	for _, c := range claims {
 		if c.Runs && view.Group(c.Group) == nil && slices.ContainsFunc(d.Group(c.Group).Nodes, func(n string) bool { return view.Node(n).Up() }) {
 			return api.Errorf(api.CodeRefused, "nothing was changed, because %s. Adding the group now would stop that service. To take it over, "+
@@ -54,7 +53,7 @@ func addsClaimed(view *state.State, d *cluster.Definition, claims []rival.Claim)
 // Rivals describes, for a verification, the other managers that could act on a definition's resources on this node.
 func (a *Adoption) Rivals(d *cluster.Definition) []string {
 	var out []string
-	claims, err := rival.Find(a.needs.Root, d)
+	claims, err := findRivals(a.needs.Root, d)
 	if err != nil {
 		out = append(out, "cannot "+err.Error())
 	}
@@ -63,14 +62,14 @@ func (a *Adoption) Rivals(d *cluster.Definition) []string {
 			out = append(out, c.Sentence())
 		}
 	}
-	if rival.SBD(a.needs.Root) {
+	if SBDRuns(a.needs.Root) {
 		out = append(out, "sbd runs or starts with Corosync, and only one program can have the watchdog")
 	}
 	return out
 }
 
 // concerns describes the other managers that could act on the cluster's resources on a node.
-func concerns(view *state.State, node string, claims []rival.Claim, unreadable error) []concern.Concern {
+func concerns(view *state.State, node string, claims []Claim, unreadable error) []concern.Concern {
 	var out []concern.Concern
 	if unreadable != nil {
 		out = append(out, concern.Of(problem.OtherManagerUnread.About(node).OfClass("node").Because("cannot "+unreadable.Error())))

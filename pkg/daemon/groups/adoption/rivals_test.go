@@ -4,13 +4,12 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption/rival"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 func TestGroupOfAnotherManagerIsAddedOnlyWhileServicesAreStopped(t *testing.T) {
 	d := &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "web", Nodes: []string{"n1", "new"}}}}
-	claims := []rival.Claim{{Manager: rival.Pacemaker, Group: "web", Runs: true, Idle: true}}
+	claims := []Claim{{Manager: Pacemaker, Group: "web", Runs: true, Idle: true}}
 	for services, refused := range map[state.Services]bool{state.ServicesOn: true, state.ServicesUnmanaged: false, state.ServicesOff: false} {
 		view := &state.State{Nodes: map[string]*state.Node{"n1": {Incarnation: 1, Services: services}}}
 		if err := addsClaimed(view, d, claims); (err != nil) != refused {
@@ -25,13 +24,13 @@ func TestGroupOfAnotherManagerIsAddedOnlyWhileServicesAreStopped(t *testing.T) {
 
 func TestManagerThatActsOnHeldGroupIsCritical(t *testing.T) {
 	view := &state.State{Groups: map[string]*state.Group{"web": {Generation: 1}}}
-	for c, want := range map[rival.Claim][2]bool{ // shown, critical
+	for c, want := range map[Claim][2]bool{ // shown, critical
 		{Group: "web"}:                         {false, false},
 		{Group: "web", Enabled: true}:          {true, false},
 		{Group: "web", Runs: true, Idle: true}: {true, false},
 		{Group: "web", Runs: true}:             {true, true},
 	} {
-		list := concerns(view, "n1", []rival.Claim{c}, nil)
+		list := concerns(view, "n1", []Claim{c}, nil)
 		if got := [2]bool{len(list) > 0, len(list) > 0 && list[0].Critical}; got != want {
 			t.Errorf("%+v: %+v", c, list)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor/portcheck"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // A Checker checks a condition once, with the means of the monitors and the probe targets.
@@ -73,7 +73,7 @@ type result struct {
 func (r result) passed() bool { return r.why == "" }
 
 func failure(why string) result {
-	why = text.ForLog(why)
+	why = redact.ForLog(why)
 	return result{why: why, kind: why}
 }
 

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // The text of hacmp.out. It uses PowerHA's lines, which administrators and their scripts know (docs/tasks/events.md).
@@ -23,7 +24,7 @@ func preamble(o *occurrence) string {
 // title returns the sentence of the preamble.
 func title(o *occurrence) string {
 	if o.sentence != "" {
-		return text.Bounded(text.OneLine(o.sentence), maxLine)
+		return redact.Bounded(phrase.OneLine(o.sentence), maxLine)
 	}
 	if k := cluster.FindEvent(o.name); k != nil {
 		return strings.TrimSpace(k.Doc + ": " + strings.TrimSpace(o.group+" "+o.resource))

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // settled is how long no group may start or stop on a node before it has finished starting its cluster services. The leader gives a node
@@ -38,7 +38,7 @@ func (d *Scripts) reconcileNodeUp(view *state.State) {
 	}
 	d.rising = false
 	d.Note(state.Note{Event: state.EventNodeUpComplete, Node: d.node,
-		Sentence: "node " + d.node + " has finished starting its cluster services; groups online here: " + text.ListOr(online, "none")})
+		Sentence: "node " + d.node + " has finished starting its cluster services; groups online here: " + phrase.ListOr(online, "none")})
 }
 
 // risen reports whether a node has recently started its cluster services and has not yet recorded completion.

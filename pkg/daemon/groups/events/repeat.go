@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // A command of site_change leads clients to the new site, so the service may be out of reach until it has succeeded. It
@@ -64,7 +65,7 @@ func (d *Scripts) clusterCommand(ctx context.Context, o *occurrence, phase, path
 		return
 	}
 	f := &failedCommand{Event: state.Event{ID: o.id, Name: o.name, Node: o.node, Group: o.group, Sentence: o.sentence}, Phase: phase, Path: path,
-		Why: text.ForLog(text.OneLine(err.Error())), due: time.Now().Add(firstRepeat)}
+		Why: redact.ForLog(phrase.OneLine(err.Error())), due: time.Now().Add(firstRepeat)}
 	d.OnLoop(func() {
 		d.failed = append(d.failed, f)
 		d.storeFailed()

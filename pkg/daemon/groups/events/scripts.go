@@ -1,4 +1,4 @@
-// Package scripts runs the administrator's commands around events, and writes hacmp.out.
+// Package events runs the administrator's commands around events, and writes hacmp.out.
 //
 // What happens elsewhere, or has happened already (node_down), is told to each node by the log: its pre- and post-commands run there
 // one after another, in the order of the history. Work on a group (rg_move_acquire, start_server) has its commands around it, on the
@@ -34,7 +34,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/util/logfile"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // errHurry is returned when the node stops waiting for a command.
@@ -335,7 +336,7 @@ func (d *Scripts) end(ctx context.Context, o *occurrence, failed error) {
 	now := d.now()
 	line := " EVENT COMPLETED: " + o.words() + " 0"
 	if failed != nil {
-		line = " EVENT FAILED: 1: " + o.words() + " 1 # " + text.Bounded(text.OneLine(failed.Error()), maxLine)
+		line = " EVENT FAILED: 1: " + o.words() + " 1 # " + redact.Bounded(phrase.OneLine(failed.Error()), maxLine)
 	}
 	d.write(stamp(now) + line + "\n" + eventSummary(o, now))
 	d.tell(ctx, *o, "complete", failed)
@@ -371,12 +372,12 @@ func (d *Scripts) command(ctx context.Context, o *occurrence, phase, path string
 	d.met(out.Err != nil)
 	lines := fmt.Sprintf(":%s[%s] %s\n", o.name, phase, path)
 	for line := range strings.Lines(out.Output) {
-		lines += ":" + o.name + "[" + phase + "] " + text.OneLine(strings.TrimRight(line, "\n")) + "\n"
+		lines += ":" + o.name + "[" + phase + "] " + phrase.OneLine(strings.TrimRight(line, "\n")) + "\n"
 	}
 	word := "rc=" + strconv.Itoa(out.Exit)
 	status := word
 	if out.Err != nil {
-		status += " # " + text.Bounded(text.OneLine(out.Err.Error()), maxLine)
+		status += " # " + redact.Bounded(phrase.OneLine(out.Err.Error()), maxLine)
 		d.log.Warn("a command of an event failed", "event", o.name, "phase", phase, "command", path, "error", out.Err)
 	}
 	d.write(lines + ":" + o.name + "[" + phase + "] " + path + " " + status + "\n")
@@ -401,7 +402,7 @@ func (d *Scripts) environment(o *occurrence, phase string, failed error, try int
 	}
 	env := []string{"HOLDFAST_CLUSTER=" + d.cluster, "HOLDFAST_NODE=" + d.node, "HOLDFAST_EVENT=" + o.name, "HOLDFAST_PHASE=" + phase,
 		"HOLDFAST_EVENT_NODE=" + o.node, "HOLDFAST_GROUP=" + o.group, "HOLDFAST_RESOURCE=" + o.resource, "HOLDFAST_STATUS=" + status,
-		"HOLDFAST_SENTENCE=" + text.OneLine(o.sentence), "LOCALNODENAME=" + d.node, "GROUPNAME=" + o.group}
+		"HOLDFAST_SENTENCE=" + phrase.OneLine(o.sentence), "LOCALNODENAME=" + d.node, "GROUPNAME=" + o.group}
 	env = append(env, o.site...)
 	if o.id != 0 {
 		env = append(env, "HOLDFAST_EVENT_ID="+strconv.FormatUint(o.id, 10))

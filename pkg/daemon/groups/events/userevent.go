@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -83,7 +83,7 @@ func (d *Scripts) watchUserEvent(ctx context.Context, e *cluster.UserEvent, w *u
 	}
 	why := fmt.Sprintf("%s ended with exit status %d", e.Condition, out.Exit)
 	if first, _, _ := strings.Cut(strings.TrimSpace(out.Output), "\n"); first != "" {
-		why = text.Bounded(scrub.Line(text.OneLine(first)), maxLine)
+		why = redact.Bounded(redact.Line(phrase.OneLine(first)), maxLine)
 	}
 	limited, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor/portcheck"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 const eventServerKilled = "server_killed"
@@ -42,12 +42,12 @@ func (wk *Worker) TellOfAdopted(r executor.Resource, killed bool, sentence strin
 	if killed {
 		event = state.EventForeignResource
 	}
-	wk.Submit(&state.Command{Note: &state.Note{Event: event, Node: wk.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
+	wk.Submit(&state.Command{Note: &state.Note{Event: event, Node: wk.Name(), Group: r.Group, Sentence: redact.ForLog(sentence)}})
 }
 
 // TellOfKilled puts the kill of processes that an application's stop script has left into the history.
 func (wk *Worker) TellOfKilled(r executor.Resource, sentence string) {
-	wk.Submit(&state.Command{Note: &state.Note{Event: eventServerKilled, Node: wk.Name(), Group: r.Group, Sentence: text.ForLog(sentence)}})
+	wk.Submit(&state.Command{Note: &state.Note{Event: eventServerKilled, Node: wk.Name(), Group: r.Group, Sentence: redact.ForLog(sentence)}})
 }
 
 // MonitorConfig builds a monitor's configuration: methods run through the command runner, and restarts through the

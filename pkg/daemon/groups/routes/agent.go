@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -78,7 +78,9 @@ func (rt *Routes) setRoute(ctx context.Context, j *job, leased, hasLed bool) boo
 		case failures == 1: // a text that changes would cost an entry in the log each time
 			rt.fail(j, hasLed, err)
 		case failures == givesUpAfter:
-			rt.note(func() { j.failure = text.ForLog("address " + j.address.Name + " could not be routed: " + err.Error()) })
+			rt.note(func() {
+				j.failure = redact.ForLog("address " + j.address.Name + " could not be routed: " + err.Error())
+			})
 		}
 		if leased = false; sleep.For(ctx, pause) != nil {
 			return false

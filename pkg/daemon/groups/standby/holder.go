@@ -8,20 +8,21 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan/turn"
+	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // A tenure is this process's state of one generation of a group that it holds. Standbys.mu guards it.
 type tenure struct {
 	generation uint64
-	turn       turn.Turn
+	turn       nodeplan.CopyTurn
 	looks      map[string]context.CancelFunc // in progress, by node
 	waits      map[string]*wait              // by the node whose copy has fallen behind
 	writes     *iostall.Disks                // stalled while a Stale waits
@@ -75,7 +76,7 @@ func (s *Standbys) Stale(ctx context.Context, group, node, why string) (done fun
 		return nil, err
 	}
 	done = s.interrupt(t)
-	if err := s.commitStale(ctx, t, group, copies.Stale{Node: node, Sentence: text.ForLog(text.OneLine(why))}); err != nil {
+	if err := s.commitStale(ctx, t, group, copies.Stale{Node: node, Sentence: redact.ForLog(phrase.OneLine(why))}); err != nil {
 		done()
 		return nil, fmt.Errorf("record that the copy on node %s has fallen behind: %w", node, err)
 	}

@@ -6,7 +6,8 @@ import (
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -41,7 +42,7 @@ func (s *Standbys) Overwrite(ctx context.Context, group string, empty bool) (pri
 // Keep implements replica.Arbiter.
 func (s *Standbys) Keep(ctx context.Context, group, why string) error {
 	view := s.own.View()
-	c := s.command(view, group, 0, copies.Command{Keep: &copies.Keep{Sentence: text.ForLog(text.OneLine(why))}})
+	c := s.command(view, group, 0, copies.Command{Keep: &copies.Keep{Sentence: redact.ForLog(phrase.OneLine(why))}})
 	res, err := try(ctx, s.own, c)
 	if err != nil {
 		return err

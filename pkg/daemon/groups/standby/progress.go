@@ -8,7 +8,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // How far a copy has caught up changes every second, for hours, and decides nothing. So the holder sends it straight to
@@ -35,7 +36,7 @@ func newsOf(group string, generation uint64, node string) *news {
 }
 
 func (s *Standbys) tellProgress(ctx context.Context, n *news, p replica.Progress) {
-	sentence := text.ForLog(text.OneLine(p.Sentence))
+	sentence := redact.ForLog(phrase.OneLine(p.Sentence))
 	if n.Sentence == sentence && n.Idle == p.Idle && (sentence == "" || time.Since(n.at) < progressAgain) {
 		return
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // A task is one call of Follow, Rest or Lead. A group has one at a time.
@@ -196,7 +197,7 @@ const (
 
 // set reports whether the state has changed.
 func (r *report) set(now copies.Standby) bool {
-	now.Sentence = text.ForLog(text.OneLine(now.Sentence))
+	now.Sentence = redact.ForLog(phrase.OneLine(now.Sentence))
 	changed := r.now != now
 	r.now = now
 	return changed

@@ -1,4 +1,4 @@
-// Package watchdog is this node's side of its deadman: the connection, the arming and its timings, the lease, and
+// Package arming is this node's side of its deadman: the connection, the arming and its timings, the lease, and
 // resets of the node.
 //
 // # Arming

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // A guard resets this node if it holds something whose lease has run out and its deadman has not reset it. That can
@@ -76,7 +76,7 @@ func (d *guarded) HoldsSomething(started bool) error {
 		d.g.mu.Lock()
 		d.g.holds = true
 		d.g.mu.Unlock()
-		wakeup.Send(d.g.wake)
+		syncs.Wake(d.g.wake)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-// Package introduction registers each boot of a node, and the version of its daemon, in the log. A node is granted
+// Package boot registers each boot of a node, and the version of its daemon, in the log. A node is granted
 // nothing before that.
 //
 // The handshake has two steps. Hello gets a nonce and the newest definition from the leader. The node probes every

@@ -18,7 +18,7 @@ import (
 const (
 	blockedSource = "gossip"
 	blockedEvery  = 5 * time.Second
-	// blockedAfter leaves package paths the time to report a path that carries nothing at all.
+	// blockedAfter leaves package quality the time to report a path that carries nothing at all.
 	blockedAfter = 20 * time.Second
 	// blockedPerMember is added for each other member, because they are probed in turn, and in a new order each round.
 	blockedPerMember = 4 * time.Second

@@ -1,4 +1,4 @@
-// Package joining lets a machine found, join and leave a cluster, and lets the members of a cluster admit a newcomer.
+// Package join lets a machine found, join and leave a cluster, and lets the members of a cluster admit a newcomer.
 package join
 
 import (

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/core/state/clients"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
@@ -32,7 +31,7 @@ func expiring(view *state.State, now time.Time) []concern.Concern {
 		if c.URL != "" {
 			add += " URL=" + c.URL
 		}
-		out = append(out, concern.Of(kind.About(name).With("day", clients.Day(c.Expires)).With("command", add)))
+		out = append(out, concern.Of(kind.About(name).With("day", state.ClientDay(c.Expires)).With("command", add)))
 	}
 	return out
 }

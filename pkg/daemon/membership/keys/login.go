@@ -7,13 +7,12 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/core/state/clients"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 )
 
 // Login finds the person whose browser has the secret. It is safe for concurrent use.
 func (ks *Keys) Login(secret, from string) (name string, role api.Role, ok bool) {
-	c := clients.List(ks.View().Clients).Login(clients.InUse, api.LoginDigest(secret), ks.Wall())
+	c := state.ClientList(ks.View().Clients).Login(state.LoginInUse, api.LoginDigest(secret), ks.Wall())
 	if c == nil {
 		return "", api.RoleNone, false
 	}
@@ -36,7 +35,7 @@ func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (a
 func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) (api.Reply, error) {
 	open := &state.LoginOpen{Link: api.LoginDigest(q.Link), Key: q.Digest}
 	// Anyone who reaches a console can try links, so invalid ones must not get into the log.
-	_, refused := clients.List(ks.View().Clients).Opened(open, ks.Wall())
+	_, refused := state.ClientList(ks.View().Clients).Opened(open, ks.Wall())
 	if refused == "" {
 		r, err := ks.Commit(ctx, &state.Command{By: who.String(), LoginOpen: open})
 		if err != nil {
@@ -47,7 +46,7 @@ func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) 
 	// Decide by the list instead of the refusal, because a browser resends its form after a second tap or a lost
 	// answer.
 	view := ks.View()
-	c := clients.List(view.Clients).Login(clients.InUse, q.Digest, ks.Wall())
+	c := state.ClientList(view.Clients).Login(state.LoginInUse, q.Digest, ks.Wall())
 	if c == nil {
 		return api.Reply{Refused: cmp.Or(refused, "the login was deleted in the meantime")}, nil
 	}
@@ -57,7 +56,7 @@ func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) 
 // CloseLogin deletes the login whose browser has the secret. It runs on the leader.
 func (ks *Keys) CloseLogin(ctx context.Context, who api.Caller, q api.CloseLogin) (api.Reply, error) {
 	view := ks.View()
-	c := clients.List(view.Clients).Login(clients.InUse, api.LoginDigest(q.Secret), ks.Wall())
+	c := state.ClientList(view.Clients).Login(state.LoginInUse, api.LoginDigest(q.Secret), ks.Wall())
 	if c == nil {
 		return api.Reply{Index: view.Index, Already: true, Sentence: "the login had ended"}, nil
 	}

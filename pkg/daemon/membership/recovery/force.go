@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -427,7 +427,7 @@ func (f *Forcing) encode(who api.Caller, request string) (out [][]byte, id strin
 	if f.noFence {
 		sentence += "; without asking the fence devices"
 	}
-	list = append(list, &state.Command{Note: &state.Note{Event: state.EventEpoch, Node: f.m.Name(), Sentence: text.Bounded(sentence, 500)}})
+	list = append(list, &state.Command{Note: &state.Note{Event: state.EventEpoch, Node: f.m.Name(), Sentence: redact.Bounded(sentence, 500)}})
 	for _, c := range list {
 		c.At, c.By = f.m.Wall(), who.String()
 		b, err := c.Encode()

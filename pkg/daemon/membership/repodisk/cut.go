@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/detector"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk/voter"
@@ -41,7 +41,7 @@ type cut struct {
 	wins     atomic.Bool // the vote should be here
 	renewing atomic.Bool // what Bears returns
 
-	passed atomic.Pointer[gate.Case] // why this node hands its groups over in this cut; nil if it does not
+	passed atomic.Pointer[scheduler.StopCase] // why this node hands its groups over in this cut; nil if it does not
 
 	since    lease.Instant // when the two nodes lost each other; 0 if they have not
 	live     bool          // they have, but the other node's heartbeat continues
@@ -246,7 +246,7 @@ func (c *cut) hasRefuge(f *diskFacts) bool {
 		}
 	}
 	for _, h := range f.held {
-		if gate.Refuge(c.View(), h.Group, c.Name(), true) != "" {
+		if scheduler.Refuge(c.View(), h.Group, c.Name(), true) != "" {
 			return true
 		}
 	}
@@ -266,7 +266,7 @@ func (c *cut) tolerate(keep, tolerance time.Duration, refuge bool, now lease.Ins
 		c.spared = now
 	}
 	// The other node may have been repaired since the cut, and this one would not learn of it.
-	harm := gate.Case{Holds: true, Lasted: lasted, Patience: keep, Refuge: refuge || lasted >= longPatience}
+	harm := scheduler.StopCase{Holds: true, Lasted: lasted, Patience: keep, Refuge: refuge || lasted >= longPatience}
 	c.tolerates = !harm.Passes() || c.spared > from && now.Sub(c.spared) < usual
 	if !c.tolerates {
 		c.passed.CompareAndSwap(nil, &harm)
@@ -281,7 +281,7 @@ func (c *cut) withEvidence(command *state.Command) *state.Command {
 		return command
 	}
 	evidence := "; this has lasted for " + harm.Lasted.Round(time.Second).String() + ", but no node is known to be ready"
-	if to := gate.Refuge(view, report.Group, c.Name(), true); to != "" {
+	if to := scheduler.Refuge(view, report.Group, c.Name(), true); to != "" {
 		evidence = harm.Evidence(to)
 	}
 	report.Sentence += " (" + c.Name() + " is cut off from the networks" + evidence + ")"

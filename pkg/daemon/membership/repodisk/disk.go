@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // The agent's side of the repository volume: the heartbeat and mail of this node and of the others. One goroutine,
@@ -67,7 +67,7 @@ func (o *outbox) put(to, subject string, l repository.Letter) {
 	g.letters[subject] = l
 	g.version++
 	o.mu.Unlock()
-	wakeup.Send(o.wake)
+	syncs.Wake(o.wake)
 }
 
 // drop removes a letter from the next write. It does not cause a write, because stale mail is recognised by its

@@ -1,4 +1,4 @@
-// Package volume manages the repository volume. It keeps this node's voter process running, and exchanges heartbeats
+// Package repodisk manages the repository volume. It keeps this node's voter process running, and exchanges heartbeats
 // and mail with the other nodes over the volume. On the leader it also maintains the volume's list of members, puts
 // a spare volume to use when the one in use is lost, and renews one that has gone back to an older state.
 //

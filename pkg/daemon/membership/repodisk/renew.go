@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -164,7 +164,7 @@ func (vo *Volume) askRenewal(ctx context.Context, q renewRequest) (obstacle stri
 }
 
 func unanswered(node string, err error) string {
-	return "node " + node + ": " + text.OneLine(member.PlainCause(err))
+	return "node " + node + ": " + phrase.OneLine(member.PlainCause(err))
 }
 
 func forbidden(d *cluster.Definition) string {
@@ -217,7 +217,7 @@ func (vo *Volume) serveRenew(_ context.Context, from string, q renewRequest) (ob
 		return why, nil
 	}
 	if err := vo.renew(led, view, fmt.Sprintf("node %s found: %s", from, q.Why)); err != nil {
-		return text.OneLine(err.Error()), nil
+		return phrase.OneLine(err.Error()), nil
 	}
 	return "", nil
 }

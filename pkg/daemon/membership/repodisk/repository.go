@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // The agent's handling of the repository volume: it keeps this node's voter process running. Nothing here affects
@@ -268,8 +268,8 @@ func (vo *Volume) Forget(version uint64) error {
 
 // volumeMayHaveChanged wakes keepVoter and keepDisk.
 func (vo *Volume) volumeMayHaveChanged() {
-	wakeup.Send(vo.repo.changed)
-	wakeup.Send(vo.disk.changed)
+	syncs.Wake(vo.repo.changed)
+	syncs.Wake(vo.disk.changed)
 }
 
 func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
@@ -309,7 +309,7 @@ func (vo *Volume) beginVoter(ctx context.Context, r cluster.Repository) {
 			delete(vo.repo.runs, r.UUID)
 		}
 		vo.repo.mu.Unlock()
-		wakeup.Send(vo.repo.changed)
+		syncs.Wake(vo.repo.changed)
 		vo.OnLoop(func() {})
 	})
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/repodisk/voter"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/text"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Backups of the repository volume. The leader asks all nodes whether they can use them, once a minute and more often
@@ -192,7 +192,7 @@ func (sp *Spares) probeSpares(ctx context.Context, spares []cluster.Repository) 
 			select {
 			case err := <-done:
 				if err != nil {
-					wrong = text.OneLine(err.Error())
+					wrong = phrase.OneLine(err.Error())
 				}
 			case <-ctx.Done():
 				wrong = v.Device + " does not answer"
@@ -280,7 +280,7 @@ func (sp *Spares) queryVolumes(ctx context.Context, view *state.State, used stri
 			Stalled: a.Stalled, Spares: a.Spares}
 	}
 	for name, why := range silent {
-		out[name] = leader.VolumeAnswer{Err: text.OneLine(why)}
+		out[name] = leader.VolumeAnswer{Err: phrase.OneLine(why)}
 	}
 	return out
 }
@@ -311,7 +311,7 @@ func (sp *Spares) gotVolumeReplaced(e volumeReplaced) {
 	switch {
 	case e.err != nil:
 		sp.Log().Warn("cannot commit that a backup replaces the repository volume; trying again", "error", e.err)
-		sp.say("a backup should take its place, but this could not be decided: "+text.OneLine(e.err.Error()), nil)
+		sp.say("a backup should take its place, but this could not be decided: "+phrase.OneLine(e.err.Error()), nil)
 	case e.res.Refused != "":
 		sp.Log().Warn("the cluster refused to replace the repository volume by a backup", "why", e.res.Refused)
 		sp.say(e.res.Refused, nil)

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Calls between nodes.
@@ -180,7 +180,7 @@ func (vo *Volume) Known() *cluster.Repository {
 // NetworksLost notes how many networks this node has lost.
 func (vo *Volume) NetworksLost(n int) {
 	vo.down.Store(int32(n))
-	wakeup.Send(vo.repo.changed)
+	syncs.Wake(vo.repo.changed)
 }
 
 // Granted records that this node has accepted a grant. A grant that came over the networks shows that they reach this

@@ -1,4 +1,4 @@
-// Package nics tracks which of this node's interfaces work on each network, from the system's link state and from the
+// Package interfaces tracks which of this node's interfaces work on each network, from the system's link state and from the
 // neighbours that they hear. It steers routes around a failed interface, and passes its findings to the work on groups.
 //
 // The swap of an address is in pkg/daemon/groups/swap.go, and the routes are in pkg/resource/linux. On AIX an address

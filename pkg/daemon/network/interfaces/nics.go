@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -125,7 +125,7 @@ func (ni *NICs) Start() {
 }
 
 // Defined signals that a new definition is in effect.
-func (ni *NICs) Defined() { wakeup.Send(ni.defined) }
+func (ni *NICs) Defined() { syncs.Wake(ni.defined) }
 
 // watch follows this node's interfaces until the context ends.
 func (ni *NICs) watch(ctx context.Context) {
@@ -348,7 +348,7 @@ func (ni *NICs) Avoid(network string, names []string) {
 	defer ni.mu.Unlock()
 	if !slices.Equal(ni.lossy[network], names) {
 		ni.lossy[network] = names
-		wakeup.Send(ni.probes.news)
+		syncs.Wake(ni.probes.news)
 	}
 }
 

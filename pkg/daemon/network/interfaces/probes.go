@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/prober"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // These probes check whether this node is really on a network whose link is up. The result ranks two nodes that have
@@ -51,7 +51,7 @@ func (ni *NICs) Apart(apart bool) {
 		if p.interrupt != nil {
 			p.interrupt() // it may be waiting for the other node
 		}
-		wakeup.Send(p.wake)
+		syncs.Wake(p.wake)
 	}
 	p.apart = apart
 }
@@ -141,7 +141,7 @@ func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	p.networks = networks
 	p.mu.Unlock()
 	if !maps.EqualFunc(before, networks, func(a, b reach) bool { return a.lost == b.lost }) {
-		wakeup.Send(p.news)
+		syncs.Wake(p.news)
 	}
 	return pause
 }
@@ -284,7 +284,7 @@ func (p *probes) changed() {
 	p.mu.Lock()
 	p.gatewaysAt = 0
 	p.mu.Unlock()
-	wakeup.Send(p.wake)
+	syncs.Wake(p.wake)
 }
 
 // neighbours returns the addresses that may answer on a network: its targets, and all other members except without.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 // Ping serves a condition. It returns nil if one of the targets answers within wait, and otherwise says why none did.
@@ -36,7 +36,7 @@ func (p *Prober) Ping(ctx context.Context, addresses []string, wait time.Duratio
 		pings.Go(func() {
 			var yes bool
 			if yes, unsent[i] = p.echo(ctx, t, wait); yes {
-				wakeup.Send(answered)
+				syncs.Wake(answered)
 			}
 		})
 	}
@@ -107,7 +107,7 @@ func (p *Prober) neighbourAnswers(ctx context.Context, targets []netip.Addr, wai
 		}
 		probes.Go(func() {
 			if yes, _ := p.needs.AskNeighbours(ctx, name, from, near, wait); yes {
-				wakeup.Send(answered)
+				syncs.Wake(answered)
 			}
 		})
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/gossip"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/wakeup"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -111,7 +111,7 @@ func (p *Prober) Loses(node string) (yes bool) {
 func (p *Prober) Doubt(node string) {
 	p.Table(func(t *linktable.Table, now lease.Instant) {
 		if t.Doubt(node, now) {
-			wakeup.Send(p.wake)
+			syncs.Wake(p.wake)
 		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -24,23 +23,6 @@ const (
 	// The advice names only a few groups, because a concern's texts are short and each group takes a plan.
 	mostAdvised = 6
 )
-
-// The simulation cannot import an internal package, so the table's types have names here.
-type (
-	// Table is linktable.Table.
-	Table = linktable.Table
-	// Network is linktable.Network.
-	Network = linktable.Network
-	// Member is linktable.Member.
-	Member = linktable.Member
-	// Probe is linktable.Probe.
-	Probe = linktable.Probe
-	// Tally is linktable.Tally.
-	Tally = linktable.Tally
-)
-
-// The kinds of probes, likewise.
-const Echo, Ping, Neighbour, Connect = linktable.Echo, linktable.Ping, linktable.Neighbour, linktable.Connect
 
 // A Link judges one node's side of one network.
 type Link struct {
@@ -90,12 +72,12 @@ type Measure struct {
 	all        linktable.Figure
 	interfaces []string
 	each       map[string]linktable.Figure
-	proofs     map[string]Tally
+	proofs     map[string]linktable.Tally
 }
 
 // Read takes the figures of a network's present loss from the table.
-func Read(t *Table, n Network, now lease.Instant) Measure {
-	m := Measure{now: now, interfaces: n.Interfaces, each: map[string]linktable.Figure{}, proofs: map[string]Tally{}}
+func Read(t *linktable.Table, n linktable.Network, now lease.Instant) Measure {
+	m := Measure{now: now, interfaces: n.Interfaces, each: map[string]linktable.Figure{}, proofs: map[string]linktable.Tally{}}
 	if began := t.Losing(n.Name, ""); began != 0 && len(n.Interfaces) > 0 {
 		m.lasted = min(now.Sub(began), linktable.Window)
 		m.all = t.Best(linktable.Key{Network: n.Name}, now.Add(-m.lasted))
@@ -109,7 +91,7 @@ func Read(t *Table, n Network, now lease.Instant) Measure {
 
 // Judge draws the conclusions. Call it every second.
 func (l *Link) Judge(m Measure, view *state.State, wall time.Time) (f Findings) {
-	patience := max(gate.Patience(view, l.own), leastPatience)
+	patience := max(scheduler.StopPatience(view, l.own), leastPatience)
 	l.judgeInterfaces(&f, m, view, patience)
 	l.judgeLink(&f, m, view, patience, wall)
 	return f

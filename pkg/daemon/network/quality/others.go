@@ -18,36 +18,36 @@ const (
 
 // other is what another node has last said of its link.
 type other struct {
-	proof Tally
+	proof linktable.Tally
 	asked lease.Instant
 }
 
 // Proof answers a node whose link has lost packets for that many seconds, and makes this one measure closely.
-func Proof(t *Table, network string, seconds int, now lease.Instant) Tally {
-	if !slices.ContainsFunc(t.Networks, func(n Network) bool { return n.Name == network && len(n.Interfaces) > 0 }) {
-		return Tally{}
+func Proof(t *linktable.Table, network string, seconds int, now lease.Instant) linktable.Tally {
+	if !slices.ContainsFunc(t.Networks, func(n linktable.Network) bool { return n.Name == network && len(n.Interfaces) > 0 }) {
+		return linktable.Tally{}
 	}
 	t.Prove(network, now)
 	return proof(t, linktable.Key{Network: network}, time.Duration(seconds)*time.Second, now)
 }
 
 // proof returns the best tally of that time. It is empty if those ways have begun to lose packets too.
-func proof(t *Table, of linktable.Key, span time.Duration, now lease.Instant) Tally {
+func proof(t *linktable.Table, of linktable.Key, span time.Duration, now lease.Instant) linktable.Tally {
 	if t.Best(of, now.Add(-linktable.Calm)).Lossy() {
-		return Tally{}
+		return linktable.Tally{}
 	}
 	return t.Best(of, now.Add(-span)).Tally
 }
 
 // Heard takes the Proof of a node that was asked then.
-func (l *Link) Heard(node string, proof Tally, asked lease.Instant) {
+func (l *Link) Heard(node string, proof linktable.Tally, asked lease.Instant) {
 	if asked >= l.others[node].asked {
 		l.others[node] = other{proof, asked}
 	}
 }
 
 // cleanAmong returns the nodes that have just shown a better link than the bad one.
-func (l *Link) cleanAmong(nodes []string, bad Tally, now lease.Instant) []string {
+func (l *Link) cleanAmong(nodes []string, bad linktable.Tally, now lease.Instant) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		o := l.others[name]
 		return now.Sub(o.asked) > proofLasts || !o.proof.Beats(bad)

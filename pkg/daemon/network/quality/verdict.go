@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/linktable"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
@@ -25,7 +25,7 @@ type verdict struct {
 	traffic string // describes it, if the link may be full
 	until   lease.Instant
 
-	spell gate.Spell
+	spell scheduler.Spell
 	due   bool // the loss has lasted long enough to leave
 }
 
@@ -57,7 +57,7 @@ func (v *verdict) update(e evidence, now lease.Instant, patience time.Duration) 
 		v.percent = 0
 	}
 	holds = holds && !full // the wait does not begin with the verdict, because the others' answers may be slow
-	c := gate.Case{Holds: holds && (v.due || now.Sub(e.Last) <= every), Patience: patience, Refuge: len(e.clean) > 0}
+	c := scheduler.StopCase{Holds: holds && (v.due || now.Sub(e.Last) <= every), Patience: patience, Refuge: len(e.clean) > 0}
 	c.Lasted = v.spell.Observe(holds, now, patience)
 	v.due = c.Passes()
 }

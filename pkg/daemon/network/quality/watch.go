@@ -1,4 +1,4 @@
-// Package loss finds out whether this node's own link to a network loses packets. Loss between two machines does not
+// Package quality finds out whether this node's own link to a network loses packets. Loss between two machines does not
 // say whose link is bad, so a node is named only if it loses packets to all that it asks, while another node does not.
 //
 // The package moves no service itself. It names interfaces to package interfaces, and better nodes to the planner.
@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/linktable"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/prober"
@@ -65,8 +66,8 @@ type Watch struct {
 
 // New returns a Watch that answers the other members.
 func New(own *member.Member, needs Needs) *Watch {
-	member.Serve(own, MethodProof, func(_ context.Context, _ string, q question) (proof Tally, _ error) {
-		needs.Prober.Table(func(t *Table, now lease.Instant) { proof = Proof(t, q.Network, q.Seconds, now) })
+	member.Serve(own, MethodProof, func(_ context.Context, _ string, q question) (proof linktable.Tally, _ error) {
+		needs.Prober.Table(func(t *linktable.Table, now lease.Instant) { proof = Proof(t, q.Network, q.Seconds, now) })
 		return proof, nil
 	})
 	return &Watch{Member: own, needs: needs, links: map[string]*Link{}, answers: make(chan func(), 4*mostAsked)}
@@ -78,13 +79,13 @@ func (w *Watch) Keep(ctx context.Context) {
 		for range len(w.answers) {
 			(<-w.answers)()
 		}
-		var networks []Network
-		w.needs.Prober.Table(func(t *Table, _ lease.Instant) { networks = t.Networks })
+		var networks []linktable.Network
+		w.needs.Prober.Table(func(t *linktable.Table, _ lease.Instant) { networks = t.Networks })
 		for _, n := range networks {
 			w.judge(ctx, n, round%gaugeEvery == 0)
 		}
 		for name := range w.links {
-			if !slices.ContainsFunc(networks, func(n Network) bool { return n.Name == name }) {
+			if !slices.ContainsFunc(networks, func(n linktable.Network) bool { return n.Name == name }) {
 				delete(w.links, name)
 				w.report(name, Findings{})
 			}
@@ -93,7 +94,7 @@ func (w *Watch) Keep(ctx context.Context) {
 	}
 }
 
-func (w *Watch) judge(ctx context.Context, n Network, gauge bool) {
+func (w *Watch) judge(ctx context.Context, n linktable.Network, gauge bool) {
 	view := w.View()
 	if view.Definition == nil {
 		return
@@ -102,7 +103,7 @@ func (w *Watch) judge(ctx context.Context, n Network, gauge bool) {
 		w.links[n.Name] = NewLink(w.Name(), n.Name)
 	}
 	l, m := w.links[n.Name], Measure{}
-	w.needs.Prober.Table(func(t *Table, now lease.Instant) { m = Read(t, n, now) })
+	w.needs.Prober.Table(func(t *linktable.Table, now lease.Instant) { m = Read(t, n, now) })
 	for i := 0; i < len(n.Interfaces) && (gauge || m.lasted > 0); i++ {
 		received, sent, err := w.needs.Traffic(ctx, n.Interfaces[i])
 		if ownReceived, ownSent := w.needs.Datagrams(); err == nil {
@@ -118,7 +119,7 @@ func (w *Watch) judge(ctx context.Context, n Network, gauge bool) {
 		w.Go(func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, proofLasts/2)
 			defer cancel()
-			if proof, err := member.Ask[Tally](ctx, w.Member, node, MethodProof, question{n.Name, f.Seconds}); err == nil {
+			if proof, err := member.Ask[linktable.Tally](ctx, w.Member, node, MethodProof, question{n.Name, f.Seconds}); err == nil {
 				select {
 				case w.answers <- func() { l.Heard(node, proof, m.now) }:
 				case <-ctx.Done():

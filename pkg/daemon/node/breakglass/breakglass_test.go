@@ -28,14 +28,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/repository/repositorytest"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest/sim"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
 )
 
 // A bench is node n1 with no daemon, in a simulated world.
 type bench struct {
 	t     *testing.T
 	dir   string
-	world *sim.World
+	world *executortest.World
 	o     Options
 	out   bytes.Buffer
 	audit bytes.Buffer // the audit log
@@ -52,7 +52,7 @@ func newBench(t *testing.T, definition string) *bench {
 	t.Helper()
 	b := &bench{t: t, dir: t.TempDir(), ctx: t.Context()}
 	var err error
-	if b.world, err = sim.NewWorld(""); err != nil {
+	if b.world, err = executortest.NewWorld(""); err != nil {
 		t.Fatal(err)
 	}
 	node, err := config.DecodeNode("node", fmt.Appendf(nil, "name: n1\nstate_dir: %s/state\nrun_dir: %s/run\nlog_dir: %s/log\ndeadman: {backend: none}\n",
@@ -355,7 +355,7 @@ func TestStartFromClusterFile(t *testing.T) {
 func TestUndo(t *testing.T) {
 	b := newBench(t, testCluster)
 	b.o.Confirm = "g n2 n3"
-	b.world.Inject(sim.Fault{Resource: "app", Op: sim.OpStart, Err: errors.New("no licence"), Times: 1})
+	b.world.Inject(executortest.Fault{Resource: "app", Op: executortest.OpStart, Err: errors.New("no licence"), Times: 1})
 	err := b.start()
 	if err == nil || errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no licence") || !strings.Contains(err.Error(), "stopped again") {
 		t.Fatal(err)
@@ -365,8 +365,8 @@ func TestUndo(t *testing.T) {
 		t.Errorf("held: %s, %d marks", b.held(), len(b.marks()))
 	}
 
-	b.world.Inject(sim.Fault{Resource: "app", Op: sim.OpStart, Err: errors.New("no licence"), Times: 1})
-	clear := b.world.Inject(sim.Fault{Resource: "fs", Op: sim.OpStop, Err: errors.New("busy")})
+	b.world.Inject(executortest.Fault{Resource: "app", Op: executortest.OpStart, Err: errors.New("no licence"), Times: 1})
+	clear := b.world.Inject(executortest.Fault{Resource: "fs", Op: executortest.OpStop, Err: errors.New("busy")})
 	if err := b.start(); err == nil || !strings.Contains(err.Error(), "busy") || !strings.Contains(err.Error(), "--break-glass") {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/leader"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
@@ -187,7 +187,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 	dir := k.needs.Dir
 	var w watch
 	var kept reserve
-	var full gate.Spell
+	var full scheduler.Spell
 	var told, tried lease.Instant
 	var note *state.Note // not yet recorded in the history
 	had := false         // whether there has ever been a reserve
@@ -217,7 +217,7 @@ func (k *Keeper) Keep(ctx context.Context) {
 				note = nil
 			}
 			// makeWay finds the refuge. The reserve lasts through the usual tolerance, but a long one could use it up.
-			harm := gate.Case{Holds: r.Level() == Full, Patience: min(gate.Patience(k.View(), ""), lease.DefaultTolerance), Refuge: true}
+			harm := scheduler.StopCase{Holds: r.Level() == Full, Patience: min(scheduler.StopPatience(k.View(), ""), lease.DefaultTolerance), Refuge: true}
 			harm.Lasted = full.Observe(harm.Holds, now, harm.Patience)
 			if harm.Passes() && (tried == 0 || now.Sub(tried) >= tryAgain) {
 				k.makeWay(ctx, harm)
@@ -279,7 +279,7 @@ func caller(node string) api.Caller {
 }
 
 // makeWay hands over leadership and this node's groups to nodes that have space.
-func (k *Keeper) makeWay(ctx context.Context, harm gate.Case) {
+func (k *Keeper) makeWay(ctx context.Context, harm scheduler.StopCase) {
 	view := k.View()
 	if !leader.WaitsOutLease(view, k.Wall()) && k.needs.Voters.HandOverTo(func(node string) bool { return k.hasRoom(ctx, node) }) {
 		k.Log().Info("the disk is full; handing over the leadership")

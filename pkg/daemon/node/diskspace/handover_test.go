@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/gate"
+	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -32,7 +32,7 @@ func TestHandoverSaysWhy(t *testing.T) {
 		view := k.View()
 		view.Node("n2").Services = state.ServicesOn
 		view.Groups["rg"].Instances = map[string]*state.Instance{"n1": {State: state.Online, Held: true, Incarnation: 1}}
-		k.makeWay(t.Context(), gate.Case{Lasted: 5 * time.Second, Patience: 5 * time.Second})
+		k.makeWay(t.Context(), scheduler.StopCase{Lasted: 5 * time.Second, Patience: 5 * time.Second})
 		told := slices.ContainsFunc(k.View().Events(0), func(e state.Event) bool {
 			return e.Group == "rg" && strings.HasSuffix(e.Sentence, "is full; this has lasted for 5s and still holds, and n2 is ready")
 		})
@@ -68,7 +68,7 @@ func TestLeadGoesOnlyToNodeWithRoom(t *testing.T) {
 	full, other := New(c.Member("n1"), Needs{Voters: o}), New(c.Member("n2"), Needs{})
 	for _, level := range []Level{Enough, Full} {
 		other.level.Store(int32(level))
-		if full.makeWay(t.Context(), gate.Case{}); o.fit != (level == Enough) {
+		if full.makeWay(t.Context(), scheduler.StopCase{}); o.fit != (level == Enough) {
 			t.Errorf("n2 has the level %d, and gets the lead: %v", level, o.fit)
 		}
 	}
@@ -81,11 +81,11 @@ func TestLeadStaysWhileALeaseRunsOut(t *testing.T) {
 	New(c.Member("n2"), Needs{})
 	silent := full.View().Node("n3")
 	silent.Lost, silent.Armed = &state.Loss{At: full.Wall()}, &lease.Armed{Class: lease.Independent, Mode: lease.ModeReset, Watchdog: time.Hour}
-	if full.makeWay(t.Context(), gate.Case{}); o.fit {
+	if full.makeWay(t.Context(), scheduler.StopCase{}); o.fit {
 		t.Error("n2 gets the lead, and must wait a whole lease again")
 	}
 	silent.Dead = &state.Death{Kind: state.ProofTime}
-	if full.makeWay(t.Context(), gate.Case{}); !o.fit {
+	if full.makeWay(t.Context(), scheduler.StopCase{}); !o.fit {
 		t.Error("n2 does not get the lead after the takeover")
 	}
 }

@@ -1,4 +1,4 @@
-// Package machine gets the facts that the daemon needs about this machine: which boot this is, and whether all
+// Package startup gets the facts that the daemon needs about this machine: which boot this is, and whether all
 // prerequisites are met.
 package startup
 

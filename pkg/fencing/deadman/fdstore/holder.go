@@ -1,4 +1,4 @@
-// Package holder keeps a second copy of a watchdog's open descriptor, so that the death of a single process does not
+// Package fdstore keeps a second copy of a watchdog's open descriptor, so that the death of a single process does not
 // close it, and hands the copy to the next deadman. Closing the last copy pets the device, and stops it with some
 // drivers (attack A2).
 //

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // An op is an operation that a keeper is asked to perform. The names must not change, because daemons of other versions
@@ -20,7 +20,7 @@ const (
 	opAdopt     op = "adopt"
 	opRoom      op = "room"
 	opCount     op = "count" // raise the subject's counter to the number, and return it
-	opPut       op = "put"   // followed by chunks of list and content, then the archive.Sum
+	opPut       op = "put"   // followed by chunks of list and content, then the catalog.Sum
 	opRead      op = "read"  // the answer is followed by the output of Send
 	opPrune     op = "prune"
 	opCheck     op = "check"
@@ -36,8 +36,8 @@ const (
 // A request is sent to a keeper. Each connection carries only one.
 type request struct {
 	Op        op             `json:"op"`
-	Ref       archive.Ref    `json:"ref,omitzero"`
-	Image     archive.Image  `json:"image,omitzero"` // details of a new image
+	Ref       catalog.Ref    `json:"ref,omitzero"`
+	Image     catalog.Image  `json:"image,omitzero"` // details of a new image
 	Rescue    archive.Rescue `json:"rescue,omitzero"`
 	Keep      int            `json:"keep,omitempty"`
 	Bandwidth int64          `json:"bandwidth,omitempty"`
@@ -53,8 +53,8 @@ type answer struct {
 	Damaged  bool            `json:"damaged,omitempty"`
 	Marked   bool            `json:"marked,omitempty"`
 	Exposed  string          `json:"exposed,omitempty"`
-	Image    archive.Image   `json:"image,omitzero"`
-	Images   []archive.Image `json:"images,omitempty"`
+	Image    catalog.Image   `json:"image,omitzero"`
+	Images   []catalog.Image `json:"images,omitempty"`
 	Highest  uint64          `json:"highest,omitempty"`
 	Deleted  []uint64        `json:"deleted,omitempty"`
 	Suspects []uint64        `json:"suspects,omitempty"`
@@ -67,7 +67,7 @@ type keeperError struct {
 }
 
 func (e keeperError) Is(target error) bool {
-	return e.full && target == archive.ErrFull
+	return e.full && target == catalog.ErrFull
 }
 
 // Unwrap returns the image's fault, so that its code is passed on to the daemon.
@@ -76,7 +76,7 @@ func (e keeperError) Unwrap() error {
 	case e.marked:
 		return archive.ErrMarked
 	case e.damaged:
-		return archive.ErrDamaged
+		return catalog.ErrDamaged
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (m *members) call(ctx context.Context, keeper string, q request) (*call, er
 	}
 	c := &call{keeper: keeper, conn: conn, detach: context.AfterFunc(ctx, func() { conn.Close() })}
 	c.out.w = c
-	if err := errors.Join(wire.Route{Keeper: keeper, Directory: m.Store}.Send(c), c.out.json(q)); err != nil {
+	if err := errors.Join(catalog.Route{Keeper: keeper, Directory: m.Store}.Send(c), c.out.json(q)); err != nil {
 		c.Close()
 		return nil, c.lost(ctx, err)
 	}
@@ -135,7 +135,7 @@ func (c *call) lost(ctx context.Context, err error) error {
 
 // result waits for the keeper's result. progress may be nil.
 func (c *call) result(ctx context.Context, progress *archive.Progress) (answer, error) {
-	for in := (&wire.Reader{From: c}); ; {
+	for in := (&catalog.FrameReader{From: c}); ; {
 		var a answer
 		if err := in.JSON(&a); err != nil {
 			return a, c.lost(ctx, err)

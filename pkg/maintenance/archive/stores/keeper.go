@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // A Keeper serves one request from a member, using this node's directory of a store.
@@ -27,7 +27,7 @@ type visit struct {
 	request
 	from     string
 	store    *archive.Store
-	in       *wire.Reader
+	in       *catalog.FrameReader
 	out      *sender
 	progress archive.Progress
 	data     func() error // sends the data that follows the answer
@@ -35,7 +35,7 @@ type visit struct {
 
 // Serve reads the request and answers it. It returns only connection errors.
 func (k Keeper) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	v := &visit{from: k.From, in: &wire.Reader{From: in}, out: &sender{w: out}, data: func() error { return nil }}
+	v := &visit{from: k.From, in: &catalog.FrameReader{From: in}, out: &sender{w: out}, data: func() error { return nil }}
 	if err := v.in.JSON(&v.request); err != nil {
 		return err
 	}
@@ -49,8 +49,8 @@ func (k Keeper) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 		return v.do(ctx)
 	})
 	if err != nil {
-		a.Error, a.Full = err.Error(), errors.Is(err, archive.ErrFull)
-		a.Damaged, a.Marked = errors.Is(err, archive.ErrDamaged), errors.Is(err, archive.ErrMarked)
+		a.Error, a.Full = err.Error(), errors.Is(err, catalog.ErrFull)
+		a.Damaged, a.Marked = errors.Is(err, catalog.ErrDamaged), errors.Is(err, archive.ErrMarked)
 	}
 	a.Checked = v.progress.Checked.Load()
 	if err := errors.Join(v.out.json(a), v.data()); err != nil {
@@ -124,13 +124,13 @@ func (v *visit) do(ctx context.Context) (a answer, err error) {
 }
 
 // put writes a new image, and reads it back.
-func (v *visit) put(ctx context.Context) (archive.Image, error) {
+func (v *visit) put(ctx context.Context) (catalog.Image, error) {
 	about := v.Image.About
 	about.Node = v.from
 	in, err := v.store.Begin(about, archive.Options{Number: v.Image.Number, Compression: v.Image.Compression,
 		Opaque: v.Image.Opaque, Encrypted: v.Image.Encrypted, Idle: stallLimit, Progress: &v.progress})
 	if err != nil {
-		return archive.Image{}, err
+		return catalog.Image{}, err
 	}
 	defer in.Abandon()
 	for {
@@ -142,13 +142,13 @@ func (v *visit) put(ctx context.Context) (archive.Image, error) {
 		case kind == frameList:
 			_, err = in.List().Write(body)
 		default:
-			var sum archive.Sum
+			var sum catalog.Sum
 			if err = json.Unmarshal(body, &sum); err == nil {
 				return in.Keep(ctx, sum)
 			}
 		}
 		if err != nil {
-			return archive.Image{}, in.Explain(err)
+			return catalog.Image{}, in.Explain(err)
 		}
 	}
 }

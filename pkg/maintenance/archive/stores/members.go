@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 )
 
@@ -102,19 +103,19 @@ func (m *members) Adopt() error {
 }
 
 // List returns each copy of an image separately, because one may be damaged while another is good.
-func (m *members) List(job string) ([]archive.Image, error) {
-	return m.list(archive.Ref{Subject: archive.Subject{Job: job}})
+func (m *members) List(job string) ([]catalog.Image, error) {
+	return m.list(catalog.Ref{Subject: catalog.Subject{Job: job}})
 }
 
-func (m *members) Find(r archive.Ref) ([]archive.Image, error) {
+func (m *members) Find(r catalog.Ref) ([]catalog.Image, error) {
 	images, err := m.list(r)
-	return slices.DeleteFunc(images, func(i archive.Image) bool { return i.Ref() != r }), err
+	return slices.DeleteFunc(images, func(i catalog.Image) bool { return i.Ref() != r }), err
 }
 
-func (m *members) list(r archive.Ref) ([]archive.Image, error) {
+func (m *members) list(r catalog.Ref) ([]catalog.Image, error) {
 	good, failed, err := m.ask(m.life, m.Keepers, request{Op: opList, Ref: r})
 	replies := append(good, failed...)
-	var out []archive.Image
+	var out []catalog.Image
 	for _, r := range replies {
 		if r.Exposed != "" {
 			m.exposed = "on node " + r.keeper + ", " + r.Exposed
@@ -124,20 +125,20 @@ func (m *members) list(r archive.Ref) ([]archive.Image, error) {
 			out = append(out, i)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b archive.Image) int {
+	slices.SortStableFunc(out, func(a, b catalog.Image) int {
 		return cmp.Or(strings.Compare(a.Subject.String(), b.Subject.String()), cmp.Compare(a.Number, b.Number))
 	})
 	return out, err
 }
 
 // find lists the keepers of an image, those with a good copy first.
-func (m *members) find(r archive.Ref) ([]string, error) {
+func (m *members) find(r catalog.Ref) ([]string, error) {
 	images, silent := m.Find(r)
 	if len(images) == 0 && silent == nil { // only a full list includes incomplete images
 		images, silent = m.List(r.Job)
-		images = slices.DeleteFunc(images, func(i archive.Image) bool { return i.Ref() != r })
+		images = slices.DeleteFunc(images, func(i catalog.Image) bool { return i.Ref() != r })
 	}
-	slices.SortStableFunc(images, func(a, b archive.Image) int { // an older keeper does not sign its copy
+	slices.SortStableFunc(images, func(a, b catalog.Image) int { // an older keeper does not sign its copy
 		return strings.Compare(b.Mark.Signer, a.Mark.Signer)
 	})
 	var good, others []string
@@ -162,7 +163,7 @@ func (m *members) find(r archive.Ref) ([]string, error) {
 	return nil, archive.NoImage(r, m.Store)
 }
 
-func (m *members) Read(r archive.Ref) (*archive.Reading, error) {
+func (m *members) Read(r catalog.Ref) (*archive.Reading, error) {
 	keepers, err := m.find(r)
 	if err != nil {
 		return nil, err
@@ -170,7 +171,7 @@ func (m *members) Read(r archive.Ref) (*archive.Reading, error) {
 	return m.readFrom(keepers[0], r)
 }
 
-func (m *members) readFrom(keeper string, r archive.Ref) (*archive.Reading, error) {
+func (m *members) readFrom(keeper string, r catalog.Ref) (*archive.Reading, error) {
 	c, err := m.download(keeper, request{Op: opRead, Ref: r})
 	if err != nil {
 		return nil, err
@@ -185,7 +186,7 @@ func (m *members) readFrom(keeper string, r archive.Ref) (*archive.Reading, erro
 }
 
 // Proven marks the copy that Read returns.
-func (m *members) Proven(r archive.Ref) error {
+func (m *members) Proven(r catalog.Ref) error {
 	keepers, err := m.find(r)
 	if err == nil {
 		_, err = m.askWithin(answerLimit, keepers[:1], request{Op: opProven, Ref: r})
@@ -194,10 +195,10 @@ func (m *members) Proven(r archive.Ref) error {
 }
 
 // onCopies sends the request to each keeper of an image. If one fails, the result is that keeper's copy.
-func (m *members) onCopies(ctx context.Context, q request) (archive.Image, error) {
+func (m *members) onCopies(ctx context.Context, q request) (catalog.Image, error) {
 	keepers, err := m.find(q.Ref)
 	if err != nil {
-		return archive.Image{}, err
+		return catalog.Image{}, err
 	}
 	good, failed, err := m.ask(ctx, keepers, q)
 	first := slices.Concat(failed, good)[0]
@@ -205,30 +206,30 @@ func (m *members) onCopies(ctx context.Context, q request) (archive.Image, error
 	return first.Image, err
 }
 
-func (m *members) Check(ctx context.Context, r archive.Ref, o archive.Options) (archive.Image, error) {
+func (m *members) Check(ctx context.Context, r catalog.Ref, o archive.Options) (catalog.Image, error) {
 	return m.onCopies(ctx, request{Op: opCheck, Ref: r, Bandwidth: o.Bandwidth})
 }
 
-func (m *members) Keep(r archive.Ref, keep bool) (archive.Image, error) {
+func (m *members) Keep(r catalog.Ref, keep bool) (catalog.Image, error) {
 	if keep {
 		return m.onCopies(m.life, request{Op: opKeep, Ref: r})
 	}
 	return m.onCopies(m.life, request{Op: opUnkeep, Ref: r})
 }
 
-func (m *members) Accept(r archive.Ref) (archive.Image, error) {
+func (m *members) Accept(r catalog.Ref) (catalog.Image, error) {
 	return m.onCopies(m.life, request{Op: opAccept, Ref: r})
 }
 
-func (m *members) Delete(r archive.Ref) error {
+func (m *members) Delete(r catalog.Ref) error {
 	_, err := m.onCopies(m.life, request{Op: opDelete, Ref: r})
 	return err
 }
 
 // Prune has each keeper apply the rule to its own images, so that no keeper deletes an image because of one that it
 // cannot see.
-func (m *members) Prune(subject archive.Subject, keep int) (deleted, suspects []uint64, err error) {
-	replies, err := m.askWithin(stallLimit, m.Keepers, request{Op: opPrune, Ref: archive.Ref{Subject: subject}, Keep: keep})
+func (m *members) Prune(subject catalog.Subject, keep int) (deleted, suspects []uint64, err error) {
+	replies, err := m.askWithin(stallLimit, m.Keepers, request{Op: opPrune, Ref: catalog.Ref{Subject: subject}, Keep: keep})
 	for _, r := range replies {
 		deleted, suspects = append(deleted, r.Deleted...), append(suspects, r.Suspects...)
 	}

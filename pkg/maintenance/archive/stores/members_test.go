@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -27,9 +27,9 @@ type rig struct {
 	visits sync.WaitGroup // requests in progress
 }
 
-var conf = archive.Subject{Job: "conf", Of: "n1"}
+var conf = catalog.Subject{Job: "conf", Of: "n1"}
 
-func ref(number uint64) archive.Ref { return archive.Ref{Subject: conf, Number: number} }
+func ref(number uint64) catalog.Ref { return catalog.Ref{Subject: conf, Number: number} }
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -64,9 +64,9 @@ func newRig(t *testing.T) *rig {
 
 func (r *rig) serve(c net.Conn) {
 	defer c.Close()
-	route, _ := wire.ReadRoute(c)
+	route, _ := catalog.ReadRoute(c)
 	if _, down := r.down.Load(route.Keeper); down {
-		_ = wire.Refuse(c, errors.New("it is down"))
+		_ = catalog.Refuse(c, errors.New("it is down"))
 		_, _ = io.Copy(io.Discard, c)
 		return
 	}
@@ -74,9 +74,9 @@ func (r *rig) serve(c net.Conn) {
 	_ = Keeper{From: "n1", Open: open, Yield: func() {}}.Serve(r.life, c, c)
 }
 
-func (r *rig) take() archive.Image {
+func (r *rig) take() catalog.Image {
 	r.t.Helper()
-	i, err := r.Take(r.life, archive.About{Subject: conf}, archive.Files{Root: r.dir + "/files"}, archive.Options{})
+	i, err := r.Take(r.life, catalog.About{Subject: conf}, archive.Files{Root: r.dir + "/files"}, archive.Options{})
 	must(r.t, err)
 	return i
 }
@@ -123,7 +123,7 @@ func TestCopies(t *testing.T) {
 	if i, err := r.Check(r.life, ref(1), archive.Options{}); err == nil || i.State != backup.Damaged || i.Keepers[0] != "n2" {
 		t.Errorf("%+v, %v", i, err)
 	}
-	_, err := archive.Prove(r.life, r, ref(1), t.TempDir(), archive.Restoring{})
+	_, err := archive.Prove(r.life, r, ref(1), t.TempDir(), catalog.Restoring{})
 	must(t, err)
 	r.has("1 damaged on n2, 1 proven on n3")
 	r.take()
@@ -158,11 +158,11 @@ func TestKeeperRefusesBadRequests(t *testing.T) {
 	changed.Sum.Checksum++
 	wantError(t, r.copyTo(r.life, "n3", changed, nil), "was not read back as it was written")
 	broken := archive.Command{Path: "sh", Args: []string{"-c", "head -c 1000000 /dev/zero; exit 3"}}
-	_, err := r.Take(r.life, archive.About{Subject: conf}, broken, archive.Options{Opaque: true})
+	_, err := r.Take(r.life, catalog.About{Subject: conf}, broken, archive.Options{Opaque: true})
 	wantError(t, err, "exit status 3")
-	outside := archive.Subject{Job: "..", Of: "n3"}
+	outside := catalog.Subject{Job: "..", Of: "n3"}
 	for _, op := range []op{opRoom, opCount, opPut, opRead, opPrune, opCheck, opKeep, opDelete, opPutRescue, opGetRescue} {
-		q := request{Op: op, Ref: archive.Ref{Subject: outside, Number: 1}, Rescue: archive.Rescue{Node: "n1", Kind: "/../x"}}
+		q := request{Op: op, Ref: catalog.Ref{Subject: outside, Number: 1}, Rescue: archive.Rescue{Node: "n1", Kind: "/../x"}}
 		q.Image.Subject = outside
 		_, err := r.askWithin(answerLimit, []string{"n2"}, q)
 		wantError(t, err, "cannot be the name")

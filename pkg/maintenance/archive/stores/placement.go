@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // keepersOf returns the keepers for a subject, best first. A node is never its own keeper, because its image would be
@@ -23,15 +23,15 @@ func (m *members) keepersOf(of string) []string {
 
 // withRoom returns the keepers that respond and have space for another image. why explains why the others were left
 // out.
-func (m *members) withRoom(subject archive.Subject) (keepers []reply, why error) {
-	keepers, why = m.askWithin(answerLimit, m.keepersOf(subject.Of), request{Op: opRoom, Ref: archive.Ref{Subject: subject}})
+func (m *members) withRoom(subject catalog.Subject) (keepers []reply, why error) {
+	keepers, why = m.askWithin(answerLimit, m.keepersOf(subject.Of), request{Op: opRoom, Ref: catalog.Ref{Subject: subject}})
 	if len(keepers) == 0 {
 		why = fmt.Errorf("no node can keep the image: %w", why)
 	}
 	return keepers, why
 }
 
-func (m *members) CheckRoom(subject archive.Subject) error {
+func (m *members) CheckRoom(subject catalog.Subject) error {
 	if keepers, why := m.withRoom(subject); len(keepers) == 0 {
 		return why
 	}
@@ -40,8 +40,8 @@ func (m *members) CheckRoom(subject archive.Subject) error {
 
 // nextNumber chooses the number of a new image. All keepers that respond record it, so that it is not reused while the
 // keeper that has the image is down.
-func (m *members) nextNumber(subject archive.Subject) uint64 {
-	q := request{Op: opCount, Ref: archive.Ref{Subject: subject, Number: m.Above}}
+func (m *members) nextNumber(subject catalog.Subject) uint64 {
+	q := request{Op: opCount, Ref: catalog.Ref{Subject: subject, Number: m.Above}}
 	replies, _ := m.askWithin(answerLimit, m.Keepers, q) // if no keeper responds, none will take the image either
 	var answering []string
 	for _, r := range replies {
@@ -54,12 +54,12 @@ func (m *members) nextNumber(subject archive.Subject) uint64 {
 
 // Take sends the image to one keeper, and then copies it from there. The source is read again only if that keeper fills
 // up. If there are fewer copies than wanted, the image still counts, and its Reason says why.
-func (m *members) Take(ctx context.Context, about archive.About, source archive.Source, o archive.Options) (archive.Image, error) {
+func (m *members) Take(ctx context.Context, about catalog.About, source archive.Source, o archive.Options) (catalog.Image, error) {
 	keepers, why := m.withRoom(about.Subject)
 	if len(keepers) == 0 {
-		return archive.Image{}, why
+		return catalog.Image{}, why
 	}
-	image := archive.Image{About: about, Number: m.nextNumber(about.Subject), Compression: o.Compression, Opaque: o.Opaque,
+	image := catalog.Image{About: about, Number: m.nextNumber(about.Subject), Compression: o.Compression, Opaque: o.Opaque,
 		Encrypted: len(o.Recipients) > 0}
 	pack := func(ctx context.Context, to *sender) error {
 		sum, err := archive.Pack(ctx, source, pieces{to, frameData}, pieces{to, frameList}, o)
@@ -70,18 +70,18 @@ func (m *members) Take(ctx context.Context, about archive.About, source archive.
 	}
 	a, err := m.upload(ctx, keepers[0].keeper, request{Op: opPut, Image: image}, o.Progress, pack)
 	// The size of an image is known only afterwards, so a keeper may have promised space that it does not have.
-	for errors.Is(err, archive.ErrFull) && len(keepers) > 1 {
+	for errors.Is(err, catalog.ErrFull) && len(keepers) > 1 {
 		why, keepers = oneLine(why, err), keepers[1:]
 		if o.Progress != nil {
 			o.Progress.Written.Store(0)
 		}
 		a, err = m.upload(ctx, keepers[0].keeper, request{Op: opPut, Image: image}, o.Progress, pack)
 	}
-	if errors.Is(err, archive.ErrFull) {
+	if errors.Is(err, catalog.ErrFull) {
 		err = oneLine(why, err)
 	}
 	if err != nil {
-		return archive.Image{}, err
+		return catalog.Image{}, err
 	}
 	image = a.Image
 	image.Keepers = []string{keepers[0].keeper}
@@ -101,7 +101,7 @@ func (m *members) Take(ctx context.Context, about archive.About, source archive.
 	return image, nil
 }
 
-func (m *members) copyTo(ctx context.Context, keeper string, image archive.Image, progress *archive.Progress) error {
+func (m *members) copyTo(ctx context.Context, keeper string, image catalog.Image, progress *archive.Progress) error {
 	r, err := m.readFrom(image.Keepers[0], image.Ref())
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (m *members) OpenRescue(f archive.Rescue) (_ io.ReadCloser, why error) {
 			return struct {
 				io.Reader
 				io.Closer
-			}{&file{from: &wire.Reader{From: c}, kind: frameData}, c}, nil
+			}{&file{from: &catalog.FrameReader{From: c}, kind: frameData}, c}, nil
 		}
 		why = oneLine(why, err)
 	}

@@ -28,18 +28,18 @@ type Address = catalog.Address
 type Store interface {
 	archive.Provable
 	// List may return images together with an error, if only some keepers answer.
-	List(job string) ([]archive.Image, error)
-	Find(r archive.Ref) ([]archive.Image, error)
+	List(job string) ([]catalog.Image, error)
+	Find(r catalog.Ref) ([]catalog.Image, error)
 	CountAnswers(n *atomic.Int64)
 	Adopt() error
 	Exposed() string
 	SignWith(key *seal.Key)
-	CheckRoom(subject archive.Subject) error
-	Take(ctx context.Context, about archive.About, source archive.Source, o archive.Options) (archive.Image, error)
-	Prune(subject archive.Subject, keep int) (deleted, suspects []uint64, err error)
-	Keep(r archive.Ref, keep bool) (archive.Image, error)
-	Accept(r archive.Ref) (archive.Image, error)
-	Delete(r archive.Ref) error
+	CheckRoom(subject catalog.Subject) error
+	Take(ctx context.Context, about catalog.About, source archive.Source, o archive.Options) (catalog.Image, error)
+	Prune(subject catalog.Subject, keep int) (deleted, suspects []uint64, err error)
+	Keep(r catalog.Ref, keep bool) (catalog.Image, error)
+	Accept(r catalog.Ref) (catalog.Image, error)
+	Delete(r catalog.Ref) error
 	PutRescue(f archive.Rescue, content func() io.Reader) (where string, err error)
 	OpenRescue(f archive.Rescue) (io.ReadCloser, error)
 	Close() error

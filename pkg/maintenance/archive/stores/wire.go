@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog/wire"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 )
 
 // The kinds of frames that carry files.
@@ -28,7 +28,7 @@ type sender struct {
 func (s *sender) frame(kind byte, body []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return wire.Write(s.w, kind, body)
+	return catalog.WriteFrame(s.w, kind, body)
 }
 
 func (s *sender) json(v any) error {
@@ -36,7 +36,7 @@ func (s *sender) json(v any) error {
 	if err != nil {
 		return err
 	}
-	return s.frame(wire.KindJSON, body)
+	return s.frame(catalog.FrameJSON, body)
 }
 
 // file sends all of r, followed by an end marker.
@@ -64,7 +64,7 @@ func (p pieces) Write(b []byte) (int, error) {
 
 // A file reads the output of sender.file. It skips the rest of the previous file.
 type file struct {
-	from *wire.Reader
+	from *catalog.FrameReader
 	kind byte
 	rest []byte
 	done bool
@@ -102,7 +102,7 @@ func Send(w io.Writer, r *archive.Reading) error {
 
 // Receive reads the output of Send. The list must be read before the content.
 func Receive(r io.Reader) (*archive.Reading, error) {
-	from := &wire.Reader{From: r}
+	from := &catalog.FrameReader{From: r}
 	out := &archive.Reading{List: &file{from: from, kind: frameList}, Packed: &file{from: from, kind: frameData}}
 	if err := from.JSON(&out.Image); err != nil {
 		return nil, fmt.Errorf("read what the image is: %w", err)

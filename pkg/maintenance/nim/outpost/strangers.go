@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/crowd"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -19,13 +19,13 @@ const (
 // neither keep peers out nor fill the master's log.
 type strangers struct {
 	mu       sync.Mutex
-	places   crowd.Room[net.Conn]
+	places   syncs.Room[net.Conn]
 	minute   time.Time // when the count of refusals began
 	refusals int
 }
 
 func newStrangers() *strangers {
-	return &strangers{places: crowd.Room[net.Conn]{Places: maxStrangers, PerAddress: strangersPerAddress}}
+	return &strangers{places: syncs.Room[net.Conn]{Places: maxStrangers, PerAddress: strangersPerAddress}}
 }
 
 func (s *strangers) enter(c net.Conn) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/notify"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 const maxAnswer = 4 << 10
@@ -78,7 +78,7 @@ func post(ctx context.Context, m *cluster.Method, msg *notify.Message, now time.
 func judge(status int, text string) error {
 	said := fmt.Sprintf("the web server answered %d %s", status, http.StatusText(status))
 	if t := oneLine(text); t != "" {
-		said += ": " + shorten.Middle(t, 120)
+		said += ": " + phrase.ShortenMiddle(t, 120)
 	}
 	switch {
 	case status >= 200 && status < 300:

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	rules "github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
@@ -184,7 +185,7 @@ func TestRescueSystemFindsRenamedDisk(t *testing.T) {
 	if status := Work([]string{"--root", m.root, "disk"}, nil, &said, &said); status != 1 || !strings.Contains(said.String(), "there is no image") {
 		t.Fatalf("a disk would be overwritten for an image that does not exist: status %d: %s", status, &said)
 	}
-	about := archive.About{Subject: archive.Subject{Job: "system", Of: "n3"}}
+	about := catalog.About{Subject: catalog.Subject{Job: "system", Of: "n3"}}
 	_, err = s.Take(t.Context(), about, archive.Files{Root: m.path("sbin")}, archive.Options{})
 	m.check(err)
 	if status := Work([]string{"--root", m.root, "disk"}, nil, &said, &said); status != 1 || !strings.Contains(said.String(), envAny+"=yes") {

@@ -16,11 +16,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/crypt"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	rules "github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild/protocol"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
@@ -163,8 +162,8 @@ func (r *session) configureReaR(ctx context.Context, targets []rules.Target) err
 }
 
 // askAdmission shows the code, and polls the cluster until an administrator has typed it.
-func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone error) (protocol.Answer, error) {
-	command := "clmgr rebuild node " + r.record.Node + " CODE=" + protocol.FormatCode(protocol.Code(protocol.KeyOf(r.token.Secret[:])))
+func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone error) (rules.Answer, error) {
+	command := "clmgr rebuild node " + r.record.Node + " CODE=" + rules.FormatCode(rules.Code(rules.KeyOf(r.token.Secret[:])))
 	if gone != nil {
 		r.say("\n%v", gone)
 		command += " DISK=SERIAL_NUMBER"
@@ -174,7 +173,7 @@ func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone
 	}
 	r.say("Nothing was changed yet. To go on, type this on a node of the cluster %s:\n\n    %s\n", r.record.Cluster.Name, command)
 	for failed := 0; ; {
-		a, err := r.callMember(ctx, protocol.Question{})
+		a, err := r.callMember(ctx, rules.Question{})
 		switch {
 		case err == nil && a.Step == state.RebuildAdmitted:
 			r.say("Admitted. The image is %s.", a.Image)
@@ -189,7 +188,7 @@ func (r *session) askAdmission(ctx context.Context, targets []rules.Target, gone
 			}
 		}
 		if err := r.wait(ctx, r.pause); err != nil {
-			return protocol.Answer{}, err
+			return rules.Answer{}, err
 		}
 	}
 }
@@ -202,19 +201,19 @@ func (r *session) wait(ctx context.Context, d time.Duration) error {
 }
 
 // callMember sends one request to the cluster.
-func (r *session) callMember(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
-	q.Node, q.Rescue = r.record.Node, protocol.KeyOf(r.token.Secret[:])
+func (r *session) callMember(ctx context.Context, q rules.Question) (rules.Answer, error) {
+	q.Node, q.Rescue = r.record.Node, rules.KeyOf(r.token.Secret[:])
 	body, err := json.Marshal(q)
 	if err != nil {
-		return protocol.Answer{}, err
+		return rules.Answer{}, err
 	}
 	reply, err := peer.AskToJoin(ctx, &r.token, body, nil)
 	if err != nil {
-		return protocol.Answer{}, err
+		return rules.Answer{}, err
 	}
-	var a protocol.Answer
+	var a rules.Answer
 	if err := json.Unmarshal(reply, &a); err != nil {
-		return protocol.Answer{}, errors.New("the cluster's answer cannot be read: the ISO and the cluster have different versions of Holdfast")
+		return rules.Answer{}, errors.New("the cluster's answer cannot be read: the ISO and the cluster have different versions of Holdfast")
 	}
 	if a.Error != "" {
 		return a, refusal(a.Error)
@@ -231,12 +230,12 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 
 // step records a step in the cluster's log.
-func (r *session) step(ctx context.Context, step state.RebuildStep, sentence string) (protocol.Answer, error) {
-	return r.askUntilAnswered(ctx, protocol.Question{Secret: r.token.Secret[:], Step: step, Sentence: sentence})
+func (r *session) step(ctx context.Context, step state.RebuildStep, sentence string) (rules.Answer, error) {
+	return r.askUntilAnswered(ctx, rules.Question{Secret: r.token.Secret[:], Step: step, Sentence: sentence})
 }
 
 // askUntilAnswered retries across leader changes, for at most stepLimit.
-func (r *session) askUntilAnswered(ctx context.Context, q protocol.Question) (protocol.Answer, error) {
+func (r *session) askUntilAnswered(ctx context.Context, q rules.Question) (rules.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 	for {
@@ -280,7 +279,7 @@ func (r *session) restore(ctx context.Context) error {
 		_, _ = r.step(ctx, state.RebuildFailed, err.Error()) // the console shows the reason
 		return err
 	}
-	a, err := r.askUntilAnswered(ctx, protocol.Question{}) // to get the CA that currently signs
+	a, err := r.askUntilAnswered(ctx, rules.Question{}) // to get the CA that currently signs
 	if err == nil && a.CA != "" {
 		err = r.trust(a.CA)
 	}
@@ -297,11 +296,11 @@ func (r *session) restore(ctx context.Context) error {
 	return nil
 }
 
-func (r *session) restoring() archive.Restoring {
-	return archive.Restoring{To: r.path(newRoot), Overwrite: true, Identity: r.env(envKey)}
+func (r *session) restoring() catalog.Restoring {
+	return catalog.Restoring{To: r.path(newRoot), Overwrite: true, Identity: r.env(envKey)}
 }
 
-func (r *session) warn(out archive.Restored) {
+func (r *session) warn(out catalog.Restored) {
 	for _, w := range out.Warnings {
 		r.say("Warning: %s.", w)
 	}
@@ -309,14 +308,14 @@ func (r *session) warn(out archive.Restored) {
 
 // permanent reports whether a retry would fail in the same way.
 func permanent(err error) bool {
-	return slices.ContainsFunc([]error{crypt.ErrKey, seal.ErrUntrusted, archive.ErrOpaque, archive.ErrMarked}, func(kind error) bool {
+	return slices.ContainsFunc([]error{archive.ErrKey, seal.ErrUntrusted, archive.ErrOpaque, archive.ErrMarked}, func(kind error) bool {
 		return errors.Is(err, kind)
 	})
 }
 
 // withKeyAdvice adds advice on how to give the key to a rescue system.
 func withKeyAdvice(err error) error {
-	if errors.Is(err, crypt.ErrKey) {
+	if errors.Is(err, archive.ErrKey) {
 		return fmt.Errorf("%w. Here, copy the key to this system and type: export %s=/path/to/key", err, envKey)
 	}
 	return err
@@ -324,7 +323,7 @@ func withKeyAdvice(err error) error {
 
 // fetch gets the image from a member and passes it to use. If that fails midway, it starts again with the next member.
 func (r *session) fetch(ctx context.Context, what string, use func(*archive.Reading) error) error {
-	body, err := json.Marshal(protocol.Question{Node: r.record.Node, Rescue: protocol.KeyOf(r.token.Secret[:]), Secret: r.token.Secret[:]})
+	body, err := json.Marshal(rules.Question{Node: r.record.Node, Rescue: rules.KeyOf(r.token.Secret[:]), Secret: r.token.Secret[:]})
 	if err != nil {
 		return err
 	}
@@ -357,14 +356,14 @@ func (r *session) fetch(ctx context.Context, what string, use func(*archive.Read
 
 // fromDirectory checks or restores an image in a local directory.
 func (r *session) fromDirectory(ctx context.Context, dir string,
-	do func(context.Context, archive.Readable, archive.Ref, archive.Restoring) (archive.Restored, error)) error {
+	do func(context.Context, archive.Readable, catalog.Ref, catalog.Restoring) (catalog.Restored, error)) error {
 	dir = filepath.Clean(dir)
 	store := filepath.Dir(filepath.Dir(filepath.Dir(dir)))
 	name, err := filepath.Rel(store, dir)
 	if err != nil {
 		return err
 	}
-	ref, err := archive.ParseRef(name)
+	ref, err := catalog.ParseRef(name)
 	if err != nil {
 		return fmt.Errorf("%s=%s is not the directory of an image, such as /mnt/system/node3/17", envImage, dir)
 	}
@@ -376,7 +375,7 @@ func (r *session) fromDirectory(ctx context.Context, dir string,
 	o := r.restoring()
 	o.Trust = seal.Trust{Signers: []string{r.record.Cluster.CA, r.token.CAFingerprint.String()}, Required: true, Anyway: r.env(envAny) == "yes"}
 	if i, err := s.Image(ref); err == nil && i.Encrypted {
-		if _, err := crypt.ReadIdentity(o.Identity); err != nil { // archive.Verify needs no key
+		if _, err := archive.ReadIdentity(o.Identity); err != nil { // archive.Verify needs no key
 			return withKeyAdvice(err)
 		}
 	}
@@ -404,5 +403,5 @@ func (r *session) leave(token string) error {
 	if token == "" {
 		return nil
 	}
-	return durable.Write(r.path(newRoot, r.record.Left[0], protocol.TokenFile), []byte(token+"\n"), 0o600)
+	return durable.Write(r.path(newRoot, r.record.Left[0], rules.TokenFile), []byte(token+"\n"), 0o600)
 }

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
@@ -19,7 +19,7 @@ func send(ctx context.Context, address, image string, w io.Writer) error {
 	if err := worker.Decode(json.NewDecoder(strings.NewReader(address)), &a); err != nil {
 		return err
 	}
-	ref, err := archive.ParseRef(image)
+	ref, err := catalog.ParseRef(image)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-// Package causetest lets tests show that nothing depends on the catalogue's words.
+// Package problemtest lets tests show that nothing depends on the catalogue's words.
 package problemtest
 
 import (

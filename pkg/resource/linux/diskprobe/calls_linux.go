@@ -21,7 +21,7 @@ func performOnDisk(op operation, path string) error {
 		return nil
 	case opRead:
 		return withDevice(path, unix.O_DIRECT, func(fd int) error {
-			// Direct I/O needs memory that is aligned, and that no fork copies (pkg/platform/ondisk/directio).
+			// Direct I/O needs memory that is aligned, and that no fork copies (pkg/platform/ondisk).
 			block, err := unix.Mmap(-1, 0, blockSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_ANONYMOUS)
 			if err != nil {
 				return err

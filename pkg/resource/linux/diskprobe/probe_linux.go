@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
-	"github.com/holdfast-ha/holdfast/pkg/util/syncs/flight"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
@@ -31,7 +31,7 @@ type Prober struct {
 	mapper func(number uint64, table bool) (string, error)
 	pathOf func(number uint64, hints ...string) string
 
-	calls flight.Group
+	calls syncs.Flights
 
 	mu        sync.Mutex
 	mostPaths map[string]int // by a map's UUID; a path that has been away for long disappears from its map
@@ -116,7 +116,7 @@ func (p *Prober) testAbove(ctx context.Context, t Target, s stack) (res executor
 	}
 	l := p.layerOf(t.Devices[0])
 	_, before := l.completed() // of a partition, only its own writes count
-	if !errors.Is(p.do(ctx, opEnter, t.MountPoint), flight.ErrPending) {
+	if !errors.Is(p.do(ctx, opEnter, t.MountPoint), syncs.ErrPending) {
 		return res, false
 	}
 	_, after := l.completed()
@@ -128,7 +128,7 @@ func (p *Prober) testAbove(ctx context.Context, t Target, s stack) (res executor
 func (p *Prober) surely(ctx context.Context, op operation, path string) error {
 	if p.helperRuns(ctx) {
 		err := p.do(ctx, op, path)
-		if _, fromKernel := errors.AsType[unix.Errno](err); err == nil || fromKernel || errors.Is(err, flight.ErrPending) {
+		if _, fromKernel := errors.AsType[unix.Errno](err); err == nil || fromKernel || errors.Is(err, syncs.ErrPending) {
 			return err
 		}
 	}
@@ -138,14 +138,14 @@ func (p *Prober) surely(ctx context.Context, op operation, path string) error {
 // AwaitThaw waits while the file system on a mount point is frozen. An unmount would succeed then, but the kernel would
 // keep the disk, and there would be no mount left to thaw. It reports false if the context has ended first.
 func (p *Prober) AwaitThaw(ctx context.Context, point string) bool {
-	return !errors.Is(p.surely(ctx, opEnter, point), flight.ErrPending)
+	return !errors.Is(p.surely(ctx, opEnter, point), syncs.ErrPending)
 }
 
 // Sync writes what the cache has for the file system on a mount point. The error is executor.ErrStuck if the context has
 // ended first.
 func (p *Prober) Sync(ctx context.Context, point string) error {
 	err := p.surely(ctx, opSync, point)
-	if errors.Is(err, flight.ErrPending) {
+	if errors.Is(err, syncs.ErrPending) {
 		return executor.ErrStuck
 	}
 	return err
@@ -165,7 +165,7 @@ func (p *Prober) testDisk(ctx context.Context, number uint64, t Target) executor
 // touch reaches a disk through its file system. A container cannot open the disks of its volumes.
 func (p *Prober) touch(ctx context.Context, point string) (executor.DiskAnswer, string) {
 	switch err := p.do(ctx, opTouch, point); {
-	case errors.Is(err, flight.ErrPending):
+	case errors.Is(err, syncs.ErrPending):
 		return executor.DiskSilent, "a write to " + point + " does not return"
 	case err != nil:
 		return executor.DiskUntested, err.Error()
@@ -199,7 +199,7 @@ func (p *Prober) read(ctx context.Context, number uint64, names []string) (execu
 	err := p.do(ctx, opRead, path)
 	errno, _ := errors.AsType[unix.Errno](err)
 	switch {
-	case errors.Is(err, flight.ErrPending):
+	case errors.Is(err, syncs.ErrPending):
 		return executor.DiskSilent, "a read does not return"
 	case err == nil, errno == unix.EBADE, errno == unix.ENODATA, errno == unix.EILSEQ: // a reservation, or one bad block
 		return executor.DiskAnswers, ""
@@ -307,7 +307,7 @@ func (p *Prober) Drain(ctx context.Context, number uint64, path string) error {
 	}
 	// A flush that is still under way may be older than the last write, so the second one counts.
 	for range 2 {
-		if errors.Is(p.surely(ctx, opFlush, path), flight.ErrPending) {
+		if errors.Is(p.surely(ctx, opFlush, path), syncs.ErrPending) {
 			return waits
 		}
 	}

@@ -1,4 +1,4 @@
-// Package postgres knows a PostgreSQL server on this machine: where its files are, how to start, stop and promote it,
+// Package pgserver knows a PostgreSQL server on this machine: where its files are, how to start, stop and promote it,
 // how far its copy has come, and how to repair that.
 //
 // The database's user controls the server's files and all that they name. So every program runs as that user, and a file

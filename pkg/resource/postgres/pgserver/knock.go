@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 // A complaint is the server's answer to a login that has failed. psql shows only its message, which is translated.
@@ -83,7 +82,7 @@ func (l Layout) knock(ctx context.Context, database string) error {
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer context.AfterFunc(ctx, panics.Guard(ctx, func() { conn.Close() }))()
+	defer context.AfterFunc(ctx, GuardPanic(ctx, func() { conn.Close() }))()
 	fields := strings.Join([]string{"user", l.User, "database", database, "application_name", "holdfast", "client_min_messages", "error",
 		"session_preload_libraries", "", "local_preload_libraries", "", "", ""}, "\x00")
 	head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(8+len(fields))), protocol) //nolint:gosec // names are short

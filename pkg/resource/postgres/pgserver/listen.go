@@ -15,7 +15,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -148,7 +147,7 @@ func (l Layout) allowAbsentAddresses(ctx context.Context) (done func()) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, bindLimit)
 	ended := make(chan struct{})
-	context.AfterFunc(ctx, panics.Guard(ctx, func() {
+	context.AfterFunc(ctx, GuardPanic(ctx, func() {
 		defer close(ended)
 		binding.Lock()
 		defer binding.Unlock()
@@ -159,7 +158,7 @@ func (l Layout) allowAbsentAddresses(ctx context.Context) (done func()) {
 			binding.switches = nil
 		}
 	}))
-	go panics.Guard(ctx, func() { // it may hang on the data's disk
+	go GuardPanic(ctx, func() { // it may hang on the data's disk
 		defer cancel()
 		for sleep.For(ctx, poll) == nil {
 			if s, _ := l.Dir().Look(); s.bound {

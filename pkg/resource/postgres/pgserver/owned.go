@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // The cluster passes the settings that safety rests on as options of the server, which beat every file and ALTER SYSTEM.
@@ -74,7 +74,7 @@ func (l Layout) startOptions() (options string) {
 		s["listen_addresses"] = host
 	}
 	for _, name := range slices.Sorted(maps.Keys(s)) { // first, because the server refuses an empty target after a set one
-		options += "-c " + shellquote.Always(name+"="+s[name]) + " "
+		options += "-c " + shellwords.Quote(name+"="+s[name]) + " "
 	}
 	conninfo := password.ReplaceAllString(l.Primary, "") + " application_name=" + strings.ToLower(l.Self)
 	if connectionValue(conninfo, "dbname") == "" { // only sync_replication_slots uses it
@@ -83,7 +83,7 @@ func (l Layout) startOptions() (options string) {
 	if password.MatchString(l.Primary) {
 		conninfo += " passfile='" + filepath.Join(l.Work(), "passfile") + "'"
 	}
-	return options + l.Options + " -c " + shellquote.Always("primary_conninfo="+conninfo)
+	return options + l.Options + " -c " + shellwords.Quote("primary_conninfo="+conninfo)
 }
 
 // Overruled lists the configured settings that have no effect, because the cluster sets them otherwise.

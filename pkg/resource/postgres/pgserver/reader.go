@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/safepath"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 // The budget of one reader.
@@ -98,7 +97,7 @@ func useFile[T any](r *reader, path string, open func(string) (*os.File, error),
 	if !ok {
 		return none, fmt.Errorf("read %s: %w", path, ErrNoAnswer)
 	}
-	return panics.Await(ctx, func() (value T, _ error) {
+	return AwaitGuarded(ctx, func() (value T, _ error) {
 		defer leave()
 		try := func(check func(*os.File) error) error {
 			f, err := open(path)

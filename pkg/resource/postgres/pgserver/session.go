@@ -17,7 +17,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 const (
@@ -77,7 +76,7 @@ func (s Server) query(ctx context.Context, limit time.Duration, statements strin
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
 	}
-	return panics.Await(ctx, func() (string, error) {
+	return AwaitGuarded(ctx, func() (string, error) {
 		ended := false
 		defer func() { <-c.turn }()
 		defer func() {
@@ -89,13 +88,13 @@ func (s Server) query(ctx context.Context, limit time.Duration, statements strin
 			c.idle.Stop()
 		}
 		out, err := c.exchange(ctx, s.Layout, limit, statements)
-		c.idle, ended = time.AfterFunc(idleLimit, panics.Guard(ctx, c.Close)), true
+		c.idle, ended = time.AfterFunc(idleLimit, GuardPanic(ctx, c.Close)), true
 		return out, err
 	})
 }
 
 // closeSoon is Close without the wait.
-func (c *Session) closeSoon(ctx context.Context) { go panics.Guard(ctx, c.Close)() }
+func (c *Session) closeSoon(ctx context.Context) { go GuardPanic(ctx, c.Close)() }
 
 // queryAside uses a connection of its own, so that it neither holds up the lasting one nor profits from it.
 func (s Server) queryAside(ctx context.Context, limit time.Duration, statements string) (string, error) {
@@ -178,7 +177,7 @@ func (l Layout) startLink(ctx context.Context, route []string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &link{cmd: cmd, in: in, out: out, lines: bufio.NewScanner(out), guard: func(f func()) func() { return panics.Guard(ctx, f) }}
+	k := &link{cmd: cmd, in: in, out: out, lines: bufio.NewScanner(out), guard: func(f func()) func() { return GuardPanic(ctx, f) }}
 	k.lines.Buffer(nil, maxFileSize)
 	return k, nil
 }

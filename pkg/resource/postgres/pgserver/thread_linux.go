@@ -9,8 +9,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver/panics"
 )
 
 // dumpable is asked before the first change of a user, because each change clears it for the whole process.
@@ -22,7 +20,7 @@ var dumpable = sync.OnceValue(func() bool {
 // asThreadOf calls f on a thread that acts as the user. The real and saved IDs stay, so that user can neither signal nor
 // trace it. The thread gets its IDs back and lives on, because children may be set to die with the thread that began them.
 func asThreadOf(u rights, f func() error) error {
-	_, err := panics.Await(context.Background(), func() (none struct{}, _ error) {
+	_, err := AwaitGuarded(context.Background(), func() (none struct{}, _ error) {
 		runtime.LockOSThread()
 		restore, err := become(u)
 		defer func() {

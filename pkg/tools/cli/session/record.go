@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/endpoint"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
-	"github.com/holdfast-ha/holdfast/pkg/util/redact/scrub"
+	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
 // Record logs the start of the call to clutils.log, if this user may write there, and returns a function that logs its
@@ -24,7 +24,7 @@ import (
 func (s *Session) Record() func(error) {
 	path := filepath.Join(s.Env.LogDir, "log", "clutils.log")
 	line := func(text string) {
-		if err := appendLine(path, scrub.Sentence(text)); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		if err := appendLine(path, redact.Sentence(text)); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
 			s.Warn("could not record this call in clutils.log: %v", err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/goal"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase/shorten"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Do sends an operator's request and waits for its goal.
@@ -151,7 +151,7 @@ func Send[T any](ctx context.Context, s *Session, what string, write func(contex
 		if why := obstacleOf(err); why != "" {
 			text = "waiting, because " + why
 		}
-		p.Show(shorten.Middle(what, longestWhat) + ": " + console.FirstLine(text))
+		p.Show(phrase.ShortenMiddle(what, longestWhat) + ": " + console.FirstLine(text))
 		if err := Pause(ctx, 250*time.Millisecond); err != nil {
 			continue // the next turn ends with the context
 		}
@@ -267,7 +267,7 @@ func (s *Session) Await(ctx context.Context, what string, reply api.Reply, g goa
 			lacks = reporter.News(&st, w.Lacks)
 		}
 		if len(lacks) > 0 {
-			p.Show(goal.UnderWay(shorten.Middle(what, longestWhat), lacks))
+			p.Show(goal.UnderWay(phrase.ShortenMiddle(what, longestWhat), lacks))
 		}
 		last, d := st, w.Wait(time.Now())
 		next = func() (api.Status, error) { return s.Client.Next(ctx, &last, d) }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/importer"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords/shellquote"
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // A command is a program and its arguments. The empty command does nothing, and succeeds.
@@ -73,7 +73,7 @@ func (n *node) account(own []string) []string {
 func (c command) quoted() string {
 	words := make([]string, len(c))
 	for i, word := range c {
-		words[i] = shellquote.IfNeeded(word)
+		words[i] = shellwords.QuoteIfNeeded(word)
 	}
 	return strings.Join(words, " ")
 }

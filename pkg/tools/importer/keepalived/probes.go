@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster/condition"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // A probe is how one node checks what it tracks.
@@ -86,7 +86,9 @@ func readScript(k *tracking) {
 
 	interval := k.duration("interval", time.Second)
 	timeout := k.duration("timeout", interval)
-	allowed := func(d time.Duration) time.Duration { return min(max(d, condition.MinInterval), condition.MaxInterval) }
+	allowed := func(d time.Duration) time.Duration {
+		return min(max(d, cluster.MinConditionInterval), cluster.MaxConditionInterval)
+	}
 	k.foreign, k.interval, k.timeout = true, allowed(interval), allowed(timeout)
 	if k.interval != interval || k.timeout != timeout {
 		k.remark("a condition's times are between 0.1 s and 1 h, so the interval is %v and the timeout %v", k.interval, k.timeout)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/importer"
-	"github.com/holdfast-ha/holdfast/pkg/tools/importer/pacemaker/corosync"
 )
 
 // A corosyncFile is what corosync.conf adds to the CIB. Without the file it is empty.
@@ -24,7 +23,7 @@ type corosyncFile struct {
 
 // A setting is a line of corosync.conf, with its outcome once a rule has dealt with it.
 type setting struct {
-	corosync.Setting
+	corosyncSetting
 	verdict
 }
 
@@ -53,14 +52,14 @@ func readCorosync(b *importer.Builder, in *importer.Input) (*corosyncFile, error
 	if in == nil {
 		return f, nil
 	}
-	lines, err := corosync.Read(in.Text)
+	lines, err := parseCorosync(in.Text)
 	if err != nil {
 		return nil, err
 	}
 	f.name = in.Name
 	section := 0
 	for _, line := range lines {
-		s := &setting{Setting: line}
+		s := &setting{corosyncSetting: line}
 		f.settings = append(f.settings, s)
 		key, ofNode := strings.CutPrefix(s.Path, "nodelist.node.")
 		if !ofNode {

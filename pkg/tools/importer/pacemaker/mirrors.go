@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	mirrored "github.com/holdfast-ha/holdfast/pkg/model/cluster/mirror"
 	"github.com/holdfast-ha/holdfast/pkg/tools/importer"
 )
 
@@ -126,9 +125,9 @@ func (w *writer) mirroredDisk(m *member) importer.Object {
 	into := importer.Object{Class: "mirrored_disk", Name: w.b.NewName("mirrored_disk", drbdResource(m))}
 	of := cmp.Or(m.device, "resource "+drbdResource(m))
 	w.def.MirroredDisks = append(w.def.MirroredDisks, cluster.MirroredDisk{Name: into.Name,
-		Port: mirrored.DefaultPort + len(w.def.MirroredDisks),
+		Port: cluster.DefaultMirrorPort + len(w.def.MirroredDisks),
 		Disk: w.b.FillIn(into, fmt.Sprintf("/dev/vg0/%s", into.Name), "the backing disk of DRBD's %s; drbdadm dump shows it", of)})
-	w.log.changed(m.Element, into, "Holdfast writes DRBD's configuration itself, and the device is %s/%s", mirrored.DeviceDir, into.Name)
+	w.log.changed(m.Element, into, "Holdfast writes DRBD's configuration itself, and the device is %s/%s", cluster.MirrorDeviceDir, into.Name)
 	w.builtIn(m, into, "drbd_resource", "1")
 	return into
 }
@@ -141,9 +140,9 @@ func (w *writer) device(m *member, text string, in importer.Object) string {
 	case key == "" || u.devices == nil:
 		return text
 	case u.devices[key] != nil:
-		return mirrored.DeviceDir + "/" + u.devices[key].name
+		return cluster.MirrorDeviceDir + "/" + u.devices[key].name
 	}
-	return w.b.FillIn(in, text, "the mirrored disk that was %s, as %s/NAME", text, mirrored.DeviceDir)
+	return w.b.FillIn(in, text, "the mirrored disk that was %s, as %s/NAME", text, cluster.MirrorDeviceDir)
 }
 
 // chooseMirrorNetworks marks the network of each mirrored disk, if there is a choice.

@@ -1,4 +1,4 @@
-// Package tree presents the status of a cluster as SNMP objects with the numbers that PowerHA's agent uses, so that
+// Package mib presents the status of a cluster as SNMP objects with the numbers that PowerHA's agent uses, so that
 // monitoring written for PowerHA can read them.
 //
 // It is pure: a status becomes a sorted list of objects, in which both protocols (packages agentx and smux) look up

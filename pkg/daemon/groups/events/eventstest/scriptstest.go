@@ -1,4 +1,4 @@
-// Package scriptstest fakes the commands that run around events, for tests.
+// Package eventstest fakes the commands that run around events, for tests.
 package eventstest
 
 import (

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package directio
-
-func read(p []byte, from transfer) (int, error) { return from(p) }
-func write(p []byte, to transfer) (int, error)  { return to(p) }
