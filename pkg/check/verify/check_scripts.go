@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
+	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/timezone"
 )
 
@@ -175,7 +175,7 @@ func uses(d *cluster.Definition) []use {
 // notice its failure.
 func wrappedUses(wrapper use, args []string) []use {
 	var out []use
-	for _, p := range shellwords.Wrapped(slices.Concat([]string{wrapper.path}, args)) {
+	for _, p := range shellscript.Wrapped(slices.Concat([]string{wrapper.path}, args)) {
 		u := wrapper
 		u.path, u.wrapped = path.Clean(p.Name), p.Read || !u.detached
 		if p.Node != "" {

@@ -39,11 +39,21 @@ func Calls(text []byte) (calls []Call, skipped []int) {
 		}
 		return true
 	}
-	for len(text) > 0 {
+	skipped = statements(text, func(s *syntax.Stmt, linesBefore int) {
+		before = linesBefore
+		syntax.Walk(s, visit)
+	})
+	return calls, skipped
+}
+
+// statements passes each statement to f, with the number of lines before the place where its own line numbers begin. It
+// returns the lines that the parser refuses.
+func statements(text []byte, f func(s *syntax.Stmt, linesBefore int)) (skipped []int) {
+	for before := 0; len(text) > 0; {
 		understood := 0
 		if len(skipped) < maxSkippedLines && syntax.NewParser(syntax.Variant(syntax.LangBash)).Stmts(bytes.NewReader(text), func(s *syntax.Stmt) bool {
 			understood = int(s.End().Offset()) //nolint:gosec // the text is short
-			syntax.Walk(s, visit)
+			f(s, before)
 			return true
 		}) == nil {
 			break
@@ -53,5 +63,5 @@ func Calls(text []byte) (calls []Call, skipped []int) {
 		skipped = append(skipped, before)
 		_, text, _ = bytes.Cut(rest, []byte("\n"))
 	}
-	return calls, skipped
+	return skipped
 }

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/redact"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // Errors that callers of Runner.Run tell apart with errors.Is.
@@ -206,5 +206,5 @@ func (c *Command) subject() string {
 	if c.Trusted {
 		return c.Path
 	}
-	return shellwords.Subject(slices.Concat([]string{c.Path}, c.Args))
+	return shellscript.Subject(slices.Concat([]string{c.Path}, c.Args))
 }

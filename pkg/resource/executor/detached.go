@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
+	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 )
 
 // A detached command follows the rules of keepalived, for which many checks and notify scripts were written: what it
@@ -22,7 +22,7 @@ const servicePath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 // CheckWrapped applies the rules of CheckScript to the programs that a command runs on a node through a
 // wrapper, such as env or a shell. A missing one is left to the wrapper, which may be prepared for that.
 func CheckWrapped(node, path string, args []string) error {
-	for _, p := range shellwords.Wrapped(slices.Concat([]string{path}, args)) {
+	for _, p := range shellscript.Wrapped(slices.Concat([]string{path}, args)) {
 		file, check := inServicePath(p.Name), CheckScript
 		if p.Read {
 			check = checkAllowedOwners
@@ -40,7 +40,7 @@ func CheckWrapped(node, path string, args []string) error {
 // CheckWrappedOwners refuses a command that runs, through a wrapper and with its own rights, a file that others than root
 // can change. It needs no more of such a file, because the command may do without it.
 func CheckWrappedOwners(node, path string, args []string) error {
-	for _, p := range shellwords.Wrapped(slices.Concat([]string{path}, args)) {
+	for _, p := range shellscript.Wrapped(slices.Concat([]string{path}, args)) {
 		if !filepath.IsAbs(p.Name) || p.Node != "" && p.Node != node {
 			continue
 		}

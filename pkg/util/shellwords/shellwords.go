@@ -3,6 +3,8 @@ package shellwords
 
 import (
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 )
 
@@ -57,4 +59,9 @@ func Join(words []string) string {
 		out = append(out, w)
 	}
 	return strings.Join(out, " ")
+}
+
+// IsShell reports whether a program is a shell.
+func IsShell(program string) bool {
+	return slices.Contains([]string{"sh", "bash", "dash", "ksh", "ksh93"}, path.Base(program))
 }

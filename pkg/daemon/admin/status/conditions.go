@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
+	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/unset"
 )
 
@@ -99,7 +99,7 @@ func kindOf(c *cluster.Condition) (kind string, checks []string) {
 	case c.StandbyOf != "":
 		return api.ConditionStandby, []string{c.StandbyOf}
 	case c.Script != "":
-		return api.ConditionScript, []string{shellwords.Subject(slices.Concat([]string{c.Script}, c.Args))}
+		return api.ConditionScript, []string{shellscript.Subject(slices.Concat([]string{c.Script}, c.Args))}
 	case len(c.Ping) > 0:
 		return api.ConditionPing, c.Ping
 	case c.Port != 0:

@@ -1,8 +1,14 @@
-package shellwords
+package shellscript
 
 import (
+	"cmp"
+	"path"
 	"slices"
 	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/holdfast-ha/holdfast/pkg/util/shellwords"
 )
 
 // A Program is a file that a command runs through a wrapper, such as env or a shell.
@@ -18,7 +24,8 @@ type Program struct {
 const maxDepth = 16
 
 var (
-	shells       = []string{"sh", "bash", "dash", "ksh", "ksh93"}
+	builtins = strings.Fields(`: . [ break cd command continue echo eval exec exit export false kill printf read return set shift
+		source test trap true type ulimit umask unset wait`)
 	interpreters = []string{"python", "perl", "ruby"}
 	// prefixes lists the programs that run the rest of their arguments, each with its options that take a value.
 	prefixes = map[string][]string{"env": {"-u", "-C"}, "nice": {"-n"}, "nohup": nil, "setsid": nil, "sudo": {"-g"},
@@ -33,16 +40,9 @@ func wrapped(command []string, depth int) []Program {
 	if len(command) == 0 || depth == 0 {
 		return nil
 	}
-	if line, ok := shellLine(command); ok {
+	if line, ok := lineForShell(command); ok {
 		var found []Program
-		for _, c := range simpleCommands(line) {
-			for _, p := range withWrapped(c.words, depth-1) {
-				if p.Node == "" {
-					p.Node = c.node
-				}
-				found = append(found, p)
-			}
-		}
+		statements([]byte(line[:min(len(line), MaxText)]), func(s *syntax.Stmt, _ int) { found = append(found, programsIn(s, "", depth-1)...) })
 		return found
 	}
 	if file := fileToRead(command); file != "" {
@@ -52,6 +52,37 @@ func wrapped(command []string, depth int) []Program {
 		return withWrapped(rest, depth-1)
 	}
 	return nil
+}
+
+// programsIn finds the programs in a part of a shell's line. node is the only node that runs that part, or "".
+func programsIn(part syntax.Node, node string, depth int) (found []Program) {
+	r := &reader{}
+	syntax.Walk(part, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.CallExpr:
+			for _, p := range withWrapped(r.words(n.Args), depth) {
+				p.Node = cmp.Or(p.Node, node)
+				found = append(found, p)
+			}
+		case *syntax.CaseClause:
+			if byNode := (&reader{values: map[string]string{"HOLDFAST_NODE": "node"}}).word(n.Word) != r.word(n.Word); !byNode || node != "" {
+				break
+			}
+			for _, item := range n.Items {
+				for _, pattern := range r.words(item.Patterns) {
+					if strings.ContainsAny(pattern, "$*?[") {
+						pattern = ""
+					}
+					for _, s := range item.Stmts {
+						found = append(found, programsIn(s, pattern, depth-1)...)
+					}
+				}
+			}
+			return false
+		}
+		return depth > 0
+	})
+	return found
 }
 
 // withWrapped is like wrapped, but includes the first word if it names a file.
@@ -64,7 +95,7 @@ func withWrapped(command []string, depth int) []Program {
 }
 
 func namesFile(word string) bool {
-	return word != "" && !strings.Contains(word, computed) && (absolute(word) || !strings.Contains(word, "/"))
+	return word != "" && !strings.ContainsAny(word, "$*?~") && !strings.HasPrefix(word, beside) && (path.IsAbs(word) || !strings.Contains(word, "/"))
 }
 
 // Subject returns the program that people would say a command runs: killall, and not the env before it. For a line of
@@ -83,12 +114,9 @@ func Subject(command []string) string {
 	return command[0]
 }
 
-// IsShell reports whether a program is a shell.
-func IsShell(program string) bool { return slices.Contains(shells, base(program)) }
-
-// shellLine returns the line that a command gives to a shell with -c.
-func shellLine(command []string) (line string, ok bool) {
-	if !IsShell(command[0]) {
+// lineForShell returns the line that a command gives to a shell with -c.
+func lineForShell(command []string) (line string, ok bool) {
+	if !shellwords.IsShell(command[0]) {
 		return "", false
 	}
 	options, operand := firstOperand(command)
@@ -99,9 +127,9 @@ func shellLine(command []string) (line string, ok bool) {
 func fileToRead(command []string) string {
 	options, operand := firstOperand(command)
 	switch name := command[0]; {
-	case !absolute(operand) || !namesFile(operand):
-	case name == "." || name == "source", IsShell(name) && !strings.Contains(options, "c"),
-		slices.Contains(interpreters, strings.TrimRight(base(name), digits+".")) && !strings.ContainsAny(options, "cem"):
+	case !path.IsAbs(operand) || !namesFile(operand):
+	case name == "." || name == "source", shellwords.IsShell(name) && !strings.Contains(options, "c"),
+		slices.Contains(interpreters, strings.TrimRight(path.Base(name), "0123456789.")) && !strings.ContainsAny(options, "cem"):
 		return operand
 	}
 	return ""
@@ -125,7 +153,7 @@ func firstOperand(command []string) (options, operand string) {
 
 // afterPrefix returns the command that a program such as env runs, if any, and whether it runs as another user.
 func afterPrefix(command []string) (rest []string, otherUser bool) {
-	name := base(command[0])
+	name := path.Base(command[0])
 	withValue, known := prefixes[name]
 	for i := 1; known && i < len(command); i++ {
 		switch arg := command[i]; {
@@ -154,6 +182,8 @@ func isRoot(account string) bool {
 	return user == "root" || user == "0" || user == ""
 }
 
-func base(program string) string { return program[strings.LastIndex(program, "/")+1:] }
-
-func absolute(program string) bool { return strings.HasPrefix(program, "/") }
+// isAssignment reports whether a word has the form NAME=value.
+func isAssignment(word string) bool {
+	name, _, found := strings.Cut(word, "=")
+	return found && syntax.ValidName(name)
+}

@@ -1,4 +1,4 @@
-package shellwords
+package shellscript
 
 import (
 	"strings"
@@ -25,9 +25,10 @@ func TestWrappersDoNotHidePrograms(t *testing.T) {
 		{sh(`case "$HOLDFAST_NODE" in a) exec /ha/a;; b) ! /ha/b; exit 0;; *) echo "no $HOLDFAST_NODE"; exit 1;; esac; /ha/c`),
 			"/ha/a@a /ha/b@b /ha/c", "/bin/sh"},
 		{sh(`/bin/sh -c '/ha/inner >/tmp/log 2>&1'; exit 0`), "/bin/sh /ha/inner", "/bin/sh"},
-		{sh(`n=$(/ha/count | wc -l); [ "$n" -ge $((1 + 1)) ] && . /ha/more`), "read:/ha/more /ha/count wc", "/bin/sh"},
+		{sh(`n=$(/ha/count | wc -l); [ "$n" -ge $((1 + 1)) ] && . /ha/more`), "/ha/count wc read:/ha/more", "/bin/sh"},
 		{sh("if A=b /ha/a &>/tmp/x; then echo \"`/ha/b`\"; fi # /ha/no"), "/ha/a /ha/b", "/bin/sh"},
 		{sh(`read -r n 2>/dev/null </tmp/file; $DIR/check; /ha/*.sh`), "", "/bin/sh"},
+		{sh(`case $HOLDFAST_NODE in a | b) /ha/both;; esac`), "/ha/both@a /ha/both@b", "/bin/sh"},
 		{sh(`"unclosed $(`), "", "/bin/sh"},
 	} {
 		var got []string
