@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/tools/overview"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // The live display has the cluster's verdict on its first line, then PowerHA's layout, then the problems and what to do
@@ -79,20 +79,15 @@ func (l line) fold(width int) []line {
 	if indent < left || indent > width/2 {
 		indent = left
 	}
-	var out []line
-	text := []rune(l.text)
-	for len(text) > width && width > indent+1 {
-		at := width
-		for k := width; k > indent; k-- {
-			if text[k] == ' ' {
-				at = k
-				break
-			}
-		}
-		out = append(out, line{strings.TrimRight(string(text[:at]), " "), l.marked, l.severity})
-		text = append([]rune(strings.Repeat(" ", indent)), []rune(strings.TrimLeft(string(text[at:]), " "))...)
+	return l.as(phrase.Fit(l.text, indent, width))
+}
+
+// as returns lines with these texts and l's colour.
+func (l line) as(texts []string) (out []line) {
+	for _, text := range texts {
+		out = append(out, line{text, l.marked, l.severity})
 	}
-	return append(out, line{string(text), l.marked, l.severity})
+	return out
 }
 
 // history returns the lines for the latest events, newest first.
@@ -105,7 +100,7 @@ func (v view) history(width, rows int) []line {
 		if l.severity == api.SeverityInfo {
 			l.severity = ""
 		}
-		for k, part := range l.foldAt(width, len("15:04:05 ")) {
+		for k, part := range l.as(phrase.Wrap(text, "", strings.Repeat(" ", len("15:04:05 ")), width)) {
 			if k == 3 { // the rest is in clmgr query event
 				break
 			}
@@ -113,23 +108,6 @@ func (v view) history(width, rows int) []line {
 		}
 	}
 	return out[:min(len(out), max(rows, 0))]
-}
-
-// foldAt wraps a line between words and indents the continuation.
-func (l line) foldAt(width, indent int) []line {
-	var out []line
-	text := ""
-	for word := range strings.FieldsSeq(l.text) {
-		if text != "" && utf8.RuneCountInString(text)+1+utf8.RuneCountInString(word) > width {
-			out = append(out, line{text, l.marked, l.severity})
-			text = strings.Repeat(" ", indent-1)
-		}
-		if text != "" {
-			text += " "
-		}
-		text += word
-	}
-	return append(out, line{text, l.marked, l.severity})
 }
 
 // A palette colours words. The words carry the same information for users who see no colours.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Line is one line for a terminal, with the severity of its subject.
@@ -108,22 +108,12 @@ func clock(t, now time.Time) string {
 // Fold breaks a text between words, and puts first or rest before each line. A word that is too long for a line has one of its own.
 func Fold(text, first, rest string, width int, severity api.Severity) []Line {
 	var out []Line
-	line := first
-	for word := range strings.FieldsSeq(plain(text)) {
-		empty := line == first && len(out) == 0 || line == rest && len(out) > 0
-		if !empty && width > 0 && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
-			out = append(out, Line{line, severity})
-			line, empty = rest, true
-		}
-		if !empty {
-			line += " "
-		}
-		line += word
+	for _, line := range phrase.Wrap(plain(text), first, rest, width) {
+		out = append(out, Line{line, severity})
 	}
-	return append(out, Line{line, severity})
+	return out
 }
 
-// plain keeps control characters from program output away from the terminal.
 func plain(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -9,6 +9,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A painter writes rows of text. No information is conveyed by colour or attribute alone.
@@ -187,22 +188,7 @@ func wrap(lines []string, width int) []string {
 	width = max(width, 10)
 	var out []string
 	for _, l := range lines {
-		r := []rune(l)
-		for len(r) > width {
-			cut := width
-			for i := width; i > width/2; i-- {
-				if r[i] == ' ' {
-					cut = i
-					break
-				}
-			}
-			out = append(out, string(r[:cut]))
-			r = r[cut:]
-			if r[0] == ' ' {
-				r = r[1:]
-			}
-		}
-		out = append(out, string(r))
+		out = append(out, phrase.Fit(l, 0, width)...)
 	}
 	return out
 }

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
+
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Progress line shows what a command is waiting for. On a terminal it is one line, updated in place, with the time;
@@ -52,27 +53,8 @@ func (p *Progress) Show(text string) {
 const foldAt = 100
 
 // fold breaks a line longer than at between words, and indents what follows.
-func fold(text string, at int) string {
-	var b strings.Builder
-	column := 0
-	for i, word := range strings.Split(text, " ") {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case column+1+n > at:
-			b.WriteString("\n    ")
-			column = 4
-		default:
-			b.WriteByte(' ')
-			column++
-		}
-		b.WriteString(word)
-		column += n
-	}
-	return b.String()
-}
+func fold(text string, at int) string { return strings.Join(phrase.Wrap(text, "", "    ", at), "\n") }
 
-// draw overwrites the line, truncated to the terminal's width: a longer one would wrap and pile up.
 func (p *Progress) draw() {
 	width := p.Width - 1
 	if width < 10 {

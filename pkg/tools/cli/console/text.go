@@ -82,21 +82,7 @@ func TwoColumns(w io.Writer, term, text string, width int) {
 }
 
 // Wrap breaks a text into lines of at most n characters, at spaces.
-func Wrap(text string, n int) []string {
-	var out []string
-	line := ""
-	for word := range strings.FieldsSeq(text) {
-		if line != "" && len(line)+1+len(word) > n {
-			out = append(out, line)
-			line = ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-	return append(out, line)
-}
+func Wrap(text string, n int) []string { return phrase.Wrap(text, "", "", max(n, 1)) }
 
 // Join formats a list for a sentence: "node1, node2 and node3".
 func Join(list []string) string { return phrase.And(list) }
