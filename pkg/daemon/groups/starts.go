@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/nodeplan"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 // Starts records the groups that this boot has begun to start, or has adopted, and has not seen stopped since. A log that
@@ -150,10 +151,7 @@ func (s *Starts) store() {
 	}
 	b, err := json.Marshal(f)
 	if err == nil {
-		err = os.WriteFile(s.path+".new", b, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(s.path+".new", s.path)
+		err = durable.Replace(s.path, b)
 	}
 	if err != nil {
 		if left := os.Remove(s.path); !errors.Is(left, fs.ErrNotExist) {

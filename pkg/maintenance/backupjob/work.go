@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 	"github.com/holdfast-ha/holdfast/pkg/util/interrupt"
 )
 
@@ -141,10 +142,7 @@ func writeReport(r orders.Report, path string, p *archive.Progress) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return durable.Replace(path, data)
 }
 
 // errFinal marks errors that a retry would hit again.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -55,10 +56,7 @@ func (b bookmark) save(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return durable.Replace(path, data)
 }
 
 // commandsUpTo returns the commands between the newest snapshot and the bookmark, and whether the log has none for the

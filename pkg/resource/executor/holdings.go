@@ -98,10 +98,7 @@ func (h *Holdings[T]) Save(key string, thing T) {
 			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 				return err
 			}
-			if err := os.WriteFile(path+".new", data, 0o600); err != nil {
-				return err
-			}
-			return os.Rename(path+".new", path)
+			return durable.Replace(path, data)
 		})
 	})
 }

@@ -122,11 +122,8 @@ func (x AppRecords) Save(r Resource, rec AppRecord) error {
 			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 				return err
 			}
-			return os.WriteFile(path+".new", data, 0o600)
+			return durable.Replace(path, data)
 		})
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
 	}
 	if err != nil {
 		return fmt.Errorf("record that application %s is %s: %w", r.Name, rec.State, err)

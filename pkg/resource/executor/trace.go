@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 // Tracing processes that escape.
@@ -79,10 +81,7 @@ func (r *Runner) saveTrace(key string, slack uint64) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", fmt.Appendf(nil, "%d %s\n", slack, r.o.BootID), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return durable.Replace(path, fmt.Appendf(nil, "%d %s\n", slack, r.o.BootID))
 }
 
 // traceOf returns the slack of a scope in this boot, or 0.

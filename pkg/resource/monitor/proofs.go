@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 // A monitor is usually changed by an edit of its script, which the definition does not show. So a failure counts only
@@ -164,10 +165,10 @@ func (r *record) change(edit func(*Proof)) (Proof, error) {
 	}
 	r.proof = &now
 	text, err := json.Marshal(now)
-	if err = errors.Join(err, os.MkdirAll(filepath.Dir(r.path), 0o700), os.WriteFile(r.path+".new", text, 0o600)); err != nil {
+	if err = errors.Join(err, os.MkdirAll(filepath.Dir(r.path), 0o700)); err != nil {
 		return now, err
 	}
-	return now, os.Rename(r.path+".new", r.path)
+	return now, durable.Replace(r.path, text)
 }
 
 // A version has the digests of a script, and of the files that it reads or calls. Either is empty if it is unknown.

@@ -38,6 +38,14 @@ func write(path string, data []byte, mode fs.FileMode) error {
 	return SyncDir(filepath.Dir(path))
 }
 
+// Replace is Write for a private file that need not survive a crash of the machine. It does not wait for the disk.
+func Replace(path string, data []byte) error {
+	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
 // SyncDir makes the creation, renaming and removal of files in a directory survive a crash. AIX flushes only regular
 // files (its fsync manual page says EINVAL; in practice it returns EBADF) and keeps names in the file system's log, so
 // nothing more can be done there.

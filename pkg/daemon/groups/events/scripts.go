@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 	"github.com/holdfast-ha/holdfast/pkg/util/logfile"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/redact"
@@ -264,12 +265,7 @@ func (d *Scripts) readMark(view *state.State) uint64 {
 // writeMark is called before the commands run, so that a command that was running when the daemon crashed is not run
 // again.
 func (d *Scripts) writeMark(event uint64) {
-	tmp := d.mark + ".new"
-	err := os.WriteFile(tmp, fmt.Appendf(nil, "%s %d\n", d.boot, event), 0o600)
-	if err == nil {
-		err = os.Rename(tmp, d.mark)
-	}
-	if err != nil {
+	if err := durable.Replace(d.mark, fmt.Appendf(nil, "%s %d\n", d.boot, event)); err != nil {
 		d.log.Warn("cannot store which event's commands ran last", "error", err)
 	}
 }
