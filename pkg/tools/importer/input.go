@@ -2,14 +2,17 @@ package importer
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // MaxInput is the size of the largest file that is read.
@@ -61,7 +64,7 @@ var packers = []struct{ magic, command string }{
 	{"\x1f\x8b", "zcat"}, {"BZh", "bzcat"}, {"\xfd7zXZ", "xzcat"}, {"\x28\xb5\x2f\xfd", "zstdcat"},
 }
 
-// Decode makes an Input of a file's bytes, which may be UTF-8, UTF-16 or Latin-1 with any kind of line end.
+// Decode makes an Input of a file's bytes, which may be UTF-8, Latin-1, or UTF-16 with a byte order mark, with any kind of line end.
 func Decode(name string, data []byte) (Input, error) {
 	if len(data) > MaxInput {
 		return Input{}, tooLarge(name)
@@ -71,8 +74,8 @@ func Decode(name string, data []byte) (Input, error) {
 			return Input{}, fmt.Errorf("%s is compressed; unpack it first, with %s", name, p.command)
 		}
 	}
-	text := bytes.TrimPrefix(toUTF8(data), []byte("\ufeff"))
-	if bytes.IndexByte(text, 0) >= 0 {
+	text, err := toUTF8(data)
+	if err != nil || bytes.IndexByte(text, 0) >= 0 {
 		return Input{}, fmt.Errorf("%s is not a text file", name)
 	}
 	if bytes.IndexByte(text, '\r') >= 0 {
@@ -81,37 +84,12 @@ func Decode(name string, data []byte) (Input, error) {
 	return Input{Name: name, Text: text}, nil
 }
 
-func toUTF8(data []byte) []byte {
-	if order := utf16Order(data); order != nil {
-		units := make([]uint16, len(data)/2)
-		for i := range units {
-			units[i] = order.Uint16(data[2*i:])
-		}
-		return []byte(string(utf16.Decode(units)))
+// toUTF8 follows a byte order mark. Without one, a text that is not valid UTF-8 is Latin-1.
+func toUTF8(data []byte) ([]byte, error) {
+	unmarked := encoding.Nop
+	if !utf8.Valid(data) {
+		unmarked = charmap.ISO8859_1
 	}
-	if utf8.Valid(data) {
-		return data
-	}
-	text := make([]byte, 0, len(data))
-	for len(data) > 0 {
-		r, size := utf8.DecodeRune(data)
-		if r == utf8.RuneError && size == 1 {
-			r = rune(data[0]) // Latin-1
-		}
-		text, data = utf8.AppendRune(text, r), data[size:]
-	}
-	return text
-}
-
-// utf16Order recognises UTF-16 by its byte order mark, or by a first character in ASCII.
-func utf16Order(data []byte) binary.ByteOrder {
-	switch {
-	case len(data) < 2:
-		return nil
-	case data[0] == 0xff && data[1] == 0xfe, data[0] != 0 && data[1] == 0:
-		return binary.LittleEndian
-	case data[0] == 0xfe && data[1] == 0xff, data[0] == 0 && data[1] != 0:
-		return binary.BigEndian
-	}
-	return nil
+	text, _, err := transform.Bytes(unicode.BOMOverride(unmarked.NewDecoder()), data)
+	return text, err
 }

@@ -5,19 +5,19 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"net"
 	"net/netip"
 	"os"
 	"syscall"
 	"time"
+
+	"golang.org/x/net/icmp"
+	"golang.org/x/net/ipv4"
+	"golang.org/x/net/ipv6"
 )
 
 const (
-	request4, reply4 = 8, 0
-	request6, reply6 = 128, 129
-
 	// tries is how many requests are spread over the wait, so that a lost packet is no failure.
 	tries = 3
 
@@ -53,9 +53,9 @@ func Ask(ctx context.Context, target netip.Addr, wait time.Duration) (bool, erro
 
 // open returns a socket for the target, and the type of its replies.
 func open(target netip.Addr) (*net.IPConn, byte, error) {
-	network, reply := "ip4:1", byte(reply4)
+	network, reply := "ip4:1", byte(ipv4.ICMPTypeEchoReply)
 	if target.Is6() {
-		network, reply = "ip6:58", reply6
+		network, reply = "ip6:58", byte(ipv6.ICMPTypeEchoReply)
 	}
 	conn, err := net.DialIP(network, nil, &net.IPAddr{IP: target.AsSlice(), Zone: target.Zone()})
 	return conn, reply, cause(err)
@@ -63,21 +63,13 @@ func open(target netip.Addr) (*net.IPConn, byte, error) {
 
 // newRequest builds a request whose identifier, number and data are random, so that no other reply is taken for ours.
 func newRequest(six bool, size int) []byte {
-	b := make([]byte, size)
-	rand.Read(b[4:])
+	random := make([]byte, size-4)
+	rand.Read(random)
+	m := icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.RawBody{Data: random}}
 	if six {
-		b[0] = request6 // the kernel adds the checksum
-		return b
+		m.Type = ipv6.ICMPTypeEchoRequest // the kernel adds the checksum
 	}
-	b[0] = request4
-	var sum uint32
-	for i := 0; i < len(b); i += 2 {
-		sum += uint32(binary.BigEndian.Uint16(b[i:]))
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	binary.BigEndian.PutUint16(b[2:], ^uint16(sum))
+	b, _ := m.Marshal(nil) // a raw body cannot fail
 	return b
 }
 
