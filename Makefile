@@ -129,7 +129,6 @@ spoil: $(if $(filter command line,$(origin BIN)),,build) ## blind changes to sta
 docs: ## write the pages, manuals and completion files that are made from the tables anew
 	$(GO) test ./pkg/tools/cli -run "^TestGenerated$$" -count=1 -args -update
 	$(GO) test ./pkg/daemon/apiserver -run "^TestDescriptionIsUpToDate$$" -count=1 -args -update
-	$(GO) test ./test/arch -run "^TestMapIsUpToDate$$" -count=1 -args -update
 
 pictures: build ## take the pictures of docs/tasks/console.md anew (root, chromium)
 	@./test/chromium/pictures.sh

@@ -13,14 +13,14 @@ var applicationName = regexp.MustCompile(`(?i)postgres|postmaster|\bpg_|pgsql|ma
 	`tomcat|oracle|db2|rabbitmq|postfix|dovecot|mongo`)
 
 // knowApplications are the packages whose job that is.
-var knowApplications = []string{"pkg/resource/postgres/...", "pkg/resource/ocf", "pkg/resource/systemd", "pkg/tools/importer/...", "pkg/util/redact", causes}
+var knowApplications = []string{"pkg/resource/postgres/...", "pkg/resource/ocf", "pkg/resource/systemd", "pkg/tools/importer/...", "pkg/util/redact", catalogue}
 
 // namesAnApplication lists the other files that do, with the reason.
 var namesAnApplication = map[string]string{
 	"pkg/check/verify/check_promotable.go":     "the verification of PostgreSQL's executor",
 	"pkg/model/cluster/replicated.go":          "the names of the agents that this executor replaces",
 	"pkg/model/cluster/validate_replicated.go": "the same",
-	"pkg/util/redact/scrub_released.go":        "the programs whose output stored events have without quotes",
+	"pkg/daemon/system.go":                     "it registers that executor",
 	"pkg/check/verify/collect/databases.go":    "what the verification asks that executor",
 	"pkg/core/scheduler/replicas/dispute.go":   "a command in the advice about that executor's copies",
 	"pkg/model/cluster/agent.go":               "an example in a message",

@@ -27,7 +27,7 @@ func TestProblemsComeFromCatalogue(t *testing.T) {
 			}
 			name := strings.TrimPrefix(types.ExprString(l.Type), "[]")
 			if slices.Contains([]string{"concern.Concern", "replica.Risk", "api.Problem"}, name) && fieldsOf(l)["Code"] != nil {
-				t.Errorf("%s: declare this problem in pkg/model/problem, and use concern.Of, replica.RiskOf or verdict.ProblemOf", fileSet.Position(l.Pos()))
+				t.Errorf("%s: declare this problem in pkg/model/problem, and use concern.Of, replica.RiskOf or health.ProblemOf", fileSet.Position(l.Pos()))
 			}
 			return true
 		})
@@ -52,17 +52,17 @@ func TestEachKindIsUsedWithItsArguments(t *testing.T) {
 			continue
 		}
 		for n := range ast.Preorder(s.file) {
-			if x, name := selection(n); x == "cause" {
+			if x, name := selection(n); x == "problem" {
 				users[name] = append(users[name], s.pkg)
 			}
-			if f, ok := n.(*ast.FuncDecl); ok && s.pkg == causes && f.Name.Name == "OfAssistant" { // its caller uses these kinds
+			if f, ok := n.(*ast.FuncDecl); ok && s.pkg == catalogue && f.Name.Name == "OfAssistant" { // its caller uses these kinds
 				for name := range ast.Preorder(f.Body) {
 					if name, ok := name.(*ast.Ident); ok {
 						users[name.Name] = append(users[name.Name], "pkg/daemon/checks/evidence")
 					}
 				}
 			}
-			if v, ok := n.(*ast.ValueSpec); ok && s.pkg == causes && len(v.Values) == 1 && v.Names[0].IsExported() && len(fieldsOf(v)) > 0 {
+			if v, ok := n.(*ast.ValueSpec); ok && s.pkg == catalogue && len(v.Values) == 1 && v.Names[0].IsExported() && len(fieldsOf(v)) > 0 {
 				kinds[v.Names[0].Name] = v.Values[0]
 			}
 			if c, ok := n.(*ast.CallExpr); ok && len(c.Args) == 2 {
@@ -74,13 +74,13 @@ func TestEachKindIsUsedWithItsArguments(t *testing.T) {
 	}
 	for name, declaration := range kinds {
 		if len(users[name]) == 0 {
-			t.Errorf("nothing uses cause.%s", name)
+			t.Errorf("nothing uses problem.%s", name)
 		}
 		for _, text := range fieldsOf(declaration) {
 			problem.Expand(types.ExprString(text), func(argument string) string {
 				if !slices.Contains([]string{"object", "group", "node"}, argument) &&
 					!slices.ContainsFunc(users[name], func(pkg string) bool { return given[pkg+strconv.Quote(argument)] }) {
-					t.Errorf("no user of cause.%s gives it the argument %q", name, argument)
+					t.Errorf("no user of problem.%s gives it the argument %q", name, argument)
 				}
 				return ""
 			})

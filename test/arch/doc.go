@@ -1,3 +1,3 @@
-// Package arch holds the house's building rules as a test: which package may import which, which library has which single
-// importer, and what the pure core may not touch. It reads the sources of all systems, not only of the one it runs on.
+// Package arch holds the rules of the house as tests: the order of the areas, and what protects a lease, such as the pure
+// core and the daemon's few libraries. It reads the sources of all systems, not only of the one that it runs on.
 package arch

@@ -25,7 +25,7 @@ func TestOnlyTheProberWatchesTheNetwork(t *testing.T) {
 	for _, s := range sources(t) {
 		imports := s.imports()
 		network := s.pkg == daemonPackage || slices.Contains([]string{"pkg/quorum/consensus", "pkg/quorum/peer", "pkg/quorum/gossip"}, s.pkg) ||
-			slices.Contains([]string{"heartbeat", "loss", "nics", "paths", "prober", "system", "volume", "member"}, partName(s.pkg))
+			slices.Contains([]string{"heartbeat", "quality", "interfaces", "prober", "repodisk", "member"}, partName(s.pkg))
 		if s.test {
 			continue
 		}

@@ -27,7 +27,8 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/client/access.go", `"certificate"`, "crypto/tls"},
 	{"pkg/quorum/consensus/store.go", `"not found"`, "Raft's stores"},
 	{"pkg/util/durable/", "ENOSPC", "libraries that pass on only an error's text"},
-	{"pkg/resource/executor/", ".Output", "system commands and agents"},
+	{"pkg/resource/", ".Output", "system commands and agents"},
+	{"pkg/fencing/fenceagent/", ".Output", "fence agents"},
 	{"pkg/resource/postgres/pgserver/audit.go", "relationPath", "PostgreSQL"},
 	{"pkg/resource/postgres/pgserver/session.go", "timeout expired", "libpq"},
 	{"pkg/platform/host/aixsettings.go", "notCritical", "lsvg"},
@@ -220,7 +221,7 @@ func (w *wording) readsOurWords(s search) bool {
 	return inSentence || isSentence(s.needle, s.sentences) || slices.ContainsFunc(fixed, w.isOurPhrase)
 }
 
-var sentinelText = regexp.MustCompile(`\b([eE]rr[A-Z]|cause\.)\w*\.(Error|What)\b`)
+var sentinelText = regexp.MustCompile(`\b([eE]rr[A-Z]|problem\.)\w*\.(Error|What)\b`)
 
 func TestNobodySearchesOurSentences(t *testing.T) {
 	w := readWording(slices.DeleteFunc(slices.Clone(sources(t)), func(s source) bool { return s.test || strings.HasPrefix(s.pkg, "test/") }))
