@@ -18,7 +18,7 @@ func (m *member) openVolume() {
 // probes implements repodisk.Probes.
 type probes struct{ m *member }
 
-func (p probes) Apart(apart bool) { p.m.nics.Apart(apart) }
+func (p probes) Apart(apart bool) { p.m.nics.SetCutOff(apart) }
 
 func (p probes) Reach(cut lease.Instant) map[string]repository.Reach {
 	words := map[interfaces.Reach]repository.Reach{interfaces.Asking: repository.Asking, interfaces.Reached: repository.Reached,

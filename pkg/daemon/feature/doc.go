@@ -1,4 +1,4 @@
-// Package feature is the one door between the daemon's core and its features: backup, update, rebuild and notices. The
+// Package feature is the one door between the daemon's core and its features: backup, update, rebuild and notifier. The
 // core knows features only through a Set, and a feature knows the core only through its Env.
 //
 // A panic in a feature, or an error while it opens, stops that feature on this node until the daemon restarts. Groups

@@ -12,27 +12,27 @@ import (
 )
 
 const (
-	// welcomeEvery is the pause between two looks at the certificate and the host names.
-	welcomeEvery = 15 * time.Second
+	// clientSetupEvery is the pause between two looks at the certificate and the host names.
+	clientSetupEvery = 15 * time.Second
 	// unlikeFor is how long two nodes must differ in those. By then each has looked again after a change that both got.
-	unlikeFor = welcomeEvery + 2*foresightTick
+	unlikeFor = clientSetupEvery + 2*foresightTick
 )
 
-// lookAtWelcome reports a fault once two looks have found one, because a renewal takes several steps.
-func (f *foresight) lookAtWelcome(ctx context.Context, s pgserver.Server, now time.Time, risks *findings) {
-	if now.Before(f.welcomeDue) {
+// checkClientSetup reports a fault once two looks have found one, because a renewal takes several steps.
+func (f *foresight) checkClientSetup(ctx context.Context, s pgserver.Server, now time.Time, risks *findings) {
+	if now.Before(f.clientSetupDue) {
 		return
 	}
-	f.welcomeDue = now.Add(welcomeEvery)
-	w, err := s.Welcome(ctx, f.view().Nodes, *cmp.Or(f.welcome.Load(), &pgserver.Welcome{}))
+	f.clientSetupDue = now.Add(clientSetupEvery)
+	w, err := s.ClientSetup(ctx, f.view().Nodes, *cmp.Or(f.clientSetup.Load(), &pgserver.ClientSetup{}))
 	if err != nil || ctx.Err() != nil { // the last findings stay
 		return
 	}
-	f.welcome.Store(&w)
-	risks.set(ofWelcome, f.unwelcome.confirm(certificateRisks(w, now))...)
+	f.clientSetup.Store(&w)
+	risks.set(ofClientSetup, f.certificateFaults.confirm(certificateRisks(w, now))...)
 }
 
-func certificateRisks(w pgserver.Welcome, now time.Time) (out []replica.Risk) {
+func certificateRisks(w pgserver.ClientSetup, now time.Time) (out []replica.Risk) {
 	c := w.Certificate
 	if c == nil {
 		return nil
@@ -56,8 +56,8 @@ func certificateRisks(w pgserver.Welcome, now time.Time) (out []replica.Risk) {
 	return append(out, risk.Waivable(problem.CheckLikeHolder, "certificate "+c.File))
 }
 
-// welcomeRisks lists why a standby would turn away clients that the primary accepts.
-func welcomeRisks(node string, own, theirs *pgserver.Welcome) (out []replica.Risk) {
+// clientSetupRisks lists why a standby would turn away clients that the primary accepts.
+func clientSetupRisks(node string, own, theirs *pgserver.ClientSetup) (out []replica.Risk) {
 	if own == nil || theirs == nil {
 		return nil
 	}
@@ -75,7 +75,7 @@ func welcomeRisks(node string, own, theirs *pgserver.Welcome) (out []replica.Ris
 }
 
 // lasting returns those of the risks that every survey has found for unlikeFor.
-func (s *suspicions) lasting(found []replica.Risk, now time.Time) []replica.Risk {
+func (s *pendingRisks) lasting(found []replica.Risk, now time.Time) []replica.Risk {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	since := map[string]time.Time{}

@@ -28,11 +28,11 @@ type foresight struct {
 	app
 	role pgserver.Role
 
-	shelves     map[string]*shelf // by database; "" is the server as a whole
-	hindered    bool
-	passwordDue time.Time
-	welcomeDue  time.Time
-	unwelcome   suspicions
+	shelves           map[string]*shelf // by database; "" is the server as a whole
+	hindered          bool
+	passwordDue       time.Time
+	clientSetupDue    time.Time
+	certificateFaults pendingRisks
 }
 
 // A shelf is what is known of one database.
@@ -45,7 +45,7 @@ type shelf struct {
 // foresee examines the server while it has the role, until ctx ends.
 func (a app) foresee(ctx context.Context, role pgserver.Role, risks *findings) {
 	f := foresight{app: a, role: role, shelves: map[string]*shelf{"": {}}}
-	defer a.welcome.Store(nil)
+	defer a.clientSetup.Store(nil)
 	for sleep.For(ctx, foresightTick) == nil {
 		if sight, err := a.sight(ctx); err != nil || sight.Role != role || !sight.Ready {
 			risks.set(ofNextStart)
@@ -58,7 +58,7 @@ func (a app) foresee(ctx context.Context, role pgserver.Role, risks *findings) {
 			if found := f.nextStartRisks(s); ctx.Err() == nil {
 				risks.set(ofNextStart, found...)
 				risks.set(ofLacks, f.lackRisks()...)
-				f.lookAtWelcome(ctx, s, time.Now(), risks)
+				f.checkClientSetup(ctx, s, time.Now(), risks)
 				f.tryPassword(ctx, s, time.Now())
 			}
 			return none, nil

@@ -167,7 +167,7 @@ func (l *leader) step(ctx context.Context) {
 		l.record(ctx, v, s, seen)
 		l.dropStalled(v, seen)
 		l.dropLagging(seen)
-	case !l.inferBonds(ctx, s):
+	case !l.inferConns(ctx, s):
 		return
 	}
 	if err := l.fitStandbys(ctx, v, s, blind); err != nil && ctx.Err() == nil {
@@ -175,13 +175,13 @@ func (l *leader) step(ctx context.Context) {
 	}
 }
 
-// inferBonds judges the standbys by processes and files while the primary cannot be asked. It reports whether the
+// inferConns judges the standbys by processes and files while the primary cannot be asked. It reports whether the
 // primary serves.
-func (l *leader) inferBonds(ctx context.Context, s pgserver.Server) bool {
+func (l *leader) inferConns(ctx context.Context, s pgserver.Server) bool {
 	names, _ := l.dir.FileNames()
-	var lost []*bond
+	var lost []*standbyConn
 	l.watch.with(func(g *standbyTracker) {
-		for node, b := range g.bonds {
+		for node, b := range g.conns {
 			if !exists(b.sender.PID) || g.synchronous && names != pgserver.NamesFor(node) {
 				lost = append(lost, b)
 			}
@@ -191,8 +191,8 @@ func (l *leader) inferBonds(ctx context.Context, s pgserver.Server) bool {
 		return false
 	}
 	l.watch.with(func(g *standbyTracker) {
-		if g.awaited != "" && g.bonds[g.awaited] == nil {
-			g.bonds[g.awaited] = &bond{broken: "the primary cannot be asked about it"}
+		if g.awaited != "" && g.conns[g.awaited] == nil {
+			g.conns[g.awaited] = &standbyConn{broken: "the primary cannot be asked about it"}
 		}
 		for _, b := range lost {
 			b.broken = "the primary no longer replicates to it"
@@ -346,7 +346,7 @@ func (l *leader) dropStalled(v replica.View, r pgserver.Replication) {
 // dropLagging applies the parameter maxlag.
 func (l *leader) dropLagging(r pgserver.Replication) {
 	l.watch.with(func(g *standbyTracker) {
-		for node, b := range g.bonds {
+		for node, b := range g.conns {
 			if own := r.SendersOf(node); b.broken == "" && len(own) == 1 && l.exceedsMaxLag(r, own[0]) {
 				b.broken = "it lacks more WAL than maxlag allows"
 			}

@@ -21,11 +21,11 @@ const describeLimit = 10 * time.Second
 type description struct {
 	pgserver.Reception
 	// Down means that no standby runs there. The other fields are empty then.
-	Down    bool              `json:"down,omitempty"`
-	System  string            `json:"system"`
-	Lineage string            `json:"lineage,omitempty"`
-	Profile *pgserver.Profile `json:"profile,omitempty"` // a few seconds old
-	Welcome *pgserver.Welcome `json:"welcome,omitempty"` // likewise
+	Down        bool                  `json:"down,omitempty"`
+	System      string                `json:"system"`
+	Lineage     string                `json:"lineage,omitempty"`
+	Profile     *pgserver.Profile     `json:"profile,omitempty"` // a few seconds old
+	ClientSetup *pgserver.ClientSetup `json:"welcome,omitempty"` // likewise
 	// Lacks says why its files keep it from becoming current.
 	Lacks string `json:"lacks,omitempty"`
 }
@@ -53,7 +53,7 @@ func (x *Applications) Describe(ctx context.Context, r executor.Resource, behind
 	a.guardLastWAL(ctx, s, now)
 	a.announceFollowed(a.view(), now)
 	d := description{Reception: now, System: a.dir.SystemID(), Lineage: s.Lineage(), Profile: a.profile.Load(), Lacks: a.lacks(sight),
-		Welcome: a.welcome.Load()}
+		ClientSetup: a.clientSetup.Load()}
 	if d.Profile == nil { // it has just started, or is suspended
 		if profile, err := s.Profile(ctx); err == nil {
 			d.Profile = &profile
@@ -117,10 +117,10 @@ func (x *Applications) Peer(ctx context.Context, r executor.Resource, node strin
 
 func (a app) prove(ctx context.Context, node string) error {
 	s := a.server()
-	seen, b, err := a.soundBond(ctx, s, node)
+	seen, b, err := a.intactConn(ctx, s, node)
 	if err == nil && b == nil {
 		if err = a.bind(ctx, s, node, seen.SendersOf(node)[0]); err == nil {
-			seen, b, err = a.soundBond(ctx, s, node)
+			seen, b, err = a.intactConn(ctx, s, node)
 		}
 	}
 	if err != nil || b == nil {
@@ -150,7 +150,7 @@ func (a app) prove(ctx context.Context, node string) error {
 		a.survey(ctx, s)
 	}
 	a.watch.with(func(*standbyTracker) { b.proven = true })
-	if _, still, err := a.soundBond(ctx, s, node); err != nil || still != b {
+	if _, still, err := a.intactConn(ctx, s, node); err != nil || still != b {
 		return cmp.Or(err, errChanged)
 	}
 	_, _ = unlessHung(ctx, func() (struct{}, error) { return struct{}{}, s.SyncTail() }) // without it, a crash only has this copy kept
@@ -159,14 +159,14 @@ func (a app) prove(ctx context.Context, node string) error {
 
 var errChanged = errors.New("its state has just changed")
 
-// soundBond asks the primary, and fails if anything speaks against the node. The bond is nil if it has none yet.
-func (a app) soundBond(ctx context.Context, s pgserver.Server, node string) (seen pgserver.Replication, b *bond, err error) {
+// intactConn asks the primary, and fails if anything speaks against the node. The standbyConn is nil if it has none yet.
+func (a app) intactConn(ctx context.Context, s pgserver.Server, node string) (seen pgserver.Replication, b *standbyConn, err error) {
 	if err := a.observe(ctx, s); err != nil {
 		return seen, nil, err
 	}
 	a.watch.with(func(l *standbyTracker) {
 		why := l.objection(node, 0)
-		if seen, b = l.seen, l.bonds[node]; b != nil {
+		if seen, b = l.seen, l.conns[node]; b != nil {
 			why = cmp.Or(b.broken, why)
 		}
 		if why != "" {
@@ -181,10 +181,10 @@ func (a app) soundBond(ctx context.Context, s pgserver.Server, node string) (see
 // pg_stat_replication calls a standby synchronous as soon as its sender has read the setting. But commits wait only once
 // the checkpointer has read it too, which a busy one puts off. It has when it completes a new checkpoint.
 func (a app) bind(ctx context.Context, s pgserver.Server, node string, sender pgserver.Sender) (err error) {
-	b := &bond{sender: sender, mark: ^pgserver.LSN(0)}
+	b := &standbyConn{sender: sender, mark: ^pgserver.LSN(0)}
 	a.watch.with(func(l *standbyTracker) { // from now on, an override breaks it
 		if l.known() {
-			l.bonds[node] = b
+			l.conns[node] = b
 		}
 	})
 	if a.synchronous() {
@@ -194,8 +194,8 @@ func (a app) bind(ctx context.Context, s pgserver.Server, node string, sender pg
 		err = a.observe(ctx, s)
 	}
 	a.watch.with(func(l *standbyTracker) {
-		if b.mark = l.seen.Flushed; err != nil && l.bonds[node] == b {
-			delete(l.bonds, node)
+		if b.mark = l.seen.Flushed; err != nil && l.conns[node] == b {
+			delete(l.conns, node)
 		}
 	})
 	return err

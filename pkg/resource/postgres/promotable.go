@@ -73,14 +73,14 @@ type place struct {
 
 // An instance is what this process remembers of one application.
 type instance struct {
-	turn    chan struct{} // held while the server is acted on
-	session *pgserver.Session
-	started atomic.Int64                     // the postmaster that this daemon has started last
-	faults  atomic.Int32                     // of monitor_sql, in a row
-	profile atomic.Pointer[pgserver.Profile] // of the standby
-	audited atomic.Pointer[audited]          // likewise
-	welcome atomic.Pointer[pgserver.Welcome] // of the server in either role
-	watch   watch
+	turn        chan struct{} // held while the server is acted on
+	session     *pgserver.Session
+	started     atomic.Int64                         // the postmaster that this daemon has started last
+	faults      atomic.Int32                         // of monitor_sql, in a row
+	profile     atomic.Pointer[pgserver.Profile]     // of the standby
+	audited     atomic.Pointer[audited]              // likewise
+	clientSetup atomic.Pointer[pgserver.ClientSetup] // of the server in either role
+	watch       watch
 
 	looks      syncs.Flights
 	lastPlaces atomic.Pointer[pgserver.Places]
@@ -91,7 +91,7 @@ type instance struct {
 	fault, logged atomic.Pointer[pgserver.Panic]
 
 	primaryRisks, standbyRisks findings
-	suspected                  suspicions
+	pending                    pendingRisks
 }
 
 // An app is an application during one call.

@@ -36,7 +36,7 @@ const (
 	ofLacks
 	ofNextStart
 	ofPassword
-	ofWelcome
+	ofClientSetup
 	finders
 )
 

@@ -13,10 +13,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 )
 
+// The primary regularly asks each standby's node how its server runs, and compares that with its own view. It reports what
+// would make a takeover fail or lose data: other settings, missing slots, or a foreign server under a standby's name.
+
 const surveyEvery = 2 * time.Second
 
-// suspicions are the findings of the last survey.
-type suspicions struct {
+// pendingRisks are the risks that were found, and are reported only if they last.
+type pendingRisks struct {
 	mu    sync.Mutex
 	risks []replica.Risk
 	since map[string]time.Time // by subject
@@ -24,7 +27,7 @@ type suspicions struct {
 
 // confirm returns those of the risks that the last survey has found too. An administrator changes one node after the
 // other, and a standby that connects anew has two connections for a moment.
-func (s *suspicions) confirm(found []replica.Risk) []replica.Risk {
+func (s *pendingRisks) confirm(found []replica.Risk) []replica.Risk {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	lasting := slices.DeleteFunc(slices.Clone(found), func(r replica.Risk) bool {
@@ -48,11 +51,11 @@ func (a app) survey(ctx context.Context, s pgserver.Server) {
 	if err := s.FitSlots(ctx, v.Nodes); err != nil {
 		found = append(found, replica.RiskOf(problem.SlotFailed.New().From(err)))
 	}
-	var unlike []replica.Risk
+	var forClients []replica.Risk
 	for _, node := range others(v) {
 		senders := seen.SendersOf(node)
 		if len(senders) > 1 {
-			found = append(found, namesakeRisk(node, "connections from "+addresses(senders)+" use the application_name "+node))
+			found = append(found, impostorRisk(node, "connections from "+addresses(senders)+" use the application_name "+node))
 		}
 		if !slices.Contains(v.Alive, node) {
 			continue
@@ -62,33 +65,35 @@ func (a app) survey(ctx context.Context, s pgserver.Server) {
 			continue
 		}
 		if len(senders) == 1 && senders[0].Streams() {
-			found = append(found, a.doubt(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
+			found = append(found, a.checkSender(node, senders[0], d.contradiction(s.Layout, senders[0]))...)
 		}
-		unlike = append(unlike, welcomeRisks(node, a.welcome.Load(), d.Welcome)...)
+		forClients = append(forClients, clientSetupRisks(node, a.clientSetup.Load(), d.ClientSetup)...)
 		if d.Profile != nil {
 			found = slices.Concat(found, differenceRisk(node, own, *d.Profile), slotRisks(node, foreignSlots(s.Layout, v, seen, own), own, *d.Profile))
 		}
 	}
 	if ctx.Err() == nil {
-		a.primaryRisks.set(ofSurvey, append(a.suspected.confirm(found), a.suspected.lasting(unlike, time.Now())...)...)
+		a.primaryRisks.set(ofSurvey, append(a.pending.confirm(found), a.pending.lasting(forClients, time.Now())...)...)
 	}
 }
 
-// doubt breaks the bond of a node whose own report contradicts the primary. If this node has lost its network, that
-// explains it, and the copy must stay current in order to take over.
-func (a app) doubt(node string, sender pgserver.Sender, why string) []replica.Risk {
+// checkSender stops counting a node's copy as current if the node says that the primary's connection under its name is not
+// its own; why says how they disagree. If this node has lost its network, that explains the disagreement, and the copy
+// must stay current in order to take over.
+func (a app) checkSender(node string, sender pgserver.Sender, why string) []replica.Risk {
 	if why == "" || a.view().Isolated {
 		return nil
 	}
 	a.watch.with(func(l *standbyTracker) {
-		if b := l.bonds[node]; b != nil && b.proven && b.sender.PID == sender.PID && exists(sender.PID) {
+		if b := l.conns[node]; b != nil && b.proven && b.sender.PID == sender.PID && exists(sender.PID) {
 			b.broken = cmp.Or(b.broken, why)
 		}
 	})
-	return []replica.Risk{namesakeRisk(node, why)}
+	return []replica.Risk{impostorRisk(node, why)}
 }
 
-func namesakeRisk(node, why string) replica.Risk {
+// impostorRisk reports that another server may be replicating under a standby's name.
+func impostorRisk(node, why string) replica.Risk {
 	return replica.RiskOf(problem.StandbyNamesake.New().On(node).Because(why))
 }
 
@@ -109,6 +114,7 @@ func foreignSlots(l pgserver.Layout, v replica.View, seen pgserver.Replication, 
 	})
 }
 
+// slotRisks names the foreign slots that a takeover by the node would lose, and the unused ones that fill its disk.
 func slotRisks(node string, foreign []pgserver.Slot, own, theirs pgserver.Profile) (out []replica.Risk) {
 	var missing, left []string
 	for _, slot := range foreign {

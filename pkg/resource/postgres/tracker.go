@@ -17,7 +17,7 @@ type standbyTracker struct {
 	synchronous bool
 	seen        pgserver.Replication // the last answer
 	awaited     string               // the node that the primary is told to wait for
-	bonds       map[string]*bond
+	conns       map[string]*standbyConn
 
 	// confirmed is a position that every current copy must have.
 	confirmed pgserver.LSN
@@ -44,8 +44,9 @@ type debt struct {
 // behindSeconds is how much of the latest work an asynchronous standby may lack in the ordinary course.
 const behindSeconds = 3
 
-// A bond ties a node's copy to one connection. It ends with that connection, because the next may be a stranger's.
-type bond struct {
+// A standbyConn is the replication connection by which a node's copy is known to be current. That knowledge ends with the
+// connection, because another server may connect under the same name.
+type standbyConn struct {
 	sender pgserver.Sender
 	// mark is a position from which on the primary confirms only what this connection has.
 	mark pgserver.LSN
@@ -64,7 +65,7 @@ func (l *standbyTracker) take(v replica.View, seen pgserver.Replication, fileNam
 	if l.seen = seen; first {
 		l.adopt(v)
 	}
-	for node, b := range l.bonds {
+	for node, b := range l.conns {
 		if b.broken == "" {
 			b.broken = l.objection(node, b.sender.PID)
 		}
@@ -74,7 +75,7 @@ func (l *standbyTracker) take(v replica.View, seen pgserver.Replication, fileNam
 		return
 	}
 	l.trackExempt(runs)
-	b, senders, was := l.bonds[l.awaited], seen.SendersOf(l.awaited), l.guarded
+	b, senders, was := l.conns[l.awaited], seen.SendersOf(l.awaited), l.guarded
 	waits := b != nil && b.proven && seen.Names == pgserver.NamesFor(l.awaited) &&
 		!slices.ContainsFunc(senders, func(s pgserver.Sender) bool { return s.Address != b.sender.Address })
 	if seen.Names == "" {
@@ -92,13 +93,13 @@ func (l *standbyTracker) take(v replica.View, seen pgserver.Replication, fileNam
 
 // adopt continues where an earlier daemon has left a running primary.
 func (l *standbyTracker) adopt(v replica.View) {
-	l.bonds, l.exempt = map[string]*bond{}, map[int]bool{}
+	l.conns, l.exempt = map[string]*standbyConn{}, map[int]bool{}
 	for _, node := range others(v) {
 		if l.synchronous && l.seen.Names == pgserver.NamesFor(node) {
 			l.awaited = node
 		}
 		if v.Copies.IsCurrent(node) && l.objection(node, 0) == "" {
-			l.bonds[node] = &bond{sender: l.seen.SendersOf(node)[0], mark: l.seen.Flushed, proven: true}
+			l.conns[node] = &standbyConn{sender: l.seen.SendersOf(node)[0], mark: l.seen.Flushed, proven: true}
 		}
 	}
 }
@@ -168,7 +169,7 @@ func (l *standbyTracker) objection(node string, sender int) string {
 
 // leaving says why a node must be left behind, or returns "" if nothing relies on it or it is sound.
 func (l *standbyTracker) leaving(v replica.View, node string) string {
-	switch b := l.bonds[node]; {
+	switch b := l.conns[node]; {
 	case b != nil:
 		return b.broken
 	case v.Copies.IsCurrent(node):
@@ -181,7 +182,7 @@ func (l *standbyTracker) leaving(v replica.View, node string) string {
 
 // forget follows a committed Stale.
 func (l *standbyTracker) forget(node string) {
-	if delete(l.bonds, node); l.awaited == node {
+	if delete(l.conns, node); l.awaited == node {
 		l.awaited, l.guarded = "", false
 	}
 }

@@ -41,7 +41,7 @@ type content struct {
 	whole, lines string // digests of all bytes, and without comments
 	anonymous    string
 	outline      drift.Outline
-	keys
+	pemFile
 	since int64 // when it got this content
 	// A text may name other files, and name this node and no other.
 	mentions  []string
@@ -163,7 +163,7 @@ func (l *Look) readText(c *content, text []byte) {
 	anonymous := l.anonymous(lines)
 	c.whole, c.lines, c.anonymous = l.digest(text), l.digest(lines), l.digest(anonymous)
 	var isPEM bool
-	if c.keys, isPEM = keysIn(text); isPEM {
+	if c.pemFile, isPEM = parsePEM(text); isPEM {
 		c.form = formPEM
 		return
 	}

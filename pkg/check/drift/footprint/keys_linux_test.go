@@ -101,7 +101,7 @@ WysnXPTrSJmagbFw5SHSJ6J/WAIgB5lq3UVFO2t3lODpcBY0vKcvR17ES6KN4vWV
 SDUYc/E=
 -----END X509 CRL-----
 `
-	if k, _ := keysIn([]byte(list)); !k.revokes || k.expires.Sub(k.begins) != 5*time.Second {
+	if k, _ := parsePEM([]byte(list)); !k.isCRL || k.expires.Sub(k.begins) != 5*time.Second {
 		t.Errorf("%+v", k)
 	}
 }

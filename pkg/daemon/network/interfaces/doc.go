@@ -96,6 +96,6 @@
 // # Timeouts and intervals
 //
 // Neighbours are probed every 1 s with several interfaces; with one, every 2 s while it hears nobody. A network's
-// targets are probed every 2 s, and several times a second while they miss or two nodes are apart. An interface is
+// targets are probed every 2 s, and several times a second while they miss or two nodes hear each other only on the repository volume. An interface is
 // silent after three probes of 0.2 s, at most 1.6 s. Source routes are checked every 2 s, and when an address changes.
 package interfaces

@@ -181,7 +181,7 @@ func (w *netWatcher) refresh(ctx context.Context) time.Duration {
 		sooner(again.Sub(now))
 	}
 	for name, n := range w.table.networks {
-		markFailed(n.nics, w.m.probes.lostBy(name) == lacksAnybody)
+		markFailed(n.nics, w.m.probes.lostBy(name) == allSilent)
 		markLossy(n.nics, w.m.avoided(name))
 	}
 	w.publish(d)
@@ -377,7 +377,7 @@ func (w *netWatcher) report(now lease.Instant) {
 			}
 		}
 		up := len(working(n.nics)) > 0
-		if lost := w.m.probes.lostBy(name); up && lost != lacksNothing {
+		if lost := w.m.probes.lostBy(name); up && lost != noOutage {
 			up, detail = false, "; "+string(lost)
 		}
 		if was, seen := w.up[name]; !seen || was != up {
@@ -385,7 +385,7 @@ func (w *netWatcher) report(now lease.Instant) {
 			if len(detail) > 2 {
 				detail = detail[2:]
 			}
-			w.m.needs.Listener.Network(Network{Name: name, Up: up, Detail: detail, Silent: !up && w.m.probes.lostBy(name) != lacksNothing})
+			w.m.needs.Listener.Network(Network{Name: name, Up: up, Detail: detail, Silent: !up && w.m.probes.lostBy(name) != noOutage})
 		}
 	}
 	for name := range w.failed {

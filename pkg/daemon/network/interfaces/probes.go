@@ -16,8 +16,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
-// These probes check whether this node is really on a network whose link is up. The result ranks two nodes that have
-// lost each other, and makes a node give up a network that the others still have.
+// A link can be up although its switch port passes nothing. So this node pings the network's targets: its probe targets, or
+// else its default gateway. The answers have two uses:
+//
+//   - If two nodes hear each other only on the repository volume, the one whose targets answer keeps the groups.
+//   - If this node gets no answers for a while, and another node does, the network counts as lost on this node.
 
 const (
 	// rpcNetwork asks another node whether any host except the asking node answers it on a network. rpcTargets asks
@@ -34,26 +37,26 @@ type probes struct {
 	news chan struct{} // a network was lost or is back
 
 	mu         sync.Mutex
-	networks   map[string]reach
-	apart      bool
+	networks   map[string]probeHistory
+	cutOff     bool                    // see SetCutOff
 	interrupt  context.CancelFunc      // cancels the round in progress
 	gateways   map[string][]netip.Addr // by network
 	gatewaysAt lease.Instant
 }
 
-// Apart sets whether this node is one of two that hear each other only on the repository volume. While it is, the
+// SetCutOff sets whether this node is one of two that hear each other only on the repository volume. While it is, the
 // targets are probed often.
-func (ni *NICs) Apart(apart bool) {
+func (ni *NICs) SetCutOff(cutOff bool) {
 	p := &ni.probes
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if apart && !p.apart {
+	if cutOff && !p.cutOff {
 		if p.interrupt != nil {
 			p.interrupt() // it may be waiting for the other node
 		}
 		syncs.Wake(p.wake)
 	}
-	p.apart = apart
+	p.cutOff = cutOff
 }
 
 // ReachSince returns, for each network, how its targets have responded since the cut.
@@ -82,7 +85,7 @@ func (ni *NICs) Unanswered() (networks []string) {
 }
 
 // lostBy returns why the probes consider a network lost.
-func (p *probes) lostBy(network string) lack {
+func (p *probes) lostBy(network string) outage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.networks[network].lost
@@ -113,34 +116,34 @@ func (ni *NICs) probeAll(ctx context.Context) (pause time.Duration) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	p.mu.Lock()
-	before, apart := p.networks, p.apart
+	before, cutOff := p.networks, p.cutOff
 	p.interrupt = cancel
 	p.mu.Unlock()
 
-	after := map[string]*reach{}
+	after := map[string]*probeHistory{}
 	var all sync.WaitGroup
 	for i := range v.definition.Networks {
 		if w := &v.definition.Networks[i]; ni.worthProbing(v.definition, w) {
 			r := before[w.Name]
 			after[w.Name] = &r
-			all.Go(func() { ni.probeNetwork(ctx, v, w, &r, apart) })
+			all.Go(func() { ni.probeNetwork(ctx, v, w, &r, cutOff) })
 		}
 	}
 	all.Wait()
 	if ctx.Err() != nil {
 		return askWait // an interrupted probe is inconclusive
 	}
-	networks := map[string]reach{}
+	networks := map[string]probeHistory{}
 	for name, r := range after {
 		networks[name] = *r
-		if own := r.pause(apart); pause == 0 || own < pause {
+		if own := r.pause(cutOff); pause == 0 || own < pause {
 			pause = own
 		}
 	}
 	p.mu.Lock()
 	p.networks = networks
 	p.mu.Unlock()
-	if !maps.EqualFunc(before, networks, func(a, b reach) bool { return a.lost == b.lost }) {
+	if !maps.EqualFunc(before, networks, func(a, b probeHistory) bool { return a.lost == b.lost }) {
 		syncs.Wake(p.news)
 	}
 	return pause
@@ -154,9 +157,9 @@ func (ni *NICs) worthProbing(d *cluster.Definition, w *cluster.Network) bool {
 }
 
 // probeNetwork runs one round on a network, and records the result.
-func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *reach, apart bool) {
+func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r *probeHistory, cutOff bool) {
 	f := finding{began: ni.Now()}
-	if apart || len(v.nics[w.Name]) == 0 { // no node can be asked, or the system already reports the fault
+	if cutOff || len(v.nics[w.Name]) == 0 { // no node can be asked, or the system already reports the fault
 		r.behind = 0
 		if targets := ni.targets(v, w, false); len(targets) > 0 {
 			ni.needs.Prober.AskTargets(ctx, w.Name, v.nics[w.Name], targets, r.read)
@@ -164,26 +167,26 @@ func (ni *NICs) probeNetwork(ctx context.Context, v View, w *cluster.Network, r 
 		return
 	}
 	view := ni.View()
-	if r.lost != lacksNothing && !othersLive(view, ni.Name()) {
-		r.lost = lacksNothing // groups are better off here than nowhere
+	if r.lost != noOutage && !othersLive(view, ni.Name()) {
+		r.lost = noOutage // groups are better off here than nowhere
 	}
 	patience := max(state.Tolerance(view, ni.Name()), minPatience)
-	f.lack = ni.findLack(ctx, v, w, r)
-	if now := ni.Now(); r.needsOthers(f.lack, now, patience) {
+	f.outage = ni.findOutage(ctx, v, w, r)
+	if now := ni.Now(); r.needsOthers(f.outage, now, patience) {
 		method := rpcNetwork
-		if f.lack == lacksTargets {
+		if f.outage == targetsSilent {
 			method = rpcTargets
 		}
 		f.asked, f.elsewhere = true, ni.worksElsewhere(ctx, v.definition, w.Name, method)
 		if f.confirmed = f.elsewhere && r.due(now, patience); f.confirmed {
 			// The other nodes' answers are newer than our failed probe, so the outage may just have ended for everyone.
 			targets := ni.targets(v, w, false)
-			if f.lack == lacksAnybody {
+			if f.outage == allSilent {
 				targets = ni.neighbours(v, w, "")
 			}
 			for i := 0; i < askAgain && f.confirmed; i++ {
 				if !ni.silent(ctx, v, w.Name, targets) {
-					f.lack, f.confirmed = lacksNothing, false
+					f.outage, f.confirmed = noOutage, false
 				}
 			}
 		}
@@ -199,27 +202,27 @@ func othersLive(view *state.State, self string) bool {
 	})
 }
 
-// findLack determines what this node cannot reach, with as few probes as possible. A silent default gateway does not
+// findOutage finds out which machines do not answer, with as few probes as possible. A silent default gateway does not
 // count while another member answers, because nothing says that the service needs it.
-func (ni *NICs) findLack(ctx context.Context, v View, w *cluster.Network, r *reach) lack {
+func (ni *NICs) findOutage(ctx context.Context, v View, w *cluster.Network, r *probeHistory) outage {
 	d, named := v.definition, len(w.ProbeTargets) > 0
 	var targets []netip.Addr
 	if named || ni.gatewayMayDecide(d) {
 		targets = ni.targets(v, w, r.misses == 1)
 	}
 	if ni.needs.Prober.AskTargets(ctx, w.Name, v.nics[w.Name], targets, r.read); len(targets) > 0 && r.misses == 0 {
-		return lacksNothing
+		return noOutage
 	}
 	// With a single network, no other node could be asked about a silence.
 	if len(d.Networks) > 1 && (len(targets) > 0 || !ni.hears(v, w.Name, ni.Now())) {
 		if all := ni.neighbours(v, w, ""); len(all) > 0 && ni.silent(ctx, v, w.Name, all) {
-			return lacksAnybody
+			return allSilent
 		}
 	}
 	if named {
-		return lacksTargets
+		return targetsSilent
 	}
-	return lacksNothing
+	return noOutage
 }
 
 // gatewayMayDecide reports whether the default gateway may have to decide between two nodes. It counts only if it has

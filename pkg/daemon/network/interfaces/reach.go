@@ -31,35 +31,35 @@ const (
 	Missed
 )
 
-// A lack is what a node cannot reach on a network. Its text is the reason for losing the network.
-type lack string
+// An outage says which machines do not answer this node on a network. Its text is the reason for losing the network.
+type outage string
 
 const (
-	lacksNothing lack = ""
-	lacksAnybody lack = "no machine answers on it, but other nodes get answers on the network"
-	lacksTargets lack = "its probe targets do not answer, but they answer another node"
+	noOutage      outage = ""
+	allSilent     outage = "no machine answers on it, but other nodes get answers on the network"
+	targetsSilent outage = "its probe targets do not answer, but they answer another node"
 )
 
-// A reach is the history of the probes on one network.
-type reach struct {
+// A probeHistory is the history of the probes on one network.
+type probeHistory struct {
 	// The targets are the probe targets, or else the default gateways.
 	answered lease.Instant // start of the last answered probe; 0 if none
 	misses   int           // consecutive unanswered probes
 
 	behind lease.Instant // since when another node has been better off; 0 if none is
-	lost   lack          // why the network counts as lost
-	hits   int           // consecutive rounds without that lack
+	lost   outage        // why the network counts as lost
+	hits   int           // consecutive rounds without that outage
 }
 
 // read takes the figures of the targets' row.
-func (r *reach) read(row *linktable.Row) { r.answered, r.misses = row.Answered, row.Missed }
+func (r *probeHistory) read(row *linktable.Row) { r.answered, r.misses = row.Answered, row.Missed }
 
 // since returns how the targets have responded since the cut.
-func (r *reach) since(cut, now lease.Instant) Reach {
+func (r *probeHistory) since(cut, now lease.Instant) Reach {
 	switch {
 	case r.answered > cut && (r.misses < missLimit || now.Sub(r.answered) < stillReached):
 		return Reached
-	case r.lost != lacksNothing && r.misses > 0: // however long ago: the other node has confirmed that they answer
+	case r.lost != noOutage && r.misses > 0: // however long ago: the other node has confirmed that they answer
 		return Missed
 	case r.answered == 0 || cut.Sub(r.answered) > justBefore:
 		return NoTargets
@@ -69,47 +69,47 @@ func (r *reach) since(cut, now lease.Instant) Reach {
 	return Asking
 }
 
-// needsOthers reports whether the other nodes must be asked about a lack. They are asked only when it starts and when
+// needsOthers reports whether the other nodes must be asked about an outage. They are asked only when it starts and when
 // the patience runs out, because their probes would use up the answers of a rate-limiting router.
-func (r *reach) needsOthers(l lack, now lease.Instant, patience time.Duration) bool {
+func (r *probeHistory) needsOthers(l outage, now lease.Instant, patience time.Duration) bool {
 	switch {
-	case l == lacksNothing:
+	case l == noOutage:
 		return false
-	case r.lost != lacksNothing:
-		return r.lost == lacksAnybody && l == lacksTargets
+	case r.lost != noOutage:
+		return r.lost == allSilent && l == targetsSilent
 	}
 	return r.behind == 0 || r.due(now, patience)
 }
 
-func (r *reach) due(now lease.Instant, patience time.Duration) bool {
+func (r *probeHistory) due(now lease.Instant, patience time.Duration) bool {
 	return r.behind != 0 && now.Sub(r.behind) >= patience
 }
 
 // A finding is the result of one round of probes.
 type finding struct {
-	began lease.Instant
-	lack  lack
-	// asked says that the other nodes were asked, and elsewhere that one of them has what this node lacks.
+	began  lease.Instant
+	outage outage
+	// asked says that the other nodes were asked, and elsewhere that one of them gets the answers that this node misses.
 	asked, elsewhere bool
-	// confirmed says that the patience was over, and that the lack was still there after the others had answered.
+	// confirmed says that the patience was over, and that the outage was still there after the others had answered.
 	confirmed bool
 }
 
 // record stores a finding. A network is lost only if another node was better off at both the start and the end of the
 // patience, and this node had no answer in between. It is back after hitLimit good rounds.
-func (r *reach) record(f finding) {
+func (r *probeHistory) record(f finding) {
 	switch {
-	case f.lack == lacksNothing, r.lost == lacksAnybody && f.asked && !f.elsewhere:
+	case f.outage == noOutage, r.lost == allSilent && f.asked && !f.elsewhere:
 		r.behind = 0
 		if r.hits++; r.hits >= hitLimit {
-			r.lost = lacksNothing
+			r.lost = noOutage
 		}
 		return
 	case !f.asked:
 	case !f.elsewhere:
 		r.behind = 0
-	case f.confirmed || r.lost != lacksNothing:
-		r.lost, r.behind = f.lack, 0
+	case f.confirmed || r.lost != noOutage:
+		r.lost, r.behind = f.outage, 0
 	case r.behind == 0:
 		r.behind = f.began
 	}
@@ -117,15 +117,15 @@ func (r *reach) record(f finding) {
 }
 
 // pause returns the time until the next round.
-func (r *reach) pause(apart bool) time.Duration {
+func (r *probeHistory) pause(cutOff bool) time.Duration {
 	switch {
-	case apart && r.misses > 0 && r.misses < missLimit:
+	case cutOff && r.misses > 0 && r.misses < missLimit:
 		return time.Millisecond
-	case apart:
+	case cutOff:
 		return 2 * askWait
 	case r.behind != 0:
 		return askWait
-	case r.lost != lacksNothing:
+	case r.lost != noOutage:
 		return askEvery
 	}
 	return askSeldom

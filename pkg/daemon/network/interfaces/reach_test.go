@@ -15,18 +15,18 @@ func second(s float64) lease.Instant { return lease.Instant(s * float64(time.Sec
 func TestTargetCountsOnlyIfItAnsweredJustBeforeOutage(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		r    reach
+		r    probeHistory
 		want Reach
 	}{
-		{"it never answered", reach{misses: 50}, NoTargets},
-		{"it fell silent long before", reach{answered: second(60), misses: 20}, NoTargets},
-		{"but it answers the other node", reach{answered: second(60), misses: 20, lost: lacksTargets}, Missed},
-		{"no probe since the cut", reach{answered: second(99)}, Asking},
-		{"one lost probe", reach{answered: second(99), misses: 1}, Asking},
-		{"silent since the cut", reach{answered: second(99), misses: missLimit}, Missed},
-		{"it answers", reach{answered: second(104.9)}, Reached},
-		{"it answers now and then", reach{answered: second(103), misses: 4}, Reached},
-		{"it fell silent later", reach{answered: second(101), misses: 7}, Missed},
+		{"it never answered", probeHistory{misses: 50}, NoTargets},
+		{"it fell silent long before", probeHistory{answered: second(60), misses: 20}, NoTargets},
+		{"but it answers the other node", probeHistory{answered: second(60), misses: 20, lost: targetsSilent}, Missed},
+		{"no probe since the cut", probeHistory{answered: second(99)}, Asking},
+		{"one lost probe", probeHistory{answered: second(99), misses: 1}, Asking},
+		{"silent since the cut", probeHistory{answered: second(99), misses: missLimit}, Missed},
+		{"it answers", probeHistory{answered: second(104.9)}, Reached},
+		{"it answers now and then", probeHistory{answered: second(103), misses: 4}, Reached},
+		{"it fell silent later", probeHistory{answered: second(101), misses: 7}, Missed},
 	} {
 		if got := c.r.since(second(100), second(105)); got != c.want {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
@@ -36,27 +36,27 @@ func TestTargetCountsOnlyIfItAnsweredJustBeforeOutage(t *testing.T) {
 
 func TestNetworkIsLostOnlyWhileAnotherNodeIsBetterOff(t *testing.T) {
 	good := finding{}
-	unasked := finding{began: 2, lack: lacksTargets}
-	behind := finding{began: 1, lack: lacksTargets, asked: true, elsewhere: true}
-	forAll := finding{began: 3, lack: lacksTargets, asked: true}
-	confirmed := finding{began: 4, lack: lacksTargets, asked: true, elsewhere: true, confirmed: true}
-	silent := finding{began: 4, lack: lacksAnybody, asked: true, elsewhere: true, confirmed: true}
+	unasked := finding{began: 2, outage: targetsSilent}
+	behind := finding{began: 1, outage: targetsSilent, asked: true, elsewhere: true}
+	forAll := finding{began: 3, outage: targetsSilent, asked: true}
+	confirmed := finding{began: 4, outage: targetsSilent, asked: true, elsewhere: true, confirmed: true}
+	silent := finding{began: 4, outage: allSilent, asked: true, elsewhere: true, confirmed: true}
 	for _, c := range []struct {
 		name   string
 		rounds []finding
-		lost   lack
+		lost   outage
 		behind lease.Instant
 	}{
-		{"the patience runs", []finding{behind, unasked}, lacksNothing, 1},
-		{"one answer ends it", []finding{behind, good}, lacksNothing, 0},
-		{"the router is gone for all", []finding{behind, forAll}, lacksNothing, 0},
-		{"the patience is over", []finding{behind, unasked, confirmed}, lacksTargets, 0},
-		{"one answer does not bring it back", []finding{confirmed, good, unasked, good}, lacksTargets, 0},
-		{"two do", []finding{confirmed, good, good}, lacksNothing, 0},
-		{"the port is back, and the router gone for all", []finding{silent, forAll, forAll}, lacksNothing, 0},
-		{"the port is back, and the router is not", []finding{silent, behind}, lacksTargets, 0},
+		{"the patience runs", []finding{behind, unasked}, noOutage, 1},
+		{"one answer ends it", []finding{behind, good}, noOutage, 0},
+		{"the router is gone for all", []finding{behind, forAll}, noOutage, 0},
+		{"the patience is over", []finding{behind, unasked, confirmed}, targetsSilent, 0},
+		{"one answer does not bring it back", []finding{confirmed, good, unasked, good}, targetsSilent, 0},
+		{"two do", []finding{confirmed, good, good}, noOutage, 0},
+		{"the port is back, and the router gone for all", []finding{silent, forAll, forAll}, noOutage, 0},
+		{"the port is back, and the router is not", []finding{silent, behind}, targetsSilent, 0},
 	} {
-		var r reach
+		var r probeHistory
 		for _, f := range c.rounds {
 			r.record(f)
 		}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A Welcome is what a client meets at a server's door, apart from the settings and the rules.
-type Welcome struct {
+// A ClientSetup has what decides whether a client can connect, besides the settings: the certificate, and the addresses of the hosts in pg_hba.conf.
+type ClientSetup struct {
 	// Hosts has the addresses that each host name of pg_hba.conf stands for on this node.
 	Hosts map[string]string `json:"hosts,omitempty"`
 	// Certificate is the one that the server shows, or nil.
@@ -42,15 +42,15 @@ const (
 	lookupsLimit = 5 * time.Second
 )
 
-// Welcome looks at the running server. last is the result of the look before.
-func (s Server) Welcome(ctx context.Context, nodes []string, last Welcome) (Welcome, error) {
+// ClientSetup looks at the running server. last is the result of the look before.
+func (s Server) ClientSetup(ctx context.Context, nodes []string, last ClientSetup) (ClientSetup, error) {
 	d, err := queryObject[door](ctx, s, doorQuery)
 	if err != nil {
 		return last, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupsLimit)
 	defer cancel()
-	w := Welcome{Hosts: map[string]string{}, loaded: d.Loaded}
+	w := ClientSetup{Hosts: map[string]string{}, loaded: d.Loaded}
 	if d.Certificate != "" {
 		w.Certificate, w.WrongKey = s.readCertificate(ctx, s.inData(d.Certificate), s.inData(d.Key), nodes)
 		// The server reads the file only at a start and at a reload.
@@ -93,7 +93,7 @@ func admitted(ctx context.Context, name string) string {
 }
 
 // OtherHosts lists the names that stand for other addresses at another server.
-func (w Welcome) OtherHosts(other Welcome) []string {
+func (w ClientSetup) OtherHosts(other ClientSetup) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.Hosts)), func(name string) bool {
 		theirs, known := other.Hosts[name]
 		return !known || theirs == w.Hosts[name]

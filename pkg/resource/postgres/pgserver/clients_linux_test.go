@@ -43,10 +43,10 @@ func TestCertificateThatTheServerShowsIsJudged(t *testing.T) {
 	write(t, s.Dir().file(AlteredFile), "ssl = on\n")
 	s.certify(t, "shop", 3*day, "node2")
 	must(t, s.Start(ctx, time.Minute))
-	var w Welcome
-	look := func() Welcome {
+	var w ClientSetup
+	look := func() ClientSetup {
 		var err error
-		w, err = s.Welcome(ctx, here.Nodes, w)
+		w, err = s.ClientSetup(ctx, here.Nodes, w)
 		must(t, err)
 		return w
 	}
@@ -100,8 +100,8 @@ func TestHostNamesOfTheRulesAreCompared(t *testing.T) {
 	if err != nil || !slices.Equal(d.Hosts, []string{"app.invalid", "node1"}) || !namesNode("node1", here.Nodes) {
 		t.Errorf("the names are %v (%v)", d.Hosts, err)
 	}
-	own := Welcome{Hosts: map[string]string{"same": "10.0.0.1", "moved": "10.0.0.2", "lost": "10.0.0.3", "unknown": "10.0.0.4"}}
-	if got := own.OtherHosts(Welcome{Hosts: map[string]string{"same": "10.0.0.1", "moved": "10.0.0.5", "lost": ""}}); fmt.Sprint(got) != "[lost moved]" {
+	own := ClientSetup{Hosts: map[string]string{"same": "10.0.0.1", "moved": "10.0.0.2", "lost": "10.0.0.3", "unknown": "10.0.0.4"}}
+	if got := own.OtherHosts(ClientSetup{Hosts: map[string]string{"same": "10.0.0.1", "moved": "10.0.0.5", "lost": ""}}); fmt.Sprint(got) != "[lost moved]" {
 		t.Errorf("the differences are %v", got)
 	}
 }
