@@ -12,7 +12,7 @@ import (
 const keyList = "pkg/core/state/testdata/keys.txt"
 
 // releasedKeyList is where the last release has it.
-const releasedKeyList = "pkg/core/state/" + "downgrade/keys.txt"
+const releasedKeyList = "pkg/state/downgrade/keys.txt"
 
 // A released daemon accepts every entry of its format, and then stops at a key that it does not know.
 func TestReleasedFormatsAreClosed(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// A switchboard runs the product's table of links, and the rules of packages loss and paths, on a simulated switch. It
+// A switchboard runs the product's table of links, and the rules of package quality, on a simulated switch. It
 // has one goroutine, so a seed fixes each result.
 
 const linkStep = 100 * time.Millisecond

@@ -46,7 +46,7 @@ func (t *CopyTurn) Committed(node string) {
 // the log cannot tell that, because a Current may be on its way.
 func (t *CopyTurn) Out(node string) bool { return t.out[node] }
 
-// CopyLook begins to examine a copy. ok is false during an interruption.
+// Look begins to examine a copy. ok is false during an interruption.
 func (t *CopyTurn) Look(node string, version uint64) (l CopyLook, ok bool) {
 	return CopyLook{Node: node, Version: version, round: t.round}, t.open == 0
 }

@@ -19,8 +19,6 @@ type SwitchedOff struct {
 	At      time.Time `json:"at"`
 }
 
-func (n *Node) isSwitchedOff() bool { return n != nil && n.SwitchedOff != nil }
-
 func (t *tx) powerOn(c *PowerOn) {
 	n := t.s.Nodes[c.Node]
 	if n == nil || n.Incarnation != c.Incarnation {

@@ -12,7 +12,7 @@ import (
 
 // Programs written for a release keep working: every call that it described still exists, accepts the same
 // input and returns the same fields. Requests and answers may grow. testdata/released.json is the openapi.json of the
-// newest release, without its prose.
+// newest release, without its prose, and without knows_turns, whose removal the changelog names.
 func TestReleasedCallsRemainCompatible(t *testing.T) {
 	read := func(path string) any {
 		text, err := os.ReadFile(path)

@@ -106,7 +106,7 @@ func (w *stallWatch) Serve(from string, p stallProbe) *stallResult {
 	return r
 }
 
-// StallReport returns this server's own state and the recent reports of others. uncommitted is this server's value, if it
+// Report returns this server's own state and the recent reports of others. uncommitted is this server's value, if it
 // leads.
 func (w *stallWatch) Report(leader string, uncommitted time.Duration) StallReport {
 	r := StallReport{Uncommitted: uncommitted}

@@ -137,10 +137,10 @@ func TestNextDaemonStopsAPrimaryWithItsLastGoodSettings(t *testing.T) {
 	}
 }
 
-// A goroutine or a timer that does not go through package pgserver could end the daemon.
+// A goroutine or a timer that does not go through pgserver/panics.go could end the daemon.
 func TestEveryGoroutineCatchesItsPanics(t *testing.T) {
 	own, _ := filepath.Glob("*.go")
-	below, _ := filepath.Glob("postgres/*.go")
+	below, _ := filepath.Glob("pgserver/*.go")
 	files := token.NewFileSet()
 	for _, name := range append(own, below...) {
 		text, _ := os.ReadFile(name)
@@ -156,7 +156,7 @@ func TestEveryGoroutineCatchesItsPanics(t *testing.T) {
 			}
 			if starts && !strings.HasSuffix(name, "_test.go") {
 				code := string(text[files.Position(n.Pos()).Offset:files.Position(n.End()).Offset])
-				if !strings.Contains(code, "panics.Guard(") && !strings.Contains(code, ".guard(") && !strings.Contains(code, "defer panics.Catch(") {
+				if !strings.Contains(code, "GuardPanic(") && !strings.Contains(code, ".guard(") && !strings.Contains(code, "CatchPanic(") {
 					t.Errorf("%s: a panic here is not caught", files.Position(n.Pos()))
 				}
 			}

@@ -238,7 +238,7 @@ func (ops *Operations) attributesAfter(q *fileAsk, f *replacement, c *fileChange
 		return next, err
 	}
 	if c.rights {
-		if err := q.Facts.giveRights(&next, &c.here); err != nil {
+		if err := q.Facts.giveRights(&next); err != nil {
 			return next, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}

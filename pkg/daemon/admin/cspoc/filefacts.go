@@ -82,7 +82,7 @@ func (f *fileFacts) otherRights(here *fileFacts) (out []string) {
 
 // giveRights changes the attributes of the local copy. An access list of its own stays. Without one it gets the source's,
 // because that mode and owner alone may shut the application out.
-func (f *fileFacts) giveRights(a *fileattr.Attributes, here *fileFacts) error {
+func (f *fileFacts) giveRights(a *fileattr.Attributes) error {
 	uid, err := idOf(users.User, "owner", f.Owner)
 	if err != nil {
 		return err

@@ -112,7 +112,7 @@ func (f *SignedFacts) add(more SignedFacts) {
 	}
 }
 
-// SignedFacts returns a copy of everything.
+// Facts returns a copy of everything.
 func (l *SignatureLedger) Facts() (out SignedFacts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

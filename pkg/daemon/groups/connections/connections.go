@@ -87,7 +87,7 @@ func (c *Connections) watch(ctx context.Context) {
 		view := c.View()
 		if held := c.held(view); len(held) > 0 {
 			news = nil // the next scan picks up any changes
-			took := c.took(func() { c.scanAndReport(view, held) })
+			took := c.took(func() { c.scanAndReport(held) })
 			timer.Reset((min(cpuDivisor*took, scanSeldom) - 1).Truncate(scanEvery) + sleep.UntilTick(scanEvery))
 		}
 		select {
@@ -178,7 +178,7 @@ func (c *Connections) isLeaving(ip netip.Addr) bool {
 }
 
 // scanAndReport scans the connections and updates the other nodes.
-func (c *Connections) scanAndReport(view *state.State, held []address) {
+func (c *Connections) scanAndReport(held []address) {
 	var ips []netip.Addr
 	for _, a := range held {
 		ips = append(ips, a.ip)

@@ -49,8 +49,8 @@ type PathMoment struct {
 	MaxAge, Slowest time.Duration // of a grant, and of the round trips
 }
 
-// pathFindings have the concerns by source, with at most one of each kind for each member.
-type pathFindings map[string][]concern.Concern
+// PathFindings have the concerns by source, with at most one of each kind for each member.
+type PathFindings map[string][]concern.Concern
 
 // ways collects the paths to one member.
 type ways struct {
@@ -61,8 +61,8 @@ type ways struct {
 }
 
 // Judge reads the table. Call it every second.
-func (r *PathRules) Judge(t *linktable.Table, now lease.Instant, at PathMoment) pathFindings {
-	f := pathFindings{source: nil, sitesSource: nil, awaitedSource: nil}
+func (r *PathRules) Judge(t *linktable.Table, now lease.Instant, at PathMoment) PathFindings {
+	f := PathFindings{source: nil, sitesSource: nil, awaitedSource: nil}
 	add := func(to string, c problem.Cause) {
 		if found := concern.Of(c); !slices.ContainsFunc(f[to], found.Is) {
 			f[to] = append(f[to], found)

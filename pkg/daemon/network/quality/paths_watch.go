@@ -24,7 +24,7 @@ func WatchPaths(ctx context.Context, own *member.Member, probes *prober.Prober, 
 			led = 0
 		}
 		if view := own.View(); led > 1 && view.Definition != nil {
-			var found pathFindings
+			var found PathFindings
 			at := PathMoment{View: view, Wall: own.Wall(), MaxAge: own.Params().MaxAge, Slowest: own.SlowestRoundTrip()}
 			probes.Table(func(t *linktable.Table, now lease.Instant) { found = rules.Judge(t, now, at) })
 			for source, list := range found {

@@ -252,7 +252,7 @@ var (
 	_ executor.Announcer = (*WorldExecutor)(nil)
 )
 
-// WorldExecutor returns the executor of a kind on a node.
+// Executor returns the executor of a kind on a node.
 func (w *World) Executor(kind executor.Kind, node string) *WorldExecutor {
 	return &WorldExecutor{world: w, kind: kind, node: node, announced: map[string]int{}}
 }
