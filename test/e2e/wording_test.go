@@ -40,12 +40,13 @@ func garbledPrograms(t *testing.T) string {
 	return dir
 }
 
-// useReleasedDaemon makes one node run the daemon of a release.
+// useReleasedDaemon makes all nodes run the daemon of a release. Once the file "upgraded" exists, only one node does.
 func useReleasedDaemon(t *testing.T, r compat.Release, programs, node string) {
 	must(t, "cp", "-a", releasedDaemons(t, r), programs+"/released")
 	daemon := filepath.Join(programs, "clstrmgrd")
 	check(t, os.Rename(daemon, daemon+".garbled"))
-	script := fmt.Sprintf("#!/bin/sh\n[ $(hostname) = %s ] && exec %s/released/clstrmgrd \"$@\"\nexec %s.garbled \"$@\"\n", node, programs, daemon)
+	script := fmt.Sprintf("#!/bin/sh\n[ $(hostname) = %s -o ! -e %s/upgraded ] && exec %[2]s/released/clstrmgrd \"$@\"\nexec %s.garbled \"$@\"\n",
+		node, programs, daemon)
 	check(t, os.WriteFile(daemon, []byte(script), 0o755))
 }
 
@@ -61,6 +62,16 @@ func TestNonsenseCatalogueChangesNothing(t *testing.T) {
 			t.Parallel() // only now, so that no build runs beside a lab
 			w := begin(t, setup{programs: programs, nodes: 2, fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed,
 				share: map[string]string{"db.sh": slowScript}})
+			if other := map[string]string{"node1": "node2", "node2": "node1"}[released]; other != "" { // an old daemon cannot join a new cluster
+				check(t, os.WriteFile(programs+"/upgraded", nil, 0o644))
+				w.killDaemons(other)
+				w.await("the new daemon runs", func() string {
+					if st, err := w.status(other); err != nil || st.Cluster.Leader == "" {
+						return fmt.Sprint("it knows no leader: ", err)
+					}
+					return ""
+				})
+			}
 			w.clmgr("node1", "modify", "fence_device", "power", "CHECK_INTERVAL=1")
 			for _, c := range conditions {
 				c.enter(w)

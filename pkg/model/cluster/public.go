@@ -42,7 +42,7 @@ var harmless = map[string]string{
 	"Job":            "Name Store At Scratch Files Exclude Command VolumeGroups Hosts Nodes ResourceGroup Before After Compress Encrypt TimeZone Guard",
 	"Settings":       "Profile DeadmanMode Changes ActionPlan AcquisitionOrder ReleaseOrder Dialect BadLink SiteFailure",
 	"Condition":      "Name Processes Owner Script Ping Group Host StandbyOf",
-	"Disk":           "Name Disk Network",
+	"MirroredDisk":   "Name Disk Network",
 	"Site":           "Name MirrorPools",
 }
 
