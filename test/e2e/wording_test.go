@@ -65,12 +65,6 @@ func TestNonsenseCatalogueChangesNothing(t *testing.T) {
 			if other := map[string]string{"node1": "node2", "node2": "node1"}[released]; other != "" { // an old daemon cannot join a new cluster
 				check(t, os.WriteFile(programs+"/upgraded", nil, 0o644))
 				w.killDaemons(other)
-				w.await("the new daemon runs", func() string {
-					if st, err := w.status(other); err != nil || st.Cluster.Leader == "" {
-						return fmt.Sprint("it knows no leader: ", err)
-					}
-					return ""
-				})
 			}
 			w.clmgr("node1", "modify", "fence_device", "power", "CHECK_INTERVAL=1")
 			for _, c := range conditions {
