@@ -285,7 +285,8 @@ func askedCommands(t *testing.T, root string) (found [][]string) {
 var commandName = regexp.MustCompile(`^(/.*/)?[a-z]\w*$`)
 
 // commandRunners are the path prefixes of the files that run AIX commands.
-var commandRunners = []string{"host", "executor/aix", "executor/account/aix", "nim", "archive/aix", "archive/busy"}
+var commandRunners = []string{"platform/host", "platform/users", "resource/aix", "resource/account/aix", "maintenance/nim",
+	"maintenance/archive/aix", "maintenance/archive/busy"}
 
 // commandOf recognises a call such as ask(ctx, "lsvg", "-o"), and a literal such as step{command: "netstat", args:
 // []string{"-an"}}.

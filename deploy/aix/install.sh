@@ -380,7 +380,7 @@ install() {
         [ -f "$1" ] || die "no archive is unpacked in $HERE; make one with: make packages FORMATS=aix"
         [ -f "$HERE/sbin/clstrmgrd" ] || node=
         verify "$1"
-        "$HERE/preinstall" aix "$PREFIX" "$(lssrc -s hfdeadman 2>/dev/null | awk '$1 == "hfdeadman" && $3 ~ /^[0-9]+$/ { print $3 }')" || exit 1
+        "$HERE/preinstall" aix "$PREFIX" "$(lssrc -s hfdeadman 2>/dev/null | awk '$1 == "hfdeadman" && NF > 2 && $(NF - 1) ~ /^[0-9]+$/ { print $(NF - 1) }')" || exit 1
         [ -z "$node" ] || choose_name
         copy "$1"
         links

@@ -14,12 +14,12 @@ def bare(name):
 
 
 def stopped(name):
-    return {"node": name, "facts": {"member": True, "answers": False, "node": "", "status": {}}}
+    return {"node": name, "facts": {"member": True, "answers": False, "too_old": False, "node": "", "status": {}}}
 
 
 def member(name, of="shop", uuid="1", leader="a", b="DEAD"):
     status = {"cluster": {"name": of, "uuid": uuid, "leader": leader}, "nodes": [{"name": "b", "state": b, "incarnation": 1}]}
-    return {"node": name, "facts": {"member": True, "answers": True, "node": name, "status": status}}
+    return {"node": name, "facts": {"member": True, "answers": True, "too_old": False, "node": name, "status": status}}
 
 
 class Firewall(unittest.TestCase):
@@ -38,6 +38,12 @@ class Firewall(unittest.TestCase):
 class Decisions(unittest.TestCase):
     def survey(self, *hosts):
         return cluster.survey({f"host{i}": seen for i, seen in enumerate(hosts)}, FILE, [])
+
+    def test_refuses_beside_an_older_member(self):
+        old = member("a")
+        old["facts"]["too_old"] = True
+        old["facts"]["status"]["nodes"][0]["version"] = "0.1.719"
+        self.assertIn("older than 0.1.2934: b 0.1.719", self.survey(bare("b"), old)["error"])
 
     def test_founds_only_when_all_have_none(self):
         self.assertEqual(self.survey(bare("w"), bare("b"), bare("a")), {"ask": "host2", "found": True})

@@ -124,7 +124,7 @@ func TestFirstStartIsRefusedForGroupThatLacksItsDisk(t *testing.T) {
 			t.Fatalf("got %+v, %v", reply, err)
 		}
 		time.Sleep(10 * time.Second)
-		r.world.Registry("n2")[executor.KindFileSystem].Start(t.Context(), executor.Resource{Kind: executor.KindFileSystem, Name: "g1_fs", Group: "g1"})
+		r.startElsewise("n2", "g1", "fs")
 		r.do(api.Request{Op: api.OpStart})
 		r.settle(10 * time.Second)
 		r.leftRunning("g1", "n2")

@@ -25,7 +25,8 @@ func (s *storm) askByHand() {
 			m.byHand.Store(false)
 			delete(s.handStarts, node)
 		case holder == "" || m.agent() == nil || !s.decides(node) || !s.decides(holder) || s.facts.anywhere(unmanaged) ||
-			s.facts.has(node, cutOff, opStop, opMonitor, servicesStopped):
+			s.facts.has(node, cutOff, opStop, opMonitor, servicesStopped) ||
+			len(s.names) == 2 && s.facts.anywhere(cutLink): // which cuts it off too
 			s.handStarts[node] = time.Now()
 		case time.Since(since) > standbyFaultShows+monitorInterval:
 			s.find(twoHolders, "g1", "the application still runs on %s by hand after %v, beside %s", node, time.Since(since), holder)

@@ -20,6 +20,8 @@ type Likeness struct {
 	Words   []string `json:"words,omitempty"` // its arguments
 	Names   []string `json:"names,omitempty"` // those that say what it runs, and on which data
 	Dir     string   `json:"dir,omitempty"`   // its working directory, unless that is / or unknown
+	// AtScript means that Dir is the directory of its script, so it may only have served to find that.
+	AtScript bool `json:"at_script,omitempty"`
 	// Settings are its variables by name, without those that any login or service has.
 	Settings map[string]string `json:"settings,omitempty"`
 }
@@ -140,6 +142,7 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 		script := lacksScript && !option
 		if lacksScript = lacksScript && option; l.Dir != "" && (script || relative.MatchString(word)) {
 			word = in.resolve(word)
+			l.AtScript = l.AtScript || script && filepath.Dir(word) == in.dir
 		}
 		if l.Words = append(l.Words, digestOfWord(word)); names {
 			l.Names = append(l.Names, digestOfWord(word))
@@ -226,8 +229,11 @@ func (l *Likeness) bySurroundings(in surroundings) Kinship {
 			most = Alike
 		}
 	}
-	if set < len(l.Settings) || l.Dir != "" && l.Dir != digest(in.dir) {
+	switch elsewhere := l.Dir != "" && l.Dir != digest(in.dir); {
+	case set < len(l.Settings), elsewhere && !l.AtScript:
 		return Kin
+	case elsewhere && in.dir != "/" && !slices.Contains(in.env, "HOME="+in.dir): // somebody has chosen it, perhaps for its data
+		return Alike
 	}
 	return most
 }

@@ -36,3 +36,13 @@ func TestAnotherUserIsAnInstanceOnlyOnTheSameData(t *testing.T) {
 		t.Error("runuser counts as the application")
 	}
 }
+
+func TestScriptByItsFullPathIsAnInstance(t *testing.T) {
+	l, _ := commandOf("70", "python3 ledger.py --fast").likeness(surroundings{known: true, dir: "/opt/app"})
+	for dir, want := range map[string]bool{"/": true, "/home/app": true, "/srv/test": false} {
+		in := surroundings{known: true, dir: dir, env: []string{"HOME=/home/app"}}
+		if kinship, sameData := l.judge(commandOf("70", "/usr/bin/python3 /opt/app/ledger.py --fast"), in, nil); kinship != Alike || sameData != want {
+			t.Errorf("in %s: kinship %d, same data: %v", dir, kinship, sameData)
+		}
+	}
+}

@@ -8,9 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/check/verify/collect"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // byHandLimit is how long a start waits for the other nodes' answers.
@@ -27,21 +31,27 @@ func (a *Adoption) InUse(ctx context.Context, targets map[string]string) string 
 	})
 	ctx, cancel := context.WithTimeout(ctx, byHandLimit)
 	defer cancel()
-	answers, _ := member.AskAll[map[string]string](ctx, a.Member, nodes, methodHas, groups)
+	answers, _ := member.AskAll[map[string]use](ctx, a.Member, nodes, methodHas, groups)
 	for _, group := range groups {
 		for _, node := range nodes {
-			if things := answers[node][group]; things != "" && node != targets[group] {
-				return fmt.Sprintf("group %[1]s was not started, because node %[2]s has its %[3]s, outside the cluster. Stop and release that there, "+
-					"and try again. Or let the cluster take it over: clmgr online resource_group %[1]s NODE=%[2]s", group, node, things)
+			if u := answers[node][group]; u.Things != "" && node != targets[group] {
+				return fmt.Sprintf("group %s was not started, because node %s has its %s, outside the cluster. Stop and release that there, and try again",
+					group, node, u.Things) + phrase.If(!u.Misplaced, ". Or let the cluster take it over: clmgr online resource_group "+group+" NODE="+node)
 			}
 		}
 	}
 	return ""
 }
 
+// A use is what a node has of a group that it does not hold.
+type use struct {
+	Things    string `json:"things"`
+	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
+}
+
 // has names, for each group that this node does not hold, the addresses and mounted disks that it has all the same.
-func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]string, error) {
-	view, found := a.View(), map[string]string{}
+func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]use, error) {
+	view, found := a.View(), map[string]use{}
 	for _, group := range groups {
 		t, err := a.needs.Worker.Target(view.Definition, group, 0)
 		if err != nil || view.Instance(group, a.Name()).Held || !slices.Contains(view.Definition.Group(group).Nodes, a.Name()) {
@@ -49,12 +59,30 @@ func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[stri
 		}
 		all := slices.DeleteFunc(slices.Concat(t.Stages()...), func(r executor.Resource) bool { return !sole(r) })
 		var here []string
+		misplaced := false
 		for i, res := range resources.SideBySide(all, func(r executor.Resource) executor.Result { return a.needs.Worker.Step(ctx, r, resources.JobProbe) }) {
 			if res.Status == executor.Running {
 				here = append(here, nameOf(all[i]))
+			} else if point := mountedElsewhere(ctx, view, all[i].FileSystem); point != "" {
+				here, misplaced = append(here, nameOf(all[i])+" mounted on "+point), true
 			}
 		}
-		found[group] = strings.Join(here, " and ")
+		found[group] = use{strings.Join(here, " and "), misplaced}
 	}
 	return found, nil
+}
+
+// mountedElsewhere returns a directory on which this node has mounted the data that last served, or "". The device's name
+// alone proves nothing, because it may lead to one of this node's own disks.
+func mountedElsewhere(ctx context.Context, view *state.State, f *cluster.FileSystem) string {
+	if f == nil || view.Served[f.DataKey()].ID == "" || collect.FileSystemOn(f.Device) != view.Served[f.DataKey()].ID {
+		return ""
+	}
+	mounts, _ := collect.UsesOf(ctx, f.Device, f.MountPoint)
+	for _, m := range mounts {
+		if strings.HasPrefix(m.Source, "/dev/") && collect.DeviceNumber(m.Source) == collect.DeviceNumber(f.Device) {
+			return m.Point
+		}
+	}
+	return ""
 }
