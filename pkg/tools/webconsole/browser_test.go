@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/test/chromium"
 )
 
@@ -121,7 +122,7 @@ func TestBrowserKeepsGroupsInSight(t *testing.T) {
 	w := chromium.Open(t, *pictures)
 	st := crashOfMany()
 	for i := range 10 {
-		st.Cluster.Warnings = append(st.Cluster.Warnings, fmt.Sprint("warning ", i, strings.Repeat(" with many words", 10)))
+		st.Cluster.Findings = append(st.Cluster.Findings, health.WarningOf(&st.Cluster, fmt.Sprint("warning ", i, strings.Repeat(" with many words", 10))))
 	}
 	b, c := daemon(t, st)
 	w.Size(360, 640)
