@@ -114,6 +114,7 @@ func Fold(text, first, rest string, width int, severity api.Severity) []Line {
 	return out
 }
 
+// plain keeps control characters from program output away from the terminal.
 func plain(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

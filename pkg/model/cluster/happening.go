@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 )
 
@@ -47,10 +46,7 @@ type Happening struct {
 }
 
 // happenings lists all events that the history can contain, apart from user-defined ones.
-var happenings = slices.Concat(happeningsOfFormat9, happeningsOfFormat10, happeningsOfFormat12, happeningsOfFormat13)
-
-// happeningsOfFormat9 must not grow: a daemon of that format refuses a definition that names any other event.
-var happeningsOfFormat9 = []Happening{
+var happenings = []Happening{
 	{"node_up", SeverityInfo, ""},
 	{"node_up_complete", SeverityInfo, ""},
 	{"node_boot", SeverityInfo, ""},
@@ -124,9 +120,6 @@ var happeningsOfFormat9 = []Happening{
 	{"update_progress", SeverityInfo, ""}, {"update_complete", SeverityInfo, ""},
 	{"update_failed", SeverityError, "clmgr query update shows how to go on and how to go back."},
 	{"backup_overdue", SeverityError, "There is no new backup, and the old ones get older. clmgr query backup shows the last run."},
-}
-
-var happeningsOfFormat10 = []Happening{
 	{"node_power_on", SeverityInfo, ""},
 	{"node_power_on_failed", SeverityError, "NODE stays off. Find out why it was fenced, and switch it on by hand."},
 	{"problem_found", SeverityWarning, "clmgr check -v shows the cause and what to do."}, {"problem_solved", SeverityInfo, ""},
@@ -141,19 +134,15 @@ var happeningsOfFormat10 = []Happening{
 	{"copy_current", SeverityInfo, ""}, {"copy_overwrite", SeverityInfo, ""}, {"copy_discard", SeverityInfo, ""},
 	{"copy_source", SeverityWarning, "The other copies of GROUP are kept until they follow. clmgr explain GROUP shows what each needs."},
 	{"standby_failed", SeverityError, "NODE cannot take GROUP. Repair there what the reason names."},
-}
-
-var happeningsOfFormat12 = []Happening{
 	{"state_restored", SeverityWarning, "If nobody has restored a snapshot, look at the disks of those members."},
 	{"node_absent", SeverityInfo, ""},
 	{"site_down", SeverityError, "clmgr check says what runs, and what waits for you."},
 	{"site_up", SeverityInfo, ""}, {"site_change", SeverityInfo, ""},
 	{"decisions_lost", SeverityError, "Repeat the decisions that you still want, then run: clmgr clear node NODE"},
-}
-
-var happeningsOfFormat13 = []Happening{{"site_down_complete", SeverityInfo, ""}, {"site_up_complete", SeverityInfo, ""},
+	{"site_down_complete", SeverityInfo, ""}, {"site_up_complete", SeverityInfo, ""},
 	{"route_set", SeverityInfo, ""},
-	{"route_failed", SeverityError, "Clients may not reach GROUP. Check the platform's API, and the agent of ROUTED_BY on NODE."}}
+	{"route_failed", SeverityError, "Clients may not reach GROUP. Check the platform's API, and the agent of ROUTED_BY on NODE."},
+}
 
 // FindHappening finds an event of the history by name. It returns nil if there is none.
 func FindHappening(name string) *Happening {

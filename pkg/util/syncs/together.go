@@ -1,4 +1,6 @@
-// Package syncs has the ways in which goroutines share work, and wake each other. This file lets them share a costly look at the system. When a hundred groups start at once, each needs the
+// Package syncs has the ways in which goroutines share work, and wake each other.
+//
+// This file lets them share a costly look at the system. When a hundred groups start at once, each needs the
 // list of all processes or addresses, and a hundred lists would cost a hundred times a hundred.
 package syncs
 

@@ -55,6 +55,7 @@ const foldAt = 100
 // fold breaks a line longer than at between words, and indents what follows.
 func fold(text string, at int) string { return strings.Join(phrase.Wrap(text, "", "    ", at), "\n") }
 
+// draw overwrites the line, truncated to the terminal's width: a longer one would wrap and pile up.
 func (p *Progress) draw() {
 	width := p.Width - 1
 	if width < 10 {
