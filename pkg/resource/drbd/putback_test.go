@@ -51,6 +51,26 @@ func TestDiskThatIsPutBackIsKeptEachTime(t *testing.T) {
 	})
 }
 
+// Such a disk looks like one that was promoted by hand, so a discard from before its return does not cover it.
+func TestGenerationThatACrashLeftUnrecordedNeedsItsOwnDiscard(t *testing.T) {
+	playMirrored(t, func(g *rig, a, b *node) {
+		recorded, _ := a.Attribute("", "a", generationAttribute)
+		b.crash()
+		g.awaitCurrent("a")
+		only := a.Write()
+		a.crash()
+		g.must(a.SetAttribute("", "a", generationAttribute, &copies.Value{Text: recorded}))
+		b.boot()
+		g.must(b.choose())
+		b.mustAcquire()
+		a.discard()
+		a.boot()
+		a.expectKept(only)
+		a.discard()
+		g.awaitCurrent("a", "b")
+	})
+}
+
 func TestDiscardDoesNotCoverTheNextDisk(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		first := a.Write()

@@ -305,8 +305,10 @@ func (g *rig) pass(d time.Duration) {
 	synctest.Wait()
 }
 
+// await looks only while the nodes are at rest, so that a story never goes on in the middle of one of their steps.
 func (g *rig) await(what string, condition func() bool) {
 	g.t.Helper()
+	synctest.Wait()
 	for began := time.Now(); !condition(); g.pass(100 * time.Millisecond) {
 		if time.Since(began) > 2*time.Minute {
 			onA, _ := g.a.Type("drbdsetup events2 all")
