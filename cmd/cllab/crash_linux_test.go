@@ -145,12 +145,15 @@ func TestCrashReleasesDisks(t *testing.T) {
 	eventually(t, "the loop device is free", func() bool { return len(loopsOf(shared)) == 0 })
 }
 
-// Another process may get the number of a node's loop device between the node's crash and the check of its disks.
-func TestCrashSparesReusedLoopDevice(t *testing.T) {
+// Another process may get the number of a node's loop device between the node's crash and the check of its disks. And a
+// node may have mounted one of the host's.
+func TestCrashSparesLoopDevicesOfOthers(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root has loop devices")
 	}
-	dir := t.TempDir()
+	home := t.TempDir()
+	dir := filepath.Join(home, lab.SharedDir)
+	check(t, os.Mkdir(dir, 0o755))
 	check(t, os.WriteFile(dir+"/disk.img", make([]byte, 1<<20), 0o644))
 	out, err := exec.Command("losetup", "--find", "--show", dir+"/disk.img").Output()
 	check(t, err)
@@ -159,7 +162,8 @@ func TestCrashSparesReusedLoopDevice(t *testing.T) {
 	number, err := os.ReadFile("/sys/block/" + filepath.Base(device) + "/dev")
 	check(t, err)
 	former := disk{number: strings.TrimSpace(string(number)), serial: "0\n"}
-	check(t, awaitDisks([]disk{former}, time.Second))
+	check(t, awaitDisks([]disk{former}, home, time.Second))
+	check(t, awaitDisks([]disk{diskAt(former.number)}, t.TempDir(), time.Second))
 	if len(loopsOf(dir)) != 1 {
 		t.Errorf("%s was detached", device)
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -110,19 +111,19 @@ func mountedDisks(pid int) []disk {
 }
 
 // awaitDisks waits until the file systems on the devices are released: the kernel allows an exclusive open only when no
-// mounted file system uses the device. It also detaches loop devices that the dead node left behind.
-func awaitDisks(disks []disk, timeout time.Duration) error {
+// mounted file system uses the device. It also detaches those that are loop devices on files of the lab, as a crash would.
+func awaitDisks(disks []disk, dir string, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
 	var errs []error
 	for _, d := range disks {
-		if err := awaitDisk(d, deadline); err != nil {
+		if err := awaitDisk(d, dir, deadline); err != nil {
 			errs = append(errs, fmt.Errorf("block device %s is still in use: %w", d.number, err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func awaitDisk(d disk, deadline time.Time) error {
+func awaitDisk(d disk, dir string, deadline time.Time) error {
 	name, err := os.Readlink("/sys/dev/block/" + d.number)
 	if err != nil {
 		return nil // the device itself is gone
@@ -132,8 +133,8 @@ func awaitDisk(d disk, deadline time.Time) error {
 		fd, err := unix.Open(path, unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 		switch {
 		case err == nil:
-			if !d.replaced() {
-				detachLoop(fd, path)
+			if strings.HasPrefix(path, "/dev/loop") && slices.Contains(loopsOfLab(dir), path) && !d.replaced() {
+				_ = unix.IoctlSetInt(fd, unix.LOOP_CLR_FD, 0) // it may have cleared itself already
 			}
 			return unix.Close(fd)
 		case err != unix.EBUSY:
@@ -146,10 +147,8 @@ func awaitDisk(d disk, deadline time.Time) error {
 	return nil
 }
 
-func detachLoop(fd int, path string) {
-	if strings.HasPrefix(path, "/dev/loop") {
-		_ = unix.IoctlSetInt(fd, unix.LOOP_CLR_FD, 0) // it may have cleared itself already
-	}
+func loopsOfLab(dir string) []string {
+	return loopsOf(filepath.Join(dir, lab.SharedDir), filepath.Join(dir, lab.NodesDir))
 }
 
 // A goneMarker detects when a node's root file system is released, which the kernel does when the node's mount
@@ -193,7 +192,7 @@ func sweep(cfg *lab.Config, dir string, log *slog.Logger) {
 			log.Error("remove the lab's cgroups", "error", err)
 		}
 	}
-	for _, name := range loopsOf(filepath.Join(dir, lab.SharedDir), filepath.Join(dir, lab.NodesDir)) {
+	for _, name := range loopsOfLab(dir) {
 		if err := clearLoop(name); err != nil {
 			log.Error("free a loop device of the lab", "device", name, "error", err)
 		}

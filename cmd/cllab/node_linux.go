@@ -462,7 +462,7 @@ func (n *node) endLocked(run *running) error {
 	case <-time.After(nodeTimeout):
 		errs = append(errs, fmt.Errorf("its processes did not end within %v", nodeTimeout))
 	}
-	errs = append(errs, run.gone.wait(nodeTimeout), awaitDisks(disks, nodeTimeout), removeCgroup(run.cgroup))
+	errs = append(errs, run.gone.wait(nodeTimeout), awaitDisks(disks, n.sup.dir, nodeTimeout), removeCgroup(run.cgroup))
 	n.mu.Lock()
 	n.run, n.state, n.since = nil, lab.StateDown, time.Now()
 	n.agent, n.deadman = lab.DaemonStatus{}, lab.DaemonStatus{}
