@@ -81,6 +81,72 @@ func TestScriptedApplicationRunsOnceAndSaves(t *testing.T) {
 	}
 }
 
+// The server keeps its data in its working directory, and has the same command line anywhere, as Redis does.
+func TestServerThatIsRestartedInTheWrongDirectoryIsNotAdopted(t *testing.T) {
+	t.Parallel()
+	long(t)
+	need(t, "mkfs.ext4")
+	w := begin(t, setup{body: saverGroup, share: map[string]string{"shop.sh": strings.Replace(saverScript, "start) ", "start) cd /data; ", 1)}})
+	for _, node := range w.up() {
+		w.must(node, "install", "/shared/shop.sh", "/etc/holdfast")
+	}
+	w.onlineOn("shop", "node1")
+	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
+	w.clmgr("node1", "add", "application_monitor", "shop", "APPLICATIONS=shop", "TYPE=Process", "PID_FILE=/run/shop.pid", "STABILIZATION=1")
+	w.clmgr("node1", "modify", "resource_group", "shop", "APPLICATIONS=shop")
+	worksIn := func(want string) {
+		t.Helper()
+		w.await("the only server works in "+want, func() string {
+			if dirs := w.must("node1", "sh", "-c", `for p in $(ps -eo pid=,sid=,args= | awk '$1 == $2 && $5 == "run" { print $1 }'); do readlink /proc/$p/cwd || :; done`); strings.TrimSpace(dirs) != want {
+				return "it works in [" + dirs + "]"
+			}
+			return ""
+		})
+	}
+	restartAstray := func() {
+		w.must("node1", "sh", "-c", "/bin/sh /etc/holdfast/shop.sh stop; cd /var; setsid /bin/sh /etc/holdfast/shop.sh run </dev/null >/dev/null 2>&1 & echo $! >/run/shop.pid")
+	}
+	worksIn("/data")
+	w.clmgr("node1", "suspend", "resource_group", "shop")
+	restartAstray()
+	worksIn("/var")
+	w.refused("node1", 1, []string{"outside the group's disks"}, "resume", "resource_group", "shop")
+	worksIn("/var")
+	w.clmgr("node1", "-f", "resume", "resource_group", "shop")
+	worksIn("/data")
+	w.awaitHistory("outside the group's disks")
+
+	w.clmgr("node1", "suspend", "resource_group", "shop")
+	w.clmgr("node1", "resume", "resource_group", "shop")
+	first := w.must("node1", "cat", "/run/shop.pid")
+	restartAstray()
+	w.await("the first server has ended", func() string {
+		return w.must("node1", "sh", "-c", "ps -o stat= -p "+strings.TrimSpace(first)+" | grep -v Z || :")
+	})
+	worksIn("/data")
+	w.onlineOn("shop", "node1")
+}
+
+func TestStartIsRefusedBesideAMountByHand(t *testing.T) {
+	t.Parallel()
+	long(t)
+	need(t, "mkfs.ext4")
+	w := begin(t, setup{body: "resource_groups:\n  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}\n"})
+	disk := sharedDisk(t)
+	must(t, "mkfs.ext4", "-q", disk)
+	w.clmgr("node1", "add", "file_system", "data", "DEVICE="+disk, "MOUNT_POINT=/data", "TYPE=ext4")
+	w.clmgr("node1", "modify", "resource_group", "shop", "FILESYSTEMS=data")
+	w.onlineOn("shop", "node1")
+	w.clmgr("node1", "move", "resource_group", "shop", "NODE=node2")
+	w.clmgr("node1", "offline", "resource_group", "shop")
+	for _, point := range []string{"/data", "/mnt"} {
+		w.must("node2", "mount", disk, point)
+		w.refused("node1", 1, []string{"node node2 has its", "outside the cluster"}, "-f", "online", "resource_group", "shop", "NODE=node1")
+		w.must("node2", "umount", point)
+	}
+	w.clmgr("node1", "online", "resource_group", "shop", "NODE=node1")
+}
+
 func (w *world) awaitHistory(words string) {
 	w.t.Helper()
 	w.await("the history says "+words, func() string {

@@ -17,14 +17,16 @@ import (
 // A Seeker is an Executor whose Probe sees only the instances that this node has started or adopted.
 type Seeker interface {
 	// Remember notes what the processes of the application's own start look like. It is cheap once they have settled.
-	Remember(r Resource) error
+	Remember(r Resource, mounts []string) error
 	// Likenesses returns what this node has remembered or learned, and Learn takes over what the holder has.
 	Likenesses(r Resource) []Likeness
 	Learn(r Resource, theirs []Likeness) error
 	// Seek lists the other instances on this node. It changes nothing.
 	Seek(r Resource, clues Clues) []Instance
-	// Adopt makes the instances of at least that kinship the application, unless it has processes.
-	Adopt(r Resource, clues Clues, least Kinship) error
+	// Replacements lists the instances of at least that kinship that have taken the application's place. It changes nothing.
+	Replacements(r Resource, clues Clues, least Kinship) ([]Instance, error)
+	// Adopt makes the replacements the application, but ends those that are astray.
+	Adopt(ctx context.Context, r Resource, clues Clues, least Kinship) error
 	// End ends instances, without the stop script, which might reach the application on another node.
 	End(ctx context.Context, r Resource, instances []Instance, why string) error
 }
@@ -54,10 +56,15 @@ type Instance struct {
 	Apart bool
 	// SameData means that it has all the application's arguments, at most more flags, and nothing that chooses other data.
 	SameData bool
+	// Astray means that it works outside the group's disks, and the cluster's own instance on them (astray.go).
+	Astray bool
 	// Shown means that Twins has reported it.
 	Shown   bool
 	program string
 }
+
+// Runs reports whether the instance has one of these fingerprints.
+func (i Instance) Runs(programs []string) bool { return slices.Contains(programs, i.program) }
 
 // PIDsOf lists the instances' processes.
 func PIDsOf(instances []Instance) (pids []int) {
@@ -109,6 +116,10 @@ func (r *Runner) Seek(s Scope, known []Likeness, clues Clues) (found []Instance)
 			}
 		})
 		if i.Kinship != Unrelated {
+			_, filed := clues.Filed[p.pid]
+			if i.Astray = astray(p, table, known); i.Astray && filed && i.Kinship == Same { // a monitor takes it for the application
+				i.Apart = false
+			}
 			found = append(found, i)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // A Likeness describes one of the first processes that an application's start has left, so that another instance can be
-// recognised on any node. It holds only digests, because an argument or a variable may be a password. It is stored and
+// recognised on any node. It holds digests, because an argument or a variable may be a password. It is stored and
 // travels between daemons, so its JSON must stay compatible.
 type Likeness struct {
 	Line    string   `json:"line"`              // the fingerprint of its user and all its arguments
@@ -20,6 +20,8 @@ type Likeness struct {
 	Words   []string `json:"words,omitempty"` // its arguments
 	Names   []string `json:"names,omitempty"` // those that say what it runs, and on which data
 	Dir     string   `json:"dir,omitempty"`   // its working directory, unless that is / or unknown
+	// Disks are the group's mount points, if Dir is on one of them. They are no secret, so they are no digests.
+	Disks []string `json:"disks,omitempty"`
 	// AtScript means that Dir is the directory of its script, so it may only have served to find that.
 	AtScript bool `json:"at_script,omitempty"`
 	// Settings are its variables by name, without those that any login or service has.
@@ -180,10 +182,12 @@ func (l *Likeness) judge(p listed, in surroundings, mounts func() []string) (_ K
 func (l *Likeness) namesPlaceOn(p listed, in surroundings, mounts []string) bool {
 	return slices.ContainsFunc(p.args()[1:], func(word string) bool {
 		place := in.resolve(word)
-		return slices.Contains(l.Names, digest(place)) && slices.ContainsFunc(mounts, func(point string) bool {
-			return strings.HasPrefix(place+"/", filepath.Clean(point)+"/")
-		})
+		return slices.Contains(l.Names, digest(place)) && liesOn(place, mounts)
 	})
+}
+
+func liesOn(path string, mounts []string) bool {
+	return slices.ContainsFunc(mounts, func(point string) bool { return strings.HasPrefix(path+"/", filepath.Clean(point)+"/") })
 }
 
 // byCommand compares only the program and the arguments.
@@ -238,15 +242,19 @@ func (l *Likeness) bySurroundings(in surroundings) Kinship {
 	return most
 }
 
-// Likenesses describes the scope's first processes.
-func (r *Runner) Likenesses(s Scope) (list []Likeness) {
+// Likenesses describes the scope's first processes. mounts are the group's mount points.
+func (r *Runner) Likenesses(s Scope, mounts []string) (list []Likeness) {
 	own := r.own(s)
 	for _, p := range own {
 		if len(list) == maxPrograms || slices.ContainsFunc(own, func(parent listed) bool { return parent.pid == p.parent && !parent.switchesUser() }) ||
 			slices.ContainsFunc(list, func(l Likeness) bool { return l.Line == p.fingerprint() }) {
 			continue
 		}
-		if l, ok := p.likeness(on().surroundings(p.pid)); ok {
+		in := on().surroundings(p.pid)
+		if l, ok := p.likeness(in); ok {
+			if liesOn(in.dir, mounts) {
+				l.Disks = mounts
+			}
 			list = append(list, l)
 		}
 	}

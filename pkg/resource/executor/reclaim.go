@@ -106,13 +106,13 @@ func daemonOf(programs []string) func(listed) bool {
 
 // Reclaim finds an application that was stopped and restarted by hand after since (in Ticks), and adopts its processes
 // and their descendants into the scope. It returns the first processes. One that has run beside the application is
-// left alone, unless Twins has reported it.
-func (r *Runner) Reclaim(s Scope, programs []string, since uint64) (pids []int) {
+// left alone, unless Twins has reported it. So is one that is astray.
+func (r *Runner) Reclaim(s Scope, programs []string, known []Likeness, since uint64) (pids []int) {
 	if len(programs) == 0 {
 		return nil
 	}
 	table, _ := on().table(nil)
-	found := r.strays(s, table, since, daemonOf(programs))
+	found := slices.DeleteFunc(r.strays(s, table, since, daemonOf(programs)), func(p listed) bool { return astray(p, table, known) })
 	r.vigils.with(s, func(v *vigil) {
 		found = slices.DeleteFunc(found, func(p listed) bool { return p.ranBeside(v.seen) && !slices.Contains(v.twins, p.pid) })
 	})

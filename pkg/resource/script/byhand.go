@@ -36,7 +36,7 @@ func (x *Applications) alive(r executor.Resource, rec executor.AppRecord, alive 
 	}
 	s := executor.ScopeOf(r)
 	if !alive {
-		pids := x.run.Reclaim(s, x.distinct(r, rec.Programs), rec.Began)
+		pids := x.run.Reclaim(s, x.distinct(r, rec.Programs), x.Likenesses(r), rec.Began)
 		if len(pids) == 0 {
 			return false
 		}

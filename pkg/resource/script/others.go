@@ -64,13 +64,13 @@ func (x *Applications) savePortrait(r executor.Resource, p portrait) error {
 }
 
 // Remember implements executor.Seeker. What was adopted is no pattern, because it may have other options.
-func (x *Applications) Remember(r executor.Resource) error {
+func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 	rec, err := x.records.Load(r)
 	s, p, start := executor.ScopeOf(r), x.portraitOf(r), fmt.Sprint(rec.Boot, " ", rec.Began)
 	if _, adopted := x.reclaimed.Load(s); err != nil || adopted || rec.State != executor.AppStarted || rec.Ended == 0 || p.Settled == start {
 		return err
 	}
-	now := x.run.Likenesses(s)
+	now := x.run.Likenesses(s, mounts)
 	for _, program := range x.Presumed(r) {
 		now = append(now, executor.Likeness{Line: program})
 	}
@@ -123,14 +123,29 @@ func (x *Applications) hasDouble(r executor.Resource, known []executor.Likeness,
 	})
 }
 
-// Adopt implements executor.Seeker. An instance that is older than the last start here cannot have replaced it.
-func (x *Applications) Adopt(r executor.Resource, clues executor.Clues, least executor.Kinship) error {
-	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool { return i.Apart || i.Kinship < least })
+// Replacements implements executor.Seeker. One that is astray counts with any kinship if it has the application's command
+// line. An instance that is older than the last start here cannot have replaced it.
+func (x *Applications) Replacements(r executor.Resource, clues executor.Clues, least executor.Kinship) ([]executor.Instance, error) {
+	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool { return i.Apart || i.Kinship < least && !i.Astray })
 	if len(found) == 0 {
-		return nil
+		return nil, nil
 	}
 	rec, alive, err := x.facts(r)
-	if found = slices.DeleteFunc(found, func(i executor.Instance) bool { return i.Started < rec.Began }); err != nil || alive || len(found) == 0 {
+	if err != nil || alive {
+		return nil, err
+	}
+	return slices.DeleteFunc(found, func(i executor.Instance) bool {
+		return i.Started < rec.Began || i.Kinship < least && !i.Runs(rec.Programs)
+	}), nil
+}
+
+// Adopt implements executor.Seeker.
+func (x *Applications) Adopt(ctx context.Context, r executor.Resource, clues executor.Clues, least executor.Kinship) error {
+	found, err := x.Replacements(r, clues, least)
+	if lost := slices.DeleteFunc(slices.Clone(found), func(i executor.Instance) bool { return !i.Astray }); len(lost) > 0 {
+		err = x.End(ctx, r, lost, "outside the group's disks; what they have written stays where they were started")
+	}
+	if found = slices.DeleteFunc(found, func(i executor.Instance) bool { return i.Astray }); err != nil || len(found) == 0 {
 		return err
 	}
 	closest := slices.MaxFunc(found, func(a, b executor.Instance) int { return int(a.Kinship - b.Kinship) }).Kinship

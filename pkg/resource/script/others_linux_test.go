@@ -26,7 +26,7 @@ func (w world) shop(t *testing.T, helpers string) (executor.Resource, string) {
 		"until [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done", "kill $(cat "+w.dir+"/pid)")
 	r.App.StopTimeout = 2 * time.Second
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-	must(t, w.x.Remember(r))
+	must(t, w.x.Remember(r, nil))
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 	return r, program
 }
@@ -92,7 +92,7 @@ func TestEachSpellingOfAPathNamesTheSameData(t *testing.T) {
 	r := w.app(t, "shop", program+" --dir /data >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\nuntil [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done",
 		"kill $(cat "+w.dir+"/pid)")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-	must(t, w.x.Remember(r))
+	must(t, w.x.Remember(r, nil))
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 	for _, c := range []struct {
 		env, args string
@@ -120,7 +120,7 @@ func TestAnotherDirectoryChoosesNoOtherDataThanTheArgumentsName(t *testing.T) {
 	r := w.app(t, "shop", "cd /usr; "+program+" --dir /data/shop >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\n"+
 		"until [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done", "kill $(cat "+w.dir+"/pid)")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-	must(t, w.x.Remember(r))
+	must(t, w.x.Remember(r, nil))
 	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 	cmd := w.byHand(t, "", program, "--verbose", "--dir", "/data/shop")
 	for point, want := range map[string]executor.Kinship{"/data": executor.Alike, "/data/shop": executor.Alike, "/dat": executor.Kin} {
@@ -141,7 +141,7 @@ func TestRelativePathNamesTheSameData(t *testing.T) {
 		r := w.app(t, "shop", "cd "+own+" >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\nuntil [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done",
 			"kill $(cat "+w.dir+"/pid)")
 		expect(t, w.x.Start(t.Context(), r), executor.Running, "")
-		must(t, w.x.Remember(r))
+		must(t, w.x.Remember(r, nil))
 		expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 		cmd := w.byHand(t, "", program, "--dir", other)
 		found := w.x.Seek(r, executor.Clues{Mounts: func() []string { return []string{w.dir} }})
@@ -188,10 +188,10 @@ func TestStartAdoptsWhatRunsAlready(t *testing.T) {
 	onBothSystems(t, func(t *testing.T, w world) {
 		r, program := w.shop(t, "")
 		cmd := w.byHand(t, "STORE=/srv/shop", program, "run", "--workers", "8")
-		if must(t, w.x.Adopt(r, executor.Clues{}, executor.Alike)); len(w.x.Living(r)) > 0 {
+		if must(t, w.x.Adopt(t.Context(), r, executor.Clues{}, executor.Alike)); len(w.x.Living(r)) > 0 {
 			t.Fatal("an instance with another option was adopted without a handover")
 		}
-		must(t, w.x.Adopt(r, executor.Clues{}, executor.Kin))
+		must(t, w.x.Adopt(t.Context(), r, executor.Clues{}, executor.Kin))
 		before, _ := os.ReadFile(w.dir + "/pid")
 		expect(t, w.x.Start(t.Context(), r), executor.Running, "are running")
 		if now, _ := os.ReadFile(w.dir + "/pid"); !slices.Equal(now, before) || !slices.Contains(w.x.Living(r), cmd.Process.Pid) {
@@ -200,6 +200,26 @@ func TestStartAdoptsWhatRunsAlready(t *testing.T) {
 		must(t, os.WriteFile(w.dir+"/pid", []byte(strconv.Itoa(cmd.Process.Pid)), 0o600))
 		expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
 	})
+}
+
+func TestInstanceOutsideTheDisksIsEndedAndNotAdopted(t *testing.T) {
+	for how, astray := range map[string]bool{"": true, "exec 3>DISK/log;": false, "cd DISK/;": false} {
+		w, disk := newWorld(t, "", nil), t.TempDir()
+		program := executortest.Script(t, w.dir, "shop", serverText)
+		r := w.app(t, "shop", "cd "+disk+"; "+program+" >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\nuntil [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done",
+			"kill $(cat "+w.dir+"/pid)")
+		expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+		must(t, w.x.Remember(r, []string{disk}))
+		expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+		cmd := w.byHand(t, "", "sh", "-c", strings.ReplaceAll(how, "DISK", disk)+" exec "+program)
+		must(t, w.x.Adopt(t.Context(), r, executor.Clues{}, executor.Kin))
+		if adopted := slices.Contains(w.x.Living(r), cmd.Process.Pid); adopted == astray {
+			t.Errorf("started after %q, it is adopted: %t", how, adopted)
+		}
+		if ended := endedBy(cmd) == syscall.SIGTERM; ended != astray {
+			t.Errorf("started after %q, it is ended: %t", how, ended)
+		}
+	}
 }
 
 func TestStandbyRecognisesWhatTheHolderDescribes(t *testing.T) {

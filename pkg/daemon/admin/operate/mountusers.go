@@ -20,7 +20,7 @@ const (
 type Mounts interface {
 	// MountUsers describes the processes that use the group's file systems, other than those of its applications.
 	MountUsers(ctx context.Context, group string) ([]string, error)
-	// StartedOutside says which unit does not run although its port answers, or returns "".
+	// StartedOutside says which application was started in a way that the cluster cannot adopt, and what to do, or returns "".
 	StartedOutside(ctx context.Context, group string) (string, error)
 }
 

@@ -28,8 +28,7 @@ func (o *Operations) harmfulResume(ctx context.Context, r api.Request) string {
 			continue
 		}
 		if why, err := member.Ask[string](ctx, o.Member, holder, rpcStartedOutside, []byte(name)); err == nil && why != "" {
-			return "group " + name + " stays suspended, because " + why + ". The service was probably started without its unit, so the cluster would fail " +
-				"to start it, and would move the group. Stop that process, and resume the group again; or use clmgr -f to go on anyway"
+			return "group " + name + " stays suspended, because " + why + ". Then resume the group again; or use clmgr -f to go on anyway"
 		}
 	}
 	return ""

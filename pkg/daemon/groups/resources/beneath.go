@@ -35,7 +35,7 @@ func (wk *Worker) settleStray(ctx context.Context, t Target, r executor.Resource
 	switch found := x.Seek(r, clues); {
 	case len(found) == 0:
 	case !diskless():
-		return x.Adopt(r, clues, executor.Alike)
+		return x.Adopt(ctx, r, clues, executor.Alike)
 	case len(rivals(found)) > 0 && !executor.HandedOverNow(ctx, r):
 		if err := x.End(ctx, r, rivals(found), "without its disks; what they have written stays on the node's own disk"); err != nil {
 			return err

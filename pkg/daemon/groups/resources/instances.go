@@ -22,7 +22,7 @@ import (
 // instances (executor.Seeker), and this file says what becomes of them:
 //
 //   - before a start, one is adopted, or ended if it runs without the group's disks (beneath.go);
-//   - after a time without monitors, also one with other options is adopted;
+//   - after a time without monitors, also one with other options is adopted, unless it works outside the group's disks;
 //   - on a standby, it is ended;
 //   - beside the cluster's own, it is shown, because either may be the one that serves.
 //
@@ -64,7 +64,7 @@ func (wk *Worker) adopt(ctx context.Context, d *cluster.Definition, r executor.R
 		return
 	}
 	defer wk.awaitEnding(r)()
-	if err := x.Adopt(r, wk.cluesOf(ctx, d, r), least); err != nil { // the step that follows meets the same fault
+	if err := x.Adopt(ctx, r, wk.cluesOf(ctx, d, r), least); err != nil { // the step that follows meets the same fault
 		wk.Log().Warn("cannot adopt an application that runs already", "application", r.Name, "cause", err.Error())
 	}
 }
@@ -85,8 +85,8 @@ func (wk *Worker) awaitEnding(r executor.Resource) (done func()) {
 }
 
 func (wk *Worker) remember(r executor.Resource) {
-	if x, ok := wk.seekerOf(r); ok {
-		if err := x.Remember(r); err != nil {
+	if x, ok := wk.seekerOf(r); ok && wk.View().Definition != nil {
+		if err := x.Remember(r, wk.mountPoints(wk.View().Definition, r.Group)); err != nil {
 			wk.Log().Warn("cannot record what an application's processes look like", "application", r.Name, "cause", err.Error())
 		}
 	}
@@ -157,13 +157,21 @@ func (wk *Worker) seekOnce(ctx context.Context, r executor.Resource, last instan
 		return now, nil
 	}
 	clues.Age = seekAgain / 2
-	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool { return i.Kinship < executor.Alike || i.Shown && holds })
+	// A monitor may take an instance that is astray for the application, and would then never restart that.
+	replaces := func(i executor.Instance) bool {
+		return i.Astray && holds && len(view.Definition.MonitorsOf(r.App)) > 0 && !wk.hasProcesses(executor.ScopeOf(r))
+	}
+	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool {
+		return (i.Kinship < executor.Alike || i.Shown && holds) && !replaces(i)
+	})
 	now = instanceWatch{seen: executor.PIDsOf(found), ended: last.ended && len(found) > 0}
 	found = slices.DeleteFunc(found, func(i executor.Instance) bool { return !slices.Contains(last.seen, i.PID) })
 	var kind *problem.Kind
 	switch {
 	case now.ended && !holds && len(found) == 0: // something starts it again
 		kind = problem.RunsTwice
+	case slices.ContainsFunc(found, replaces):
+		wk.adopt(ctx, view.Definition, r, executor.Kin) // which ends it
 	case len(found) == 0, holds && !wk.hasProcesses(executor.ScopeOf(r)):
 	case holds && slices.ContainsFunc(found, func(i executor.Instance) bool { return i.Kinship == executor.Same }):
 		kind = problem.ApplicationTwice

@@ -22,12 +22,12 @@ type seeker struct {
 	did   []string
 }
 
-func (x *seeker) Remember(executor.Resource) error { return nil }
+func (x *seeker) Remember(executor.Resource, []string) error { return nil }
 func (x *seeker) Seek(executor.Resource, executor.Clues) []executor.Instance {
 	return slices.Clone(x.found)
 }
 
-func (x *seeker) Adopt(_ executor.Resource, _ executor.Clues, least executor.Kinship) error {
+func (x *seeker) Adopt(_ context.Context, _ executor.Resource, _ executor.Clues, least executor.Kinship) error {
 	if slices.ContainsFunc(x.found, func(i executor.Instance) bool { return i.Kinship >= least }) {
 		x.did, x.found = append(x.did, "adopt"), nil
 	}

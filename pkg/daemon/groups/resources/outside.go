@@ -3,6 +3,7 @@ package resources
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -10,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor/portcheck"
 )
 
-// StartedOutside says which of the group's units does not run here although its port answers, or returns "". Somebody
-// has then started the service in another way, and each start of the unit would fail.
+// StartedOutside says which of the group's applications somebody has started here in a way that the cluster cannot
+// adopt, and what to do about it. It returns "" if there is none.
 func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, error) {
 	d := wk.View().Definition
 	t, err := wk.Target(d, group, 0)
@@ -19,6 +20,10 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 		return "", err
 	}
 	for _, r := range t.Resources {
+		if pids := wk.astray(ctx, d, r); len(pids) > 0 {
+			return fmt.Sprintf("the processes %v run application %s on %s in a directory outside the group's disks. The cluster "+
+				"would end them, and their writes would stay behind. Save what you need, and stop them", pids, r.Name, wk.Name()), nil
+		}
 		if r.Kind != executor.KindSystemd { // other agents find their application, whoever has started it
 			continue
 		}
@@ -31,7 +36,8 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 			}
 			answer := portcheck.Checker{}.Ask(ctx, portcheck.Question{Endpoint: m.Endpoint(), Place: d.PlaceOfGroup(group, wk.Name())})
 			if state, _ := wk.lookAtAgent(ctx, r, 0); answer.State == portcheck.Well && state == monitor.StateStopped { // a socket may have started it
-				return fmt.Sprintf("%s does not run on %s, but %s answers there", r.App.Agent, wk.Name(), m.Endpoint()), nil
+				return fmt.Sprintf("%s does not run on %s, but %s answers there. The service was probably started without its unit, so the cluster "+
+					"would fail to start it, and would move the group. Stop that process", r.App.Agent, wk.Name(), m.Endpoint()), nil
 			}
 		}
 	}
@@ -49,4 +55,14 @@ func sharedMonitor(d *cluster.Definition, monitor string) bool {
 		}
 	}
 	return users > 1
+}
+
+// astray lists the processes that have replaced an application with scripts, and work outside the group's disks.
+func (wk *Worker) astray(ctx context.Context, d *cluster.Definition, r executor.Resource) []int {
+	x, ok := wk.seekerOf(r)
+	if !ok {
+		return nil
+	}
+	found, _ := x.Replacements(r, wk.cluesOf(ctx, d, r), executor.Kin) // a node that cannot tell refuses nothing
+	return executor.PIDsOf(slices.DeleteFunc(found, func(i executor.Instance) bool { return !i.Astray }))
 }
