@@ -70,8 +70,15 @@ func TestScriptedApplicationRunsOnceAndSaves(t *testing.T) {
 	w.must("node2", "test", "-e", "/data/saved")
 
 	w.clmgr("node2", "suspend", "resource_group", "shop")
-	w.must("node2", "/bin/sh", "/etc/holdfast/shop.sh", "stop")
-	runs("node2", 0)
+	stop := func(node string) {
+		w.must(node, "/bin/sh", "/etc/holdfast/shop.sh", "stop")
+		runs(node, 0)
+	}
+	stop("node2")
+	byHand("node1", "run")
+	runs("node1", 1)
+	w.refused("node2", 1, []string{"stays suspended", "node node1 has its application shop"}, "resume", "resource_group", "shop")
+	stop("node1")
 	byHand("node2", "run --level debug")
 	runs("node2", 1)
 	w.clmgr("node2", "resume", "resource_group", "shop")
@@ -127,11 +134,12 @@ func TestServerThatIsRestartedInTheWrongDirectoryIsNotAdopted(t *testing.T) {
 	w.onlineOn("shop", "node1")
 }
 
-func TestStartIsRefusedBesideAMountByHand(t *testing.T) {
+func TestStartAndResumeAreRefusedAfterMountsByHand(t *testing.T) {
 	t.Parallel()
 	long(t)
 	need(t, "mkfs.ext4")
-	w := begin(t, setup{body: "resource_groups:\n  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}\n"})
+	w := begin(t, setup{body: "resource_groups:\n  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}\n",
+		share: map[string]string{"shop.sh": saverScript}})
 	disk := sharedDisk(t)
 	must(t, "mkfs.ext4", "-q", disk)
 	w.clmgr("node1", "add", "file_system", "data", "DEVICE="+disk, "MOUNT_POINT=/data", "TYPE=ext4")
@@ -145,6 +153,16 @@ func TestStartIsRefusedBesideAMountByHand(t *testing.T) {
 		w.must("node2", "umount", point)
 	}
 	w.clmgr("node1", "online", "resource_group", "shop", "NODE=node1")
+
+	w.must("node1", "install", "/shared/shop.sh", "/etc/holdfast")
+	w.must("node2", "install", "/shared/shop.sh", "/etc/holdfast")
+	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
+	w.clmgr("node1", "modify", "resource_group", "shop", "APPLICATIONS=shop")
+	w.clmgr("node1", "suspend", "resource_group", "shop")
+	w.must("node1", "umount", "/data")
+	w.refused("node1", 1, []string{"stays suspended", "/data is not mounted"}, "resume", "resource_group", "shop")
+	w.must("node1", "mount", disk, "/data")
+	w.clmgr("node1", "resume", "resource_group", "shop")
 }
 
 func (w *world) awaitHistory(words string) {

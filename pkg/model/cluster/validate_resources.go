@@ -239,7 +239,7 @@ func (v *validator) script(path, value string, needed bool) {
 		v.add(path, "an absolute path", "the script is missing")
 	case value == "":
 	case strings.ContainsAny(value, " \t") && strings.HasPrefix(value, "/"):
-		v.add(path, "only the path; arguments need a list of their own (start_args, stop_args, args) or a wrapper script",
+		v.add(path, "only the path; use a wrapper script, or where there is one the list of arguments, such as start_args",
 			"the path %q has blanks", value)
 	default:
 		v.absolute(path, value)

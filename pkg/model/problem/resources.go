@@ -116,8 +116,8 @@ var (
 		Meaning: "A device name or a link now leads to something else than the running group holds.",
 		Remedy:  "Before the group's next start, make the name lead to the right thing again, or change the definition.",
 		What:    "a name of {kind} {object} no longer leads to what node {node} holds",
-		Advice: "The group keeps what it has, but its next start goes by the name, and refuses another file system. Make the name lead to the right thing again, or change the " +
-			"definition. To see it", Command: "clmgr query {class} {object}"})
+		Advice: "The group keeps what it has, but its next start goes by the name, and cannot tell a clone from its original. " +
+			"Make the name lead to the right thing again, or change the definition. To see it", Command: "clmgr query {class} {object}"})
 
 	NotReady = declare(Kind{Code: "not_ready", Severity: Warning,
 		Meaning: "A node lacks something that a group needs, such as a script, a unit or a device.",

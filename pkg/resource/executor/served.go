@@ -35,7 +35,7 @@ type OtherDataError struct {
 }
 
 func (e *OtherDataError) Error() string {
-	return fmt.Sprintf("%s has %s, and not the data that last served. If that is right, run: %s", e.Place, cmp.Or(e.Found, "no UUID"), e.Accept)
+	return fmt.Sprintf("%s has %s, not the data that last served. To accept: %s", e.Place, cmp.Or(e.Found, "no UUID"), e.Accept)
 }
 
 // SameData returns an OtherDataError if the start has found other data at a place than it must. It calls read only if

@@ -200,7 +200,13 @@ func (q *inquiry) nodeIsUnheard(context.Context) answer {
 
 // runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed.
 func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
-	if q.Op != api.OpOnline && q.Op != api.OpMove || q.o.needs.Adoption == nil ||
+	if q.o.needs.Adoption == nil {
+		return answer{}
+	}
+	if q.Op == api.OpResume {
+		return refusal(q.o.needs.Adoption.InUse(ctx, suspendedOn(q.view, q.Groups)))
+	}
+	if q.Op != api.OpOnline && q.Op != api.OpMove ||
 		!slices.ContainsFunc(q.Groups, func(name string) bool { holder, _ := q.view.Group(name).Holder(); return holder == "" }) {
 		return answer{}
 	}

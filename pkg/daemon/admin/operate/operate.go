@@ -74,7 +74,8 @@ type Adoption interface {
 	Due(nodes []string) bool
 	// Prepare returns why the services must not start, or "".
 	Prepare(ctx context.Context, nodes []string) (refused string, err error)
-	// InUse returns why offline groups must not start on the nodes that are planned for them, or "".
+	// InUse returns why offline groups must not start on the nodes that are planned for them, or suspended ones be
+	// resumed on their holders, or "".
 	InUse(ctx context.Context, targets map[string]string) string
 }
 

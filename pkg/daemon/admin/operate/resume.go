@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 )
 
@@ -22,9 +23,10 @@ func (o *Operations) harmfulResume(ctx context.Context, r api.Request) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, mountUsersLimit)
 	defer cancel()
+	holders := suspendedOn(view, r.Groups)
 	for _, name := range r.Groups {
-		holder, _ := view.Group(name).Holder()
-		if holder == "" || !view.Group(name).Suspended {
+		holder := holders[name]
+		if holder == "" {
 			continue
 		}
 		if why, err := member.Ask[string](ctx, o.Member, holder, rpcStartedOutside, []byte(name)); err == nil && why != "" {
@@ -32,4 +34,15 @@ func (o *Operations) harmfulResume(ctx context.Context, r api.Request) string {
 		}
 	}
 	return ""
+}
+
+// suspendedOn returns the holder of each of the groups that is suspended.
+func suspendedOn(view *state.State, groups []string) map[string]string {
+	holders := map[string]string{}
+	for _, name := range groups {
+		if holder, _ := view.Group(name).Holder(); holder != "" && view.Group(name).Suspended {
+			holders[name] = holder
+		}
+	}
+	return holders
 }

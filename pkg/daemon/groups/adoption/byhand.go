@@ -20,8 +20,9 @@ import (
 // byHandLimit is how long a start waits for the other nodes' answers.
 const byHandLimit = 3 * time.Second
 
-// InUse says why offline groups must not start on their targets, or returns "". The cluster leaves an offline group's
-// resources alone, so somebody may have mounted its disk on another node. A node that does not answer refuses nothing.
+// InUse says why offline groups must not start on their targets, or suspended ones be resumed there, or returns "". The
+// cluster leaves such a group's resources alone, so somebody may have mounted its disk on another node. A node that does
+// not answer refuses nothing.
 func (a *Adoption) InUse(ctx context.Context, targets map[string]string) string {
 	view, groups := a.View(), slices.Sorted(maps.Keys(targets))
 	nodes := slices.DeleteFunc(view.NodeNames(), func(node string) bool {
@@ -34,10 +35,16 @@ func (a *Adoption) InUse(ctx context.Context, targets map[string]string) string 
 	answers, _ := member.AskAll[map[string]use](ctx, a.Member, nodes, methodHas, groups)
 	for _, group := range groups {
 		for _, node := range nodes {
-			if u := answers[node][group]; u.Things != "" && node != targets[group] {
-				return fmt.Sprintf("group %s was not started, because node %s has its %s, outside the cluster. Stop and release that there, and try again",
-					group, node, u.Things) + phrase.If(!u.Misplaced, ". Or let the cluster take it over: clmgr online resource_group "+group+" NODE="+node)
+			u := answers[node][group]
+			if u.Things == "" || node == targets[group] {
+				continue
 			}
+			why := fmt.Sprintf(", because node %s has its %s, outside the cluster. Stop and release that there, and try again", node, u.Things)
+			if holder, _ := view.Group(group).Holder(); holder != "" {
+				return "group " + group + " stays suspended" + why
+			}
+			return "group " + group + " was not started" + why +
+				phrase.If(!u.Misplaced, ". Or let the cluster take it over: clmgr online resource_group "+group+" NODE="+node)
 		}
 	}
 	return ""
@@ -49,7 +56,8 @@ type use struct {
 	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
 }
 
-// has names, for each group that this node does not hold, the addresses and mounted disks that it has all the same.
+// has names, for each group that this node does not hold, the addresses, mounted disks and scripts' applications that it has
+// all the same.
 func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]use, error) {
 	view, found := a.View(), map[string]use{}
 	for _, group := range groups {
@@ -65,6 +73,11 @@ func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[stri
 				here = append(here, nameOf(all[i]))
 			} else if point := mountedElsewhere(ctx, view, all[i].FileSystem); point != "" {
 				here, misplaced = append(here, nameOf(all[i])+" mounted on "+point), true
+			}
+		}
+		for _, r := range t.Resources {
+			if pids := a.needs.Worker.Strays(ctx, view.Definition, r); len(pids) > 0 {
+				here = append(here, fmt.Sprintf("%s (processes %v)", nameOf(r), pids))
 			}
 		}
 		found[group] = use{strings.Join(here, " and "), misplaced}

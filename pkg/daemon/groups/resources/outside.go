@@ -20,9 +20,13 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 		return "", err
 	}
 	for _, r := range t.Resources {
-		if pids := wk.astray(ctx, d, r); len(pids) > 0 {
+		if point := wk.lacksMount(ctx, t, r); point != "" {
+			return fmt.Sprintf("application %s runs on %s although %s is not mounted. The cluster would stop it, and the mount would hide what "+
+				"it has written there. Stop it, and save those files", r.Name, wk.Name(), point), nil
+		}
+		if lost := slices.DeleteFunc(wk.replacements(ctx, d, r), func(i executor.Instance) bool { return !i.Astray }); len(lost) > 0 {
 			return fmt.Sprintf("the processes %v run application %s on %s in a directory outside the group's disks. The cluster "+
-				"would end them, and their writes would stay behind. Save what you need, and stop them", pids, r.Name, wk.Name()), nil
+				"would end them, and their writes would stay behind. Save what you need, and stop them", executor.PIDsOf(lost), r.Name, wk.Name()), nil
 		}
 		if r.Kind != executor.KindSystemd { // other agents find their application, whoever has started it
 			continue
@@ -57,12 +61,50 @@ func sharedMonitor(d *cluster.Definition, monitor string) bool {
 	return users > 1
 }
 
-// astray lists the processes that have replaced an application with scripts, and work outside the group's disks.
-func (wk *Worker) astray(ctx context.Context, d *cluster.Definition, r executor.Resource) []int {
+// lacksMount names a file system of the group that is not mounted although the application runs, or returns "".
+func (wk *Worker) lacksMount(ctx context.Context, t Target, r executor.Resource) string {
+	if r.App == nil {
+		return ""
+	}
+	at := slices.IndexFunc(t.Resources, func(f executor.Resource) bool {
+		if !isMounted(f) {
+			return false
+		}
+		is, _ := wk.Probe(ctx, f)
+		return is == executor.Stopped
+	})
+	if at < 0 || !wk.runsAnyhow(ctx, t.Definition, r) {
+		return ""
+	}
+	if f := t.Resources[at].FileSystem; f != nil {
+		return f.MountPoint
+	}
+	return "a file system of " + t.Resources[at].Name
+}
+
+// runsAnyhow reports whether an application runs here, whoever has started it. It adopts nothing.
+func (wk *Worker) runsAnyhow(ctx context.Context, d *cluster.Definition, r executor.Resource) bool {
+	if r.App.Agent != "" {
+		is, _ := wk.lookAtAgent(ctx, r, 0)
+		return is == monitor.StateRunning
+	}
+	return wk.hasProcesses(executor.ScopeOf(r)) || len(wk.replacements(ctx, d, r)) > 0
+}
+
+func (wk *Worker) replacements(ctx context.Context, d *cluster.Definition, r executor.Resource) []executor.Instance {
 	x, ok := wk.seekerOf(r)
 	if !ok {
 		return nil
 	}
 	found, _ := x.Replacements(r, wk.cluesOf(ctx, d, r), executor.Kin) // a node that cannot tell refuses nothing
-	return executor.PIDsOf(slices.DeleteFunc(found, func(i executor.Instance) bool { return !i.Astray }))
+	return found
+}
+
+// Strays lists the processes that are certainly an instance of an application with scripts, and not the cluster's.
+func (wk *Worker) Strays(ctx context.Context, d *cluster.Definition, r executor.Resource) []int {
+	x, ok := wk.seekerOf(r)
+	if !ok {
+		return nil
+	}
+	return executor.PIDsOf(certain(x.Seek(r, wk.cluesOf(ctx, d, r))))
 }
