@@ -170,6 +170,7 @@ func TestRefusals(t *testing.T) {
 		{"add rg rg9 NODES=node1 NODES=node2", ErrIncorrect, "twice"},
 		{"add application_controller a2 STARTSCRIPT=start STOPSCRIPT=/stop", ErrIncorrect, "absolute"},
 		{"modify application_monitor app1_mon RESTARTCOUNT=101", ErrIncorrect, "from 0 to 100"},
+		{"modify application_monitor app1_mon PROCESSES=redis-cli,-a,secret,ping", ErrIncorrect, "that is a command"},
 		{"modify cluster c1 GRACE_PERIOD=10", ErrIncorrect, "TOLERANCE"},
 		{"modify cluster c1 MAX_EVENT_TIME=0", ErrIncorrect, "above 0"},
 		{"modify rg rg11 PRIORITY=1", ErrNotFound, "did you mean"},

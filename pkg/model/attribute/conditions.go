@@ -18,7 +18,7 @@ func conditionClass() Class {
 	return newClass(Class{Name: "condition",
 		Doc: "what must hold on a node for a group to run there: PROCESSES, SCRIPT, PING, GROUP, PORT, URL or STANDBY_OF"},
 		func(d *cluster.Definition) *[]C { return &d.Conditions }, func(c *C) *string { return &c.Name },
-		names(Attribute{Name: "PROCESSES", Aliases: []string{"PROCESS"}, Kind: KindList, Doc: "processes that must all run, as ps -e -o comm shows them"},
+		processes(Attribute{Name: "PROCESSES", Aliases: []string{"PROCESS"}, Kind: KindList, Doc: "processes that must all run, as ps -e -o comm shows them"},
 			func(c *C) *[]string { return &c.Processes }),
 		text(Attribute{Name: "OWNER", Doc: "the user that owns the processes; default: any"}, func(c *C) *string { return &c.Owner }),
 		withoutShell(command(Attribute{Name: "SCRIPT", Doc: "a program that must exit with 0, with its arguments"},

@@ -2,6 +2,7 @@ package attribute
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -425,4 +426,17 @@ func words[T any](a Attribute, at func(*T) *map[string]string, hide func(key str
 		*at(o) = m
 		return nil
 	}}
+}
+
+// processes refuses a command line, whose arguments every viewer could read among the names.
+func processes[T any](a Attribute, at func(*T) *[]string) field[T] {
+	f := names(a, at)
+	write := f.write
+	f.write = func(d *cluster.Definition, o *T, v string) error {
+		if list := cluster.SplitList(v); len(list) > 1 && slices.ContainsFunc(list[1:], func(n string) bool { return strings.HasPrefix(n, "-") }) {
+			return errors.New("that is a command, and no list of processes. Put it into a script, and name that by its absolute path")
+		}
+		return write(d, o, v)
+	}
+	return f
 }

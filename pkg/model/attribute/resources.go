@@ -169,7 +169,7 @@ func monitorClass() Class {
 				}
 				return strings.Join(out, ",")
 			}, setMonitored},
-		names(Attribute{Name: "PROCESSES", Kind: KindList, Doc: "names of the processes, as ps -e -o comm shows them; default without PID_FILE: the processes that the start script has started"},
+		processes(Attribute{Name: "PROCESSES", Kind: KindList, Doc: "names of the processes, as ps -e -o comm shows them; default without PID_FILE: the processes that the start script has started"},
 			func(m *M) *[]string { return &m.Processes }),
 		text(Attribute{Name: "PID_FILE", Kind: KindPath, Doc: "the file with the process ID of the main process"}, func(m *M) *string { return &m.PIDFile }),
 		text(Attribute{Name: "OWNER", Doc: "the user that owns the processes"}, func(m *M) *string { return &m.Owner }),
