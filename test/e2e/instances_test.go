@@ -99,7 +99,8 @@ func TestServerThatIsRestartedInTheWrongDirectoryIsNotAdopted(t *testing.T) {
 	}
 	w.onlineOn("shop", "node1")
 	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
-	w.clmgr("node1", "add", "application_monitor", "shop", "APPLICATIONS=shop", "TYPE=Process", "PID_FILE=/run/shop.pid", "STABILIZATION=1")
+	w.clmgr("node1", "add", "application_monitor", "shop", "APPLICATIONS=shop", "TYPE=Process", "PID_FILE=/run/shop.pid", "STABILIZATION=1",
+		"RESTARTCOUNT=9")
 	w.clmgr("node1", "modify", "resource_group", "shop", "APPLICATIONS=shop")
 	worksIn := func(want string) {
 		t.Helper()
@@ -114,6 +115,17 @@ func TestServerThatIsRestartedInTheWrongDirectoryIsNotAdopted(t *testing.T) {
 		w.must("node1", "sh", "-c", "/bin/sh /etc/holdfast/shop.sh stop; cd /var; setsid /bin/sh /etc/holdfast/shop.sh run </dev/null >/dev/null 2>&1 & echo $! >/run/shop.pid")
 	}
 	worksIn("/data")
+	w.clmgr("node1", "modify", "application_monitor", "shop", "PID_FILE=")
+	w.clmgr("node1", "suspend", "resource_group", "shop")
+	w.must("node1", "/bin/sh", "/etc/holdfast/shop.sh", "stop")
+	worksIn("")
+	writer := strings.TrimSpace(w.must("node1", "sh", "-c", "exec 3>>/data/orders; setsid sleep 600 </dev/null >/dev/null 2>&1 & echo $!"))
+	w.refused("node1", 1, []string{"beside process " + writer, "writes to /data/orders"}, "resume", "resource_group", "shop")
+	w.must("node1", "kill", writer)
+	w.clmgr("node1", "resume", "resource_group", "shop")
+	worksIn("/data")
+
+	w.clmgr("node1", "modify", "application_monitor", "shop", "PID_FILE=/run/shop.pid")
 	w.clmgr("node1", "suspend", "resource_group", "shop")
 	restartAstray()
 	worksIn("/var")

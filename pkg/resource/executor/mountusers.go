@@ -7,6 +7,7 @@ type MountUser struct {
 	PID        int
 	Command    string // empty if unknown
 	MountPoint string
+	Writes     string // a file there that it has open for writing, if that is known
 }
 
 // An Unmounter is an executor whose Stop ends the processes that use its mounts.

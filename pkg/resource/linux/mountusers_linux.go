@@ -44,7 +44,7 @@ func usersOfMounts(mounts []mtab.Mount) ([]executor.MountUser, error) {
 		}
 		for _, u := range users {
 			if !slices.ContainsFunc(out, func(o executor.MountUser) bool { return o.PID == u.PID }) {
-				out = append(out, executor.MountUser{PID: u.PID, Command: u.Command, MountPoint: m.Point})
+				out = append(out, executor.MountUser{PID: u.PID, Command: u.Command, MountPoint: m.Point, Writes: u.Writes(m.Point)})
 			}
 		}
 	}

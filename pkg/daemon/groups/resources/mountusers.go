@@ -23,19 +23,9 @@ func (wk *Worker) MountUsers(ctx context.Context, group string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	users, err := wk.usersOfMounts(ctx, t)
+	users, err := wk.foreignUsers(ctx, t)
 	if err != nil {
 		return nil, err
-	}
-	for _, r := range t.Resources {
-		if r.App == nil || len(users) == 0 {
-			continue
-		}
-		owns := func(pid int) bool { return wk.whose(r)(ctx, pid, 0) == monitor.Own }
-		if x, ok := wk.needs.Executors[r.Kind].(executor.Claimer); ok {
-			owns = x.Claims(ctx, r)
-		}
-		users = slices.DeleteFunc(users, func(u executor.MountUser) bool { return owns(u.PID) })
 	}
 	var out []string
 	for i, u := range users {
@@ -80,4 +70,23 @@ func (wk *Worker) DiskUsers(ctx context.Context, app executor.Resource) (pids []
 		pids = append(pids, u.PID)
 	}
 	return pids
+}
+
+// foreignUsers lists the users of the mounts that belong to none of the group's applications.
+func (wk *Worker) foreignUsers(ctx context.Context, t Target) ([]executor.MountUser, error) {
+	users, err := wk.usersOfMounts(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range t.Resources {
+		if r.App == nil || len(users) == 0 {
+			continue
+		}
+		owns := func(pid int) bool { return wk.whose(r)(ctx, pid, 0) == monitor.Own }
+		if x, ok := wk.needs.Executors[r.Kind].(executor.Claimer); ok {
+			owns = x.Claims(ctx, r)
+		}
+		users = slices.DeleteFunc(users, func(u executor.MountUser) bool { return owns(u.PID) })
+	}
+	return users, nil
 }

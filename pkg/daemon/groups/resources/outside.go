@@ -28,6 +28,10 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 			return fmt.Sprintf("the processes %v run application %s on %s in a directory outside the group's disks. The cluster "+
 				"would end them, and their writes would stay behind. Save what you need, and stop them", executor.PIDsOf(lost), r.Name, wk.Name()), nil
 		}
+		if u, found := wk.writerInPlaceOf(ctx, t, r); found {
+			return fmt.Sprintf("the cluster would start application %s on %s beside process %d (%s), which writes to %s. If that is the "+
+				"application in another form, it would run twice. Stop that process", r.Name, wk.Name(), u.PID, u.Command, u.Writes), nil
+		}
 		if r.Kind != executor.KindSystemd { // other agents find their application, whoever has started it
 			continue
 		}
@@ -80,6 +84,26 @@ func (wk *Worker) lacksMount(ctx context.Context, t Target, r executor.Resource)
 		return f.MountPoint
 	}
 	return "a file system of " + t.Resources[at].Name
+}
+
+// writerInPlaceOf finds a foreign process that writes to the group's disks, while a monitor is going to restart an
+// application with scripts. That needs no likeness, so it also finds a new version of the program.
+func (wk *Worker) writerInPlaceOf(ctx context.Context, t Target, r executor.Resource) (_ executor.MountUser, found bool) {
+	if _, seeks := wk.seekerOf(r); !seeks || wk.runsAnyhow(ctx, t.Definition, r) {
+		return executor.MountUser{}, false
+	}
+	seen := wk.runsQuietly(ctx, t.Definition, r)
+	if slices.ContainsFunc(t.Definition.MonitorsOf(r.App), func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
+		seen, _ = wk.Probe(ctx, r)
+	}
+	if seen != executor.Stopped {
+		return executor.MountUser{}, false
+	}
+	users, _ := wk.foreignUsers(ctx, t) // a node that cannot tell refuses nothing
+	if at := slices.IndexFunc(users, func(u executor.MountUser) bool { return u.Writes != "" }); at >= 0 {
+		return users[at], true
+	}
+	return executor.MountUser{}, false
 }
 
 // runsAnyhow reports whether an application runs here, whoever has started it. It adopts nothing.

@@ -38,6 +38,20 @@ func (u User) NeedsHangUp() bool {
 		survives(unix.SIGTERM) && survives(unix.SIGTSTP) && survives(unix.SIGTTOU)
 }
 
+// Writes returns a file below the mount point that the process has open for writing, or "". The link in /proc has the
+// mode of the descriptor, so the file system is not accessed.
+func (u User) Writes(point string) string {
+	links, _ := filepath.Glob(proc.System.Path(u.PID, "fd/*"))
+	for _, link := range links {
+		if target, err := os.Readlink(link); err == nil && mtab.Below(target, point) {
+			if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 {
+				return target
+			}
+		}
+	}
+	return ""
+}
+
 // usersOf lists the processes that hold the mount through their working directory, root, executable, or an open or
 // mapped file. It works like fuser(1), but without accessing the file system, which may hang.
 func usersOf(m mtab.Mount) ([]User, error) {
