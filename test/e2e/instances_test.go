@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -146,35 +147,104 @@ func TestServerThatIsRestartedInTheWrongDirectoryIsNotAdopted(t *testing.T) {
 	w.onlineOn("shop", "node1")
 }
 
-func TestStartAndResumeAreRefusedAfterMountsByHand(t *testing.T) {
-	t.Parallel()
+// beginWithRealDisk returns a lab whose group shop has run on node2, and is online on node1.
+func beginWithRealDisk(t *testing.T) (w *world, disk string) {
+	t.Helper()
 	long(t)
 	need(t, "mkfs.ext4")
-	w := begin(t, setup{body: "resource_groups:\n  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}\n",
-		share: map[string]string{"shop.sh": saverScript}})
-	disk := sharedDisk(t)
+	w = begin(t, setup{body: "resource_groups:\n  - {name: shop, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB}\n",
+		share: map[string]string{"shop.sh": strings.Replace(saverScript, "start) ", "start) cd /data; ", 1)}})
+	disk = sharedDisk(t)
 	must(t, "mkfs.ext4", "-q", disk)
+	for _, node := range w.up() {
+		w.must(node, "install", "/shared/shop.sh", "/etc/holdfast")
+	}
 	w.clmgr("node1", "add", "file_system", "data", "DEVICE="+disk, "MOUNT_POINT=/data", "TYPE=ext4")
-	w.clmgr("node1", "modify", "resource_group", "shop", "FILESYSTEMS=data")
+	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
+	w.clmgr("node1", "modify", "resource_group", "shop", "FILESYSTEMS=data", "APPLICATIONS=shop")
 	w.onlineOn("shop", "node1")
 	w.clmgr("node1", "move", "resource_group", "shop", "NODE=node2")
-	w.clmgr("node1", "offline", "resource_group", "shop")
-	for _, point := range []string{"/data", "/mnt"} {
-		w.must("node2", "mount", disk, point)
-		w.refused("node1", 1, []string{"node node2 has its", "outside the cluster"}, "-f", "online", "resource_group", "shop", "NODE=node1")
-		w.must("node2", "umount", point)
-	}
-	w.clmgr("node1", "online", "resource_group", "shop", "NODE=node1")
+	w.clmgr("node1", "move", "resource_group", "shop", "NODE=node1")
+	return w, disk
+}
 
-	w.must("node1", "install", "/shared/shop.sh", "/etc/holdfast")
-	w.must("node2", "install", "/shared/shop.sh", "/etc/holdfast")
-	w.clmgr("node1", "add", "application_controller", "shop", "STARTSCRIPT=/bin/sh /etc/holdfast/shop.sh start", "STOPSCRIPT=/bin/sh /etc/holdfast/shop.sh stop")
-	w.clmgr("node1", "modify", "resource_group", "shop", "APPLICATIONS=shop")
-	w.clmgr("node1", "suspend", "resource_group", "shop")
-	w.must("node1", "umount", "/data")
-	w.refused("node1", 1, []string{"stays suspended", "/data is not mounted"}, "resume", "resource_group", "shop")
-	w.must("node1", "mount", disk, "/data")
-	w.clmgr("node1", "resume", "resource_group", "shop")
+func TestStartIsRefusedAfterMountsByHand(t *testing.T) {
+	t.Parallel()
+	w, disk := beginWithRealDisk(t)
+	for _, c := range []struct{ stop, start string }{
+		{"offline cluster", "online cluster"},
+		{"offline resource_group shop", "online resource_group shop NODE=node1"},
+	} {
+		w.clmgr("node1", strings.Fields(c.stop)...)
+		for _, point := range []string{"/data", "/mnt"} {
+			w.must("node2", "mount", disk, point)
+			w.refused("node1", 1, []string{"node node2 has its", "outside the cluster"}, strings.Fields("-f "+c.start)...)
+			w.must("node2", "umount", point)
+		}
+		w.clmgr("node1", strings.Fields(c.start)...)
+		w.onlineOn("shop", "node1")
+	}
+}
+
+func TestEachEndOfMaintenanceSeesWhatWasDoneByHand(t *testing.T) {
+	t.Parallel()
+	w, disk := beginWithRealDisk(t)
+	servers := func(node string) []string {
+		return strings.Fields(w.must(node, "sh", "-c", `ps -eo pid=,sid=,args= | awk '$1 == $2 && $5 == "run" { print $1 }'`))
+	}
+	byHand := func(node, verb string, want int) {
+		w.must(node, "/bin/sh", "/etc/holdfast/shop.sh", verb)
+		w.await(fmt.Sprint(want, " servers run on ", node), func() string {
+			if pids := servers(node); len(pids) != want {
+				return fmt.Sprint(pids)
+			}
+			return ""
+		})
+	}
+	servesFromDisk := func() {
+		t.Helper()
+		w.await("one server works on the disk", func() string {
+			pids := servers("node1")
+			if len(pids) != 1 {
+				return fmt.Sprint(pids)
+			}
+			return w.must("node1", "sh", "-c", "test -d /proc/"+pids[0]+"/cwd/lost+found || echo it works beneath the mount")
+		})
+		w.onlineOn("shop", "node1")
+	}
+	for _, c := range []struct{ begin, end, stays string }{
+		{"unmanage resource_group shop", "manage resource_group shop", "stays unmanaged"},
+		{"offline node node1 MANAGE=unmanage", "online node node1", "services stay stopped"},
+		{"suspend resource_group shop", "resume resource_group shop", "stays suspended"},
+	} {
+		end := strings.Fields(c.end)
+		w.clmgr("node1", strings.Fields(c.begin)...)
+		byHand("node1", "stop", 0)
+		byHand("node2", "start", 1)
+		w.refused("node1", 1, []string{c.stays, "node node2 has its application shop"}, end...)
+		byHand("node2", "stop", 0)
+
+		if end[0] != "resume" { // without a monitor, that starts nothing
+			writer := strings.TrimSpace(w.must("node1", "sh", "-c", "exec 3>>/data/orders; setsid sleep 600 </dev/null >/dev/null 2>&1 & echo $!"))
+			w.refused("node1", 1, []string{c.stays, "beside process " + writer}, end...)
+			w.must("node1", "kill", writer)
+		}
+
+		w.await("the disk is unmounted", func() string { return w.must("node1", "sh", "-c", "umount /data 2>&1 || :") })
+		byHand("node1", "start", 1)
+		w.refused("node1", 1, []string{c.stays, "/data is not mounted"}, end...)
+		w.clmgr("node1", append([]string{"-f"}, end...)...)
+		servesFromDisk()
+
+		w.clmgr("node1", strings.Fields(c.begin)...)
+		byHand("node1", "stop", 0)
+		byHand("node1", "start", 1)
+		started := servers("node1")
+		w.clmgr("node1", end...)
+		if servesFromDisk(); !slices.Equal(started, servers("node1")) {
+			t.Errorf("%s has restarted a server that worked on %s", c.end, disk)
+		}
+	}
 }
 
 func (w *world) awaitHistory(words string) {

@@ -70,6 +70,7 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 		watchers = g.takeWatchers()
 	}
 	ranBefore := gs.startedHere(view.Instance(group, gs.Name()))
+	t.Ran = ranBefore || executor.HandedOver(ctx)
 	silent := g.hush()
 	dm := gs.needs.Watchdog.Deadman()
 	if j != resources.JobProbe {

@@ -35,7 +35,7 @@ func (l *Losses) missingMount(ctx context.Context, app executor.Resource) (missi
 			break
 		}
 		for _, r := range stage {
-			if (r.FileSystem != nil || r.All != nil) && !changing(&inst, r) && l.unmounted(ctx, r) {
+			if (r.FileSystem != nil || r.All != nil) && !resources.Changing(&inst, r) && l.unmounted(ctx, r) {
 				return r, true
 			}
 		}

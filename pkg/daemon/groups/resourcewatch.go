@@ -456,7 +456,7 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 			switch {
 			case !mine && (r.IP != nil || r.Mirror != nil || r.FileSystem != nil && !resources.FromServer(r.FileSystem)):
 				elsewhere = append(elsewhere, r)
-			case mine && r.App == nil && r.VolumeGroup == nil && !changing(&inst, r):
+			case mine && r.App == nil && r.VolumeGroup == nil && !resources.Changing(&inst, r):
 				here = append(here, r)
 			}
 		}
@@ -466,8 +466,4 @@ func (w *resourceWatcher) expected(view *state.State) (here, elsewhere []executo
 
 func heldElsewhere(view *state.State, g *cluster.ResourceGroup, self string) bool {
 	return slices.ContainsFunc(g.Nodes, func(n string) bool { return n != self && view.Instance(g.Name, n).Held })
-}
-
-func changing(i *state.Instance, r executor.Resource) bool {
-	return slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Thing == resources.Key(r) })
 }

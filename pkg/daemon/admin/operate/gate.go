@@ -2,7 +2,6 @@ package operate
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -40,7 +39,7 @@ var gate = []struct {
 	{toSend, (*inquiry).daemonsKnowIt},
 	{toAct | toAdvise, (*inquiry).followersKeepRunning}, // a plan shows what -f would do to them
 	{toJudge, (*inquiry).stopCanHelp},
-	{toAct, (*inquiry).resumeStopsNothing},
+	{toAct, (*inquiry).handBackDoesNoHarm},
 	{toJudge, (*inquiry).updateAllows},
 	{toJudge, (*inquiry).warningsAllow},
 	{toJudge, (*inquiry).isComplete},
@@ -144,10 +143,6 @@ func (q *inquiry) stopCanHelp(context.Context) answer {
 	return refusal(needlessStop(q.view, q.o.Concerns.All(q.view), q.Request, q.now))
 }
 
-func (q *inquiry) resumeStopsNothing(ctx context.Context) answer {
-	return refusal(q.o.harmfulResume(ctx, q.Request))
-}
-
 // updateAllows leaves a real start to GuardStart, which must hold the update back until the start is committed.
 func (q *inquiry) updateAllows(context.Context) answer {
 	switch guard := q.o.needs.Guard; {
@@ -196,29 +191,6 @@ func (q *inquiry) namesExist(context.Context) answer { return failure(unknownNam
 
 func (q *inquiry) nodeIsUnheard(context.Context) answer {
 	return refusal(heard(q.view, q.Request, q.commands[0]))
-}
-
-// runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed.
-func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
-	if q.o.needs.Adoption == nil {
-		return answer{}
-	}
-	if q.Op == api.OpResume {
-		return refusal(q.o.needs.Adoption.InUse(ctx, suspendedOn(q.view, q.Groups)))
-	}
-	if q.Op != api.OpOnline && q.Op != api.OpMove ||
-		!slices.ContainsFunc(q.Groups, func(name string) bool { holder, _ := q.view.Group(name).Holder(); return holder == "" }) {
-		return answer{}
-	}
-	_, after := releases(q.view, q.now, q.commands, among(q.view, q.Request, q.now))
-	targets := map[string]string{}
-	for _, name := range q.view.GroupNames() {
-		holder, _ := q.view.Group(name).Holder()
-		if next, _ := after.Group(name).Holder(); holder == "" && next != "" && !q.view.Definition.Group(name).Concurrent() {
-			targets[name] = next
-		}
-	}
-	return refusal(q.o.needs.Adoption.InUse(ctx, targets))
 }
 
 func (q *inquiry) copiesAreAsShown(context.Context) answer {

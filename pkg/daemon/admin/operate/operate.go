@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/advice"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 )
@@ -74,9 +75,8 @@ type Adoption interface {
 	Due(nodes []string) bool
 	// Prepare returns why the services must not start, or "".
 	Prepare(ctx context.Context, nodes []string) (refused string, err error)
-	// InUse returns why offline groups must not start on the nodes that are planned for them, or suspended ones be
-	// resumed on their holders, or "".
-	InUse(ctx context.Context, targets map[string]string) string
+	// InUse lists what nodes have of these groups without holding them.
+	InUse(ctx context.Context, groups []string) []adoption.Use
 }
 
 // Board explains why a request cannot be carried out now.

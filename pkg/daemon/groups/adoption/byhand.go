@@ -3,7 +3,6 @@ package adoption
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,55 +13,51 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
-	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // byHandLimit is how long a start waits for the other nodes' answers.
 const byHandLimit = 3 * time.Second
 
-// InUse says why offline groups must not start on their targets, or suspended ones be resumed there, or returns "". The
-// cluster leaves such a group's resources alone, so somebody may have mounted its disk on another node. A node that does
-// not answer refuses nothing.
-func (a *Adoption) InUse(ctx context.Context, targets map[string]string) string {
-	view, groups := a.View(), slices.Sorted(maps.Keys(targets))
+// InUse lists what nodes have of the groups without holding them. A node that does not answer has nothing.
+func (a *Adoption) InUse(ctx context.Context, groups []string) (uses []Use) {
+	view := a.View()
 	nodes := slices.DeleteFunc(view.NodeNames(), func(node string) bool {
-		return !view.Node(node).Alive() || !slices.ContainsFunc(groups, func(g string) bool {
-			return node != targets[g] && slices.Contains(view.Definition.Group(g).Nodes, node)
-		})
+		return !view.Node(node).Alive() || !slices.ContainsFunc(groups, func(g string) bool { return standsAside(view, g, node) })
 	})
 	ctx, cancel := context.WithTimeout(ctx, byHandLimit)
 	defer cancel()
-	answers, _ := member.AskAll[map[string]use](ctx, a.Member, nodes, methodHas, groups)
+	answers, _ := member.AskAll[map[string]Use](ctx, a.Member, nodes, methodHas, groups)
 	for _, group := range groups {
 		for _, node := range nodes {
-			u := answers[node][group]
-			if u.Things == "" || node == targets[group] {
-				continue
+			if u := answers[node][group]; u.Things != "" {
+				u.Group, u.Node = group, node
+				uses = append(uses, u)
 			}
-			why := fmt.Sprintf(", because node %s has its %s, outside the cluster. Stop and release that there, and try again", node, u.Things)
-			if holder, _ := view.Group(group).Holder(); holder != "" {
-				return "group " + group + " stays suspended" + why
-			}
-			return "group " + group + " was not started" + why +
-				phrase.If(!u.Misplaced, ". Or let the cluster take it over: clmgr online resource_group "+group+" NODE="+node)
 		}
 	}
-	return ""
+	return uses
 }
 
-// A use is what a node has of a group that it does not hold.
-type use struct {
+// A Use is what a node has of a group that it does not hold.
+type Use struct {
+	Group     string `json:"-"`
+	Node      string `json:"-"`
 	Things    string `json:"things"`
 	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
 }
 
+func standsAside(view *state.State, group, node string) bool {
+	g := view.Definition.Group(group)
+	return g != nil && g.Has(node) && !view.Instance(group, node).Held
+}
+
 // has names, for each group that this node does not hold, the addresses, mounted disks and scripts' applications that it has
 // all the same.
-func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]use, error) {
-	view, found := a.View(), map[string]use{}
+func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]Use, error) {
+	view, found := a.View(), map[string]Use{}
 	for _, group := range groups {
 		t, err := a.needs.Worker.Target(view.Definition, group, 0)
-		if err != nil || view.Instance(group, a.Name()).Held || !slices.Contains(view.Definition.Group(group).Nodes, a.Name()) {
+		if err != nil || !standsAside(view, group, a.Name()) {
 			continue
 		}
 		all := slices.DeleteFunc(slices.Concat(t.Stages()...), func(r executor.Resource) bool { return !sole(r) })
@@ -80,7 +75,7 @@ func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[stri
 				here = append(here, fmt.Sprintf("%s (processes %v)", nameOf(r), pids))
 			}
 		}
-		found[group] = use{strings.Join(here, " and "), misplaced}
+		found[group] = Use{Things: strings.Join(here, " and "), Misplaced: misplaced}
 	}
 	return found, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
 )
@@ -67,6 +68,37 @@ func (wk *Worker) lacksDisks(ctx context.Context, t Target) bool {
 		}
 	}
 	return lacks
+}
+
+// releaseAboveBare stops what runs above a file system that is not mounted, before a start takes over a group that ran
+// here. Such an application knows only the node's own files, and would mix them with the disk's.
+func (wk *Worker) releaseAboveBare(ctx context.Context, t Target) error {
+	stages := t.Stages()
+	first := slices.IndexFunc(stages, func(stage []executor.Resource) bool {
+		return slices.ContainsFunc(stage, func(r executor.Resource) bool { return wk.isBare(ctx, r) })
+	})
+	if first < 0 {
+		return nil
+	}
+	t.Leftovers, t.Resources = nil, slices.DeleteFunc(slices.Concat(stages[first+1:]...), func(r executor.Resource) bool {
+		is, _ := wk.Probe(ctx, r)
+		return is != executor.Running && is != executor.Degraded
+	})
+	return wk.ReleaseStages(context.WithoutCancel(ctx), t, new(executor.Status))
+}
+
+// isBare reports whether a file system is seen unmounted. One that a change has yet to add does not count.
+func (wk *Worker) isBare(ctx context.Context, r executor.Resource) bool {
+	if !isMounted(r) || Changing(new(wk.View().Instance(r.Group, wk.Name())), r) {
+		return false
+	}
+	is, _ := wk.Probe(ctx, r)
+	return is == executor.Stopped
+}
+
+// Changing reports whether a change of the definition has yet to reach a resource of the instance.
+func Changing(i *state.Instance, r executor.Resource) bool {
+	return slices.ContainsFunc(i.Changes, func(c state.Change) bool { return c.Thing == Key(r) })
 }
 
 func isMounted(r executor.Resource) bool { return r.FileSystem != nil || r.All != nil }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
@@ -39,11 +40,11 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 			if !m.Endpoint().Given() || m.Host != "" && m.Host != "localhost" || sharedMonitor(d, m.Name) {
 				continue
 			}
-			if state, _ := wk.lookAtAgent(ctx, r, 0); state != monitor.StateStopped {
+			if unit, _ := wk.lookAtAgent(ctx, r, 0); unit != monitor.StateStopped {
 				break
 			}
 			answer := portcheck.Checker{}.Ask(ctx, portcheck.Question{Endpoint: m.Endpoint(), Place: d.PlaceOfGroup(group, wk.Name())})
-			if state, _ := wk.lookAtAgent(ctx, r, 0); answer.State == portcheck.Well && state == monitor.StateStopped { // a socket may have started it
+			if unit, _ := wk.lookAtAgent(ctx, r, 0); answer.State == portcheck.Well && unit == monitor.StateStopped { // a socket may have started it
 				return fmt.Sprintf("%s does not run on %s, but %s answers there. The service was probably started without its unit, so the cluster "+
 					"would fail to start it, and would move the group. Stop that process", r.App.Agent, wk.Name(), m.Endpoint()), nil
 			}
@@ -70,13 +71,7 @@ func (wk *Worker) lacksMount(ctx context.Context, t Target, r executor.Resource)
 	if r.App == nil {
 		return ""
 	}
-	at := slices.IndexFunc(t.Resources, func(f executor.Resource) bool {
-		if !isMounted(f) {
-			return false
-		}
-		is, _ := wk.Probe(ctx, f)
-		return is == executor.Stopped
-	})
+	at := slices.IndexFunc(t.Resources, func(f executor.Resource) bool { return wk.isBare(ctx, f) })
 	if at < 0 || !wk.runsAnyhow(ctx, t.Definition, r) {
 		return ""
 	}
@@ -86,17 +81,10 @@ func (wk *Worker) lacksMount(ctx context.Context, t Target, r executor.Resource)
 	return "a file system of " + t.Resources[at].Name
 }
 
-// writerInPlaceOf finds a foreign process that writes to the group's disks, while a monitor is going to restart an
+// writerInPlaceOf finds a foreign process that writes to the group's disks, while the cluster is going to start an
 // application with scripts. That needs no likeness, so it also finds a new version of the program.
 func (wk *Worker) writerInPlaceOf(ctx context.Context, t Target, r executor.Resource) (_ executor.MountUser, found bool) {
-	if _, seeks := wk.seekerOf(r); !seeks || wk.runsAnyhow(ctx, t.Definition, r) {
-		return executor.MountUser{}, false
-	}
-	seen := wk.runsQuietly(ctx, t.Definition, r)
-	if slices.ContainsFunc(t.Definition.MonitorsOf(r.App), func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
-		seen, _ = wk.Probe(ctx, r)
-	}
-	if seen != executor.Stopped {
+	if _, seeks := wk.seekerOf(r); !seeks || wk.runsAnyhow(ctx, t.Definition, r) || !wk.wouldStart(ctx, t.Definition, r) {
 		return executor.MountUser{}, false
 	}
 	users, _ := wk.foreignUsers(ctx, t) // a node that cannot tell refuses nothing
@@ -104,6 +92,20 @@ func (wk *Worker) writerInPlaceOf(ctx context.Context, t Target, r executor.Reso
 		return users[at], true
 	}
 	return executor.MountUser{}, false
+}
+
+// wouldStart reports whether the end of a maintenance starts an application that has no known process. After a
+// suspension only a monitor would.
+func (wk *Worker) wouldStart(ctx context.Context, d *cluster.Definition, r executor.Resource) bool {
+	unmanaged := wk.View().Instance(r.Group, wk.Name()).State == state.Unmanaged
+	if !unmanaged && !slices.ContainsFunc(d.MonitorsOf(r.App), func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
+		return wk.runsQuietly(ctx, d, r) == executor.Stopped
+	}
+	if is, _ := wk.Probe(ctx, r); is != executor.Stopped {
+		return false
+	}
+	is, _ := wk.Look(executor.WithHandover(ctx), r) // also one that another cluster manager has started
+	return is != executor.Running
 }
 
 // runsAnyhow reports whether an application runs here, whoever has started it. It adopts nothing.

@@ -165,6 +165,7 @@ type Target struct {
 	Definition *cluster.Definition
 	Proof      string   // proof that the last holder is gone without releasing; empty if none
 	Events     Commands // may be nil
+	Ran        bool     // it was online here, but unmanaged or without a daemon
 	Cleanup    bool     // stopped because its start failed; event commands do not see a release
 }
 
@@ -204,6 +205,11 @@ func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
 		return wk.undoStart(ctx, t, began, why)
 	}
 	acquire := func() error {
+		if t.Ran {
+			if err := wk.releaseAboveBare(ctx, t); err != nil {
+				return err
+			}
+		}
 		if err := wk.settleStrays(ctx, t); err != nil {
 			return err
 		}
