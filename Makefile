@@ -9,7 +9,7 @@ CACHE   := $(CURDIR)/.cache
 CMDS    := clstrmgrd clworker cldeadman clmgr clstat clsnmp fence_powervs cllab
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION)
-GOLANGCI_VERSION := v2.15.0
+GOLANGCI_VERSION := v2.16.0
 GOLANGCI := $(CACHE)/golangci-lint-$(GOLANGCI_VERSION)
 RUFF_VERSION := 0.16.9
 MYPY_VERSION := 2.3.0
@@ -21,11 +21,11 @@ LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp 
 # These lie only below PowerHA's directory, where scripts call them.
 PLACES  := $(addprefix utilities/,cldare clstop clruncmd get_local_nodename clnodename clgetaddr clgetactivenodes clcheck_server cllssite) \
   sbin/cl_rc.cluster sbin/cl_clstop cspoc/cl_rc.cluster cspoc/cl_clstop cspoc/fix_args cspoc/cli_chfs etc/rc.cluster
-NFPM_VERSION := v2.45.0
+NFPM_VERSION := v2.49.2
 NFPM    := $(CACHE)/nfpm-$(NFPM_VERSION)
 # The Go that builds packages: one with the standard library's newest security fixes. The go command downloads and verifies it.
 # RELEASE_GO=local takes the installed Go, as all other targets do.
-RELEASE_GO ?= go1.26.12
+RELEASE_GO ?= go1.27.5
 GOVULNCHECK_VERSION := v1.11.0
 GOVULNCHECK := $(CACHE)/govulncheck-$(GOVULNCHECK_VERSION)
 VULNDB  ?= https://vuln.go.dev

@@ -26,7 +26,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: golang:1.26-bookworm # .ci/run installs packages of Debian
+      image: golang:1.27-bookworm # .ci/run installs packages of Debian
       options: --privileged --init # the lab makes namespaces, mounts and loop devices
     steps:
       - uses: actions/checkout@v4

@@ -15,13 +15,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
+	"github.com/gdamore/tcell/v3/color"
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
+	"github.com/holdfast-ha/holdfast/test/fake/screen"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -168,7 +170,7 @@ func TestOnce(t *testing.T) {
 // A terminal is a simulated terminal of a given size, with the loop running on it. It copies its contents after each
 // draw, because only the drawing goroutine may read the simulation's cells.
 type terminal struct {
-	tcell.SimulationScreen
+	*screen.Screen
 	t      *testing.T
 	done   chan error
 	cancel context.CancelFunc
@@ -180,12 +182,7 @@ type terminal struct {
 
 func newTerminal(t *testing.T, cols, rows int) *terminal {
 	t.Helper()
-	x := &terminal{SimulationScreen: tcell.NewSimulationScreen("UTF-8"), t: t, done: make(chan error, 1), news: make(chan struct{}, 1)}
-	if err := x.Init(); err != nil {
-		t.Fatal(err)
-	}
-	x.SetSize(cols, rows)
-	return x
+	return &terminal{Screen: screen.New(t, cols, rows), t: t, done: make(chan error, 1), news: make(chan struct{}, 1)}
 }
 
 func open(t *testing.T, r *rig, o options, cols, rows int) *terminal {
@@ -205,7 +202,6 @@ func open(t *testing.T, r *rig, o options, cols, rows int) *terminal {
 	t.Cleanup(func() {
 		cancel()
 		<-ended
-		x.Fini()
 		c.Close()
 	})
 	return x
@@ -213,18 +209,9 @@ func open(t *testing.T, r *rig, o options, cols, rows int) *terminal {
 
 // Show draws the screen and saves its lines.
 func (x *terminal) Show() {
-	x.SimulationScreen.Show()
-	cells, cols, rows := x.GetContents()
-	var out []string
-	for y := range rows {
-		var b strings.Builder
-		for _, c := range cells[y*cols : (y+1)*cols] {
-			b.WriteString(string(c.Runes))
-		}
-		out = append(out, strings.TrimRight(b.String(), " "))
-	}
+	x.Screen.Show()
 	x.mu.Lock()
-	x.drawn = out
+	x.drawn = x.Lines()
 	x.mu.Unlock()
 	select {
 	case x.news <- struct{}{}:
@@ -253,14 +240,7 @@ func (x *terminal) until(want string) {
 	}
 }
 
-func (x *terminal) press(r rune) { x.InjectKey(tcell.KeyRune, r, tcell.ModNone) }
-
-func (x *terminal) resize(cols, rows int) {
-	x.SetSize(cols, rows)
-	if err := x.PostEvent(tcell.NewEventResize(cols, rows)); err != nil {
-		x.t.Error(err)
-	}
-}
+func (x *terminal) press(r rune) { x.Press(tcell.KeyRune, string(r), tcell.ModNone) }
 
 func TestLive(t *testing.T) {
 	r := start(t)
@@ -271,7 +251,7 @@ func TestLive(t *testing.T) {
 	}
 	r.backend.Change(func(st *api.Status) { st.Groups[0].Instances[0].State = api.GroupReleasing }) // shown at once, by long poll
 	x.until("Resource Group: rg1                State:  Releasing")
-	x.resize(80, 10) // paging
+	x.Reshape(80, 10) // paging
 	x.until("more lines")
 	x.press('f')
 	x.until("Resource Group: rg3")
@@ -310,9 +290,7 @@ func TestLiveRefreshAsksAtOnce(t *testing.T) {
 
 func TestLiveExitsWhenTerminalCloses(t *testing.T) {
 	x := open(t, start(t), options{}, 80, 24)
-	if err := x.PostEvent(tcell.NewEventError(io.EOF)); err != nil {
-		t.Fatal(err)
-	}
+	x.EventQ() <- tcell.NewEventError(io.EOF)
 	<-x.done
 }
 
@@ -327,27 +305,21 @@ func TestLiveExitsOnWrongCluster(t *testing.T) {
 func TestAnySize(t *testing.T) {
 	st := c1()
 	for _, size := range [][2]int{{1, 1}, {2, 1}, {1, 50}, {80, 2}, {80, 3}, {20, 5}, {300, 100}} {
-		s := tcell.NewSimulationScreen("UTF-8")
-		if err := s.Init(); err != nil {
-			t.Fatal(err)
-		}
-		s.SetSize(size[0], size[1])
+		s := screen.New(t, size[0], size[1])
 		d := &display{screen: s, view: view{status: &st, now: noon}, top: 1000}
 		d.draw()
 		if d.top < 0 || d.top > len(d.view.live(max(size[0], 1))) {
 			t.Errorf("%v: top is %d", size, d.top)
 		}
 		for range 5 {
-			d.handle(tcell.NewEventKey(tcell.KeyPgDn, 0, tcell.ModNone), nil)
+			d.handle(tcell.NewEventKey(tcell.KeyPgDn, "", tcell.ModNone), nil)
 			d.draw()
 		}
-		s.Fini()
 	}
 }
 
 func TestLongLinesAreCutVisibly(t *testing.T) {
 	s := newTerminal(t, 10, 2)
-	defer s.Fini()
 	d := &display{screen: s}
 	d.put(0, 0, 10, line{text: "0123456789"})
 	d.put(0, 1, 10, line{text: "0123456789a"})
@@ -364,27 +336,21 @@ func TestNoColour(t *testing.T) {
 		if tc.noColour {
 			t.Setenv("NO_COLOR", "1")
 		}
-		s := tcell.NewSimulationScreen("UTF-8")
-		if err := s.Init(); err != nil {
-			t.Fatal(err)
-		}
-		s.SetSize(90, 40)
+		s := screen.New(t, 90, 40)
 		d := &display{screen: s, ascii: tc.ascii, colours: newPalette(tc.ascii), view: view{status: &st, now: noon}}
 		d.draw()
-		cells, _, _ := s.GetContents()
 		bold, coloured := false, false
-		for _, c := range cells {
-			fg, bg, attr := c.Style.Decompose()
-			if bg != tcell.ColorDefault {
+		for cell := range 90 * 40 {
+			_, style, _ := s.Get(cell%90, cell/90)
+			if bg := style.GetBackground(); bg != color.Default {
 				t.Fatalf("a cell has the colour %v behind it, which may hide its text", bg)
 			}
-			coloured = coloured || fg != tcell.ColorDefault
-			bold = bold || attr&tcell.AttrBold != 0
+			coloured = coloured || style.GetForeground() != color.Default
+			bold = bold || style.HasBold()
 		}
 		if bold == tc.ascii || coloured != (!tc.ascii && !tc.noColour) {
 			t.Errorf("%+v: bold %v, coloured %v", tc, bold, coloured)
 		}
-		s.Fini()
 	}
 }
 
@@ -411,6 +377,5 @@ func TestWide(t *testing.T) {
 			t.Errorf("%d columns: the events are wrong:\n%s", cols, text)
 		}
 		t.Logf("%d columns:\n%s", cols, text)
-		s.Fini()
 	}
 }

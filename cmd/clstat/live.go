@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 	"golang.org/x/term"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -34,14 +34,15 @@ func showLive(ctx context.Context, c *client.Client, o options) error {
 // newScreen uses the terminal on standard input and output, or the controlling terminal if the input is not a terminal.
 // The library's default, the controlling terminal, does not exist for a command started in its own session.
 func newScreen() (tcell.Screen, error) {
+	silent := tcell.OptNegotiation(false) // a serial console may never answer questions about its features
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return tcell.NewScreen()
+		return tcell.NewScreen(silent)
 	}
 	tty, err := tcell.NewStdIoTty()
 	if err != nil {
 		return nil, err
 	}
-	return tcell.NewTerminfoScreenFromTty(tty)
+	return tcell.NewTerminfoScreenFromTty(tty, silent)
 }
 
 // A news holds the daemon's answer, its failure to answer, or just the newest events.
@@ -56,11 +57,8 @@ func follow(ctx context.Context, s tcell.Screen, c *client.Client, o options, no
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	answers, refresh := make(chan news), make(chan struct{}, 1)
-	keys, quit := make(chan tcell.Event), make(chan struct{})
 	wg.Go(func() { listen(ctx, c, o, answers, refresh) })
-	wg.Go(func() { s.ChannelEvents(keys, quit) })
 	defer wg.Wait()
-	defer close(quit)
 	defer cancel()
 
 	clock := time.NewTicker(time.Second)
@@ -86,7 +84,7 @@ func follow(ctx context.Context, s tcell.Screen, c *client.Client, o options, no
 				break
 			}
 			d.view.err = n.err
-		case e, ok := <-keys:
+		case e, ok := <-s.EventQ():
 			if !ok || d.handle(e, refresh) {
 				return nil
 			}
@@ -182,13 +180,13 @@ func (d *display) handle(e tcell.Event, refresh chan<- struct{}) bool {
 		_, rows := d.screen.Size()
 		page := max(1, rows-2)
 		switch {
-		case e.Key() == tcell.KeyCtrlC, e.Key() == tcell.KeyEscape, e.Rune() == 'q', e.Rune() == 'Q':
+		case e.Key() == tcell.KeyCtrlC, e.Key() == tcell.KeyEscape, e.Str() == "q", e.Str() == "Q":
 			return true
-		case e.Key() == tcell.KeyPgDn, e.Rune() == 'f', e.Rune() == 'F', e.Rune() == ' ':
+		case e.Key() == tcell.KeyPgDn, e.Str() == "f", e.Str() == "F", e.Str() == " ":
 			d.top += page
-		case e.Key() == tcell.KeyPgUp, e.Rune() == 'b', e.Rune() == 'B':
+		case e.Key() == tcell.KeyPgUp, e.Str() == "b", e.Str() == "B":
 			d.top -= page
-		case e.Rune() == 's', e.Rune() == 'S':
+		case e.Str() == "s", e.Str() == "S":
 			d.view.summary, d.top = !d.view.summary, 0
 		case e.Key() == tcell.KeyDown:
 			d.top++
@@ -196,7 +194,7 @@ func (d *display) handle(e tcell.Event, refresh chan<- struct{}) bool {
 			d.top--
 		case e.Key() == tcell.KeyHome:
 			d.top = 0
-		case e.Key() == tcell.KeyCtrlL, e.Rune() == 'r', e.Rune() == 'R':
+		case e.Key() == tcell.KeyCtrlL, e.Str() == "r", e.Str() == "R":
 			d.screen.Sync()
 			select {
 			case refresh <- struct{}{}:

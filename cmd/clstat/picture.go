@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
+	"github.com/gdamore/tcell/v3/color"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
@@ -121,9 +122,9 @@ func (p palette) of(severity api.Severity, style tcell.Style) tcell.Style {
 	}
 	switch severity {
 	case api.SeverityError:
-		return style.Foreground(tcell.ColorRed)
+		return style.Foreground(color.Red)
 	case api.SeverityWarning, api.SeverityUnknown:
-		return style.Foreground(tcell.ColorOlive)
+		return style.Foreground(color.Olive)
 	}
 	return style
 }

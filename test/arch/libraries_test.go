@@ -34,7 +34,7 @@ var importers = map[string][]string{
 	"mvdan.cc/sh/v3":                      {"pkg/platform/shellscript"},
 	"github.com/go-crypt/x":               {"pkg/tools/cli/cspoc"},
 	"github.com/docker/go-units":          {"pkg/tools/cli/cspoc", "pkg/tools/cli/define"},
-	"github.com/gdamore/tcell/v2":         {"cmd/clstat", "pkg/tools/smit"}, // a monitor and a menu; they share no screen code
+	"github.com/gdamore/tcell/v3":         {"cmd/clstat", "pkg/tools/smit", "test/fake/screen"}, // a monitor and a menu; they share no screen code
 	"github.com/coreos/go-systemd/v22":    {"cmd/clstrmgrd", "cmd/cldeadman"},
 	"golang.org/x/net":                    {"pkg/platform/ping"},
 	"golang.org/x/text":                   {"pkg/tools/importer"},

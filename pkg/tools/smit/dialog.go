@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/manual"
 )
@@ -260,7 +260,7 @@ func (d *dialog) edit(k key) {
 		d.cursor = 0
 	case tcell.KeyEnd, tcell.KeyCtrlE:
 		d.cursor = len(v)
-	case tcell.KeyBackspace, tcell.KeyBackspace2:
+	case tcell.KeyBackspace:
 		if d.cursor > 0 {
 			d.cursor--
 			v = slices.Delete(v, d.cursor, d.cursor+1)

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 	"golang.org/x/term"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
@@ -40,7 +41,7 @@ func Main(ctx context.Context, m session.Menus) int {
 	if err != nil {
 		return fail("clsmit cannot use this terminal: %v", err)
 	}
-	s, err := tcell.NewTerminfoScreenFromTty(tty)
+	s, err := tcell.NewTerminfoScreenFromTty(tty, tcell.OptNegotiation(false)) // a serial console may never answer questions about its features
 	if err == nil {
 		err = s.Init()
 	}
@@ -82,11 +83,6 @@ func run(ctx context.Context, s tcell.Screen, m session.Menus) {
 	ctx, cancel := context.WithCancel(ctx)
 	u := &ui{ctx: ctx, menus: m, screen: s, posted: make(chan func()), esc: time.NewTimer(time.Hour)}
 	defer u.esc.Stop()
-	keys, quit := make(chan tcell.Event), make(chan struct{})
-	var listening sync.WaitGroup
-	listening.Go(func() { s.ChannelEvents(keys, quit) })
-	defer listening.Wait()
-	defer close(quit)
 	defer u.work.Wait()
 	defer cancel()
 	u.esc.Stop()
@@ -100,7 +96,7 @@ func run(ctx context.Context, s tcell.Screen, m session.Menus) {
 			f()
 		case <-u.esc.C:
 			u.press(key{code: tcell.KeyF3})
-		case e, ok := <-keys:
+		case e, ok := <-s.EventQ():
 			if !ok {
 				return
 			}
@@ -148,7 +144,11 @@ func (u *ui) handle(e tcell.Event) {
 		u.done = true
 	case *tcell.EventKey:
 		waited := u.esc.Stop()
-		k := key{code: e.Key(), r: e.Rune()}
+		k := key{code: e.Key()}
+		k.r, _ = utf8.DecodeRuneInString(e.Str())
+		if k.code == tcell.KeyRune && e.Modifiers() == tcell.ModCtrl { // such as Ctrl-], which is no text
+			return
+		}
 		if both := tcell.ModAlt | tcell.ModCtrl; e.Modifiers()&both == both { // Esc and Enter arrived together: going back must not confirm anything
 			k = key{code: tcell.KeyF3}
 		}

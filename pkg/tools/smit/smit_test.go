@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/manual"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/test/fake/screen"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -51,7 +52,7 @@ func c1() api.Status {
 // A terminal is a simulated terminal that shows the menus. It saves each screen, because only the drawing goroutine may
 // read the simulation.
 type terminal struct {
-	tcell.SimulationScreen
+	*screen.Screen
 	t       *testing.T
 	backend *servertest.Backend
 	home    string
@@ -64,7 +65,7 @@ type terminal struct {
 
 func open(t *testing.T, cols, rows int, path ...string) *terminal {
 	t.Helper()
-	x := &terminal{SimulationScreen: tcell.NewSimulationScreen("UTF-8"), t: t, backend: servertest.New(c1()), home: t.TempDir(),
+	x := &terminal{Screen: screen.New(t, cols, rows), t: t, backend: servertest.New(c1()), home: t.TempDir(),
 		ended: make(chan struct{}), news: make(chan struct{}, 1)}
 	x.backend.SetYAML(definition)
 	s, err := apiserver.New(apiserver.Config{Backend: x.backend, Log: slog.New(slog.DiscardHandler)})
@@ -78,10 +79,6 @@ func open(t *testing.T, cols, rows int, path ...string) *terminal {
 	}
 	served := make(chan error, 1)
 	go func() { served <- s.ServeLocal(l) }()
-	if err := x.Init(); err != nil {
-		t.Fatal(err)
-	}
-	x.SetSize(cols, rows)
 	ctx, cancel := context.WithCancel(t.Context())
 	env := session.Env{Name: "clmgr", LogDir: t.TempDir(), Location: time.UTC, Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{},
 		Getenv: func(n string) string { return map[string]string{"HOME": x.home, "HOLDFAST_SOCKET": socket}[n] }}
@@ -92,7 +89,6 @@ func open(t *testing.T, cols, rows int, path ...string) *terminal {
 	t.Cleanup(func() {
 		cancel()
 		<-x.ended
-		x.Fini()
 		s.Close()
 		<-served
 	})
@@ -100,18 +96,9 @@ func open(t *testing.T, cols, rows int, path ...string) *terminal {
 }
 
 func (x *terminal) Show() {
-	x.SimulationScreen.Show()
-	cells, cols, rows := x.GetContents()
-	var b strings.Builder
-	for y := range rows {
-		line := ""
-		for _, c := range cells[y*cols : (y+1)*cols] {
-			line += string(c.Runes)
-		}
-		b.WriteString(strings.TrimRight(line, " ") + "\n")
-	}
+	x.Screen.Show()
 	x.mu.Lock()
-	x.drawn = b.String()
+	x.drawn = strings.Join(x.Lines(), "\n") + "\n"
 	x.mu.Unlock()
 	select {
 	case x.news <- struct{}{}:
@@ -147,13 +134,13 @@ func (x *terminal) until(want ...string) string {
 
 func (x *terminal) press(keys ...tcell.Key) {
 	for _, k := range keys {
-		x.InjectKey(k, 0, tcell.ModNone)
+		x.Press(k, "", tcell.ModNone)
 	}
 }
 
 func (x *terminal) write(text string) {
 	for _, r := range text {
-		x.InjectKey(tcell.KeyRune, r, tcell.ModNone)
+		x.Press(tcell.KeyRune, string(r), tcell.ModNone)
 	}
 }
 
@@ -336,7 +323,7 @@ func TestRemovalRequiresConfirmation(t *testing.T) {
 	x.until("Remove a Resource Group", "[rg1")
 	x.press(tcell.KeyEnter)
 	x.until("ARE YOU SURE?")
-	x.InjectKey(tcell.KeyRune, 'm', tcell.ModAlt|tcell.ModCtrl) // Esc and Enter together, as on a slow line
+	x.Press(tcell.KeyRune, "m", tcell.ModAlt|tcell.ModCtrl) // Esc and Enter together, as on a slow line
 	x.until("Remove a Resource Group", "[rg1 ")
 	if text, _ := x.backend.YAML(); !strings.Contains(text, "rg1") {
 		t.Error("it is gone without a yes")
@@ -388,7 +375,7 @@ func TestStopWaiting(t *testing.T) {
 func TestEscape(t *testing.T) {
 	x := open(t, 80, 24, "resource_group")
 	x.until("Resource Groups", "Add a Resource Group")
-	x.InjectKey(tcell.KeyRune, '1', tcell.ModAlt)
+	x.Press(tcell.KeyRune, "1", tcell.ModAlt)
 	x.until("HELP", "clsmit add resource_group")
 	x.press(tcell.KeyEscape)
 	x.write("3")
@@ -406,9 +393,7 @@ func TestEscape(t *testing.T) {
 func TestMenusExitWhenTerminalCloses(t *testing.T) {
 	x := open(t, 80, 24)
 	x.until("Holdfast")
-	if err := x.PostEvent(tcell.NewEventError(io.EOF)); err != nil {
-		t.Fatal(err)
-	}
+	x.EventQ() <- tcell.NewEventError(io.EOF)
 	select {
 	case <-x.ended:
 	case <-time.After(20 * time.Second):
@@ -419,11 +404,7 @@ func TestMenusExitWhenTerminalCloses(t *testing.T) {
 // TestAnySize opens every menu and dialog on windows that are too small, and draws them.
 func TestAnySize(t *testing.T) {
 	for _, size := range [][2]int{{1, 1}, {10, 3}, {40, 10}, {80, 24}, {200, 80}} {
-		s := tcell.NewSimulationScreen("UTF-8")
-		if err := s.Init(); err != nil {
-			t.Fatal(err)
-		}
-		s.SetSize(size[0], size[1])
+		s := screen.New(t, size[0], size[1])
 		p := &painter{s, size[0], size[1]}
 		for i := range menus {
 			newMenuView(&menus[i]).draw(p)
@@ -442,7 +423,6 @@ func TestAnySize(t *testing.T) {
 		(&textView{title: "HELP", lines: []string{strings.Repeat("word ", 500)}}).draw(p)
 		(&sureView{text: strings.Repeat("word ", 500)}).draw(p)
 		(&status{lines: make([]string, 100)}).draw(p)
-		s.Fini()
 	}
 }
 

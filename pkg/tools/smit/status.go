@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
+	"github.com/gdamore/tcell/v3"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
@@ -227,7 +227,7 @@ func (v *status) typePattern(k key) {
 		v.hit = v.first - 1 // a match on the first line counts
 		v.next()
 		return
-	case tcell.KeyBackspace, tcell.KeyBackspace2:
+	case tcell.KeyBackspace:
 		r = r[:max(0, len(r)-1)]
 	case tcell.KeyRune:
 		r = append(r, k.r)
