@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -83,8 +84,8 @@ func (a *attempt) run(test func(testing.TB)) {
 		test(a)
 	}()
 	<-done
-	for i := len(a.cleanups) - 1; i >= 0; i-- {
-		a.cleanups[i]()
+	for _, v := range slices.Backward(a.cleanups) {
+		v()
 	}
 }
 

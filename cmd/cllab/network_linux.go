@@ -59,7 +59,7 @@ func newFabric(cfg *lab.Config, forks *thread) (*fabric, error) {
 
 func addBridge(name string) error {
 	snooping := false
-	br := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: name}, MulticastSnooping: &snooping}
+	br := &netlink.Bridge{Name: name, MulticastSnooping: &snooping}
 	if err := netlink.LinkAdd(br); err != nil {
 		return fmt.Errorf("add bridge %s (is the kernel built with CONFIG_BRIDGE, or the module bridge loaded?): %w", name, err)
 	}
@@ -155,8 +155,8 @@ func interfaceName(k int) string { return lab.InterfaceName(k) }
 // addCable makes a veth pair: port here, on the bridge, and name with the hardware address in the namespace peer.
 func addCable(port, name string, peer any, mac net.HardwareAddr, bridge string) error {
 	v := &netlink.Veth{
-		LinkAttrs: netlink.LinkAttrs{Name: port, TxQLen: 1000},
-		PeerName:  name, PeerHardwareAddr: mac, PeerNamespace: peer,
+		Name: port, TxQLen: 1000,
+		PeerName: name, PeerHardwareAddr: mac, PeerNamespace: peer,
 	}
 	if err := netlink.LinkAdd(v); err != nil {
 		return fmt.Errorf("add the cable %s (is the kernel built with CONFIG_VETH, or the module veth loaded?): %w", port, err)

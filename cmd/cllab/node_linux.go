@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +13,7 @@ import (
 	"sync"
 	"syscall"
 	"time"
+	"uuid"
 
 	"golang.org/x/sys/unix"
 
@@ -203,7 +202,7 @@ func (n *node) prepareDirectories() (bootID string, err error) {
 	if err := emptyDirectory(run, func(name string) bool { return onAIX(n.sup.cfg) && !ofTheLab(name) }); err != nil {
 		return "", fmt.Errorf("empty the run directory of %s: %w", n.name, err)
 	}
-	bootID = newBootID()
+	bootID = uuid.NewV4().String()
 	if err := os.WriteFile(filepath.Join(run, "boot_id"), []byte(bootID+"\n"), 0o444); err != nil {
 		return "", fmt.Errorf("write the boot id of %s: %w", n.name, err)
 	}
@@ -233,14 +232,6 @@ func emptyDirectory(dir string, keep func(name string) bool) error {
 		}
 	}
 	return nil
-}
-
-func newBootID() string {
-	b := make([]byte, 16)
-	_, _ = rand.Read(b) // does not fail
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	h := hex.EncodeToString(b)
-	return strings.Join([]string{h[:8], h[8:12], h[12:16], h[16:20], h[20:]}, "-")
 }
 
 // fork starts the node's init in namespaces of its own. It waits there for its orders.

@@ -164,7 +164,7 @@ func (m *bareMachine) playAIX() (lines []string) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		m.t.Fatal(err)
 	}
-	for _, name := range strings.Fields("ps id ifconfig entstat arp mount umount fsck fuser lsvg lspv varyonvg varyoffvg importvg chvg lsfs lsdev lsattr getconf lssrc startsrc stopsrc") {
+	for name := range strings.FieldsSeq("ps id ifconfig entstat arp mount umount fsck fuser lsvg lspv varyonvg varyoffvg importvg chvg lsfs lsdev lsattr getconf lssrc startsrc stopsrc") {
 		m.script(name, "exit 0")
 	}
 	m.script("who", "echo '   .        system boot Nov 14 09:01'")

@@ -57,7 +57,7 @@ func runGlass(args []string, stderr io.Writer) int {
 	defer log.flush(flushLimit)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer stop()
-	o := daemon.GlassOptions{Options: daemon.Options{Node: node, NodeFile: *file, Version: buildinfo.Version(version), Logger: log.Logger}, Group: *group, File: *definition,
+	o := daemon.GlassOptions{Node: node, NodeFile: *file, Version: buildinfo.Version(version), Logger: log.Logger, Group: *group, File: *definition,
 		Confirm: *confirm, Out: os.Stdout, By: operator()}
 	if *terminal {
 		o.Ask = os.Stdin

@@ -49,7 +49,7 @@ func newGlassBench(t *testing.T, definition string) *glassBench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.o = GlassOptions{Options: Options{Node: node, Version: "test", Logger: testLog(), Clock: testClock{}, BootID: "boot1", Executors: b.world.Registry("n1")},
+	b.o = GlassOptions{Node: node, Version: "test", Logger: testLog(), Clock: testClock{}, BootID: "boot1", Executors: b.world.Registry("n1"),
 		Group: "g", Out: &b.out, By: "root", dial: func(context.Context, string) error { return errors.New("no route to host") }}
 	if definition != "" {
 		d, err := config.DecodeCluster("test", []byte(definition))

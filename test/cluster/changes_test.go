@@ -469,7 +469,7 @@ func (c *changeClient) edit(stage bool) {
 func (c *changeClient) ended(op changeOp, call time.Time, r api.Reply, end string) {
 	c.h.count(op.kind + " " + end)
 	if end != "none" && end != "refused" { // reported as not done; the reads detect it if that is false
-		c.h.add(c.id, op, call, changeAnswer{end: end, defined: defined{version: r.DefinitionVersion}})
+		c.h.add(c.id, op, call, changeAnswer{end: end, version: r.DefinitionVersion})
 	}
 }
 

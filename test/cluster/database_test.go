@@ -225,7 +225,7 @@ var (
 )
 
 func (p *process) replicator(kind executor.Kind) *replicator {
-	return &replicator{hand: hand{p: p}, kind: kind, db: p.m.r.db, node: p.m.name, cluster: &p.door}
+	return &replicator{p: p, kind: kind, db: p.m.r.db, node: p.m.name, cluster: &p.door}
 }
 
 // change calls f with this machine's server, unless the process has ended.

@@ -102,7 +102,7 @@ func play(t *testing.T, st story) (res result) {
 			defects: map[int][]fact{}, rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
 			handStarts: map[string]time.Time{},
 			backups:    map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
-			result: result{excused: map[string]bool{}, followed: map[string]bool{}}}
+			excused: map[string]bool{}, followed: map[string]bool{}}
 		done := make(chan struct{})
 		go func() { // a fatal error ends only this goroutine
 			defer close(done)

@@ -190,8 +190,8 @@ func TestShortPagesStayShort(t *testing.T) {
 // keysOf returns the keys that a cluster file can have for a type.
 func keysOf(t reflect.Type) []string {
 	var keys []string
-	for i := range t.NumField() {
-		if key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); t.Field(i).IsExported() {
+	for field := range t.Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); field.IsExported() {
 			keys = append(keys, key)
 		}
 	}

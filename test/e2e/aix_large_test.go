@@ -215,7 +215,7 @@ func (w *aixWorld) idlesWithoutListings() {
 
 func TestLargeAIXClusterMovesAndCrashes(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}, monitored: true})
+	w := beginLargeAIX(t, largeSetup{fence: true, monitored: true})
 	w.servesLarge("node1")
 	w.checkShows("node1", "All is well")
 	w.precede("ps", `case "$1" in ax* | -e* | -A*) echo "$(date +%T) $(hostname) $*" >>/shared/listings ;; esac`)
@@ -241,7 +241,7 @@ func TestLargeAIXClusterMovesAndCrashes(t *testing.T) {
 
 func TestNFSServerOnAIXIsStartedAndRepairedInPlace(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	serves := func() string {
 		if said := w.emulated("node1", "lssrc", "-g", "nfs"); strings.Count(said, " active") != 2 {
 			return said
@@ -262,7 +262,7 @@ func TestNFSServerOnAIXIsStartedAndRepairedInPlace(t *testing.T) {
 
 func TestLargeAIXClusterLosesAnArray(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	application := w.emulated("node1", "lssrc", "-s", "app")
 	w.arrays(func(s *fake.Shared) { s.FailArray(arrayB) })
 	w.checkShowsOfAll("node2", "is missing on node node1")
@@ -290,7 +290,7 @@ func TestLargeAIXClusterLosesAnArray(t *testing.T) {
 // Each node reaches one array. The second must not go on with the half that has missed the first one's writes.
 func TestLargeAIXClusterRefusesTheOldHalf(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	w.whole()
 	w.arrays(func(s *fake.Shared) { s.FailArray(arrayB, "node1"); s.FailArray(arrayA, "node2") })
 	w.checkShowsOfAll("node2", "is missing on node node1")
@@ -304,7 +304,7 @@ func TestLargeAIXClusterRefusesTheOldHalf(t *testing.T) {
 
 func TestLargeAIXClusterWatchesEachFileSystem(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	types := func(line string) { w.must("node1", "/bin/sh", "-ec", "PATH=/shared/aix/bin:$PATH; "+line) }
 	application, lost := w.emulated("node1", "lssrc", "-s", "app"), largePoints()[29]
 	types("mklv -y newlv -t jfs2 logvg 64M; crfs -v jfs2 -d newlv -m /app/new -A no; mkdir /app/new; mount /app/new; umount " + lost)
@@ -339,7 +339,7 @@ func TestLargeAIXClusterRunsOnWithoutAnUnusedFileSystem(t *testing.T) {
 	long(t)
 	for name, need := range map[string]string{"written": "echo >/app/db/n6/data/log/archive/stray", "stopped": "stopsrc -s app"} {
 		t.Run(name, func(t *testing.T) {
-			w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}, monitored: true})
+			w := beginLargeAIX(t, largeSetup{fence: true, monitored: true})
 			types := func(line string) { w.must("node1", "/bin/sh", "-ec", "PATH=/shared/aix/bin:$PATH; "+line) }
 			w.servesLarge("node1")
 			w.whole()
@@ -366,7 +366,7 @@ func TestLargeAIXClusterRunsOnWithoutAnUnusedFileSystem(t *testing.T) {
 
 func TestLargeAIXClusterWarnsWhileLsvgFails(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	w.checkShows("node2", "All is well")
 	application := w.emulated("node1", "lssrc", "-s", "app")
 	w.precede("lsvg", `[ ! -e /var/lib/holdfast/broken ] || { echo "lsvg: out of memory" >&2; exit 1; }`)

@@ -14,7 +14,7 @@ import (
 func beginServerLoss(t *testing.T, settings string) *aixWorld {
 	t.Helper()
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true, profile: "default", settings: settings},
+	w := beginLargeAIX(t, largeSetup{fence: true, profile: "default", settings: settings,
 		furnish: func(x *fake.World, _ int) {
 			for _, d := range x.Shared.Disks {
 				d.Policy = "PR_exclusive"

@@ -18,7 +18,7 @@ func largeChannel() map[string]*fake.Channel {
 
 func TestLargeAIXClusterLosesItsAdapters(t *testing.T) {
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true}})
+	w := beginLargeAIX(t, largeSetup{fence: true})
 	w.whole()
 	w.storage("node2", func(x *fake.World) { x.ODM.Channels["ent0"].Backup.PollUplink = false })
 	r := w.run("node1", "clmgr", "verify", "cluster")

@@ -71,7 +71,7 @@ func TestCallsOfPowerHAsAnsibleModules(t *testing.T) {
 	}
 	w.clmgr("node2", "join", "cluster", "TOKEN="+regexp.MustCompile(`holdfast-join-[\w.-]+`).FindString(part("create")))
 	w.clmgr("node1", "add", "fence_device", "power", "AGENT="+program("fence_cllab"), "NODES=node1,node2", "TIMEOUT=10")
-	for _, name := range strings.Fields("build unmanage volumes again facts format again collect facts rooms facts") {
+	for name := range strings.FieldsSeq("build unmanage volumes again facts format again collect facts rooms facts") {
 		part(name)
 	}
 	w.judgeStorage()

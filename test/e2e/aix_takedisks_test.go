@@ -16,7 +16,7 @@ const spareDisk = "00f6f42a8bd9eaff"
 func beginTakingDisks(t *testing.T) *aixWorld {
 	t.Helper()
 	long(t)
-	w := beginLargeAIX(t, largeSetup{setup: setup{fence: true, profile: "default"},
+	w := beginLargeAIX(t, largeSetup{fence: true, profile: "default",
 		furnish: func(x *fake.World, index int) {
 			x.Shared.Disks[spareDisk], x.ODM.Disks["hdisk9"], x.ODM.Key = &fake.Disk{}, spareDisk, uint64(0xa1+index)
 			for _, d := range x.Shared.Disks {

@@ -230,7 +230,7 @@ func wait(order string) int {
 		pgclient.Run(context.Background(), address, name, os.Stdout) // until it is killed
 	}
 	var all sync.WaitGroup
-	for _, word := range strings.Fields(order) {
+	for word := range strings.FieldsSeq(order) {
 		address, number, _ := strings.Cut(word, "*")
 		n, err := strconv.Atoi(number)
 		if err != nil {

@@ -84,8 +84,8 @@ func (w *world) failover(victim string, break_ func()) run {
 	var o lab.Outage
 	w.await("the client's outage is known", func() string {
 		events := w.probe.Events()
-		for i := len(events) - 1; i >= 0; i-- {
-			if x := events[i].Outage; x != nil && x.Before.Node == victim && x.After.Node == next {
+		for _, event := range slices.Backward(events) {
+			if x := event.Outage; x != nil && x.Before.Node == victim && x.After.Node == next {
 				o = *x
 				return ""
 			}
@@ -112,7 +112,7 @@ func (w *world) phase(name, not string) time.Duration {
 		if err != nil {
 			continue
 		}
-		for _, line := range strings.Split(r.Stdout, "\n") {
+		for line := range strings.SplitSeq(r.Stdout, "\n") {
 			if v, ok := strings.CutPrefix(line, fmt.Sprintf("holdfast_transition_duration_seconds_sum{phase=%q} ", name)); ok {
 				x, _ := strconv.ParseFloat(strings.TrimSpace(v), 64)
 				sum += x

@@ -20,7 +20,7 @@ const service6 = "fd77:1::100"
 func (w *world) interfaceOf(node, address string) string {
 	w.t.Helper()
 	var on []string
-	for _, line := range strings.Split(w.run(node, "ip", "-o", "address", "show").Stdout, "\n") {
+	for line := range strings.SplitSeq(w.run(node, "ip", "-o", "address", "show").Stdout, "\n") {
 		f := strings.Fields(line)
 		if len(f) > 3 && strings.HasPrefix(f[3], address+"/") {
 			on = append(on, f[1])
@@ -58,7 +58,7 @@ func (w *world) source(node, to string) string {
 	w.t.Helper()
 	const script = `exec 3<>/dev/tcp/$0/6191 || exit; s=$(readlink /proc/$$/fd/3); echo "mine ${s//[^0-9]/}"; cat /proc/net/tcp`
 	mine, from := "", ""
-	for _, line := range strings.Split(w.run(node, "bash", "-c", script, to).Stdout, "\n") {
+	for line := range strings.SplitSeq(w.run(node, "bash", "-c", script, to).Stdout, "\n") {
 		f := strings.Fields(line) // sl local:port remote:port ... inode at 9
 		if len(f) == 2 && f[0] == "mine" {
 			mine = f[1]

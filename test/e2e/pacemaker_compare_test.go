@@ -71,7 +71,7 @@ func TestBesidePacemaker(t *testing.T) {
 	if *rounds == 0 {
 		t.Skip("a measurement: make compare-pacemaker")
 	}
-	c := &pairComparison{comparison: comparison{effects: map[[2]string][]effect{}}, lost: map[string]int{}}
+	c := &pairComparison{effects: map[[2]string][]effect{}, lost: map[string]int{}}
 	before := loadAverage()
 	var costs []benchCost
 	for range *rounds {

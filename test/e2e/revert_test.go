@@ -74,7 +74,7 @@ const maxRenewals = 3
 
 func beginReverts(t *testing.T, seed uint64, s setup) *revertRun {
 	s.profile = "default" // a short lease, so that the reverted members have the time to start the group
-	r := &revertRun{faultRun: &faultRun{standbyLab: standbyLab{world: begin(t, s)}, dice: rand.New(rand.NewPCG(seed, 0))},
+	r := &revertRun{faultRun: &faultRun{world: begin(t, s), dice: rand.New(rand.NewPCG(seed, 0))},
 		follows: map[change]change{}, knows: map[string]change{}, snapshots: map[string]machineSnapshot{}}
 	r.whole()
 	r.online(group)

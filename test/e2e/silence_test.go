@@ -76,7 +76,7 @@ func (w *world) silences() map[string]int {
 		script := fmt.Sprintf(`exec 3<>/dev/tcp/10.77.1.%d/6193 && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && cat <&3`, i+1)
 		r, err := w.Lab.Run(w.ctx(), lab.ClientNode, "timeout", "5", "bash", "-c", script)
 		check(w.t, err)
-		for _, line := range strings.Split(r.Stdout, "\n") {
+		for line := range strings.SplitSeq(r.Stdout, "\n") {
 			rest, ok := strings.CutPrefix(line, `holdfast_silence_duration_seconds_bucket{le="`)
 			if limit, count, found := strings.Cut(rest, `"} `); ok && found {
 				n, err := strconv.Atoi(strings.TrimSpace(count))

@@ -119,7 +119,6 @@ func (s *Stats) missing() []string {
 	var out []string
 	forms := reflect.TypeFor[state.Command]()
 	for f := range forms.Fields() {
-		f := f
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.Type.Kind() == reflect.Pointer && s.Commands[name] == 0 && !slices.Contains(notModelled, name) {
 			out = append(out, "command "+name)
 		}

@@ -75,8 +75,8 @@ type hit struct {
 
 // add notes a finding with the check's own severity.
 func (h *hits) add(node, object, format string, args ...any) *hit {
-	h.list = append(h.list, hit{Finding: api.Finding{Check: h.check.ID, Title: h.check.Title, Severity: h.check.Severity, Node: node, Object: object,
-		Saw: fmt.Sprintf(format, args...), Why: h.check.Why, Fix: h.check.Fix}})
+	h.list = append(h.list, hit{Check: h.check.ID, Title: h.check.Title, Severity: h.check.Severity, Node: node, Object: object,
+		Saw: fmt.Sprintf(format, args...), Why: h.check.Why, Fix: h.check.Fix})
 	return &h.list[len(h.list)-1]
 }
 

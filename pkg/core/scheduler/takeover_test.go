@@ -158,7 +158,7 @@ func TestExplainPromisesNoTakeoverThatNeedsAnOperator(t *testing.T) {
 // While check warned of a standby's key, explain said that the standby had everything.
 func TestExplainNamesWarningAboutStandby(t *testing.T) {
 	s := pair()
-	s.Concerns = concern.Board{{Node: "n2", Concern: concern.Concern{Code: "standby_differs", Group: "db", What: "the key is open"}}}
+	s.Concerns = concern.Board{{Node: "n2", Code: "standby_differs", Group: "db", What: "the key is open"}}
 	if v := Explain(s, "db", start).Nodes[1]; !v.Can || !strings.Contains(v.Reason, "the key is open") || strings.Contains(v.Reason, "everything") {
 		t.Errorf("%+v", v)
 	}

@@ -208,7 +208,7 @@ func (cs *Changes) begin(view *state.State, name string, plan reconfig.Plan, cha
 			w.Stop()
 		}
 		j.run(executor.WithGeneration(ctx, j.target.Generation))
-		cs.groups.done(Finished{Done: resources.Done{Group: name, Generation: j.target.Generation, Job: resources.JobChange, Status: executor.Running},
+		cs.groups.done(Finished{Group: name, Generation: j.target.Generation, Job: resources.JobChange, Status: executor.Running,
 			change: &changeEnd{j, changes}})
 	})
 }

@@ -83,7 +83,7 @@ func (gs *Groups) BeginRestart(view *state.State, group string) {
 		}
 		gs.restartApps(ctx, t, apps, end)
 		end.say(gs.Name(), runs)
-		gs.done(Finished{Done: resources.Done{Group: group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, restarted: end})
+		gs.done(Finished{Group: group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running, restarted: end})
 	})
 }
 

@@ -294,7 +294,7 @@ func (l *Losses) beginRestore(view *state.State, name, record string, list []Fin
 		if ctx.Err() == nil {
 			l.found.finish(restored{record: record, generation: t.Generation, anew: anew, err: err})
 		}
-		l.groups.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}, rewatch: anew})
+		l.groups.done(Finished{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running, rewatch: anew})
 		l.found.Wake(kindsOf(list)...)
 	})
 }

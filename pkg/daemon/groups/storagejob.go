@@ -87,7 +87,7 @@ func (gs *Groups) gotStorageJob(j StorageJob) {
 		if ctx.Err() != nil && res.State == api.RemoteFailed {
 			res.Detail = "it was interrupted, because its time ran out or the group had to leave. Repeat the command to finish it: " + res.Detail
 		}
-		gs.done(Finished{Done: resources.Done{Group: j.Group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running}})
+		gs.done(Finished{Group: j.Group, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running})
 		j.answer <- res
 	})
 }

@@ -100,7 +100,7 @@ func (gs *Groups) beginSwap(view *state.State, name string, g *Group, now lease.
 			})
 		}
 		wg.Wait()
-		gs.done(Finished{Done: resources.Done{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running},
+		gs.done(Finished{Group: name, Generation: t.Generation, Job: resources.JobChange, Status: executor.Running,
 			stuck: slices.DeleteFunc(stuck, func(s string) bool { return s == "" })})
 	})
 }

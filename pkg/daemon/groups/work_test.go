@@ -243,7 +243,7 @@ func TestSwapFromFailedInterfaceIsRetried(t *testing.T) {
 		m.needs.Networks = downNetwork{lost}
 		g := m.Get("rg")
 		g.Known.Started, g.SwapSince = 7, 0
-		m.finishWork(Finished{Done: resources.Done{Group: "rg", Generation: 7, Job: resources.JobChange, Status: executor.Running}, stuck: []string{"net"}})
+		m.finishWork(Finished{Group: "rg", Generation: 7, Job: resources.JobChange, Status: executor.Running, stuck: []string{"net"}})
 		if again := g.SwapSince != 0; again == lost {
 			t.Errorf("lost: %v, tried again: %v", lost, again)
 		}

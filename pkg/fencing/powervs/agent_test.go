@@ -65,7 +65,7 @@ func TestOnlyAnIdleShutOffInstanceIsOff(t *testing.T) {
 		c.Do(func(s *fake.State) { s.Status, s.Task, s.Health = status, task, health })
 		expect(t, c, want, "", "action=status", "#"+status+" "+task+" "+health)
 	}
-	for _, status := range strings.Fields("ACTIVE REBOOT SOFT_REBOOT HARD_REBOOT") {
+	for status := range strings.FieldsSeq("ACTIVE REBOOT SOFT_REBOOT HARD_REBOOT") {
 		check(status, "", "WARNING", exitDone)
 	}
 	for _, status := range append(strings.Fields(`BUILD DELETED ERROR MIGRATING PASSWORD PAUSED REBUILD RESCUE RESIZE REVERT_RESIZE
@@ -170,7 +170,7 @@ func TestFailureNeverCountsAsProof(t *testing.T) {
 
 func TestBadOptionsSendNothing(t *testing.T) {
 	c := fake.Start(t)
-	for _, name := range strings.Fields("action crn instance plug api-type region proxy api_url iam_url ca_file power_timeout delay") {
+	for name := range strings.FieldsSeq("action crn instance plug api-type region proxy api_url iam_url ca_file power_timeout delay") {
 		expect(t, c, 1, strings.ReplaceAll(name, "-", "_"), "action=validate-all", name+"="+fake.Key)
 	}
 	expect(t, c, 1, "token", "action=validate-all", "token=")

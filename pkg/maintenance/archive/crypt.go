@@ -23,7 +23,7 @@ func encrypt(w io.Writer, recipients []string) (io.WriteCloser, error) {
 	if len(recipients) == 0 {
 		return plain{w}, nil
 	}
-	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n")))
+	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n"))) //nolint:staticcheck // stored definitions have X25519 keys
 	if err != nil {
 		return nil, errors.New("ENCRYPT has something that is not a public key of age")
 	}

@@ -27,7 +27,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-var system = catalog.About{Subject: catalog.Subject{Job: "system", Of: "node1"}, Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
+var system = catalog.About{Job: "system", Of: "node1", Run: "system@20260302T020000Z", Node: "node1", Root: "/"}
 
 func newStore(t testing.TB) *Store {
 	t.Helper()

@@ -36,7 +36,7 @@ func newKey(t testing.TB) *seal.Key {
 }
 
 func newIdentity(t testing.TB) (file string, recipients []string) {
-	id, err := age.GenerateX25519Identity()
+	id, err := age.GenerateX25519Identity() //nolint:staticcheck // as in stored definitions
 	must(t, err)
 	file = filepath.Join(t.TempDir(), "key")
 	write(t, file, id.String()+"\n")

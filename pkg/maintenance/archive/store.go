@@ -257,7 +257,7 @@ func (s *Store) images(subjects []catalog.Subject) ([]catalog.Image, error) {
 		for _, e := range entries {
 			name, partial := strings.CutSuffix(e.Name(), incomplete)
 			if number, err := strconv.ParseUint(name, 10, 64); err == nil && e.IsDir() {
-				found = append(found, catalog.Image{About: catalog.About{Subject: subject}, Number: number})
+				found = append(found, catalog.Image{Subject: subject, Number: number})
 				if partial {
 					found[len(found)-1].State = backup.Incomplete
 				}
@@ -286,9 +286,9 @@ func (s *Store) Find(r catalog.Ref) ([]catalog.Image, error) {
 	case errors.Is(err, catalog.ErrNoImage):
 		return nil, nil
 	case errors.Is(err, catalog.ErrDamaged):
-		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
+		i = catalog.Image{Subject: r.Subject, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
 	case err != nil:
-		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Unknown, Reason: err.Error()}
+		i = catalog.Image{Subject: r.Subject, Number: r.Number, State: backup.Unknown, Reason: err.Error()}
 	}
 	return []catalog.Image{i}, nil
 }
@@ -353,7 +353,7 @@ func (s *Store) Image(r catalog.Ref) (catalog.Image, error) {
 
 // partial describes an incomplete image, including how long it has been idle by the store's own clock.
 func (s *Store) partial(r catalog.Ref) catalog.Image {
-	i := catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Incomplete}
+	i := catalog.Image{Subject: r.Subject, Number: r.Number, State: backup.Incomplete}
 	unlock, used := s.at.lock(incompleteDir(r)+"/"+lockName, true)
 	unlock()
 	i.Used = used
@@ -408,7 +408,7 @@ func (s *Store) Accept(r catalog.Ref) (catalog.Image, error) {
 func (s *Store) Check(ctx context.Context, r catalog.Ref, o Options) (catalog.Image, error) {
 	i, err := s.Image(r)
 	if errors.Is(err, catalog.ErrDamaged) { // a broken record cannot be marked, and does not need to be
-		i = catalog.Image{About: catalog.About{Subject: r.Subject}, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
+		i = catalog.Image{Subject: r.Subject, Number: r.Number, State: backup.Damaged, Reason: err.Error()}
 	}
 	if err != nil {
 		return i, err

@@ -12,7 +12,7 @@ import (
 )
 
 func TestWholeAIXNodeUsesMksysb(t *testing.T) {
-	o, before := task{Backup: orders.Backup{AIX: true, State: "/var/lib"}}, rootExcludes
+	o, before := task{AIX: true, State: "/var/lib"}, rootExcludes
 	t.Cleanup(func() { rootExcludes = before })
 	rootExcludes = t.TempDir() + "/exclude.rootvg"
 	if _, err := o.origin(t.Context()); err == nil || !strings.Contains(err.Error(), "echo '^./var/lib/' >>") {
@@ -52,7 +52,7 @@ func TestRemoteAIXHostUsesMksysb(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := task{Backup: orders.Backup{Host: "db9", Compress: "zstd", About: catalog.About{Subject: catalog.Subject{Job: "others", Of: "db9"}}}}
+	o := task{Host: "db9", Compress: "zstd", About: catalog.About{Subject: catalog.Subject{Job: "others", Of: "db9"}}}
 	take := func(want string) {
 		t.Helper()
 		if err := o.take(t.Context(), s, nil, &orders.Report{}); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

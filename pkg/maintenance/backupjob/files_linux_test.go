@@ -179,7 +179,7 @@ func TestCommandOutputAndLeftoverChildrenAreReported(t *testing.T) {
 	program := t.TempDir() + "/backup"
 	run := func(script string) (r orders.Report, err error) {
 		need(t, os.WriteFile(program, []byte("#!/bin/sh\n"+script), 0o755))
-		err = (&task{Backup: orders.Backup{Do: "take", Command: program}}).run(t.Context(), nil, &r, nil)
+		err = (&task{Do: "take", Command: program}).run(t.Context(), nil, &r, nil)
 		return r, err
 	}
 	if _, err := run("echo no tape; exit 12"); err == nil || !strings.Contains(err.Error(), "12: \"no tape\"") {

@@ -42,7 +42,7 @@ func (b bench) do(o task) orders.Report {
 // take backs up the files of a node.
 func (b bench) take(node string, change func(*task)) orders.Report {
 	b.Helper()
-	o := task{Backup: orders.Backup{Do: "take", About: catalog.About{Subject: catalog.Subject{Job: "system", Of: node}, Node: node}, Files: []string{b.path("files")}, Compress: "gzip", Keep: 5}}
+	o := task{Do: "take", About: catalog.About{Subject: catalog.Subject{Job: "system", Of: node}, Node: node}, Files: []string{b.path("files")}, Compress: "gzip", Keep: 5}
 	if change != nil {
 		change(&o)
 	}
@@ -61,7 +61,7 @@ func (b bench) good(node string) orders.Report {
 // images lists the good images of a node.
 func (b bench) images(node string) (numbers []uint64) {
 	b.Helper()
-	for _, i := range b.do(task{Backup: orders.Backup{Do: "list"}}).Images {
+	for _, i := range b.do(task{Do: "list"}).Images {
 		if i.Of == node && i.State.Counts() {
 			numbers = append(numbers, i.Number)
 		}
@@ -85,7 +85,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 				b.Fatal(err)
 			}
 			tar := archive.Command{Path: "/bin/sh", Args: []string{"-c", "tar --create /bin/sh; exit 2"}}
-			if _, err = s.Take(b.Context(), catalog.About{Subject: catalog.Subject{Job: "system", Of: "db1"}, Node: "db1"}, tar, archive.Options{Compression: catalog.Gzip}); err != nil {
+			if _, err = s.Take(b.Context(), catalog.About{Job: "system", Of: "db1", Node: "db1"}, tar, archive.Options{Compression: catalog.Gzip}); err != nil {
 				return orders.Report{Error: err.Error()}
 			}
 			return orders.Report{}
@@ -139,7 +139,7 @@ func TestCommonBackupScriptMistakesAreAvoided(t *testing.T) {
 				}
 			}
 			b.write("files/a", "content", 0o600)
-			if r := b.do(task{Backup: orders.Backup{Do: "create"}}); r.Error != "" {
+			if r := b.do(task{Do: "create"}); r.Error != "" {
 				t.Fatal(r.Error)
 			}
 			b.good("db1")
@@ -172,7 +172,7 @@ func TestImageCorruptedInTransitIsRejected(t *testing.T) {
 			return err
 		},
 	} {
-		in, err := s.Begin(catalog.About{Subject: catalog.Subject{Job: "system", Of: "db1"}, Node: "db1", Begun: time.Now()}, archive.Options{Opaque: true})
+		in, err := s.Begin(catalog.About{Job: "system", Of: "db1", Node: "db1", Begun: time.Now()}, archive.Options{Opaque: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -75,8 +75,8 @@ func newSite(t *testing.T, keep int) *site {
 	s.real, err = archive.Create(t.Context(), dir+"/store", "c")
 	need(t, err)
 	s.store = &smallStore{s.real, dir + "/store", 1 << 40}
-	s.order = task{Backup: orders.Backup{State: t.TempDir(), Files: []string{s.data}, Compress: "none", Keep: keep,
-		About: catalog.About{Subject: catalog.Subject{Job: "db", Of: "n1"}}}}
+	s.order = task{State: t.TempDir(), Files: []string{s.data}, Compress: "none", Keep: keep,
+		About: catalog.About{Subject: catalog.Subject{Job: "db", Of: "n1"}}}
 	return s
 }
 

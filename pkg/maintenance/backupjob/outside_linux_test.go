@@ -43,29 +43,29 @@ func TestBackupOfRemoteHost(t *testing.T) {
 	write(t, files+"/b.tmp", "left out")
 	do := func(o task) orders.Report {
 		o.Report, o.Store, o.State, o.Owner = dir+"/report", store, "/proc", "c"
-		o.About, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "others", Of: "127.0.0.1"}, Node: "n1"}, "gzip", 2
+		o.About, o.Compress, o.Keep = catalog.About{Job: "others", Of: "127.0.0.1", Node: "n1"}, "gzip", 2
 		if err := work(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
 		return orders.ReadReport(o.Report)
 	}
 	use()
-	if r := do(task{Backup: orders.Backup{Do: "create"}}); r.Error != "" {
+	if r := do(task{Do: "create"}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
-	take := task{Backup: orders.Backup{Do: "take", Host: "127.0.0.1", Files: []string{files}, Exclude: []string{"*.tmp"}}}
+	take := task{Do: "take", Host: "127.0.0.1", Files: []string{files}, Exclude: []string{"*.tmp"}}
 	r := do(take)
 	if r.Error != "" || r.Files != 1 || r.Checked == 0 || r.Image.Root != "/" {
 		t.Fatalf("%+v", r)
 	}
 	to := t.TempDir()
-	if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}}); r.Error != "" {
+	if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
 	if text, err := os.ReadFile(to + files + "/a"); string(text) != "content" {
 		t.Errorf("%q %v", text, err)
 	}
-	whole := task{Backup: orders.Backup{Host: "127.0.0.1", About: catalog.About{Node: "n1"}}}
+	whole := task{Host: "127.0.0.1", About: catalog.About{Node: "n1"}}
 	if _, table, err := whole.ask(t.Context()); err != nil || !strings.Contains(table, " / ") {
 		t.Errorf("%q %v", table, err)
 	}

@@ -50,33 +50,33 @@ func TestReadVolumes(t *testing.T) {
 	}
 	do := func(o task) orders.Report {
 		o.Report, o.Store, o.State, o.Owner = dir+"/report", store, "/proc", "c"
-		o.About, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "data", Of: "datavg"}, Node: "n1"}, "gzip", 2
+		o.About, o.Compress, o.Keep = catalog.About{Job: "data", Of: "datavg", Node: "n1"}, "gzip", 2
 		if err := work(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
 		return orders.ReadReport(o.Report)
 	}
-	if r := do(task{Backup: orders.Backup{Do: "create"}}); r.Error != "" {
+	if r := do(task{Do: "create"}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
-	v := &orders.Volumes{Group: "datavg", Snapshot: executor.Snapshot{FileSystems: from}}
-	if r := do(task{Backup: orders.Backup{Do: "take", Volumes: v}}); !strings.Contains(r.Error, "the store "+store+" is in volume group datavg itself") || !r.Final {
+	v := &orders.Volumes{Group: "datavg", FileSystems: from}
+	if r := do(task{Do: "take", Volumes: v}); !strings.Contains(r.Error, "the store "+store+" is in volume group datavg itself") || !r.Final {
 		t.Errorf("a store in the volume group: %+v", r)
 	}
 	// From here on the store is a separate file system.
 	run("mount", "-t", "tmpfs", "store", store)
 	t.Cleanup(func() { run("umount", store) })
-	if r := do(task{Backup: orders.Backup{Do: "create"}}); r.Error != "" {
+	if r := do(task{Do: "create"}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
 	for _, c := range []struct{ live, outer, inner string }{{"", dir + "/db.image", dir + "/db-log.image"}, {"nothing is free", "live", ""}} {
 		v.Live = c.live
-		r := do(task{Backup: orders.Backup{Do: "take", Volumes: v}})
+		r := do(task{Do: "take", Volumes: v})
 		if r.Error != "" || r.Image == nil || r.Image.Root != "/" {
 			t.Fatalf("%q: %+v", c.live, r)
 		}
 		to := t.TempDir()
-		if r := do(task{Backup: orders.Backup{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}}); r.Error != "" {
+		if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}); r.Error != "" {
 			t.Fatal(r.Error)
 		}
 		for path, want := range map[string]string{"/db/file": c.outer, "/db/log/file": c.inner} {

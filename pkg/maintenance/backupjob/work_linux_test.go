@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 )
@@ -31,7 +30,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	// /proc is on a different file system from the test's files.
-	base := task{Backup: orders.Backup{Report: dir + "/report", State: "/proc", Address: stores.Address{Store: store, Owner: "c"}}}
+	base := task{Report: dir + "/report", State: "/proc", Store: store, Owner: "c"}
 	do := func(what string, change func(*task)) orders.Report {
 		o := base
 		o.Do = what
@@ -44,7 +43,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		return orders.ReadReport(o.Report)
 	}
 	conf := func(o *task) {
-		o.About, o.Files, o.Compress, o.Keep = catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1"}, []string{files}, "gzip", 2
+		o.About, o.Files, o.Compress, o.Keep = catalog.About{Job: "conf", Of: "n1", Node: "n1"}, []string{files}, "gzip", 2
 	}
 	if r := do("take", conf); !strings.Contains(r.Error, "not a store") || !r.Final {
 		t.Errorf("without a store: %+v", r)
@@ -132,7 +131,7 @@ func TestBackupExcludesStateAndStore(t *testing.T) {
 	if err := os.Symlink(dir, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
-	o := task{Backup: orders.Backup{Address: stores.Address{Store: dir + "/store"}, State: dir + "/state"}}
+	o := task{Store: dir + "/store", State: dir + "/state"}
 	for _, name := range []string{"store", "state/keys", "link/state", "link/store/conf"} {
 		o.Files = []string{dir + "/" + name}
 		if _, err := o.files(); !errors.Is(err, errFinal) {
@@ -156,7 +155,7 @@ func TestHungStoreAbortsOrder(t *testing.T) {
 	if err := syscall.Mkfifo(marker, 0o600); err != nil { // opening it blocks until there is a writer
 		t.Fatal(err)
 	}
-	if err := work(t.Context(), task{Backup: orders.Backup{Do: "list", Address: stores.Address{Store: dir}, Report: dir + "/report"}}); err != nil {
+	if err := work(t.Context(), task{Do: "list", Store: dir, Report: dir + "/report"}); err != nil {
 		t.Fatal(err)
 	}
 	if r := orders.ReadReport(dir + "/report"); !r.Done || !r.Final || !strings.Contains(r.Error, "has not answered") {

@@ -139,7 +139,7 @@ func (r *Run) faultOf(p *Part, g *Group) *fault {
 	}
 	for _, node := range g.Nodes {
 		if why, failed := g.Marks[node]; failed && r.updated(node) {
-			return &fault{group: g, Incident: Incident{Node: node, Why: why}, over: true}
+			return &fault{group: g, Node: node, Why: why, over: true}
 		}
 	}
 	return nil
@@ -203,7 +203,7 @@ func (r *Run) proveOrRetreat(p *Part, s *Seen, probation time.Duration, now time
 		}
 		relapsed := x.Is == NotYet && !p.Well.IsZero()
 		if (x.Is == NotAlive || relapsed) && r.answersFor(p, g, x.Node) {
-			r.retreatFrom(p, &fault{group: g, Incident: Incident{Node: x.Node, Why: x.Why}}, s, now)
+			r.retreatFrom(p, &fault{group: g, Node: x.Node, Why: x.Why}, s, now)
 			return false, Nothing
 		}
 		why = "group " + g.Name + " is not known to be healthy on node " + x.Node + ": " + x.Why

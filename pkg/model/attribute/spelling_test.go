@@ -18,8 +18,8 @@ func TestEveryClusterFileKeyHasAttribute(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i := range of.NumField() {
-			key, _, _ := strings.Cut(of.Field(i).Tag.Get("json"), ",")
+		for field := range of.Fields() {
+			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if a := c.Spelled(key); a == nil && !without[class+"."+key] {
 				t.Errorf("%s: the key %s has no attribute", class, key)
 			}
@@ -27,9 +27,9 @@ func TestEveryClusterFileKeyHasAttribute(t *testing.T) {
 	}
 	d := reflect.TypeFor[cluster.Definition]()
 	for _, c := range Classes() {
-		for i := range d.NumField() {
-			if key, _, _ := strings.Cut(d.Field(i).Tag.Get("json"), ","); key != "" && key == cluster.ListOf(c.Name) && c.Name != "dependency" {
-				keys(c.Name, d.Field(i).Type.Elem())
+		for field := range d.Fields() {
+			if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != "" && key == cluster.ListOf(c.Name) && c.Name != "dependency" {
+				keys(c.Name, field.Type.Elem())
 			}
 		}
 	}

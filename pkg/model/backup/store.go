@@ -56,9 +56,9 @@ func absolute(path string) bool {
 func CheckURL(text string) error {
 	scheme, rest, _ := strings.Cut(text, "://")
 	server, path, _ := strings.Cut(rest, "/")
-	user, host := "", server
-	if i := strings.LastIndexByte(server, '@'); i >= 0 {
-		user, host = server[:i], server[i+1:]
+	user, host, named := strings.CutLast(server, "@")
+	if !named {
+		user, host = "", server
 	}
 	if scheme == "sftp" && strings.Contains(user, ":") {
 		return errors.New("the URL of the store has a password: use a key instead")

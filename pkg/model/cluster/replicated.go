@@ -39,12 +39,12 @@ func (d *Definition) MirroredDisk(name string) *MirroredDisk {
 func (d *Definition) Replicated(g *ResourceGroup) *Replicated {
 	for _, name := range g.MirroredDisks {
 		if m := d.MirroredDisk(name); m != nil {
-			return &Replicated{Step: Step{Class: "mirrored_disk", Name: name}, Key: m.Key(), Synchronous: true}
+			return &Replicated{Class: "mirrored_disk", Name: name, Key: m.Key(), Synchronous: true}
 		}
 	}
 	for _, name := range g.Applications {
 		if a := d.ApplicationController(name); a != nil && a.Promotable {
-			return &Replicated{Step: Step{Class: "application_controller", Name: name}, Key: a.dataKey(), Synchronous: a.RepMode() == RepSync}
+			return &Replicated{Class: "application_controller", Name: name, Key: a.dataKey(), Synchronous: a.RepMode() == RepSync}
 		}
 	}
 	return nil

@@ -7,9 +7,9 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
+	"uuid"
 )
 
 // A Kind is a format of data that some caller decides by.
@@ -166,6 +166,4 @@ func (c *Content) parseSuperblock(head []byte, signatureAt int) {
 	c.Bytes = int64(min(size, 1<<62))
 }
 
-func formatUUID(b []byte) string {
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
-}
+func formatUUID(b []byte) string { return uuid.UUID(b).String() }

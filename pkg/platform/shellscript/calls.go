@@ -46,19 +46,32 @@ func Calls(text []byte) (calls []Call, skipped []int) {
 	return calls, skipped
 }
 
+const separators = " \t\n;&"
+
+// parseSome passes statements to f until the parser refuses one, and returns the text from there on.
+func parseSome(text []byte, f func(*syntax.Stmt)) (rest []byte, whole bool) {
+	var understood uint
+	for s, err := range syntax.NewParser(syntax.Variant(syntax.LangBash)).StmtsSeq(bytes.NewReader(text)) {
+		if err != nil {
+			return bytes.TrimLeft(text[min(understood, uint(len(text))):], separators), false
+		}
+		understood = s.End().Offset()
+		f(s)
+	}
+	return nil, true
+}
+
 // statements passes each statement to f, with the number of lines before the place where its own line numbers begin. It
 // returns the lines that the parser refuses.
 func statements(text []byte, f func(s *syntax.Stmt, linesBefore int)) (skipped []int) {
 	for before := 0; len(text) > 0; {
-		understood := 0
-		if len(skipped) < maxSkippedLines && syntax.NewParser(syntax.Variant(syntax.LangBash)).Stmts(bytes.NewReader(text), func(s *syntax.Stmt) bool {
-			understood = int(s.End().Offset()) //nolint:gosec // the text is short
-			f(s, before)
-			return true
-		}) == nil {
-			break
+		rest := bytes.TrimLeft(text, separators)
+		if len(skipped) < maxSkippedLines {
+			var whole bool
+			if rest, whole = parseSome(text, func(s *syntax.Stmt) { f(s, before) }); whole {
+				break
+			}
 		}
-		rest := bytes.TrimLeft(text[min(understood, len(text)):], " \t\n;&")
 		before += bytes.Count(text[:len(text)-len(rest)], []byte("\n")) + 1
 		skipped = append(skipped, before)
 		_, text, _ = bytes.Cut(rest, []byte("\n"))

@@ -89,17 +89,12 @@ type reader struct {
 // read goes on behind a line that the parser refuses, because it does not know all of the Korn shell's syntax.
 func (r *reader) read(text []byte) {
 	for range maxSkipped {
-		var understood int
-		err := syntax.NewParser(syntax.Variant(syntax.LangBash)).Stmts(bytes.NewReader(text), func(s *syntax.Stmt) bool {
-			understood = int(s.End().Offset()) //nolint:gosec // the text is short
-			syntax.Walk(s, r.visit)
-			return true
-		})
-		if err == nil {
+		refused, whole := parseSome(text, func(s *syntax.Stmt) { syntax.Walk(s, r.visit) })
+		if whole {
 			return
 		}
 		r.Partly = true
-		_, rest, more := bytes.Cut(bytes.TrimLeft(text[min(understood, len(text)):], " \t\n;&"), []byte("\n"))
+		_, rest, more := bytes.Cut(refused, []byte("\n"))
 		if text = rest; !more {
 			return
 		}
@@ -173,7 +168,7 @@ func (r *reader) statement(s *syntax.Stmt) {
 	var input string
 	for _, x := range s.Redirs {
 		switch x.Op {
-		case syntax.RdrOut, syntax.AppOut, syntax.ClbOut, syntax.RdrAll, syntax.AppAll:
+		case syntax.RdrOut, syntax.AppOut, syntax.RdrClob, syntax.RdrAll, syntax.AppAll:
 			if path := r.word(x.Word); filepath.IsAbs(path) && !strings.Contains(filepath.Dir(path), "$") {
 				if note(&r.Writes, filepath.Clean(path)); r.user != "" && len(r.WritesAs) < maxNamed {
 					r.WritesAs[filepath.Clean(path)] = r.user

@@ -103,7 +103,7 @@ func parseID(q question, text string) (answer, error) {
 	}
 	id, err1 := strconv.Atoi(m[1])
 	group, err2 := strconv.Atoi(m[2])
-	return answer{Account: Account{Name: q.Key, ID: id, Group: group}}, errors.Join(err1, err2)
+	return answer{Name: q.Key, ID: id, Group: group}, errors.Join(err1, err2)
 }
 
 // parseList reads lsuser and lsgroup. They take ALL and lists with commas too, so only the very name counts.
@@ -115,7 +115,7 @@ func parseList(q question, text string) (answer, error) {
 	for _, m := range lines {
 		if q.Asks == forName && m[2] == q.Key || q.Asks != forName && m[1] == q.Key {
 			id, err := strconv.Atoi(m[2])
-			return answer{Account: Account{Name: m[1], ID: id}}, err
+			return answer{Name: m[1], ID: id}, err
 		}
 	}
 	return answer{}, ErrNotFound

@@ -39,7 +39,7 @@ func (s *standIn) ask(ctx context.Context, q question) (answer, error) {
 	case s.state.Load() == up && q.Asks == forGroups:
 		return answer{Groups: []int{7000}}, nil
 	case s.state.Load() == up && q.Key == "appadm":
-		return answer{Account: Account{Name: q.Key, ID: 5001 + int(s.id.Load())}}, nil
+		return answer{Name: q.Key, ID: 5001 + int(s.id.Load())}, nil
 	}
 	return answer{}, ErrNotFound
 }

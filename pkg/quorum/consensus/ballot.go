@@ -110,7 +110,7 @@ func (n *Node) openEra(term uint64) {
 // raiseTerm makes this server a follower in a later term, without a vote. Raft has no call for that. It takes the term
 // of any candidate, and refuses this one for its empty log.
 func (t *transport) raiseTerm(term uint64) bool {
-	req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term, LeadershipTransfer: true}
+	req := &raft.RequestVoteRequest{ProtocolVersion: raft.ProtocolVersionMax, Term: term, LeadershipTransfer: true}
 	return t.put(raft.RPC{Command: req, RespChan: make(chan raft.RPCResponse, 1)}, nil)
 }
 

@@ -30,10 +30,17 @@ func TestCheckRefusesAllThatBoltRefuses(t *testing.T) {
 	must(t, s.Close())
 	file, err := os.ReadFile(path)
 	must(t, err)
+	// The daemon's files have no list of free pages, so bbolt checks them against an empty one.
+	for at := 2 * pageSize; at < used; at += pageSize {
+		if binary.NativeEndian.Uint16(file[at+8:]) == freelistPage {
+			binary.NativeEndian.PutUint16(file[at+10:], 0)
+		}
+	}
+	must(t, os.WriteFile(path, file, 0o600))
 
 	refused := 0
 	for at := 2 * pageSize; at < used; at++ {
-		// Values and padding are no part of the structure, and the daemon's files have no list of free pages.
+		// Values, padding and that list are no part of the structure.
 		free := binary.NativeEndian.Uint16(file[at/pageSize*pageSize+8:]) == freelistPage
 		if free || file[at] == 0xff || bytes.Equal(file[at-32:at+1], make([]byte, 33)) {
 			continue

@@ -611,7 +611,7 @@ func TestHurryIsRefusedOnNonVoter(t *testing.T) {
 		}
 		// Nor at another server's request, which raft itself would obey.
 		var resp raft.TimeoutNowResponse
-		req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+		req := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
 		if err := c.server("a").node.trans.TimeoutNow("d", "d", req, &resp); err == nil {
 			t.Error("a non-voter obeyed")
 		}

@@ -87,7 +87,7 @@ func (n *Node) wouldWin(term uint64) bool {
 			continue
 		}
 		go func() { // like raft's own requests, it ends with the transport or with its timeout
-			req := raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
+			req := raft.RequestPreVoteRequest{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self,
 				Term: term, LastLogIndex: lastIndex, LastLogTerm: lastTerm}
 			var resp raft.RequestPreVoteResponse
 			granted <- n.trans.RequestPreVote(raft.ServerID(id), raft.ServerAddress(id), &req, &resp) == nil && resp.Granted

@@ -101,7 +101,7 @@ func (x *notices) message() *raft.AppendEntriesRequest {
 	x.mu.Unlock()
 	self := []byte(x.lead.node.cfg.ID)
 	return &raft.AppendEntriesRequest{
-		RPCHeader:         raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
+		ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self,
 		Term:              x.lead.Term,
 		Leader:            self, //nolint:staticcheck // servers of raft 1.3 and older read no other field
 		PrevLogEntry:      index,

@@ -164,7 +164,7 @@ func takeAsHeartbeat(n *Node, req ConfirmRequest) {
 		return
 	}
 	leader := []byte(req.Leader)
-	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: leader, Addr: leader}, Term: req.Term}
+	beat := &raft.AppendEntriesRequest{ProtocolVersion: raft.ProtocolVersionMax, ID: leader, Addr: leader, Term: req.Term}
 	n.spawn(func() {
 		n.trans.put(raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)}, time.After(offerTime))
 	})

@@ -101,7 +101,7 @@ func (n *Node) answerForRaft(rpc raft.RPC) bool {
 		n.terms.outlived(req.Term)
 	}
 	self := []byte(n.cfg.ID)
-	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
+	rpc.Respond(&raft.AppendEntriesResponse{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self,
 		Term: max(term, req.Term), LastLog: r.LastIndex(), Success: req.Term >= term}, nil)
 	return true
 }

@@ -35,7 +35,7 @@ func TestA11NewTermHeartbeatGoesThroughMainLoop(t *testing.T) {
 		}()
 		beat := func(term uint64) {
 			t.Helper()
-			req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("a")}, Term: term}
+			req := &raft.AppendEntriesRequest{Addr: []byte("a"), Term: term}
 			must(t, from.AppendEntries("b", "b", req, &raft.AppendEntriesResponse{}))
 		}
 		beat(5)

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"sync"
 	"sync/atomic"
+	"uuid"
 )
 
 // GossipKeySize is the size of the gossip key in bytes (AES-256).
@@ -121,12 +122,11 @@ func NewRaftID(node string) string {
 	return node + "-" + hex.EncodeToString(b[:])
 }
 
-// newUUID makes a cluster's random UUID. Its version, 8, tells package state that the cluster has the newer defaults.
+// newUUID makes a cluster's random UUID. The last release leaves bad links only if it has version 8.
 func newUUID() string {
-	var b [16]byte
-	rand.Read(b[:])
-	b[6], b[8] = b[6]&0x0f|0x80, b[8]&0x3f|0x80 // the last release leaves bad links only if the id has version 8
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+	id := uuid.NewV4()
+	id[6] = id[6]&0x0f | 0x80
+	return id.String()
 }
 
 var (

@@ -71,9 +71,9 @@ func TestRenewedFileIsChecked(t *testing.T) {
 		}
 		return b
 	}
-	half := bytes.Index(good, []byte("-----BEGIN PRIVATE"))
-	for want, text := range map[string][]byte{"empty or damaged": nil, "not PEM": good[:half], "names node n1": read(n1), "another CA": read(other),
-		"does not belong to the certificate": append(bytes.Clone(good[:half]), read(n1)[bytes.Index(read(n1), []byte("-----BEGIN PRIVATE")):]...)} {
+	before, _, _ := bytes.Cut(good, []byte("-----BEGIN PRIVATE"))
+	for want, text := range map[string][]byte{"empty or damaged": nil, "not PEM": before, "names node n1": read(n1), "another CA": read(other),
+		"does not belong to the certificate": append(bytes.Clone(before), read(n1)[bytes.Index(read(n1), []byte("-----BEGIN PRIVATE")):]...)} {
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync/atomic"
+	"uuid"
 )
 
 // BlockSize is the size of every block, and the alignment of every access, in bytes.
@@ -71,9 +72,7 @@ func (k kind) String() string {
 type UUID [16]byte
 
 // String returns the usual form.
-func (u UUID) String() string {
-	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
-}
+func (u UUID) String() string { return uuid.UUID(u).String() }
 
 // ParseUUID parses the usual form of 8-4-4-4-12 hexadecimal digits.
 func ParseUUID(s string) (UUID, error) {

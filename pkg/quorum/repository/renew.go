@@ -1,21 +1,17 @@
 package repository
 
 import (
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"uuid"
 )
 
 // A volume that has gone back is formatted anew, which makes it another voter. Its new id keeps the first half of the
 // old one and counts the renewals in its last two bytes, so a copy from before a renewal is known for what it is. The
 // bytes between are random, because no id may ever name two stores.
 
-func newUUID() (u UUID) {
-	rand.Read(u[:])
-	u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80
-	return u
-}
+func newUUID() UUID { return UUID(uuid.NewV4()) }
 
 func (u UUID) renewals() uint16 { return binary.BigEndian.Uint16(u[14:]) }
 

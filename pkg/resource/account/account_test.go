@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/test/fake"
 )
 
-func ptr[T any](v T) *T { return &v }
+//go:fix inline
+func ptr[T any](v T) *T { return new(v) }
 
 func newKeeper(t *testing.T) (*Keeper, *fake.Users) {
 	t.Helper()
@@ -30,7 +31,7 @@ func TestUserOnLinux(t *testing.T) {
 	k, u := newKeeper(t)
 	ctx := t.Context()
 	const hash = "$6$salt$hash"
-	c := Change{ID: 1005, Group: "bob", Groups: []string{"staff"}, Home: "/home/bob", Shell: "/bin/sh", Info: ptr("Bob; $(reboot)"), Hash: hash}
+	c := Change{ID: 1005, Group: "bob", Groups: []string{"staff"}, Home: "/home/bob", Shell: "/bin/sh", Info: new("Bob; $(reboot)"), Hash: hash}
 	if made, _, err := k.SetUser(ctx, "bob", c, 1005); err != nil || !made {
 		t.Fatal(made, err)
 	}
@@ -42,14 +43,14 @@ func TestUserOnLinux(t *testing.T) {
 	if made, changed, err := k.SetUser(ctx, "bob", c, 1005); made || len(changed) > 0 || err != nil || len(u.Calls) > 0 {
 		t.Errorf("a second time: %v %v %v %q", made, changed, err, u.Calls)
 	}
-	_, changed, err := k.SetUser(ctx, "bob", Change{Shell: "/bin/bash", Locked: ptr(true), Groups: []string{}}, 0)
+	_, changed, err := k.SetUser(ctx, "bob", Change{Shell: "/bin/bash", Locked: new(true), Groups: []string{}}, 0)
 	if err != nil || strings.Join(changed, "; ") != "GROUPS=none, not staff; SHELL=/bin/bash, not /bin/sh; LOCKED=yes, not no" {
 		t.Errorf("%q %v", changed, err)
 	}
 	if want := "usermod -G  -s /bin/bash -e 1 -- bob"; len(u.Calls) != 1 || u.Calls[0] != want {
 		t.Errorf("%q", u.Calls)
 	}
-	if _, _, err := k.SetUser(ctx, "bob", Change{Locked: ptr(false)}, 0); err != nil || strings.Contains(strings.Join(u.Calls, "|"), hash) {
+	if _, _, err := k.SetUser(ctx, "bob", Change{Locked: new(false)}, 0); err != nil || strings.Contains(strings.Join(u.Calls, "|"), hash) {
 		t.Errorf("%v %q", err, u.Calls)
 	}
 	if _, err := k.DeleteGroup(ctx, "bob"); err == nil || !strings.Contains(err.Error(), "primary group of user bob") {
@@ -128,7 +129,7 @@ func TestUserOnAIX(t *testing.T) {
 		t.Error(got)
 	}
 	now := *db.User("bob")
-	_ = k.do(t.Context(), k.sys.changeUser(now, Change{Groups: []string{"system"}, Locked: ptr(true), Hash: "{ssha512}x"}.On(now)))
+	_ = k.do(t.Context(), k.sys.changeUser(now, Change{Groups: []string{"system"}, Locked: new(true), Hash: "{ssha512}x"}.On(now)))
 	_ = k.do(t.Context(), k.sys.addUser(User{Name: "eve", ID: 1000, Group: "staff", Home: "/home/eve", Shell: "/usr/bin/ksh", Info: "a b"}))
 	_ = k.do(t.Context(), k.sys.deleteUser("eve"))
 	want := `chuser ["-R" "files" "groups=staff,system" "account_locked=true" "bob"] ` + `

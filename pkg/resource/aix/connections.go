@@ -53,11 +53,8 @@ func parseSockets(text string) (out []Connection, err error) {
 }
 
 func socketEnd(text string) (netip.AddrPort, bool) {
-	dot := strings.LastIndexByte(text, '.')
-	if dot < 0 {
-		return netip.AddrPort{}, false
-	}
-	addr, err := netip.ParseAddr(text[:dot])
-	port, err2 := strconv.ParseUint(text[dot+1:], 10, 16)
+	host, number, _ := strings.CutLast(text, ".")
+	addr, err := netip.ParseAddr(host)
+	port, err2 := strconv.ParseUint(number, 10, 16)
 	return netip.AddrPortFrom(addr.Unmap(), uint16(port)), err == nil && err2 == nil
 }

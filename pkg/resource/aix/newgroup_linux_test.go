@@ -26,7 +26,7 @@ func TestNewVolumeGroup(t *testing.T) {
 	}
 	a, b := ms[0].sys.VolumeGroups(), ms[1].sys.VolumeGroups()
 	r := executor.Resource{Kind: executor.KindVolumeGroup, Name: "newvg", Group: "rg", VolumeGroup: &executor.VolumeGroup{
-		VolumeGroup: cluster.VolumeGroup{Name: "newvg", PhysicalVolumes: free[:2], Mode: cluster.VolumeGroupExclusive}}}
+		Name: "newvg", PhysicalVolumes: free[:2], Mode: cluster.VolumeGroupExclusive}}
 	good := func(errs ...error) {
 		t.Helper()
 		if err := errors.Join(errs...); err != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
@@ -25,7 +24,7 @@ const (
 func (x *VolumeGroups) Try(ctx context.Context, step executor.TrialStep, disk, mark string) (string, error) {
 	const name = executor.TrialVolumeGroup
 	r := executor.Resource{Kind: executor.KindVolumeGroup, Name: name,
-		VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: name, PhysicalVolumes: []string{disk}}, Preempt: true}}
+		VolumeGroup: &executor.VolumeGroup{Name: name, PhysicalVolumes: []string{disk}, Preempt: true}}
 	if step == executor.TrialStop || step == executor.TrialDestroy {
 		// These clean up after any step, and so must leave all else alone.
 		if own, err := x.listsTrial(ctx, r, disk); err != nil || !own {

@@ -220,7 +220,7 @@ func ip(n int) executor.Resource {
 func vg(n int) executor.Resource {
 	name := fmt.Sprintf("vg%d", n)
 	return executor.Resource{Kind: executor.KindVolumeGroup, Name: name, Group: "rg", VolumeGroup: &executor.VolumeGroup{
-		VolumeGroup: cluster.VolumeGroup{Name: name, PhysicalVolumes: []string{pvid(2 * n), pvid(2*n + 1)}, Mode: cluster.VolumeGroupExclusive}}}
+		Name: name, PhysicalVolumes: []string{pvid(2 * n), pvid(2*n + 1)}, Mode: cluster.VolumeGroupExclusive}}
 }
 
 func (m *machine) fs(n int) executor.Resource {

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
@@ -15,7 +14,7 @@ func TestRequestsAreThoseOfDrbdsetup(t *testing.T) {
 		t.Skip("the samples are little-endian")
 	}
 	on := func(own, peer string) kernel {
-		return kernel{Mirror: &executor.Mirror{MirroredDisk: cluster.MirroredDisk{Name: "shop"}, Node: "a", Address: own, Peer: "b", PeerAddress: peer}}
+		return kernel{Mirror: &executor.Mirror{Name: "shop", Node: "a", Address: own, Peer: "b", PeerAddress: peer}}
 	}
 	const (
 		name    = "12000240686f6c64666173742d73686f70000000"

@@ -114,7 +114,7 @@ func (x *Mirrors) mirror(r executor.Resource) mirror {
 	if x.disks[r.Name] == nil {
 		x.disks[r.Name] = &memory{turn: make(chan struct{}, 1), heard: make(chan struct{}, 1)}
 	}
-	return mirror{kernel: kernel{Mirror: r.Mirror, host: x.host, scope: executor.ScopeOf(r)}, memory: x.disks[r.Name], group: r.Group,
+	return mirror{Mirror: r.Mirror, host: x.host, scope: executor.ScopeOf(r), memory: x.disks[r.Name], group: r.Group,
 		system: x.system, cluster: x.cluster, log: x.log.With("mirrored_disk", r.Name)}
 }
 

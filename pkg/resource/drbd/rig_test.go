@@ -49,7 +49,7 @@ func play(t *testing.T, story func(g *rig, a, b *node)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &rig{t: t, pair: fake.NewPair(t, "a", "b"), changed: make(chan struct{})}
 		g.facts = copies.Facts{Group: &cluster.ResourceGroup{Name: "rg", Nodes: []string{"a", "b"}},
-			Resource: &cluster.Replicated{Step: cluster.Step{Class: "mirrored_disk", Name: "shop"}}}
+			Resource: &cluster.Replicated{Class: "mirrored_disk", Name: "shop"}}
 		g.a, g.b = g.newNode(0, "10.0.0.1", "10.0.0.2"), g.newNode(1, "10.0.0.2", "10.0.0.1")
 		g.pair.OnConfirm = func(write int, lacking []*fake.Machine) {
 			g.mu.Lock()
@@ -82,7 +82,7 @@ func playMirrored(t *testing.T, story func(g *rig, a, b *node)) {
 func (g *rig) newNode(i int, address, peerAddress string) *node {
 	n := &node{Machine: g.pair.Machines[i], rig: g, end: func() {}}
 	n.r = executor.Resource{Kind: executor.KindMirroredDisk, Name: "shop", Group: "rg", Mirror: &executor.Mirror{Node: n.Name, Address: address,
-		Peer: g.pair.Machines[1-i].Name, PeerAddress: peerAddress, MirroredDisk: cluster.MirroredDisk{Name: "shop", Disk: n.Disk, Network: "link"}}}
+		Peer: g.pair.Machines[1-i].Name, PeerAddress: peerAddress, Name: "shop", Disk: n.Disk, Network: "link"}}
 	n.newDaemon()
 	return n
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
@@ -53,7 +52,7 @@ func kernelOf(t *testing.T, version string, run Runner) kernel {
 			t.Fatal(err)
 		}
 	}
-	return kernel{host: h, Mirror: &executor.Mirror{MirroredDisk: cluster.MirroredDisk{Name: "shop", Disk: "/dev/vg0/shop"},
+	return kernel{host: h, Mirror: &executor.Mirror{Name: "shop", Disk: "/dev/vg0/shop",
 		Node: "a", Address: "fd00::1", Peer: "b", PeerAddress: "fd00::2"}}
 }
 

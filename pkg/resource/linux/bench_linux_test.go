@@ -24,7 +24,7 @@ func BenchmarkAddress(b *testing.B) {
 	b.Cleanup(x.Close)
 	r := executor.Resource{Kind: executor.KindServiceIP, Name: "svc", IP: &executor.Address{Label: "svc", Address: "10.9.0.99", Prefix: 24,
 		Interface: "bench0"}}
-	check(b, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "bench0"}, PeerName: "bench1"}))
+	check(b, netlink.LinkAdd(&netlink.Veth{Name: "bench0", PeerName: "bench1"}))
 	for _, name := range []string{"bench1", "bench0"} {
 		link, err := netlink.LinkByName(name)
 		check(b, err)
@@ -73,7 +73,7 @@ func both(b *testing.B, x executor.Executor, list []executor.Resource) {
 
 // BenchmarkTwentyAddresses measures acquiring 20 addresses, including the probe for each.
 func BenchmarkTwentyAddresses(b *testing.B) {
-	check(b, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "twenty0"}, PeerName: "twenty1"}))
+	check(b, netlink.LinkAdd(&netlink.Veth{Name: "twenty0", PeerName: "twenty1"}))
 	for _, name := range []string{"twenty1", "twenty0"} {
 		check(b, netlink.LinkSetUp(must(netlink.LinkByName(name))))
 	}

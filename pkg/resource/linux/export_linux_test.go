@@ -174,7 +174,7 @@ func TestExportClients(t *testing.T) {
 		{"web", "web.example.com", ""}, {"www", "host7.example.com", ""}, {"web www", "web.example.com", "www"}, {"web", "10.1.1.1", "web"},
 		{"WEB", "web", ""}, {"10.1.1.1", "", "10.1.1.1"}, {"@admins", "@admins", ""}} {
 		var have []exportEntry
-		for _, s := range strings.Fields(c.shown) {
+		for s := range strings.FieldsSeq(c.shown) {
 			have = append(have, exportEntry{Client: s})
 		}
 		if got := strings.Join(missingClients(strings.Fields(c.want), have), " "); got != c.missing {

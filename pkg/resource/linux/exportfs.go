@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"uuid"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
@@ -62,7 +63,7 @@ func clientArg(client string) string {
 // that it depends on no device number or file system UUID.
 func fileSystemID(e *cluster.NFSExport) string {
 	h := sha256.Sum256([]byte("holdfast nfs_export\x00" + e.Name + "\x00" + e.Directory))
-	return fmt.Sprintf("%x-%x-%x-%x-%x", h[0:4], h[4:6], h[6:8], h[8:10], h[10:16])
+	return uuid.UUID(h[:16]).String()
 }
 
 // exportOptions lists the options with which the directory is exported.

@@ -59,11 +59,11 @@ func newPeer(t *testing.T) (*peer, *network) {
 	n := numbers.next
 	numbers.Unlock()
 	net := &network{n: n, names: []string{fmt.Sprintf("a%d", n), fmt.Sprintf("b%d", n)}}
-	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}
+	bridge := &netlink.Bridge{Name: "br0"}
 	check(t, h.LinkAdd(bridge))
 	check(t, h.LinkSetUp(bridge))
 	for i, name := range net.names {
-		check(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: name}, PeerName: "p" + name}))
+		check(t, netlink.LinkAdd(&netlink.Veth{Name: name, PeerName: "p" + name}))
 		far, err := netlink.LinkByName("p" + name)
 		check(t, err)
 		check(t, netlink.LinkSetNsFd(far, int(p.ns.Fd())))

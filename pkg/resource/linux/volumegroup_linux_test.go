@@ -90,7 +90,7 @@ func lvmName(i int) string { return []string{"vg", "vg-1", "vg-1-2", "data"}[i] 
 func lvmGroup(i int) executor.Resource {
 	name := lvmName(i)
 	return executor.Resource{Kind: executor.KindVolumeGroup, Name: name, Group: "rg", VolumeGroup: &executor.VolumeGroup{
-		VolumeGroup: cluster.VolumeGroup{Name: name, Mode: cluster.VolumeGroupExclusive}}}
+		Name: name, Mode: cluster.VolumeGroupExclusive}}
 }
 
 func (h *lvmHost) change(f func(w *fake.World)) {

@@ -230,7 +230,7 @@ func mostOverdue(all []*entry, now time.Time, n int) []*entry {
 func (c *Census) list(pid int) *entry {
 	e := c.entries[pid]
 	if e == nil {
-		e = &entry{process: process{pid: pid}, seen: c.readAt}
+		e = &entry{pid: pid, seen: c.readAt}
 		c.entries[pid] = e
 	}
 	e.listed = c.readAt

@@ -26,7 +26,7 @@ type typeWorld struct {
 }
 
 func newTypes(t *testing.T) typeWorld {
-	w := typeWorld{world: world{root: executortest.ScriptDir(t), run: executortest.Runner(t, "")}}
+	w := typeWorld{root: executortest.ScriptDir(t), run: executortest.Runner(t, "")}
 	w.types = filepath.Join(w.root, "types")
 	if err := os.CopyFS(w.types, os.DirFS(example)); err != nil {
 		t.Fatal(err)

@@ -56,11 +56,11 @@ func TestOverwriteHeedsTheHoldersLosses(t *testing.T) {
 func TestCopyIsCurrentOnlyAfterItsAudit(t *testing.T) {
 	a, running := newApp(t, &holder{}), pgserver.Sight{PID: 2}
 	for last, lacks := range map[*audited]bool{
-		{server: 1}: true,
-		{server: 2}: false,
-		{server: 2, Losses: pgserver.Losses{Files: []string{"base/5/9"}}}: true,
-		{server: 2, Losses: pgserver.Losses{WAL: "0000000000000003"}}:     true,
-		{server: 2, Losses: pgserver.Losses{Unreadable: "x.bak"}}:         false,
+		{server: 1}:                              true,
+		{server: 2}:                              false,
+		{server: 2, Files: []string{"base/5/9"}}: true,
+		{server: 2, WAL: "0000000000000003"}:     true,
+		{server: 2, Unreadable: "x.bak"}:         false,
 	} {
 		if a.audited.Store(last); a.lacks(running) != "" != lacks {
 			t.Errorf("%+v: %q", *last, a.lacks(running))

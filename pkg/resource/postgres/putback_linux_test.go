@@ -90,7 +90,7 @@ func TestOlderCopyIsKeptInsteadOfStarted(t *testing.T) {
 }
 
 func TestCopyOfAnotherLineageDoesNotPassForACurrentOne(t *testing.T) {
-	c := &viewer{recorder: recorder{values: map[[2]string]string{{"b", lineageAttribute}: "chosen"}}}
+	c := &viewer{values: map[[2]string]string{{"b", lineageAttribute}: "chosen"}}
 	c.view.Self, c.view.Copies = "a", &copies.Set{Current: []string{"a", "b"}, Primary: "b"}
 	a := newApp(t, c)
 	writeControl(t, a, 1, 100)
@@ -135,7 +135,7 @@ func TestLastWALFileOfAStandbyOutlivesARestore(t *testing.T) {
 }
 
 func TestOnlyAStandbyThatHasBootedCastsDoubt(t *testing.T) {
-	c := &viewer{recorder: recorder{values: map[[2]string]string{}}}
+	c := &viewer{values: map[[2]string]string{}}
 	c.view.Self, c.view.Holder, c.view.Online, c.view.Copies = "a", "b", true, &copies.Set{Current: []string{"a", "b"}, Primary: "b"}
 	a := newApp(t, c)
 	for receiver, want := range []string{"7", ""} {

@@ -21,7 +21,7 @@ func TestAddClient(t *testing.T) {
 		if n.Name == "broken" { // an answer that cannot be used
 			return api.ClientAccess{Name: n.Name, Role: n.Role}, nil
 		}
-		return api.ClientAccess{Reply: api.Reply{Refused: "client alice has a certificate"}}, nil
+		return api.ClientAccess{Refused: "client alice has a certificate"}, nil
 	}
 	taken := filepath.Join(dir, "taken")
 	if err := os.WriteFile(taken, []byte("mine"), 0o644); err != nil {

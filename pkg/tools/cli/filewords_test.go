@@ -59,8 +59,8 @@ func TestFileKeysAreAttributes(t *testing.T) {
 
 func fieldsOf(t reflect.Type) func(func(reflect.StructField) bool) {
 	return func(yield func(reflect.StructField) bool) {
-		for i := range t.NumField() {
-			if t.Field(i).IsExported() && !yield(t.Field(i)) {
+		for field := range t.Fields() {
+			if field.IsExported() && !yield(field) {
 				return
 			}
 		}

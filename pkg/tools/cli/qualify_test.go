@@ -21,7 +21,7 @@ func (l *lab) qualifies(change func(*api.NodeMeasures)) {
 			var out any = api.DeadmanReport{Node: node, Backend: "watchdog", Device: "/dev/watchdog", Connected: true, CanReset: true, Bound: 4.6}
 			if r.Test != nil && r.Test.Action == api.TestMeasure {
 				m := api.NodeMeasures{Node: node, Flush: api.Latency{Times: 20, Median: 0.002, Worst: 0.01}}
-				m.Links = []api.Link{{Network: "net1", To: "another", Latency: api.Latency{Times: 20, Median: 0.0002, Worst: 0.001}}}
+				m.Links = []api.Link{{Network: "net1", To: "another", Times: 20, Median: 0.0002, Worst: 0.001}}
 				if change != nil {
 					change(&m)
 				}

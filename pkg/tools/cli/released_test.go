@@ -77,7 +77,7 @@ func offers() []string {
 		}
 	}
 	for _, o := range grammar.OptionHelp {
-		for _, name := range strings.Split(o[0], ", ") {
+		for name := range strings.SplitSeq(o[0], ", ") {
 			say("option %s", name)
 		}
 	}

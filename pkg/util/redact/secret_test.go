@@ -17,7 +17,7 @@ func TestName(t *testing.T) {
 			"access_key AWS_SECRET_ACCESS_KEY apiKey api-key token community snmp_priv_passwd client_secret",
 		false: "ip login key passive use_cookies password_script token_file erlang_cookie_file public_key private_ip",
 	} {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			if Name(name) != want || want && !Mentioned("a "+name+"=b") {
 				t.Errorf("%s: secret is %v, want %v", name, Name(name), want)
 			}

@@ -85,7 +85,7 @@ func TestTableIsPartOfStateFormat(t *testing.T) {
 
 // The past does not change, so any recent database can serve as the reference.
 func TestTableAgreesWithSystemDatabase(t *testing.T) {
-	for _, name := range strings.Fields("Europe/Berlin Europe/Dublin America/New_York America/Santiago America/Nuuk Australia/Lord_Howe Asia/Kathmandu Africa/Casablanca Africa/Cairo UTC") {
+	for name := range strings.FieldsSeq("Europe/Berlin Europe/Dublin America/New_York America/Santiago America/Nuuk Australia/Lord_Howe Asia/Kathmandu Africa/Casablanca Africa/Cairo UTC") {
 		want, err := time.LoadLocation(name)
 		if err != nil {
 			t.Skip(err)

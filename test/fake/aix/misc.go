@@ -146,8 +146,8 @@ func errpt(c *call) int {
 	if f['a'] == "" && len(c.ODM.Errors) > 0 {
 		c.say("IDENTIFIER TIMESTAMP  T C RESOURCE_NAME  DESCRIPTION")
 	}
-	for i := len(c.ODM.Errors) - 1; i >= 0; i-- {
-		e := c.ODM.Errors[i]
+	for _, e := range slices.Backward(c.ODM.Errors) {
+
 		if f['j'] != "" && f['j'] != e.ID {
 			continue
 		}

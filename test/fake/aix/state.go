@@ -135,16 +135,16 @@ type Volume struct {
 
 // An ODM is the state that a node keeps across reboots.
 type ODM struct {
-	Disks       map[string]string      `json:"disks"` // hdisk -> PVID
-	Groups      map[string]*Known      `json:"groups"`
-	FileSystems map[string]*Stanza     `json:"file_systems,omitempty"` // /etc/filesystems, by mount point
-	Subsystems  map[string]*Subsystem  `json:"subsystems,omitempty"`
-	Inittab     []string               `json:"inittab,omitempty"`
-	Notify      []string               `json:"notify,omitempty"`
-	Aliases     map[string][]string    `json:"aliases,omitempty"`
-	Locks       map[string]*Lock       `json:"locks,omitempty"` // volume group -> lock in the ODM
-	Errors      []ErrorEntry           `json:"errors,omitempty"`
-	Attributes  map[string]interface{} `json:"attributes,omitempty"`
+	Disks       map[string]string     `json:"disks"` // hdisk -> PVID
+	Groups      map[string]*Known     `json:"groups"`
+	FileSystems map[string]*Stanza    `json:"file_systems,omitempty"` // /etc/filesystems, by mount point
+	Subsystems  map[string]*Subsystem `json:"subsystems,omitempty"`
+	Inittab     []string              `json:"inittab,omitempty"`
+	Notify      []string              `json:"notify,omitempty"`
+	Aliases     map[string][]string   `json:"aliases,omitempty"`
+	Locks       map[string]*Lock      `json:"locks,omitempty"` // volume group -> lock in the ODM
+	Errors      []ErrorEntry          `json:"errors,omitempty"`
+	Attributes  map[string]any        `json:"attributes,omitempty"`
 	// Channels has the EtherChannels by device. The one named ent0 carries the interface en0.
 	Channels map[string]*Channel `json:"channels,omitempty"`
 	// MigrationScript is the script registered with drmgr.

@@ -94,7 +94,7 @@ func (c *call) define(kind, name string, a map[string]string) int {
 			return c.no(62, `nim: unable to resolve the hostname "%s"`, strings.Fields(a["if1"])[1]) // the emulator's own wording
 		}
 		o := c.Add(name, "class", "machines", "type", kind)
-		for _, k := range strings.Fields("connect platform netboot_kernel if1 cable_type1 comments") {
+		for k := range strings.FieldsSeq("connect platform netboot_kernel if1 cable_type1 comments") {
 			if a[k] != "" {
 				o.Set(k, a[k])
 			}

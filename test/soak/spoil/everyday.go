@@ -30,7 +30,7 @@ type day struct {
 func liveEveryday(ctx context.Context, o options, services []*service) (err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	d := &day{cluster: cluster{site: site{ctx: ctx, name: "cluster", services: services}, options: o},
+	d := &day{ctx: ctx, name: "cluster", services: services, options: o,
 		holders: map[*service]*machines.Machine{}, chores: map[string]int{}}
 	defer func() { err = errors.Join(err, d.close()) }()
 	if err := d.build(); err != nil {

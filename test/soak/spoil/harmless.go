@@ -26,7 +26,7 @@ func harmlessChanges(dice *rand.Rand, s survey) []change {
 			script: listen(port, fmt.Sprintf("TCP4-LISTEN:%d", port))},
 		{damage: "unrelated port closed", object: fmt.Sprint(port),
 			script: filter("input", fmt.Sprintf("tcp dport %d drop", port))},
-		{damage: "logs rotated", object: v.name, services: one, script: script{do: v.rotate},
+		{damage: "logs rotated", object: v.name, services: one, do: v.rotate,
 			onHolder: script{do: v.rotate + "\n" + v.reopen}},
 		{damage: "reloaded", object: v.name, onHolder: script{do: v.reload}},
 		{damage: "moved", object: "all groups", move: true},

@@ -101,7 +101,7 @@ func (s *spoiler) rebuild(site *site, build func() error) bool {
 
 // runBench makes trial starts. The first bench makes the survey too.
 func (s *spoiler) runBench(number int, surveyed chan<- survey) {
-	b := &bench{site: site{ctx: s.open, name: fmt.Sprintf("bench %d", number), services: s.services}}
+	b := &bench{ctx: s.open, name: fmt.Sprintf("bench %d", number), services: s.services}
 	defer s.closeSite(&b.site)
 	if !s.rebuild(&b.site, b.build) {
 		return
@@ -172,7 +172,7 @@ func (s *spoiler) choose(tried <-chan job) {
 }
 
 func (s *spoiler) runCluster(number int) {
-	c := &cluster{site: site{ctx: s.ctx, name: fmt.Sprintf("cluster %d", number), services: s.services},
+	c := &cluster{ctx: s.ctx, name: fmt.Sprintf("cluster %d", number), services: s.services,
 		options: s.options}
 	defer s.closeSite(&c.site)
 	build := func() bool {

@@ -39,7 +39,7 @@ Warnings about real changes that break nothing: 1 of 2
 
 func TestGoal(t *testing.T) {
 	hit, miss := result{breaks: true, alarm: &alarm{}}, result{breaks: true}
-	wrong := result{round: round{change: change{harmless: true}}, alarm: &alarm{}}
+	wrong := result{change: change{harmless: true}, alarm: &alarm{}}
 	passes := func(hits int, other result) bool {
 		return (&tally{results: append(slices.Repeat([]result{hit}, hits), other)}).passed()
 	}

@@ -50,8 +50,8 @@ func sampleTree() tree {
 }
 
 func sampleSurvey() survey {
-	app := &service{name: "app", address: "a", port: 80, recipe: recipe{mountPoint: "/srv/data"}}
-	db := &service{name: "db", address: "b", port: 81, recipe: recipe{mountPoint: "/srv/db"}}
+	app := &service{name: "app", address: "a", port: 80, mountPoint: "/srv/data"}
+	db := &service{name: "db", address: "b", port: 81, mountPoint: "/srv/db"}
 	s := survey{services: []*service{app, db}, usages: []usage{
 		{service: app, users: []string{"www"}, units: []string{"/units/app.service"}, paths: strings.Fields(
 			"/lib/libc.so /lib/libz.so /usr/bin/start /etc/app/app.conf /proc/sys/limit /srv/data/table /tmp/socket")},

@@ -73,7 +73,7 @@ type life struct {
 // a comma.
 func watch(disks, report string) error {
 	var files []*os.File
-	for _, d := range strings.Split(disks, ",") {
+	for d := range strings.SplitSeq(disks, ",") {
 		f, err := os.Open(d)
 		if err != nil {
 			return err

@@ -51,7 +51,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	for _, f := range strings.Fields(string(line)) {
+	for f := range strings.FieldsSeq(string(line)) {
 		k, v, _ := strings.Cut(f, "=")
 		args[k] = v
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/platform/pkgdb"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 const key = "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
@@ -122,10 +121,10 @@ func (n *node) Closed(context.Context, string) (string, bool) {
 
 func shop() drift.Group {
 	return drift.Group{Storage: true, Devices: map[string]string{"/dev/data": "/data"}, Applications: []drift.Application{{Unit: true,
-		Makeup: executor.Makeup{Started: time.Now().Add(time.Hour), Written: []string{"/run/shop/pid"},
-			Settings: []string{"/etc/systemd/system/shop.service.d"},
-			Read: []string{"/etc/shop/shop.conf", "/etc/shop/conf.d", "/etc/shop/conf.d/a.conf", "/etc/ssl/shop.key", "/etc/ssl/openssl.cnf",
-				"/etc/hosts", "/usr/share/shop/words", "/data/table", "/net/home/file"}},
+		Started: time.Now().Add(time.Hour), Written: []string{"/run/shop/pid"},
+		Settings: []string{"/etc/systemd/system/shop.service.d"},
+		Read: []string{"/etc/shop/shop.conf", "/etc/shop/conf.d", "/etc/shop/conf.d/a.conf", "/etc/ssl/shop.key", "/etc/ssl/openssl.cnf",
+			"/etc/hosts", "/usr/share/shop/words", "/data/table", "/net/home/file"},
 		Running: drift.Running{Oldest: 1, Users: []uint32{shopUser}, Groups: []uint32{50}, Programs: []string{"/usr/bin/shop"}, Libraries: []string{"/usr/lib/libx.so.1.0"},
 			Written: []string{"/var/log/shop/log", "/data/table"}}}}}
 }

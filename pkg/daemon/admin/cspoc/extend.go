@@ -217,7 +217,7 @@ func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *group
 		if len(q.Make.Disks) > 0 {
 			name := q.Make.VolumeGroup
 			j.Fresh = &executor.Resource{Kind: executor.KindVolumeGroup, Name: name, Group: j.Group,
-				VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: name, Mode: cluster.VolumeGroupExclusive}}}
+				VolumeGroup: &executor.VolumeGroup{Name: name, Mode: cluster.VolumeGroupExclusive}}
 		}
 	case q.Destroy != nil:
 		j.Is, j.Work = volumes(q.Destroy.VolumeGroup), st.destroyFileSystem(def, q.Destroy)

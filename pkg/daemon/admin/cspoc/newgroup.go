@@ -47,7 +47,7 @@ type learnAnswer struct {
 
 func (q *learnGroup) resource() executor.Resource {
 	return executor.Resource{Kind: executor.KindVolumeGroup, Name: q.VolumeGroup, Group: q.Group, VolumeGroup: &executor.VolumeGroup{
-		VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup, PhysicalVolumes: q.Disks, MajorNumber: q.Major, Mode: cluster.VolumeGroupExclusive}}}
+		Name: q.VolumeGroup, PhysicalVolumes: q.Disks, MajorNumber: q.Major, Mode: cluster.VolumeGroupExclusive}}
 }
 
 // learnGroup handles the request on the importing node.

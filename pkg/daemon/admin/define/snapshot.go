@@ -120,7 +120,7 @@ func (defs *Definitions) localSnapshots() []api.Snapshot {
 }
 
 func (defs *Definitions) readLocal(name string) (api.SnapshotText, error) {
-	out := api.SnapshotText{Snapshot: api.Snapshot{Name: name, Auto: strings.HasPrefix(name, autoPrefix), Nodes: []string{defs.Name()}}}
+	out := api.SnapshotText{Name: name, Auto: strings.HasPrefix(name, autoPrefix), Nodes: []string{defs.Name()}}
 	file, err := defs.snapshotFile(name)
 	if err != nil {
 		return out, err

@@ -33,7 +33,7 @@ func TestChangeThatWouldLoseDataIsRefused(t *testing.T) {
 	} {
 		next := view.Definition.Clone()
 		c.edit(next)
-		open := concern.Board{{Node: "n1", Concern: concern.Concern{Code: c.open.Code, Group: "db"}}}
+		open := concern.Board{{Node: "n1", Code: c.open.Code, Group: "db"}}
 		logged, lookedAt := view, Needs{Look: func(context.Context, []concern.Step) concern.Board { return open }}
 		logged.Concerns = open
 		if _, err := (&Definitions{Member: own}).consent(t.Context(), &logged, next, false); (err != nil) != c.refused {
@@ -60,7 +60,7 @@ func TestChangeTellsOfWarningsAgainstItsMoves(t *testing.T) {
 	}
 	for warns, told := range map[string]bool{"n2": true, "n3": false} {
 		view := *own.View()
-		view.Concerns = concern.Board{{Node: warns, Concern: concern.Concern{Code: problem.StandbyDiffers.Code, Group: "db", What: "it differs"}}}
+		view.Concerns = concern.Board{{Node: warns, Code: problem.StandbyDiffers.Code, Group: "db", What: "it differs"}}
 		next := view.Definition.Clone()
 		next.Dependencies = []cluster.Dependency{{SameNode: []string{"a", "db"}}}
 		for _, strict := range []bool{false, true} {

@@ -49,7 +49,7 @@ func TestResourceErrorStandsUnlessItIsShown(t *testing.T) {
 	if stands("volume_group vg") {
 		t.Error("disks that a parent group may attach are an error")
 	}
-	view.Concerns = concern.Board{{Node: "n2", Concern: concern.Concern{Code: "table_differs", Object: "vg"}}}
+	view.Concerns = concern.Board{{Node: "n2", Code: "table_differs", Object: "vg"}}
 	if stands("file_systems_of vg") {
 		t.Error("the error is shown twice")
 	}

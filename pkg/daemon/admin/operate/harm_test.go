@@ -25,8 +25,8 @@ func TestGroupIsNotStoppedForUnreadyTarget(t *testing.T) {
 	view := &state.State{Definition: d, Nodes: map[string]*state.Node{"n1": up("n1"), "n2": up("n2")},
 		Groups: map[string]*state.Group{"web": {Name: "web", Phase: state.PhaseActive,
 			Instances: map[string]*state.Instance{"n1": {State: state.Online, Held: true, Incarnation: 1}}}}}
-	masked := concern.Board{{Node: "n2", Concern: concern.Concern{Group: "web", Blocks: true, What: "the unit is masked"}}}
-	enabled := concern.Board{{Node: "n2", Concern: concern.Concern{Group: "web", What: "the unit is enabled"}}}
+	masked := concern.Board{{Node: "n2", Group: "web", Blocks: true, What: "the unit is masked"}}
+	enabled := concern.Board{{Node: "n2", Group: "web", What: "the unit is enabled"}}
 	for _, c := range []struct {
 		request api.Request
 		refused bool

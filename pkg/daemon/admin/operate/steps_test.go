@@ -38,7 +38,7 @@ func runningOnN1() *state.State {
 }
 
 func warningOnN1(k *problem.Kind) concern.Board {
-	return concern.Board{{Node: "n1", Concern: concern.Concern{Code: k.Code, Group: "db", What: "a file is missing"}}}
+	return concern.Board{{Node: "n1", Code: k.Code, Group: "db", What: "a file is missing"}}
 }
 
 // A restart of a PostgreSQL that lacked WAL left it down for good, although a checkpoint would have mended it.

@@ -10,10 +10,10 @@ import (
 
 func TestConcernsBecomeProblems(t *testing.T) {
 	got := problems([]concern.Raised{
-		{Concern: concern.Concern{Code: "backup_overdue", What: "the backup is overdue"}},
-		{Concern: concern.Concern{Code: "not_ready", What: "the unit is missing", Critical: true}, Node: "n2"},
-		{Concern: concern.Concern{Code: "deadman_gone", What: "n1 cannot start groups"}, Node: "n1", Source: OwnTroubles},
-		{Concern: concern.Concern{Code: "deadman_gone", What: "n2 cannot start groups"}, Node: "n2", Source: OwnTroubles},
+		{Code: "backup_overdue", What: "the backup is overdue"},
+		{Code: "not_ready", What: "the unit is missing", Critical: true, Node: "n2"},
+		{Code: "deadman_gone", What: "n1 cannot start groups", Node: "n1", Source: OwnTroubles},
+		{Code: "deadman_gone", What: "n2 cannot start groups", Node: "n2", Source: OwnTroubles},
 	}, "n1")
 	want := []api.Problem{
 		{Code: "backup_overdue", Severity: api.SeverityWarning, Class: "cluster", What: "the backup is overdue"},
@@ -26,7 +26,7 @@ func TestConcernsBecomeProblems(t *testing.T) {
 }
 
 func TestConcernWithoutGroupBlocksAllGroups(t *testing.T) {
-	why := concern.Board([]concern.Raised{{Concern: concern.Concern{Group: "db", Blocks: true, What: "no unit"}, Node: "n1"}, {Concern: concern.Concern{Blocks: true, What: "no deadman"}, Node: "n2"}}).Unready()
+	why := concern.Board([]concern.Raised{{Group: "db", Blocks: true, What: "no unit", Node: "n1"}, {Blocks: true, What: "no deadman", Node: "n2"}}).Unready()
 	if why("db", "n1") == "" || why("web", "n1") != "" || why("web", "n2") != "n2 is not ready: no deadman" {
 		t.Errorf("%q, %q, %q", why("db", "n1"), why("web", "n1"), why("web", "n2"))
 	}

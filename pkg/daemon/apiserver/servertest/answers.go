@@ -106,7 +106,7 @@ func (b *Backend) answers() []api.Answer {
 		}),
 		api.CallAddClient.By(func(_ context.Context, who api.Caller, n api.NewClient) (api.ClientAccess, error) {
 			if b.OnAddClient == nil {
-				return api.ClientAccess{Reply: api.Reply{Index: 1}, Name: n.Name, Role: n.Role, Cluster: "demo"}, nil
+				return api.ClientAccess{Index: 1, Name: n.Name, Role: n.Role, Cluster: "demo"}, nil
 			}
 			return b.OnAddClient(who, n)
 		}),

@@ -257,8 +257,8 @@ func (b *Backend) addSnapshot(_ context.Context, who api.Caller, s api.NewSnapsh
 	if s.YAML != "" {
 		yaml = s.YAML
 	}
-	b.kept[s.Name] = api.SnapshotText{YAML: yaml, Snapshot: api.Snapshot{Name: s.Name, Description: s.Description, Version: b.version, By: who.String(),
-		Nodes: []string{"node1", "node2"}}}
+	b.kept[s.Name] = api.SnapshotText{YAML: yaml, Name: s.Name, Description: s.Description, Version: b.version, By: who.String(),
+		Nodes: []string{"node1", "node2"}}
 	return api.SnapshotReply{Nodes: []string{"node1", "node2"}}, nil
 }
 

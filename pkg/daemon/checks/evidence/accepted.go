@@ -55,8 +55,8 @@ type lastRun struct {
 func pairOf(group, node string) string { return group + "/" + node }
 
 func newAcceptance(m *member.Member, dir string) *acceptance {
-	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, record: record{Accepted: map[string][]string{},
-		Starts: map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}}
+	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, Accepted: map[string][]string{},
+		Starts: map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}
 }
 
 // open reads the file. Its empty maps are left out, so decoding keeps those that exist.

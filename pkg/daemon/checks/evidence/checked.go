@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // A condition's command usually names the service that it checks: killall -0 haproxy, systemctl is-active nginx,
@@ -26,10 +25,10 @@ var (
 
 // standing returns the application that processes of these names make up on every node.
 func (e *Evidence) standing(names []string) drift.Application {
-	return drift.Application{Name: strings.Join(names, ","), Everywhere: true, Standing: names, Makeup: executor.Makeup{Processes: func() []int {
+	return drift.Application{Name: strings.Join(names, ","), Everywhere: true, Standing: names, Processes: func() []int {
 		pids, _ := e.needs.Census.PIDs(names, time.Now().Add(-time.Second)) // the condition itself reports an error
 		return pids
-	}}}
+	}}
 }
 
 // namedByCommands returns the programs that the commands of a group's conditions name, that listen at its service

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/platform/host"
-	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // The same typo is copied to the start script of both nodes, so no comparison finds it.
@@ -36,7 +35,7 @@ func TestUsersAreReadFromCommandLines(t *testing.T) {
 	e := &Evidence{needs: Needs{CommandLines: func(context.Context, int) ([]host.Process, error) {
 		return []host.Process{{PID: 1, User: "0"}, {PID: 2, User: "205"}, {PID: 3, User: "205"}, {PID: 4, User: "300"}}, nil
 	}}}
-	a := &drift.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{2, 3} }}}
+	a := &drift.Application{Processes: func() []int { return []int{2, 3} }}
 	if _, users := e.commandsOf(t.Context(), a); !slices.Equal(users, []uint32{205}) {
 		t.Error(users)
 	}
@@ -50,10 +49,10 @@ func TestSameServerOnStandbyIsFound(t *testing.T) {
 		}
 		table := []host.Process{line(1, "7", "/usr/bin/perl /u01/ordersd -p 80"), line(2, "7", "sleep 60"), line(3, "7", "tail -f /u01/log")}
 		e := &Evidence{Member: n2.Member, needs: Needs{CommandLines: func(context.Context, int) ([]host.Process, error) { return table, nil }}}
-		a := drift.Application{Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2, 3} }}}
+		a := drift.Application{Processes: func() []int { return []int{1, 2, 3} }}
 		a.Commands, _ = e.commandsOf(r.t.Context(), &a)
 		servers, _ := e.serversOf(&drift.Group{Applications: []drift.Application{a}})
-		s, w := &standby{Evidence: e}, &watched{answer: answer{Servers: servers}}
+		s, w := &standby{Evidence: e}, &watched{Servers: servers}
 		if found := s.twins(r.t.Context(), w); len(found) != 1 || found[0].Subject != "process /u01/ordersd" {
 			t.Errorf("the same processes: %v", found)
 		}
@@ -69,7 +68,7 @@ func TestSameServerOnStandbyIsFound(t *testing.T) {
 func TestServerThatAlsoRunsBesideApplicationIsNoTwin(t *testing.T) {
 	e := &Evidence{}
 	e.holder.commands.list = []host.Process{{PID: 1, Args: []string{"/u01/ordersd"}}, {PID: 2, Args: []string{"/u01/dsmcad"}}, {PID: 3, Args: []string{"/u01/dsmcad"}}}
-	a := drift.Application{Commands: []string{"/u01/ordersd"}, Makeup: executor.Makeup{Processes: func() []int { return []int{1, 2} }}}
+	a := drift.Application{Commands: []string{"/u01/ordersd"}, Processes: func() []int { return []int{1, 2} }}
 	if list, shared := e.serversOf(&drift.Group{Applications: []drift.Application{a}}); len(list) != 1 || list[0].Program != "/u01/ordersd" || len(shared) != 1 {
 		t.Error(list, shared)
 	}

@@ -68,7 +68,7 @@ func keyOf(r executor.Resource) string { return string(r.Kind) + " " + r.Name }
 func checkNode(ctx context.Context, q request, executors executor.Registry, running map[string]bool) report {
 	q.Definition = q.Definition.Clone()
 	c := &nodeCheck{request: q, executors: executors, settled: map[string]bool{},
-		report: report{Software: map[string]software{}, Disks: map[string]disk{}, Users: map[string]account{}, Answered: map[string]string{}}}
+		Software: map[string]software{}, Disks: map[string]disk{}, Users: map[string]account{}, Answered: map[string]string{}}
 	list, err := resources.Of(q.Definition, q.Definition.Group(q.Group), q.Node)
 	if err != nil {
 		c.block(err.Error(), "")

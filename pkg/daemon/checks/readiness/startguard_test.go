@@ -27,8 +27,8 @@ func (g *guard) GuardStarts(_ context.Context, list []executor.Guarded, _ string
 
 func TestOnlyTheEnabledUnitOfAManagedGroupIsGuarded(t *testing.T) {
 	unit := func(group, name string) item {
-		return item{Resource: executor.Resource{Kind: executor.KindSystemd, Group: group, Name: name,
-			App: &cluster.ApplicationController{Name: name, Agent: "systemd:" + name + ".service"}}}
+		return item{Kind: executor.KindSystemd, Group: group, Name: name,
+			App: &cluster.ApplicationController{Name: name, Agent: "systemd:" + name + ".service"}}
 	}
 	for name, c := range map[string]struct {
 		change func(*state.Group, *executor.Report)

@@ -80,10 +80,10 @@ func TestFallbackWaitsForANewLookAtTheData(t *testing.T) {
 		}
 		expect("no answer", time.Minute, "acquire") // web does not wait
 		for range 3 {                               // the warning never reaches the log
-			r.answers <- concern.Board{{Node: "n2", Concern: concern.Concern{Code: problem.StartLosesData.Code, Group: "db"}}}
+			r.answers <- concern.Board{{Node: "n2", Code: problem.StartLosesData.Code, Group: "db"}}
 			expect("a warning", time.Minute, "acquire")
 		}
-		r.answers <- concern.Board{{Node: "n1", Concern: concern.Concern{Code: problem.StandbyDiffers.Code, Group: "db", What: "it differs"}}}
+		r.answers <- concern.Board{{Node: "n1", Code: problem.StandbyDiffers.Code, Group: "db", What: "it differs"}}
 		expect("a warning of the home node", time.Minute, "acquire")
 		r.answers <- nil
 		expect("a look that found nothing", time.Second, "acquire", "release")

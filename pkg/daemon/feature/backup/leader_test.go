@@ -126,7 +126,7 @@ func TestScheduleRecoversFromClockSetAhead(t *testing.T) {
 		done := rules.Part{Of: "n1", Try: 1, State: rules.Success, Node: "n1", Begun: future, Ended: future}
 		run.Note(done)
 		r.nodes["n1"].tries.mu.Lock()
-		r.nodes["n1"].tries.list = []*try{{news: news{Part: done}, Key: run.ID + " n1 1", Job: "conf", Planned: future}}
+		r.nodes["n1"].tries.list = []*try{{Part: done, Key: run.ID + " n1 1", Job: "conf", Planned: future}}
 		r.nodes["n1"].tries.mu.Unlock()
 		r.seed("n1", &records{Runs: map[string]rules.Run{run.ID: run}, Told: map[string]bool{run.ID: true}, Since: map[string]beginning{"conf": {"0 * * * *", future}},
 			Good: map[string]good{"conf/n1": {At: future, Planned: future, Ended: future, Node: "n1"}}})
@@ -173,7 +173,7 @@ func TestDeletedImagesDoNotCount(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		r.startRun("n1")
 		time.Sleep(time.Minute)
-		about := catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: time.Now().Add(-24 * time.Hour)}
+		about := catalog.About{Job: "conf", Of: "n1", Node: "n1", Begun: time.Now().Add(-24 * time.Hour)}
 		r.with(func() {
 			r.images = []catalog.Image{{About: about, Number: 4, State: rules.Good, Written: time.Now().Add(-23 * time.Hour), Sum: catalog.Sum{Size: 77}}}
 		})
@@ -207,7 +207,7 @@ func TestOldImagesAreVerifiedAgain(t *testing.T) {
 		r.Found(definition("n1"))
 		image := func(number uint64, days int) catalog.Image {
 			then := time.Now().Add(-time.Duration(days) * 24 * time.Hour)
-			return catalog.Image{About: catalog.About{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Node: "n1", Begun: then}, Number: number, State: rules.Good, Written: then, Checked: then}
+			return catalog.Image{Job: "conf", Of: "n1", Node: "n1", Begun: then, Number: number, State: rules.Good, Written: then, Checked: then}
 		}
 		r.with(func() { r.images = []catalog.Image{image(1, 31), image(2, 40), image(3, 1)} })
 		r.with(func() { r.rotten = "conf/n1/2" })

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
@@ -62,7 +61,7 @@ func TestUnkillableProcessSuspendsItsStore(t *testing.T) {
 		r.mu.Unlock()
 		began := time.Now()
 		for range 5 {
-			if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: catalog.Address{Store: "/backup"}}, 0); time.Since(began) > time.Minute {
+			if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Store: "/backup"}, 0); time.Since(began) > time.Minute {
 				t.Fatalf("the daemon waits for it: %v", err)
 			}
 		}
@@ -70,7 +69,7 @@ func TestUnkillableProcessSuspendsItsStore(t *testing.T) {
 			t.Errorf("%d processes hang", n)
 		}
 		time.Sleep(stuckPause)
-		if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Address: catalog.Address{Store: "/backup"}}, 0); err != nil || r.did("n1 hangs") != 2 {
+		if _, err := r.nodes["n1"].once(t.Context(), order{Do: "list", Store: "/backup"}, 0); err != nil || r.did("n1 hangs") != 2 {
 			t.Errorf("the store is not tried again: %v", err)
 		}
 	})

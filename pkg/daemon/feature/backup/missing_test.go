@@ -171,7 +171,7 @@ func TestKeeperWithoutDiskIsReported(t *testing.T) {
 
 func TestLostCopyIsReported(t *testing.T) {
 	subject := catalog.Subject{Job: "conf", Of: "n1"}
-	whole := catalog.Image{About: catalog.About{Subject: subject}, Number: 5, State: rules.Good, SHA256: "digest"}
+	whole := catalog.Image{Subject: subject, Number: 5, State: rules.Good, SHA256: "digest"}
 	gone := catalog.Image{About: whole.About, Number: 5, State: rules.Damaged}
 	w, h := &storeWatch{b: &Backups{records: &records{}}}, holding{good: good{Image: 5, Kept: 1}, keep: 1, copies: 2}
 	for name, c := range map[string]struct {

@@ -146,7 +146,7 @@ func (b *Backups) serveTry(_ context.Context, _ string, q question) (news, error
 	case b.Context().Err() != nil:
 		return news{}, errors.New("the daemon stops")
 	}
-	x = &try{news: news{Part: rules.Part{Of: q.Part.Of, Try: q.Part.Try, State: rules.Running, Node: b.Name(), Begun: b.Wall()}}, Key: q.key(), Job: q.Job, Planned: q.Planned}
+	x = &try{Of: q.Part.Of, Try: q.Part.Try, State: rules.Running, Node: b.Name(), Begun: b.Wall(), Key: q.key(), Job: q.Job, Planned: q.Planned}
 	job, def := (*cluster.Backup)(nil), b.View().Definition
 	if def != nil {
 		job = def.Backup(q.Job)

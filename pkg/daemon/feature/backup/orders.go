@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -30,7 +29,7 @@ func sharesOf(d *cluster.Definition, s *cluster.Store) []orders.Share {
 	for i := range d.Backups {
 		if j := &d.Backups[i]; j.Command == "" && d.Store(j.Store) == s {
 			for _, of := range subjects(d, j) {
-				out = append(out, orders.Share{Subject: catalog.Subject{Job: j.Name, Of: of}, Keep: j.Kept()})
+				out = append(out, orders.Share{Job: j.Name, Of: of, Keep: j.Kept()})
 			}
 		}
 	}

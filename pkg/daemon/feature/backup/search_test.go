@@ -23,7 +23,7 @@ type shelves struct {
 	used    *string // the store in which an order other than a list has succeeded
 }
 
-var firstImage = catalog.Ref{Subject: catalog.Subject{Job: "conf", Of: "n1"}, Number: 1}
+var firstImage = catalog.Ref{Job: "conf", Of: "n1", Number: 1}
 
 func (s shelves) Run(_ context.Context, c executor.Command) executor.Outcome {
 	var o order
@@ -35,7 +35,7 @@ func (s shelves) Run(_ context.Context, c executor.Command) executor.Outcome {
 	case digest == "silent":
 		out.Error = "it does not answer"
 	case o.Do == "list" && digest != "":
-		out.Images = []catalog.Image{{About: catalog.About{Subject: firstImage.Subject}, Number: 1, SHA256: digest}}
+		out.Images = []catalog.Image{{Subject: firstImage.Subject, Number: 1, SHA256: digest}}
 	case o.Image == "":
 	case digest == "":
 		out.Error, out.Missing = "there is no image", true
@@ -80,7 +80,7 @@ func TestImageIsFoundWhateverBecameOfItsJob(t *testing.T) {
 				synctest.Wait()
 				b.needs.Runner = shelves{runner{r, "n1", "/tmp/"}, map[string]string{"/old": c.old, "/new": c.new}, &used}
 				r.Found(d)
-				for _, where := range strings.Fields(c.made) {
+				for where := range strings.FieldsSeq(c.made) {
 					b.remember(MadeFacts(where, "conf/n1", 1, ""))
 				}
 				expect := func(what, want string, err error) {

@@ -76,7 +76,7 @@ func (b *Backups) freeze(ctx context.Context, job *cluster.Backup, o *order) (to
 }
 
 func volumeGroup(name string) executor.Resource {
-	return executor.Resource{Kind: executor.KindVolumeGroup, Name: name, VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: name}}}
+	return executor.Resource{Kind: executor.KindVolumeGroup, Name: name, VolumeGroup: &executor.VolumeGroup{Name: name}}
 }
 
 // removeSnapshot removes a backup's snapshot, if the volume group is still on this node.

@@ -160,7 +160,7 @@ func TestClusterDisksGetNoRootvgCopy(t *testing.T) {
 		RawDisks:     []cluster.RawDisk{{Device: "03"}},
 		VolumeGroups: []cluster.VolumeGroup{{PhysicalVolumes: []string{"04"}}}}
 	var disks []rules.Disk
-	for _, n := range strings.Split("12345", "") {
+	for n := range strings.SplitSeq("12345", "") {
 		disks = append(disks, rules.Disk{Name: "hdisk" + n, ID: n, PVID: "0" + n})
 	}
 	if own, _ := rules.OwnDisks("n1", map[string][]rules.Disk{"n1": disks}, reserved(d)); len(own) != 1 {
@@ -238,7 +238,7 @@ func TestInstallerRunsAsRealProcess(t *testing.T) {
 	bin := filepath.Join(dir, "bin")
 	must(t, fake.Install(bin, self, s))
 	must(t, durable.Save(filepath.Join(dir, orders.InstallFile), orders.FileFormat, &orders.Install{Run: "r", Source: source, StateDir: dir,
-		NIM: orders.NIM{CommandDir: bin, Root: bin}, Disk: rules.Disk{Name: "hdisk1", ID: s.Disks[1].ID}}))
+		CommandDir: bin, Root: bin, Disk: rules.Disk{Name: "hdisk1", ID: s.Disks[1].ID}}))
 	shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", wrapper, "sh", dir, self, "update", dir)
 	out, err := shell.CombinedOutput()
 	must(t, err)

@@ -186,9 +186,7 @@ func (w *world) change(f func(*state.State)) {
 		copied := *n
 		next.Nodes[name] = &copied
 	}
-	for name, g := range w.state.Groups {
-		next.Groups[name] = g
-	}
+	maps.Copy(next.Groups, w.state.Groups)
 	f(&next)
 	w.state = &next
 	w.Show(&next)

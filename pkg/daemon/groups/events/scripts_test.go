@@ -90,7 +90,7 @@ func TestCommandsRunInOrder(t *testing.T) {
 		})
 		synctest.Wait()
 		var rest []string
-		for _, word := range strings.Fields(r.Noted()) {
+		for word := range strings.FieldsSeq(r.Noted()) {
 			if !strings.HasSuffix(word, ":tell") { // at any time
 				rest = append(rest, word)
 			}

@@ -63,7 +63,7 @@ func (s situation) plan() (plan, error) {
 	if s.from == peer || s.from == "" && s.found[peer].Bytes < s.found[source].Bytes { // the mirror gets the source's size
 		source, peer = peer, source
 	}
-	p := plan{MirrorFormatting: api.MirrorFormatting{Group: s.group.Name, Source: source}, peer: peer}
+	p := plan{Group: s.group.Name, Source: source, peer: peer}
 	keep, related := s.from != "", false
 	if keep {
 		own, other := s.mirrored(source), s.mirrored(peer)

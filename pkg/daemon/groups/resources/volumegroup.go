@@ -40,7 +40,7 @@ func (wk *Worker) serveHolds(ctx context.Context, _ string, q holdsRequest) (hol
 		return holdsAnswer{}, errors.New("cannot read which volume group is meant")
 	}
 	res := wk.Step(ctx, executor.Resource{Kind: executor.KindVolumeGroup, Name: q.VolumeGroup, Group: q.Group,
-		VolumeGroup: &executor.VolumeGroup{VolumeGroup: cluster.VolumeGroup{Name: q.VolumeGroup}}}, JobProbe)
+		VolumeGroup: &executor.VolumeGroup{Name: q.VolumeGroup}}, JobProbe)
 	return holdsAnswer{Status: res.Status, Detail: SentenceOf(res)}, nil
 }
 

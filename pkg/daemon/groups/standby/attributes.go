@@ -84,7 +84,7 @@ func (s *Standbys) SetAttribute(group, node, name string, value *copies.Value) e
 	} else { // only the last value matters, which bounds the queue while there is no leader
 		a.queue = append(a.queue[:1], slices.DeleteFunc(a.queue[1:], func(w write) bool { return w.is(group, node, name) })...)
 	}
-	a.queue = append(a.queue, write{Attribute: copies.Attribute{Node: node, Name: name, Value: value}, group: group,
+	a.queue = append(a.queue, write{Node: node, Name: name, Value: value, group: group,
 		incarnation: a.own.Incarnation(a.own.View())})
 	return nil
 }

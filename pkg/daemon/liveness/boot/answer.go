@@ -64,7 +64,7 @@ func (i *Introduction) hello(from string, req helloRequest) helloReply {
 	i.Heard(from, detector.PathPeer)
 	view := i.View()
 	n := view.Node(from)
-	r := helloReply{Checked: true, Cluster: Cluster{Definition: view.Definition, Generations: map[string]uint64{}}}
+	r := helloReply{Checked: true, Definition: view.Definition, Generations: map[string]uint64{}}
 	for name, g := range view.Groups {
 		r.Generations[name] = g.Generation
 	}

@@ -112,7 +112,7 @@ func TestCountedReset(t *testing.T) {
 		}
 	}
 	var back bootRequest
-	b, err := json.Marshal(bootRequest{BootID: "b5", FormerEnd: FormerEnd{Note: note("b4").Note, Fired: true}})
+	b, err := json.Marshal(bootRequest{BootID: "b5", Note: note("b4").Note, Fired: true})
 	if err == nil {
 		err = json.Unmarshal(b, &back)
 	}

@@ -45,7 +45,7 @@ func TestNewDaemonGivesWayOnlyToAnOlderOneThatRuns(t *testing.T) {
 		for role, may := range map[string]func(*Introduction) bool{
 			"leader": func(i *Introduction) bool { return i.MayLead(t.Context()) },
 			"follower": func(i *Introduction) bool {
-				return i.mayFollow(t.Context(), &helloReply{Cluster: Cluster{Definition: d}}) == nil
+				return i.mayFollow(t.Context(), &helloReply{Definition: d}) == nil
 			},
 		} {
 			r := &running{daemons: c.daemons}

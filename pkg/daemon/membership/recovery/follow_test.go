@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
-	"github.com/holdfast-ha/holdfast/pkg/model/era"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
 )
@@ -25,7 +24,7 @@ func (emptyLog) EndAtOpen() uint64             { return 0 }
 type sinkingLog struct{ length atomic.Uint64 }
 
 func (s *sinkingLog) end() logEnd {
-	return logEnd{Position: era.Position{Term: 1, Index: s.length.Load()}, Votes: true}
+	return logEnd{Term: 1, Index: s.length.Load(), Votes: true}
 }
 
 func (s *sinkingLog) Call(context.Context, string, string, []byte) ([]byte, error) {

@@ -33,7 +33,7 @@ func withReach(t *testing.T, f func(r *reachRig)) {
 		view.Nodes = map[string]*state.Node{"a": {Name: "a", Incarnation: 1}, "b": {Name: "b", Incarnation: 1}}
 		c.Show(view)
 		vo := New(c.Member("a"), Needs{Node: &config.Node{StateDir: t.TempDir()}})
-		r := &reachRig{reachWatch: reachWatch{Volume: vo}, t: t, view: view, run: &voterRun{}, reads: true, writes: true, seesPeer: true}
+		r := &reachRig{Volume: vo, t: t, view: view, run: &voterRun{}, reads: true, writes: true, seesPeer: true}
 		r.run.report.Store(&voter.Report{State: voter.Waiting, Host: "b"})
 		vo.repo.runs["u1"] = r.run
 		vo.disk.contact.opened("u1")

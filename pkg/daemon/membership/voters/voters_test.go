@@ -103,7 +103,7 @@ func leader(t *testing.T, d *cluster.Definition, given string) (*membertest.Clus
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(d)
 	log := &servers{now: c.Clock.Now, voters: map[string]bool{}, silent: map[string]bool{}}
-	for _, id := range strings.Fields(given) {
+	for id := range strings.FieldsSeq(given) {
 		name, voter := strings.CutSuffix(id, "+")
 		log.voters[name] = voter
 	}

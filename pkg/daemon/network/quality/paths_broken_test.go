@@ -26,7 +26,7 @@ func reports(text string) (list BrokenPaths) {
 		if word[1] == '~' {
 			code = problem.PathDown.Code
 		}
-		list = append(list, concern.Raised{Concern: concern.Concern{Code: code, Object: word[2:]}, Node: word[:1], Source: source})
+		list = append(list, concern.Raised{Code: code, Object: word[2:], Node: word[:1], Source: source})
 	}
 	return list
 }

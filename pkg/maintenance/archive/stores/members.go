@@ -104,7 +104,7 @@ func (m *members) Adopt() error {
 
 // List returns each copy of an image separately, because one may be damaged while another is good.
 func (m *members) List(job string) ([]catalog.Image, error) {
-	return m.list(catalog.Ref{Subject: catalog.Subject{Job: job}})
+	return m.list(catalog.Ref{Job: job})
 }
 
 func (m *members) Find(r catalog.Ref) ([]catalog.Image, error) {

@@ -47,7 +47,7 @@ func wantError(t *testing.T, err error, text string) {
 
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, dir: t.TempDir()}
-	r.members = &members{Address: Address{Store: "/backup", Keepers: []string{"n1", "n2", "n3"}, Socket: r.dir + "/s"}, life: t.Context()}
+	r.members = &members{Store: "/backup", Keepers: []string{"n1", "n2", "n3"}, Socket: r.dir + "/s", life: t.Context()}
 	must(t, os.Mkdir(r.dir+"/files", 0o755))
 	must(t, os.WriteFile(r.dir+"/files/a", bytes.Repeat([]byte("content\n"), 100_000), 0o644))
 	l, err := net.Listen("unix", r.Socket)

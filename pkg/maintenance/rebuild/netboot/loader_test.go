@@ -9,7 +9,7 @@ import (
 
 func TestUEFILoaderIsFoundUnderBothNames(t *testing.T) {
 	for _, name := range []string{"ipxe.efi", "ipxe-x86_64.efi"} {
-		s := &server{Machine: Machine{IPXE: t.TempDir()}, say: func(string) {}}
+		s := &server{IPXE: t.TempDir(), say: func(string) {}}
 		if err := os.WriteFile(filepath.Join(s.IPXE, name), []byte(name), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/identity"
 )
@@ -56,7 +55,7 @@ func TestNetworkBootUsesOnlySignedFiles(t *testing.T) {
 		if c.remove != "" {
 			must(os.Remove(where + "/rescue/n3." + c.remove))
 		}
-		o := bootTask{orders.Boot{Node: "n3", Address: stores.Address{Store: where, Owner: "c"}, Trust: c.trust}}
+		o := bootTask{orders.Boot{Node: "n3", Store: where, Owner: "c", Trust: c.trust}}
 		if err := o.fetch(t.Context(), t.TempDir()); (err == nil) != c.good {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
-	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/stores"
 	rules "github.com/holdfast-ha/holdfast/pkg/maintenance/rebuild"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/worker/orders"
 	"github.com/holdfast-ha/holdfast/test/fake/volume"
@@ -122,7 +121,7 @@ func TestRescueSystemFindsRenamedDisk(t *testing.T) {
 	s, err := archive.Create(t.Context(), store, "c")
 	m.check(err)
 	m.check(s.Close())
-	o := isoTask{orders.ISO{Address: stores.Address{Store: store, Owner: "c"}, Own: m.path("own.conf"), Shared: orders.Shared{Groups: []string{"data-vg"}, Points: []string{"/data"}},
+	o := isoTask{orders.ISO{Store: store, Owner: "c", Own: m.path("own.conf"), Shared: orders.Shared{Groups: []string{"data-vg"}, Points: []string{"/data"}},
 		Record: rules.Record{Version: 1, Node: "n3", Groups: []string{"data-vg"}, Left: []string{"/var/lib/holdfast"},
 			Cluster: rules.Cluster{Name: "c", ID: "00000000-0000-4000-8000-000000000001", CA: strings.Repeat("ab", 32), Members: []string{"192.0.2.1:6191"}}}}}
 	made := func(want string) {
@@ -185,7 +184,7 @@ func TestRescueSystemFindsRenamedDisk(t *testing.T) {
 	if status := Work([]string{"--root", m.root, "disk"}, nil, &said, &said); status != 1 || !strings.Contains(said.String(), "there is no image") {
 		t.Fatalf("a disk would be overwritten for an image that does not exist: status %d: %s", status, &said)
 	}
-	about := catalog.About{Subject: catalog.Subject{Job: "system", Of: "n3"}}
+	about := catalog.About{Job: "system", Of: "n3"}
 	_, err = s.Take(t.Context(), about, archive.Files{Root: m.path("sbin")}, archive.Options{})
 	m.check(err)
 	if status := Work([]string{"--root", m.root, "disk"}, nil, &said, &said); status != 1 || !strings.Contains(said.String(), envAny+"=yes") {

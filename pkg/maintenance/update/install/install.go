@@ -81,7 +81,7 @@ func (j *job) do(ctx context.Context, m nim.System) error {
 		return err
 	}
 	if r.Run != j.Run {
-		r = record{Progress: orders.Progress{Run: j.Run}, Copy: r.Copy}
+		r = record{Run: j.Run, Copy: r.Copy}
 	}
 	return m.UpdateAll(ctx, j.Source, func() error {
 		err := j.copyRoot(ctx, m, &r)

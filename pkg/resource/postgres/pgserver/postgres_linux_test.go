@@ -197,7 +197,7 @@ func TestRoleFollowsFromFilesAndProcesses(t *testing.T) {
 			t.Errorf("%s: %+v, %v; want role %d", c.name, got, err, c.want)
 		}
 	}
-	if (Server{Layout: Layout{Data: string(d)}}).Secure(t.Context()) == nil || !exists(d.file("postmaster.pid")) {
+	if (Server{Data: string(d)}).Secure(t.Context()) == nil || !exists(d.file("postmaster.pid")) {
 		t.Error("the lock file of a server with processes was removed")
 	}
 	if err := d.Halt(t.Context()); err != nil {

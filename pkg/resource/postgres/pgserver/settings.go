@@ -55,7 +55,7 @@ type parser struct {
 }
 
 func newParser(of func() rights) *parser {
-	return &parser{reader: newReader(of), Configuration: Configuration{Settings: Settings{}, sources: map[string]string{}}}
+	return &parser{reader: newReader(of), Settings: Settings{}, sources: map[string]string{}}
 }
 
 // readConfiguration reads the files itself, because `postgres -C` fails without a data directory. After an error it

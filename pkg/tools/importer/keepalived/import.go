@@ -21,7 +21,7 @@ type translation struct {
 // Import translates the files of a cluster's nodes. It also reads the files that they include. An error means that the
 // files cannot be used at all.
 func Import(files []importer.Input) (*importer.Result, error) {
-	t := &translation{reporter: reporter{Builder: importer.New("keepalived"), seen: map[importer.Finding]bool{}},
+	t := &translation{Builder: importer.New("keepalived"), seen: map[importer.Finding]bool{},
 		networks: map[link]string{}, conditions: map[string]string{}}
 	var err error
 	if t.nodes, err = readNodes(files); err != nil {

@@ -106,7 +106,7 @@ type parser struct {
 }
 
 func newParser(file string) *parser {
-	return &parser{open: []*statement{{position: position{file: file}, words: []string{"file"}}}}
+	return &parser{open: []*statement{{file: file, words: []string{"file"}}}}
 }
 
 func (p *parser) current() *statement { return p.open[len(p.open)-1] }

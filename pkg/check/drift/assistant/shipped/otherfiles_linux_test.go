@@ -33,7 +33,7 @@ func TestAnswerCountsOnlyForFilesThatTheServerSees(t *testing.T) {
 			t.Fatal("no table or no file: ", err)
 		}
 		var out strings.Builder
-		r := &run{out: &out, Order: assistant.Order{Question: drift.Settings, Files: []string{file}}}
+		r := &run{out: &out, Question: drift.Settings, Files: []string{file}}
 		status := r.answerIfAlike(func(r *run) { r.warn(problem.StartInDoubt, "refused", "it", c.complaint) }, mountTables{ours, theirs})
 		report := assistant.Answer{Status: status, Output: out.String()}.Report(nil)
 		if (len(report.Advice) == 1) != (c.place == "") || c.place != "" && !strings.Contains(report.Unknown, " in "+c.place+" ") {

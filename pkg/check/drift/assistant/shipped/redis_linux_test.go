@@ -66,9 +66,9 @@ func TestRedisSettings(t *testing.T) {
 			}
 		}
 		var out strings.Builder
-		r := &run{ctx: t.Context(), out: &out, Order: assistant.Order{Files: []string{dir + "/a.conf", dir + "/r.conf"}, Open: []string{dir + c.open},
+		r := &run{ctx: t.Context(), out: &out, Files: []string{dir + "/a.conf", dir + "/r.conf"}, Open: []string{dir + c.open},
 			Server: drift.Runner{Program: "/redis-server", Directory: dir + "/data"}, CommandLine: "/redis-server r.conf " + c.options,
-			MountPoints: []string{dir + "/data"}}}
+			MountPoints: []string{dir + "/data"}}
 		redisSettings(r)
 		redisService(r)
 		if got := strings.ReplaceAll(out.String(), dir, ""); !strings.Contains(got, c.want) || (c.want == "") != (r.status == assistant.OK) {
@@ -97,8 +97,8 @@ func TestRedisWithHiddenOptionsIsNotJudgedByItsFile(t *testing.T) {
 		{mentioned: "daemonize", known: true},
 	} {
 		var out strings.Builder
-		r := &run{ctx: t.Context(), out: &out, Order: assistant.Order{Files: []string{dir + "/r.conf"}, CommandLine: c.line, Mentioned: []string{c.mentioned},
-			Server: drift.Runner{Program: "/redis-server", Directory: dir}, MountPoints: []string{dir}}}
+		r := &run{ctx: t.Context(), out: &out, Files: []string{dir + "/r.conf"}, CommandLine: c.line, Mentioned: []string{c.mentioned},
+			Server: drift.Runner{Program: "/redis-server", Directory: dir}, MountPoints: []string{dir}}
 		redisSettings(r)
 		redisService(r)
 		if (r.status == assistant.Warning) != c.known || strings.Contains(out.String(), assistant.UnknownWord+": ") == c.known {

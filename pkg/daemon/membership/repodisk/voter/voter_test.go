@@ -27,7 +27,7 @@ func TestVoterObeysOrdersAndOutlivesDaemon(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancelCause(t.Context())
-			p := &voterProcess{Options: Options{Orders: strings.NewReader(c.orders)}, cancel: cancel}
+			p := &voterProcess{Orders: strings.NewReader(c.orders), cancel: cancel}
 			began := time.Now()
 			p.takeOrders(ctx)
 			if why, after := context.Cause(ctx), time.Since(began); !errors.Is(why, c.why) || after != c.after {
