@@ -21,7 +21,7 @@ LINKS   := clRGinfo clRGmove cltopinfo cllsif clshowres clshowsrv cldump cldisp 
 # These lie only below PowerHA's directory, where scripts call them.
 PLACES  := $(addprefix utilities/,cldare clstop clruncmd get_local_nodename clnodename clgetaddr clgetactivenodes clcheck_server cllssite) \
   sbin/cl_rc.cluster sbin/cl_clstop cspoc/cl_rc.cluster cspoc/cl_clstop cspoc/fix_args cspoc/cli_chfs etc/rc.cluster
-NFPM_VERSION := v2.49.2
+NFPM_VERSION := v2.49.1
 NFPM    := $(CACHE)/nfpm-$(NFPM_VERSION)
 # The Go that builds packages: one with the standard library's newest security fixes. The go command downloads and verifies it.
 # RELEASE_GO=local takes the installed Go, as all other targets do.
