@@ -116,7 +116,7 @@ repeat() {
   [ "$others" = "$changed" ] || tests repeat-cluster -short -count="$2" -timeout 60m ./test/cluster -run "$(chosen test/cluster/quick.txt)"
 }
 
-# A bubble of testing/synctest has one context of the race detector for all its timers. In Go 1.27, two threads that run
+# A bubble of testing/synctest has one context of the race detector for all its timers. Under Go 1.26, two threads that run
 # timers of one bubble at once (runtime.(*timer).maybeRunChan) overwrite it together and crash, so one thread runs Go
 # code there. Races are found by the order of events, not by two threads that meet.
 race() {

@@ -181,6 +181,10 @@ func TestStartIsRefusedAfterMountsByHand(t *testing.T) {
 			w.refused("node1", 1, []string{"node node2 has its", "outside the cluster"}, strings.Fields("-f "+c.start)...)
 			w.must("node2", "umount", point)
 		}
+		w.must("node1", "mount", disk, "/data")
+		writer := strings.TrimSpace(w.must("node1", "sh", "-c", "exec 3>>/data/orders; setsid sleep 600 </dev/null >/dev/null 2>&1 & echo $!"))
+		w.refused("node1", 1, []string{"beside process " + writer, "writes to /data/orders"}, strings.Fields(c.start)...)
+		w.must("node1", "kill", writer)
 		w.clmgr("node1", strings.Fields(c.start)...)
 		w.onlineOn("shop", "node1")
 	}
@@ -231,6 +235,9 @@ func TestEachEndOfMaintenanceSeesWhatWasDoneByHand(t *testing.T) {
 		}
 
 		w.await("the disk is unmounted", func() string { return w.must("node1", "sh", "-c", "umount /data 2>&1 || :") })
+		w.must("node1", "touch", "/data/order")
+		w.refused("node1", 1, []string{c.stays, "the mount would hide that"}, end...)
+		w.must("node1", "rm", "/data/order")
 		byHand("node1", "start", 1)
 		w.refused("node1", 1, []string{c.stays, "/data is not mounted"}, end...)
 		w.clmgr("node1", append([]string{"-f"}, end...)...)

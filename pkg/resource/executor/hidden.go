@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // A Hider is an Executor whose start hides the files that the node has at the resource's place.
@@ -22,10 +23,26 @@ type Uncoverer interface {
 const maxEntries = 10000
 
 // FileIn returns the path of a file in or below the directory, or "" if it finds only directories.
-func FileIn(dir string) (file string) {
+func FileIn(dir string) string {
+	return firstIn(dir, func(entry fs.DirEntry) bool { return !entry.IsDir() })
+}
+
+// ChangedIn is like FileIn, but finds only what has changed after a time. A directory stands for the files that it has
+// gained, because a copy may keep its old time.
+func ChangedIn(dir string, since time.Time) string {
+	if FileIn(dir) == "" {
+		return ""
+	}
+	return firstIn(dir, func(entry fs.DirEntry) bool {
+		info, err := entry.Info()
+		return err == nil && info.ModTime().After(since)
+	})
+}
+
+func firstIn(dir string, wanted func(fs.DirEntry) bool) (file string) {
 	seen := 0
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error { // the function returns no error
-		if seen++; err == nil && !entry.IsDir() {
+		if seen++; err == nil && wanted(entry) {
 			file = filepath.Join(dir, path)
 		}
 		if file != "" || seen > maxEntries {

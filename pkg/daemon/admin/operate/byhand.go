@@ -21,15 +21,19 @@ func (o *Operations) serveStartedOutside(ctx context.Context, _ string, group []
 	return o.needs.Mounts.StartedOutside(ctx, string(group))
 }
 
-// handBackDoesNoHarm refuses the end of a maintenance that would stop a service which works, or start a second one. A
-// node that cannot tell refuses nothing. Force overrides this.
 func (q *inquiry) handBackDoesNoHarm(ctx context.Context) answer {
+	return q.takingDoesNoHarm(ctx, handedBack(q.view, q.Request))
+}
+
+// takingDoesNoHarm refuses if a node, in taking a group over, would stop a service that works, start a second one, or
+// hide files. A node that cannot tell refuses nothing. Force overrides this.
+func (q *inquiry) takingDoesNoHarm(ctx context.Context, taken []holding) answer {
 	if q.Force {
 		return answer{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, mountUsersLimit)
 	defer cancel()
-	for _, h := range handedBack(q.view, q.Request) {
+	for _, h := range taken {
 		if why, err := member.Ask[string](ctx, q.o.Member, h.node, rpcStartedOutside, []byte(h.group)); err == nil && why != "" {
 			return refusal(q.unchanged(h.group) + ", because " + why + ". Then run this command again; or use clmgr -f to go on anyway")
 		}
@@ -37,7 +41,8 @@ func (q *inquiry) handBackDoesNoHarm(ctx context.Context) answer {
 	return answer{}
 }
 
-// runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed.
+// runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed. What the group's next holder has
+// is taken over.
 func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
 	if q.o.needs.Adoption == nil {
 		return answer{}
@@ -59,16 +64,22 @@ func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
 		}
 	}
 	groups = slices.DeleteFunc(groups, func(name string) bool { return q.view.Definition.Group(name).Concurrent() })
+	var taken []holding
 	for _, u := range q.o.needs.Adoption.InUse(ctx, groups) {
 		held := holderOf(q.view, u.Group) != ""
-		if !held && slices.Contains([]string{"", u.Node}, holderOf(after(), u.Group)) {
+		switch {
+		case held:
+		case holderOf(after(), u.Group) == "":
+			continue
+		case holderOf(after(), u.Group) == u.Node:
+			taken = append(taken, holding{u.Group, u.Node})
 			continue
 		}
 		return refusal(fmt.Sprintf("%s, because node %s has its %s, outside the cluster. Stop and release that there, and try again",
 			q.unchanged(u.Group), u.Node, u.Things) + phrase.If(!held && !u.Misplaced && (q.Op == api.OpOnline || q.Op == api.OpMove),
 			". Or let the cluster take it over: clmgr online resource_group "+u.Group+" NODE="+u.Node))
 	}
-	return answer{}
+	return q.takingDoesNoHarm(ctx, taken)
 }
 
 // unchanged begins a refusal.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -113,11 +114,35 @@ func (wk *Worker) bareMountPoints(ctx context.Context, t Target) (points []strin
 		if is, _ := wk.Probe(ctx, r); is != executor.Stopped {
 			return nil
 		}
-		if x, ok := wk.needs.Executors[r.Kind].(executor.MountPlanner); ok {
-			points = append(points, x.PlannedMounts(ctx, r)...)
-		} else if r.FileSystem != nil {
-			points = append(points, r.FileSystem.MountPoint)
-		}
+		points = append(points, wk.plannedMounts(ctx, r)...)
 	}
 	return points
+}
+
+func (wk *Worker) plannedMounts(ctx context.Context, r executor.Resource) []string {
+	if x, ok := wk.needs.Executors[r.Kind].(executor.MountPlanner); ok {
+		return x.PlannedMounts(ctx, r)
+	}
+	if r.FileSystem != nil {
+		return []string{r.FileSystem.MountPoint}
+	}
+	return nil
+}
+
+// writtenBeneath finds a mount point that was written to since somebody unmounted it under a held group. Older files
+// are usually the copy from before the cluster. A daemon that has not mounted it takes any file for new.
+func (wk *Worker) writtenBeneath(ctx context.Context, t Target) (point, changed string) {
+	stored, _ := wk.mounted.Load(t.Group)
+	since, _ := stored.(time.Time)
+	for _, r := range t.Resources {
+		if !wk.View().Instance(t.Group, wk.Name()).Held || !wk.isBare(ctx, r) {
+			continue
+		}
+		for _, point := range wk.plannedMounts(ctx, r) {
+			if changed := executor.ChangedIn(point, since); changed != "" {
+				return point, changed
+			}
+		}
+	}
+	return "", ""
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // StartedOutside says which of the group's applications somebody has started here in a way that the cluster cannot
-// adopt, and what to do about it. It returns "" if there is none.
+// adopt, or what was written beneath its mounts, and what to do about it. It returns "" if there is none.
 func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, error) {
 	d := wk.View().Definition
 	t, err := wk.Target(d, group, 0)
@@ -50,6 +50,10 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 			}
 		}
 	}
+	if point, changed := wk.writtenBeneath(ctx, t); point != "" {
+		return fmt.Sprintf("%s on %s was written to while %s was not mounted, and the mount would hide that. Save those files, and mount it",
+			changed, wk.Name(), point), nil
+	}
 	return "", nil
 }
 
@@ -84,7 +88,7 @@ func (wk *Worker) lacksMount(ctx context.Context, t Target, r executor.Resource)
 // writerInPlaceOf finds a foreign process that writes to the group's disks, while the cluster is going to start an
 // application with scripts. That needs no likeness, so it also finds a new version of the program.
 func (wk *Worker) writerInPlaceOf(ctx context.Context, t Target, r executor.Resource) (_ executor.MountUser, found bool) {
-	if _, seeks := wk.seekerOf(r); !seeks || wk.runsAnyhow(ctx, t.Definition, r) || !wk.wouldStart(ctx, t.Definition, r) {
+	if _, seeks := wk.seekerOf(r); !seeks || !wk.wouldStart(ctx, t.Definition, r) {
 		return executor.MountUser{}, false
 	}
 	users, _ := wk.foreignUsers(ctx, t) // a node that cannot tell refuses nothing
@@ -94,10 +98,17 @@ func (wk *Worker) writerInPlaceOf(ctx context.Context, t Target, r executor.Reso
 	return executor.MountUser{}, false
 }
 
-// wouldStart reports whether the end of a maintenance starts an application that has no known process. After a
-// suspension only a monitor would.
+// wouldStart reports whether an application's start script would run if the cluster got the group now. After a
+// suspension only a monitor would run it.
 func (wk *Worker) wouldStart(ctx context.Context, d *cluster.Definition, r executor.Resource) bool {
-	unmanaged := wk.View().Instance(r.Group, wk.Name()).State == state.Unmanaged
+	inst := wk.View().Instance(r.Group, wk.Name())
+	if !inst.Held { // a new start adopts only a close likeness
+		return !slices.ContainsFunc(wk.replacements(ctx, d, r), func(i executor.Instance) bool { return i.Kinship >= executor.Alike })
+	}
+	if wk.runsAnyhow(ctx, d, r) {
+		return false
+	}
+	unmanaged := inst.State == state.Unmanaged
 	if !unmanaged && !slices.ContainsFunc(d.MonitorsOf(r.App), func(m cluster.ApplicationMonitor) bool { return m.WatchesStart() }) {
 		return wk.runsQuietly(ctx, d, r) == executor.Stopped
 	}

@@ -31,6 +31,7 @@ type Worker struct {
 
 	needs   Needs
 	started sync.Map // the names of the groups that this daemon has begun to start
+	mounted sync.Map // for each group, when this daemon's last start from nothing ended, by the clock of the files
 	full    shortages
 	slow    slowStarts
 	// firstStops has, for each failed application, the executor.Ticks of the first stop since its start.
@@ -223,6 +224,9 @@ func (wk *Worker) StartGroup(ctx context.Context, t Target) Done {
 			why = wk.nameFull(t, why)
 		}
 		return wk.undoStart(ctx, t, began, why)
+	}
+	if !t.Ran {
+		wk.mounted.Store(t.Group, time.Now())
 	}
 	_ = wk.OpenProbePort(ctx, t) // Routes tries again, and reports a failure
 	return Done{Group: t.Group, Generation: t.Generation, Job: JobStart, Outcome: state.OutcomeOnline, Status: executor.Running,
