@@ -227,6 +227,9 @@ func TestEachEndOfMaintenanceSeesWhatWasDoneByHand(t *testing.T) {
 		byHand("node2", "start", 1)
 		w.refused("node1", 1, []string{c.stays, "node node2 has its application shop"}, end...)
 		byHand("node2", "stop", 0)
+		w.must("node2", "sh", "-c", "cd /data; setsid sh ../etc/holdfast/shop.sh run </dev/null >/dev/null 2>&1 & echo $! >/run/shop.pid")
+		w.refused("node1", 1, []string{c.stays, "node node2 has its application shop"}, end...)
+		byHand("node2", "stop", 0)
 
 		if end[0] != "resume" { // without a monitor, that starts nothing
 			writer := strings.TrimSpace(w.must("node1", "sh", "-c", "exec 3>>/data/orders; setsid sleep 600 </dev/null >/dev/null 2>&1 & echo $!"))
@@ -240,6 +243,11 @@ func TestEachEndOfMaintenanceSeesWhatWasDoneByHand(t *testing.T) {
 		w.must("node1", "rm", "/data/order")
 		byHand("node1", "start", 1)
 		w.refused("node1", 1, []string{c.stays, "/data is not mounted"}, end...)
+		w.must("node1", "mount", disk, "/data")
+		w.refused("node1", 1, []string{c.stays, "beneath their mount points"}, end...)
+		if end[0] != "manage" { // force meets the server both with and without the mount
+			w.must("node1", "umount", "/data")
+		}
 		w.clmgr("node1", append([]string{"-f"}, end...)...)
 		servesFromDisk()
 

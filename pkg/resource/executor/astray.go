@@ -30,3 +30,10 @@ func astray(p listed, table []listed, known []Likeness) bool {
 	}
 	return lost
 }
+
+// covered reports whether a disk was mounted over the files of a process or its descendants. They go on with those.
+func covered(p listed, table []listed, mounts func() []string) bool {
+	return mounts != nil && slices.ContainsFunc(withDescendants([]listed{p}, table), func(p listed) bool {
+		return slices.ContainsFunc(mounts(), func(point string) bool { return on().usesBeneath(p.pid, point) })
+	})
+}

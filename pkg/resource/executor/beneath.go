@@ -123,3 +123,5 @@ func (aixSystem) usersOf(ctx context.Context, dir string, _ []int) ([]int, error
 	}
 	return host.FileUsers(ctx, files)
 }
+
+func (aixSystem) usesBeneath(int, string) bool { return false }

@@ -28,3 +28,17 @@ func (linuxSystem) usersOf(_ context.Context, dir string, among []int) ([]int, e
 		return !slices.ContainsFunc(append(open, proc.System.Path(pid, "cwd"), proc.System.Path(pid, "exe")), leadsThere)
 	}), nil
 }
+
+// usesBeneath looks for a file whose path lies below the mount, and which itself lies on the file system around that.
+func (linuxSystem) usesBeneath(pid int, point string) bool {
+	point, err := filepath.EvalSymlinks(point)
+	if err != nil || onDeviceOf(point, filepath.Dir(point)) {
+		return false
+	}
+	open, _ := filepath.Glob(proc.System.Path(pid, "fd/*"))
+	return slices.ContainsFunc(append(open, proc.System.Path(pid, "cwd")), func(link string) bool {
+		path, err := os.Readlink(link)
+		return err == nil && liesOn(path, []string{point}) && onDeviceOf(link, filepath.Dir(point)) &&
+			!onDeviceOf(link, path) // a bind mount may bring that file system back
+	})
+}

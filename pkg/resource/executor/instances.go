@@ -56,7 +56,7 @@ type Instance struct {
 	Apart bool
 	// SameData means that it has all the application's arguments, at most more flags, and nothing that chooses other data.
 	SameData bool
-	// Astray means that it works outside the group's disks, and the cluster's own instance on them (astray.go).
+	// Astray means that it works beneath the group's disks, or outside them unlike the cluster's own instance (astray.go).
 	Astray bool
 	// Shown means that Twins has reported it.
 	Shown   bool
@@ -117,7 +117,7 @@ func (r *Runner) Seek(s Scope, known []Likeness, clues Clues) (found []Instance)
 		})
 		if i.Kinship != Unrelated {
 			_, filed := clues.Filed[p.pid]
-			if i.Astray = astray(p, table, known); i.Astray && filed && i.Kinship == Same { // a monitor takes it for the application
+			if i.Astray = covered(p, table, clues.Mounts) || astray(p, table, known); i.Astray && filed && i.Kinship == Same { // a monitor takes it for the application
 				i.Apart = false
 			}
 			found = append(found, i)

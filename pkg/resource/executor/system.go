@@ -60,6 +60,8 @@ type system interface {
 	adopt(r *Runner, s Scope, processes []listed) int
 	// usersOf lists processes that use a file in or below a directory. It may leave out those that are not among these.
 	usersOf(ctx context.Context, dir string, among []int) ([]int, error)
+	// usesBeneath reports whether a process uses a file that a mount on the directory hides, as far as the system shows it.
+	usesBeneath(pid int, point string) bool
 
 	// inUse reports whether another process may have the file open.
 	inUse(path string) bool

@@ -26,8 +26,8 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 				"it has written there. Stop it, and save those files", r.Name, wk.Name(), point), nil
 		}
 		if lost := slices.DeleteFunc(wk.replacements(ctx, d, r), func(i executor.Instance) bool { return !i.Astray }); len(lost) > 0 {
-			return fmt.Sprintf("the processes %v run application %s on %s in a directory outside the group's disks. The cluster "+
-				"would end them, and their writes would stay behind. Save what you need, and stop them", executor.PIDsOf(lost), r.Name, wk.Name()), nil
+			return fmt.Sprintf("the processes %v run application %s on %s outside the group's disks, or beneath their mount points. "+
+				"The cluster would end them, and their writes would stay behind. Save what you need, and stop them", executor.PIDsOf(lost), r.Name, wk.Name()), nil
 		}
 		if u, found := wk.writerInPlaceOf(ctx, t, r); found {
 			return fmt.Sprintf("the cluster would start application %s on %s beside process %d (%s), which writes to %s. If that is the "+
@@ -137,11 +137,11 @@ func (wk *Worker) replacements(ctx context.Context, d *cluster.Definition, r exe
 	return found
 }
 
-// Strays lists the processes that are certainly an instance of an application with scripts, and not the cluster's.
+// Strays lists the foreign instances of an application with scripts that would use the group's data if it were here.
 func (wk *Worker) Strays(ctx context.Context, d *cluster.Definition, r executor.Resource) []int {
 	x, ok := wk.seekerOf(r)
 	if !ok {
 		return nil
 	}
-	return executor.PIDsOf(certain(x.Seek(r, wk.cluesOf(ctx, d, r))))
+	return executor.PIDsOf(rivals(x.Seek(r, wk.cluesOf(ctx, d, r))))
 }
