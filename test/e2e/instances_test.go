@@ -190,6 +190,20 @@ func TestStartIsRefusedAfterMountsByHand(t *testing.T) {
 	}
 }
 
+// A cold start has nobody to answer a refusal.
+func TestServicesStartBesideInstancesThatABootHasStarted(t *testing.T) {
+	t.Parallel()
+	w, _ := beginWithRealDisk(t)
+	w.clmgr("node1", "offline", "cluster")
+	for _, node := range []string{"node1", "node2"} {
+		w.must(node, "/bin/sh", "/etc/holdfast/shop.sh", "start")
+	}
+	w.clmgr("node1", "online", "cluster")
+	w.onlineOn("shop", "node1")
+	w.awaitHistory("without its disks")
+	w.awaitHistory("although another node has group shop")
+}
+
 func TestEachEndOfMaintenanceSeesWhatWasDoneByHand(t *testing.T) {
 	t.Parallel()
 	w, disk := beginWithRealDisk(t)

@@ -69,6 +69,8 @@ func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
 		held := holderOf(q.view, u.Group) != ""
 		switch {
 		case held:
+		case q.Op == api.OpStart && u.Diskless: // a boot may have started it, and nobody is there to ask; the node ends it
+			continue
 		case holderOf(after(), u.Group) == "":
 			continue
 		case holderOf(after(), u.Group) == u.Node:

@@ -43,6 +43,7 @@ type Use struct {
 	Group     string `json:"-"`
 	Node      string `json:"-"`
 	Things    string `json:"things"`
+	Diskless  bool   `json:"diskless,omitempty"`  // only applications run, without any disk or address of the group
 	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
 }
 
@@ -70,12 +71,13 @@ func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[stri
 				here, misplaced = append(here, nameOf(all[i])+" mounted on "+point), true
 			}
 		}
+		diskless := len(here) == 0
 		for _, r := range t.Resources {
 			if pids := a.needs.Worker.Strays(ctx, view.Definition, r); len(pids) > 0 {
 				here = append(here, fmt.Sprintf("%s (processes %v)", nameOf(r), pids))
 			}
 		}
-		found[group] = Use{Things: strings.Join(here, " and "), Misplaced: misplaced}
+		found[group] = Use{Things: strings.Join(here, " and "), Diskless: diskless, Misplaced: misplaced}
 	}
 	return found, nil
 }
