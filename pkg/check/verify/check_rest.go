@@ -145,18 +145,15 @@ func Owners(d *cluster.Definition) []string {
 }
 
 func checkUserNumbers(in *Input, h *hits) {
-	type seen struct{ node, id string }
-	first := map[string]seen{}
+	numbers := alike[string]{}
 	in.each([]string{"users"}, func(n *cluster.Node, f *Facts) {
 		for _, user := range slices.Sorted(maps.Keys(f.Users)) {
 			id := f.Users[user]
 			if id == "" {
 				continue
 			}
-			if s, ok := first[user]; !ok {
-				first[user] = seen{n.Name, id}
-			} else if s.id != id {
-				h.add(n.Name, "user "+user, "its number is %s here, but on node %s it is %s", id, s.node, s.id)
+			if first, differs := numbers.differs(user, n.Name, id); differs {
+				h.add(n.Name, "user "+user, "its number is %s here, but on node %s it is %s", id, first.node, first.value)
 			}
 		}
 	})

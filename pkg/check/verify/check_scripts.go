@@ -267,17 +267,13 @@ func checkScriptSafe(in *Input, h *hits) {
 }
 
 func checkScriptSame(in *Input, h *hits) {
-	type version struct{ node, digest string }
-	first := map[string]version{}
+	digests := alike[string]{}
 	in.eachScript(func(n *cluster.Node, u use, f File) {
 		if f.Digest == "" {
 			return
 		}
-		key := u.path + u.object
-		if v, ok := first[key]; !ok {
-			first[key] = version{n.Name, f.Digest}
-		} else if v.digest != f.Digest {
-			hit := h.add(n.Name, u.object, "%s differs from the file on node %s (SHA-256 %.12s here, %.12s there)", u.path, v.node, f.Digest, v.digest)
+		if first, differs := digests.differs(u.path+u.object, n.Name, f.Digest); differs {
+			hit := h.add(n.Name, u.object, "%s differs from the file on node %s (SHA-256 %.12s here, %.12s there)", u.path, first.node, f.Digest, first.value)
 			if strings.HasPrefix(u.object, "condition ") {
 				hit.Why = "the nodes would be judged by different rules"
 			}

@@ -151,17 +151,14 @@ func (in *Input) comesWithGroup(fs *cluster.FileSystem) bool {
 }
 
 func checkSameDevice(in *Input, h *hits) {
-	type seen struct{ node, uuid string }
-	first := map[string]seen{}
+	uuids := alike[string]{}
 	in.eachFileSystem([]string{"devices"}, func(n *cluster.Node, f *Facts, fs *cluster.FileSystem) {
 		d := f.Devices[fs.Device]
 		if d.UUID == "" {
 			return
 		}
-		if s, ok := first[fs.Name]; !ok {
-			first[fs.Name] = seen{n.Name, d.UUID}
-		} else if s.uuid != d.UUID {
-			h.add(n.Name, "file_system "+fs.Name, "%s has the file system %s here, but on node %s it has %s", fs.Device, d.UUID, s.node, s.uuid)
+		if first, differs := uuids.differs(fs.Name, n.Name, d.UUID); differs {
+			h.add(n.Name, "file_system "+fs.Name, "%s has the file system %s here, but on node %s it has %s", fs.Device, d.UUID, first.node, first.value)
 		}
 	})
 }

@@ -163,16 +163,10 @@ func checkOwnService(in *Input, h *hits) {
 }
 
 func checkMTU(in *Input, h *hits) {
-	type seen struct {
-		node string
-		mtu  int
-	}
-	first := map[string]seen{}
+	mtus := alike[int]{}
 	in.eachLink([]string{"interfaces"}, func(n *cluster.Node, w *cluster.Network, i *Interface, _ int, _ *Facts) {
-		if s, ok := first[w.Name]; !ok {
-			first[w.Name] = seen{n.Name, i.MTU}
-		} else if s.mtu != i.MTU {
-			h.add(n.Name, "network "+w.Name, "the MTU of %s is %d, but on node %s it is %d", i.Name, i.MTU, s.node, s.mtu)
+		if first, differs := mtus.differs(w.Name, n.Name, i.MTU); differs {
+			h.add(n.Name, "network "+w.Name, "the MTU of %s is %d, but on node %s it is %d", i.Name, i.MTU, first.node, first.value)
 		}
 	})
 }
@@ -206,17 +200,11 @@ func checkIPv6(in *Input, h *hits) {
 }
 
 func checkOnePrefix(in *Input, h *hits) {
-	type seen struct {
-		node string
-		bits int
-	}
-	first := map[string]seen{}
+	lengths := alike[int]{}
 	in.eachLink([]string{"interfaces"}, func(n *cluster.Node, w *cluster.Network, i *Interface, bits int, _ *Facts) {
 		link := w.Name + " " + in.Definition.SiteOf(n.Name) // each site may have a subnet of its own
-		if s, ok := first[link]; !ok {
-			first[link] = seen{n.Name, bits}
-		} else if s.bits != bits {
-			h.add(n.Name, "network "+w.Name, "%s has the prefix length %d, but on node %s it is %d", i.Name, bits, s.node, s.bits)
+		if first, differs := lengths.differs(link, n.Name, bits); differs {
+			h.add(n.Name, "network "+w.Name, "%s has the prefix length %d, but on node %s it is %d", i.Name, bits, first.node, first.value)
 		}
 	})
 }

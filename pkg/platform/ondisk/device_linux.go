@@ -20,8 +20,17 @@ func DevicePath(name string) string {
 	return name
 }
 
-// Peek identifies a block device past the cache, so it leaves no old copy of a disk that another node writes to.
+// Peek identifies a disk or an image past the cache, which may have an old copy of what another node has written.
+// Checks and starts all read a disk's identity here, so that they cannot disagree.
 func Peek(path string) (Content, error) {
+	c, err := peekDirect(path)
+	if errors.Is(err, unix.EINVAL) { // an image on a file system without direct reads
+		c, _, err = Read(path)
+	}
+	return c, err
+}
+
+func peekDirect(path string) (Content, error) {
 	const size = 128 << 10 // at least HeadBytes, in whole pages of any size
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECT, 0)
 	if err != nil {

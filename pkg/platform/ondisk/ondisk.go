@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"os"
 	"uuid"
 )
 
@@ -93,7 +92,7 @@ var signatures = []struct {
 // Read identifies a disk by its start. top is nil unless the disk has an ext or XFS file system whose top directory
 // can be read.
 func Read(path string) (c Content, top *TopDirectory, err error) {
-	f, err := os.Open(path)
+	f, err := Open(path)
 	if err != nil {
 		return c, nil, err
 	}

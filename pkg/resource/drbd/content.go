@@ -57,10 +57,9 @@ func MetadataBytes(disk int64) int64 {
 }
 
 func openDisk(path string) (f *os.File, size int64, err error) {
-	if f, err = os.Open(path); err != nil {
+	if f, err = ondisk.Open(path); err != nil {
 		return nil, 0, err
 	}
-	forgetCache(f) // DRBD writes past the cache
 	if size, err = f.Seek(0, io.SeekEnd); err != nil {
 		err = fmt.Errorf("read the size of %s: %w", path, err)
 	} else if size < minBytes {
@@ -118,7 +117,7 @@ func allZero(b []byte) bool { return len(bytes.TrimLeft(b, "\x00")) == 0 }
 
 // endIsBlank reports whether the place of the metadata has only zeros.
 func endIsBlank(path string, size int64) (bool, error) {
-	f, err := os.Open(path)
+	f, err := ondisk.Open(path)
 	if err != nil {
 		return false, err
 	}

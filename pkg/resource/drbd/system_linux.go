@@ -63,5 +63,3 @@ func (system) Unused(ctx context.Context, disk string) error {
 	}
 	return nil
 }
-
-func forgetCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }

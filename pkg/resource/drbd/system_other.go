@@ -4,7 +4,6 @@ package drbd
 
 import (
 	"context"
-	"os"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
@@ -19,5 +18,3 @@ func (system) Unused(context.Context, string) error         { return executor.Er
 func (system) Netlink(context.Context, string, []byte) ([]byte, error) {
 	return nil, executor.ErrNotSupported
 }
-
-func forgetCache(*os.File) {}

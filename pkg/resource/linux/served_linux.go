@@ -2,9 +2,7 @@ package linux
 
 import (
 	"context"
-	"errors"
 	"strings"
-	"syscall"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -39,9 +37,7 @@ func readUUID(ctx context.Context, path string) (string, error) {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		if content, err = ondisk.Peek(path); errors.Is(err, syscall.EINVAL) { // an image where there are no direct reads
-			content, _, err = ondisk.Read(path)
-		}
+		content, err = ondisk.Peek(path)
 		done <- err
 	}()
 	select {

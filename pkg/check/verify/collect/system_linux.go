@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -165,19 +164,9 @@ func deviceAt(name string) verify.Device {
 		d.Kind = "other"
 		return d
 	}
-	f, err := os.OpenFile(p, os.O_RDONLY|unix.O_NONBLOCK, 0)
-	if err != nil {
+	if c, err := ondisk.Peek(p); err != nil {
 		d.Error = cause(err)
-		return d
-	}
-	defer func() { _ = f.Close() }()
-	head := make([]byte, ondisk.HeadBytes)
-	n, err := io.ReadFull(f, head)
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
-		d.Error = cause(err)
-		return d
-	}
-	if c := ondisk.Identify(head[:n], nil); c.UUID != "" {
+	} else if c.UUID != "" {
 		d.Type, d.UUID = string(c.Kind), c.UUID
 	}
 	return d

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/check/verify"
-	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 )
 
 // UsesOf lists what is mounted now, and what the system mounts at boot, from a device or on a directory. The device
@@ -37,12 +36,4 @@ func UsesOf(ctx context.Context, device, point string) (now, atBoot []verify.Mou
 		}
 	}
 	return now, atBoot
-}
-
-// Emptiness reads the start of a device. blank means that its first MiB, where file systems and partition tables begin,
-// is all zeros. fresh means that it has an ext or XFS file system that seems to have no files; the superblock's
-// counters may lag while it is mounted and after a crash.
-func Emptiness(device string) (blank, fresh bool) {
-	c, _, _ := ondisk.Read(device) // a device that cannot be read is neither
-	return c.Blank, c.NoFiles
 }

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/check/verify/collect"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/ondisk"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -48,8 +47,8 @@ func TestFileSystemWithFilesIsNotFresh(t *testing.T) {
 		if out, err := exec.CommandContext(t.Context(), "/sbin/mkfs.ext2", "-q", "-d", files, image, "4M").CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		if blank, fresh := collect.Emptiness(image); blank || fresh != wantFresh {
-			t.Errorf("got blank %v, fresh %v; want fresh %v", blank, fresh, wantFresh)
+		if c, _, err := ondisk.Read(image); err != nil || c.Blank || c.NoFiles != wantFresh {
+			t.Errorf("got %+v, %v; want fresh %v", c, err, wantFresh)
 		}
 		if err := os.WriteFile(filepath.Join(files, "data"), nil, 0o600); err != nil {
 			t.Fatal(err)
