@@ -30,7 +30,7 @@ func IsFact(k *problem.Kind) bool {
 	return slices.Contains(facts, k) || slices.Contains(facts, problem.Find(k.Code))
 }
 
-// SortOf returns the sort of a finding as the log has it. fact is its sender's opinion. Older daemons call some advice
+// SortOf returns the sort of a finding as the log has it. fact is its sender's opinion. Stored findings may call some advice
 // a fact, so the code comes first.
 func SortOf(code string, fact bool) Sort {
 	switch {

@@ -107,7 +107,7 @@
 // timed claim costs a restart of the voter. T_io only makes a slow disk look broken. The host writes six heartbeats in
 // T_host, and a node claims after T_host without one. If a tolerance is in force and the host's daemon has been silent
 // everywhere for half of Silence, it claims as soon as one is T_host/6 late (Volume.Hurry). It measures their pace, so
-// a slow disk or an older release does not cost the host its voter. The ballot reads in steps 3 and 4 only end a lost
+// a slow disk does not cost the host its voter. The ballot reads in steps 3 and 4 only end a lost
 // claim early; safety needs the one before each acknowledgement.
 //
 // # Late writes, restores and full areas

@@ -10,8 +10,7 @@
 // If 30 % of the frames are lost, a connection is soon silent for longer than a lease, and a new one takes seconds. So
 // while the way to a member loses packets, pkg/quorum/peer repeats each overdue quick call by datagram (pkg/quorum/peer/datagram):
 // lease requests, confirmations of a term, probes, and the comparison of links. The first answer counts. Gossip carries
-// and encrypts the packets, so they need no other port. An older daemon ignores them, and the repository voter gets
-// none.
+// and encrypts the packets, so they need no other port. The repository voter gets none.
 //
 // Two nodes still cannot hold one group, because the same handlers answer, and a datagram proves what a connection
 // proves:
