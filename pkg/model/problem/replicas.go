@@ -15,10 +15,14 @@ var (
 		Command: "clmgr explain {group}"})
 
 	CopySetAside = declare(Kind{Code: "copy_set_aside", Severity: Warning,
-		Meaning: "A former primary of a database had commits that its successor lacked after a boot, so its copy was saved.",
+		Meaning: "A copy of a database, or files in it, were saved before it was overwritten, because the primary lacked something of them.",
 		What:    "has set an earlier copy aside in {path}",
 		Why:     "both nodes were down, and its last commits are missing on the primary",
 		Advice:  "If you have restored a node from a snapshot, save those commits. Otherwise no client saw them. Then remove that directory"})
+	FilesSetAside = CopySetAside.variant(Kind{
+		What:   "has moved files from its data directory to {path}",
+		Why:    "its copy was overwritten, and the primary lacks these files or has others",
+		Advice: "Save what you need outside the data directory. Then remove that directory"})
 
 	ReplicationRefused = declare(Kind{Code: "replication_refused", Severity: Warning,
 		Meaning: "PostgreSQL's primary would refuse its standby's next connection.",

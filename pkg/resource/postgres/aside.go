@@ -58,7 +58,11 @@ func (f *follower) setAsideInDoubt(ctx context.Context, v replica.View, s pgserv
 // asideRisks shows such copies until somebody removes them.
 func (a app) asideRisks() (out []replica.Risk) {
 	for _, path := range a.files().Asides() {
-		out = append(out, replica.RiskOf(problem.CopySetAside.New().With("path", path)))
+		kind := problem.CopySetAside
+		if pgserver.HoldsOnlyFiles(path) {
+			kind = problem.FilesSetAside
+		}
+		out = append(out, replica.RiskOf(kind.New().With("path", path)))
 	}
 	return out
 }

@@ -85,7 +85,10 @@ func (s Server) SetAside(ctx context.Context) error {
 	return s.script(ctx, "", "set_aside", fmt.Sprintf("%d-%X", s.Dir().checkpointTimeline(), uint64(s.Dir().LastCheckpoint())))
 }
 
-// Asides lists the directories that SetAside has made.
+// HoldsOnlyFiles reports whether one of the Asides has files that lay in an overwritten copy, and is no copy itself.
+func HoldsOnlyFiles(aside string) bool { return strings.HasPrefix(filepath.Base(aside), "files-") }
+
+// Asides lists the directories that SetAside and Rejoin have made.
 func (l Layout) Asides() (paths []string) {
 	dir := filepath.Join(l.Work(), "aside")
 	entries, _ := os.ReadDir(dir) // there usually is none

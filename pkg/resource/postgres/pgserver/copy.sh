@@ -30,6 +30,40 @@ own() {
 		-o -name '*.pem' -o -name '*.keytab' \))
 }
 
+# foreign lists what people or extensions have put into the data directory, other than this node's own files.
+foreign() {
+	own >"$work/known"
+	printf './%s\n' PG_VERSION backup_label backup_label.old backup_manifest base current_logfiles global holdfast_lineage log \
+		lost+found pg_commit_ts pg_dynshmem pg_log pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat \
+		pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact postmaster.opts postmaster.pid recovery.signal \
+		standby.signal tablespace_map tablespace_map.old >>"$work/known"
+	(cd "$data" && find . -mindepth 1 -maxdepth 1 -print0) | grep -zvxFf "$work/known" || [ $? = 1 ]
+}
+
+# spare moves the foreign files out of the way, which needs no room on one file system. It does that once for each
+# overwrite, because later the directory has the primary's files.
+spare() {
+	[ ! -e "$work/spared" ] && [ -e "$data/global/pg_control" ] || return 0
+	foreign >"$work/foreign"
+	if [ -s "$work/foreign" ]; then
+		mkdir -p "$work/aside"
+		to=$(mktemp -d "$work/aside/files-$(date +%F)-XXXX")
+		(cd "$data" && xargs -0 mv -t "$to" <"$work/foreign") || fail "move the files that are not PostgreSQL's out of $data"
+		sync -f "$to"
+	fi
+	touch "$work/spared"
+}
+
+# drop_doubles removes the spared files that the new copy has too.
+drop_doubles() {
+	for dir in "$work"/aside/files-*; do
+		for file in "$dir"/* "$dir"/.[!.]*; do
+			! diff -rq --no-dereference "$file" "$data/${file##*/}" >/dev/null 2>&1 || rm -rf "$file" || :
+		done
+		rmdir "$dir" 2>/dev/null || :
+	done
+}
+
 # tablespaces lists the directories of this copy's tablespaces.
 tablespaces() {
 	for link in "$data"/pg_tblspc/*; do
@@ -82,7 +116,7 @@ hand_over() {
 
 # forget removes the notes about the old copy.
 forget() {
-	rm -rf "$work/tail" "$work/kept" "$work/lastwal" "$work/unrecovered" "$work/unsound" "$work/control"
+	rm -rf "$work/tail" "$work/kept" "$work/lastwal" "$work/unrecovered" "$work/unsound" "$work/control" "$work/spared" "$work/foreign" "$work/known"
 }
 
 abandon() {
@@ -105,6 +139,7 @@ set_aside() {
 end() {
 	tar -C "$data" -xpf "$work/own.tar"
 	touch "$data/standby.signal"
+	drop_doubles
 	forget
 	rm -f "$work/own"
 	find "$data" -maxdepth 1 -type f -exec sync {} +
@@ -122,6 +157,7 @@ rewind() {
 	# pg_rewind takes the primary's timeline from its last checkpoint.
 	ask checkpoint || :
 	begin
+	spare
 	if "$bin/pg_rewind" --target-pgdata="$data" --source-server="$primary" && [ -f "$data/backup_label" ]; then
 		end
 	else # it may have ruined the copy, or have found nothing to do
@@ -184,12 +220,14 @@ backup() {
 	if has_room; then # the primary may die meanwhile, and an old copy is better than none
 		basebackup --pgdata="$work/new"
 		begin
+		spare
 		move_in
 		end
 		return
 	fi
 	[ ! -e "$data/lost+found" ] || fail "pg_basebackup cannot copy into the root of a file system; use a directory below $data"
 	begin
+	spare
 	claim
 	# Other versions of PostgreSQL may have their directories beside ours.
 	major=$("$bin/pg_ctl" --version | sed 's/^[^0-9]*\([0-9]*\).*/\1/')

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -52,7 +53,44 @@ func TestOverwriteSparesACopyThatIsPutBack(t *testing.T) {
 	must(t, s.AbandonOverwrite(ctx))
 	must(t, s.SetAside(ctx))
 	must(t, s.Rejoin(ctx, s.Dir().Stamp(), false))
-	if asides := s.Asides(); len(asides) != 1 || !exists(asides[0]+"/precious") || exists(s.Data+"/precious") || s.HalfCopied() {
+	if asides := s.Asides(); len(asides) != 2 || !exists(asides[0]+"/precious") || !exists(asides[0]+"/base") || !HoldsOnlyFiles(asides[1]) ||
+		exists(s.Data+"/precious") || s.HalfCopied() {
 		t.Errorf("after an overwrite of the examined copy, these are set aside: %v", asides)
+	}
+}
+
+func TestOverwriteSparesFilesThatAreNotPostgreSQLs(t *testing.T) {
+	p, ctx := realPair(t), t.Context()
+	s := p.standby
+	p.replay(t, "select 1")
+	must(t, s.Dir().Halt(ctx))
+	put := func(dir, name, text string) {
+		must(t, p.primary.edit(ctx, "store", filepath.Join(dir, name), text))
+	}
+	must(t, s.Rejoin(ctx, s.Dir().Stamp(), false))
+	if asides := s.Asides(); len(asides) != 0 {
+		t.Fatalf("PostgreSQL's own files were set aside: %v", asides)
+	}
+	put(p.primary.Data, "on both", "same")
+	put(p.primary.Data, "pg_hba.conf.bak", "the primary's")
+	for _, rewind := range []bool{true, false} {
+		for name, text := range map[string]string{"on both": "same", "pg_hba.conf.bak": "ours", "pg_dump *.sql": "ours", ".hidden": "ours"} {
+			put(s.Data, name, text)
+		}
+		must(t, s.Rejoin(ctx, s.Dir().Stamp(), rewind))
+		asides := s.Asides()
+		if len(asides) != 1 || !HoldsOnlyFiles(asides[0]) {
+			t.Fatalf("rewind %t: these are set aside: %v", rewind, asides)
+		}
+		saved, _ := filepath.Glob(asides[0] + "/*")
+		for _, path := range saved {
+			if text, _ := readFile(path); strings.TrimSpace(text) != "ours" {
+				t.Errorf("rewind %t: %s has %q", rewind, path, text)
+			}
+		}
+		if len(saved) != 3 || !exists(s.Data+"/on both") {
+			t.Errorf("rewind %t: saved %v, want the three that the primary lacks", rewind, saved)
+		}
+		must(t, os.RemoveAll(asides[0]))
 	}
 }
