@@ -17,7 +17,7 @@ import (
 // a boot. A start would refuse that disk, so a standby compares its own with the data that last served.
 
 // rereadAfter keeps a standby from reading shared disks in every round. A name that has moved is read at once.
-const rereadAfter = 5 * time.Minute
+const rereadAfter = 30 * time.Second
 
 // Disks read devices; tests replace them.
 type Disks struct {
