@@ -269,7 +269,7 @@ func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return console.WriteJSON(s.Out, d)
 	}
 	s.WarnIfOld(ctx)
-	if text.Staged && d.Same {
+	if text.Staged && d.Same && len(d.Effects) == 0 { // an effect says what a viewer could not compare
 		fmt.Fprintln(s.Out, "no difference: nothing is staged")
 		return nil
 	}
