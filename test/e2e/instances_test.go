@@ -305,3 +305,62 @@ func TestHolderSwitchesMountGuardOn(t *testing.T) {
 	})
 	w.judgeStorage()
 }
+
+// The cluster has not seen what a new or edited script starts, and the administrator has tried it by hand.
+func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
+	t.Parallel()
+	long(t)
+	const start, stop = "/etc/holdfast/start", "/etc/holdfast/stop"
+	w := begin(t, setup{body: "resource_groups:\n  - {name: idle, nodes: [node1]}\n", share: map[string]string{
+		"worker": "#!/bin/sh\nwhile :; do sleep 0.2; done\n",
+		"start":  "#!/bin/sh\nsetsid /etc/holdfast/worker </dev/null >/dev/null 2>&1 & echo $! >/run/worker.pid\n",
+		"stop":   "#!/bin/sh\n[ ! -e /run/worker.pid ] || kill $(cat /run/worker.pid); rm -f /run/worker.pid\n"}})
+	for _, node := range w.up() {
+		w.must(node, "install", "/shared/worker", "/shared/start", "/shared/stop", "/etc/holdfast")
+	}
+	runs := func(node string, want int) {
+		t.Helper()
+		w.await(fmt.Sprint(want, " instances run on ", node), func() string {
+			if pids := strings.Fields(w.must(node, "sh", "-c", `ps -eo pid=,sid=,args= | awk '$1 == $2 && $4 == "/etc/holdfast/worker" { print $1 }'`)); len(pids) != want {
+				return fmt.Sprint(pids)
+			}
+			return ""
+		})
+	}
+	edit := func(option string) {
+		for _, node := range w.up() {
+			w.must(node, "sed", "-i", "s|/worker |&"+option+" |", start)
+		}
+	}
+	refusedBeside := func(node, sentence string, command ...string) {
+		t.Helper()
+		w.must(node, start)
+		runs(node, 1)
+		w.refused("node1", 1, []string{sentence}, command...)
+		w.must(node, stop)
+		runs(node, 0)
+	}
+	add := []string{"add", "resource_group", "shop", "NODES=node1,node2", "START=" + start, "STOP=" + stop}
+	refusedBeside("node2", "seems to run already", add...)
+	w.clmgr("node1", add...)
+	runs("node1", 1)
+
+	w.clmgr("node1", "offline", "resource_group", "shop")
+	edit("--threads 8")
+	for _, node := range []string{"node1", "node2"} {
+		refusedBeside(node, "node "+node+" seems to run its application", "online", "resource_group", "shop", "NODE=node1")
+	}
+	w.clmgr("node1", "online", "resource_group", "shop", "NODE=node1")
+
+	w.clmgr("node1", "suspend", "resource_group", "shop")
+	w.must("node1", stop)
+	runs("node1", 0)
+	edit("--level debug")
+	w.must("node1", start)
+	runs("node1", 1)
+	w.clmgr("node1", "resume", "resource_group", "shop")
+	w.must("node2", start)
+	w.awaitHistory("although another node has group shop")
+	runs("node2", 0)
+	runs("node1", 1)
+}

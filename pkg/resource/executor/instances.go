@@ -23,6 +23,9 @@ type Seeker interface {
 	Learn(r Resource, theirs []Likeness) error
 	// Seek lists the other instances on this node. It changes nothing.
 	Seek(r Resource, clues Clues) []Instance
+	// Suspects lists the daemons whose command stands in the start script, while no start of its present text has been seen.
+	// They may be helpers, so they are neither adopted nor ended.
+	Suspects(r Resource) []int
 	// Replacements lists the instances of at least that kinship that have taken the application's place. It changes nothing.
 	Replacements(r Resource, clues Clues, least Kinship) ([]Instance, error)
 	// Adopt makes the replacements the application, but ends those that are astray.

@@ -63,12 +63,16 @@ func (x *Applications) savePortrait(r executor.Resource, p portrait) error {
 	return os.Rename(f.Name(), path)
 }
 
-// Remember implements executor.Seeker. What was adopted is no pattern, because it may have other options.
+// Remember implements executor.Seeker. What was adopted may have other options, so it is a pattern only in place of one
+// that an edit of the script has outdated.
 func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 	rec, err := x.records.Load(r)
 	s, p, start := executor.ScopeOf(r), x.portraitOf(r), fmt.Sprint(rec.Boot, " ", rec.Began)
-	if _, adopted := x.reclaimed.Load(s); err != nil || adopted || rec.State != executor.AppStarted || rec.Ended == 0 || p.Settled == start {
+	if err != nil || rec.State != executor.AppStarted || p.Settled == start {
 		return err
+	}
+	if _, adopted := x.reclaimed.Load(s); adopted && !x.isOutdated(r, rec) || !adopted && rec.Ended == 0 {
+		return nil
 	}
 	now := x.run.Likenesses(s, mounts)
 	for _, program := range x.Presumed(r) {

@@ -41,8 +41,8 @@ func (q *inquiry) takingDoesNoHarm(ctx context.Context, taken []holding) answer 
 	return answer{}
 }
 
-// runsNowhereElse cannot be forced, because a disk that two nodes mount is destroyed. What the group's next holder has
-// is taken over.
+// runsNowhereElse can be forced only against a suspicion, because a disk that two nodes mount is destroyed. What the
+// group's next holder has is taken over.
 func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
 	if q.o.needs.Adoption == nil {
 		return answer{}
@@ -68,6 +68,11 @@ func (q *inquiry) runsNowhereElse(ctx context.Context) answer {
 	for _, u := range q.o.needs.Adoption.InUse(ctx, groups) {
 		held := holderOf(q.view, u.Group) != ""
 		switch {
+		case u.Suspected && (q.Force || q.Op == api.OpStart || holderOf(after(), u.Group) == ""):
+			continue
+		case u.Suspected:
+			return refusal(fmt.Sprintf("%s, because node %s seems to run its %s: the start script has that command. Stop that there, and "+
+				"try again. If it is something else, use clmgr -f", q.unchanged(u.Group), u.Node, u.Things))
 		case held:
 		case q.Op == api.OpStart && u.Diskless: // a boot may have started it, and nobody is there to ask; the node ends it
 			continue

@@ -232,6 +232,13 @@ func (c *nodeCheck) scripts(r executor.Resource) {
 		}
 	}
 	c.wrappedScripts(r.App)
+	if x, ok := c.executors[r.Kind].(executor.Seeker); ok {
+		if pids := x.Suspects(r); len(pids) > 0 {
+			c.Running, c.Unstoppable = true, true
+			c.block(fmt.Sprintf("the processes %v run a command of the start script, so the application seems to run already. "+
+				"Stop it; the cluster will start it on one node", pids), "")
+		}
+	}
 }
 
 // wrappedScripts refuses an unsafe script behind a wrapper such as a shell. The daemon would run it unless it is

@@ -101,7 +101,7 @@ func (p *Preflight) Run(ctx context.Context, d *cluster.Definition, group string
 		return command
 	}}
 	steps := c.steps()
-	if onlyScriptsAndAddresses(d, g) {
+	if onlyScriptsAndAddresses(d, g) && c.first(func(r report) bool { return r.Running }) == "" {
 		startsNow := !staged && slices.ContainsFunc(g.Nodes, func(node string) bool { return view.Node(node).Up() })
 		relax(steps, len(reports), startsNow)
 	}

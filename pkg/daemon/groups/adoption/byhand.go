@@ -45,6 +45,7 @@ type Use struct {
 	Things    string `json:"things"`
 	Diskless  bool   `json:"diskless,omitempty"`  // only applications run, without any disk or address of the group
 	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
+	Suspected bool   `json:"suspected,omitempty"` // only a start script's text says that the processes are the group's
 }
 
 func standsAside(view *state.State, group, node string) bool {
@@ -72,14 +73,24 @@ func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[stri
 			}
 		}
 		diskless := len(here) == 0
-		for _, r := range t.Resources {
-			if pids := a.needs.Worker.Strays(ctx, view.Definition, r); len(pids) > 0 {
-				here = append(here, fmt.Sprintf("%s (processes %v)", nameOf(r), pids))
-			}
+		here = append(here, running(t, func(r executor.Resource) []int { return a.needs.Worker.Strays(ctx, view.Definition, r) })...)
+		suspected := len(here) == 0
+		if suspected {
+			here = running(t, a.needs.Worker.Suspects)
 		}
-		found[group] = Use{Things: strings.Join(here, " and "), Diskless: diskless, Misplaced: misplaced}
+		found[group] = Use{Things: strings.Join(here, " and "), Diskless: diskless, Misplaced: misplaced, Suspected: suspected}
 	}
 	return found, nil
+}
+
+// running names the group's resources for which find has processes.
+func running(t resources.Target, find func(executor.Resource) []int) (names []string) {
+	for _, r := range t.Resources {
+		if pids := find(r); len(pids) > 0 {
+			names = append(names, fmt.Sprintf("%s (processes %v)", nameOf(r), pids))
+		}
+	}
+	return names
 }
 
 // mountedElsewhere returns a directory on which this node has mounted the data that last served, or "". The device's name

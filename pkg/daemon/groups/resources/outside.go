@@ -145,3 +145,12 @@ func (wk *Worker) Strays(ctx context.Context, d *cluster.Definition, r executor.
 	}
 	return executor.PIDsOf(rivals(x.Seek(r, wk.cluesOf(ctx, d, r))))
 }
+
+// Suspects lists the processes that seem to be an application with scripts, of which no start has been seen as it is now.
+func (wk *Worker) Suspects(r executor.Resource) []int {
+	x, ok := wk.seekerOf(r)
+	if !ok {
+		return nil
+	}
+	return x.Suspects(r)
+}
