@@ -66,6 +66,7 @@
 // # What fence agents are believed
 //
 // A power switch must have reported the node's boot as on (state.DoubtsOff), or do so just before the order (level.go).
+// One that has called a running node off gets no order until a check has passed.
 //
 // fence_lpar answers "Already OFF" for a partition that is migrating, in the state Error or out of reach, so that
 // answer is never a proof.

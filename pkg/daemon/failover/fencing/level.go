@@ -58,19 +58,24 @@ func (fe *Fencing) useLevel(ctx context.Context, def *cluster.Definition, device
 	return strings.Join(proofs[:len(proofs)-len(again)], "; "), nil // each device's first answer says what it did
 }
 
-// believes returns nil if the device's "off" would be a proof. One that the log doubts must say "on" first.
+// believes returns nil if the device's "off" would be a proof. One that has not seen this boot must say "on" first.
+// That does not help one that has called a running node off, because its "on" may be about another machine too.
 func (fe *Fencing) believes(ctx context.Context, d *cluster.FenceDevice, node string) error {
 	view := fe.View()
 	doubt := view.DoubtsOff(d.Name, node)
 	if doubt == "" || d.Storage { // a node's disks stay the same on another host
 		return nil
 	}
+	noProof := fmt.Errorf("fence device %s %s, so its \"off\" proves nothing. If you know that the node is off, run: clmgr confirm node_down %s",
+		d.Name, doubt, node)
+	if view.FenceChecks[d.Name].FalseOff() {
+		return noProof
+	}
 	switch power, err := fe.powerBy(ctx, []cluster.FenceDevice{*d}, node); {
 	case err != nil:
 		return err
 	case power != fenceagent.On:
-		return fmt.Errorf("fence device %s %s, so its \"off\" proves nothing. If you know that the node is off, run: clmgr confirm node_down %s",
-			d.Name, doubt, node)
+		return noProof
 	}
 	if seen := view.NewSeenOn(d, node); seen != nil { // for the next attempt, if this one ends after the order
 		fe.Submit(seen)

@@ -25,6 +25,18 @@ func (wrongPlug) Off(context.Context, *cluster.FenceDevice, string, func() error
 	return "off", nil
 }
 
+// revivedPlug is a wrongPlug whose machine has been switched on.
+type revivedPlug struct{ orders int }
+
+func (*revivedPlug) Check(context.Context, *cluster.FenceDevice, string) (fenceagent.Power, error) {
+	return fenceagent.On, nil
+}
+
+func (p *revivedPlug) Off(context.Context, *cluster.FenceDevice, string, func() error) (string, error) {
+	p.orders++
+	return "off", nil
+}
+
 func TestFalseOffIsNoProofInAnyWording(t *testing.T) {
 	defer problemtest.Garble()()
 	for _, format := range []int{state.OldestPeer, state.Format} {
@@ -59,6 +71,11 @@ func TestFalseOffIsNoProofInAnyWording(t *testing.T) {
 			c.Commit(news)
 			if proof, err := fe.OffByLevel(t.Context(), d, d.FenceDevices, "n2"); err == nil {
 				t.Errorf("%q counts as a proof", proof)
+			}
+			other := &revivedPlug{}
+			fe.needs.Fencer = other
+			if proof, err := fe.OffByLevel(t.Context(), d, d.FenceDevices, "n2"); err == nil || other.orders > 0 {
+				t.Errorf("another machine got %d orders, and the proof is %q", other.orders, proof)
 			}
 		})
 	}
