@@ -312,11 +312,12 @@ func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
 	long(t)
 	const start, stop = "/etc/holdfast/start", "/etc/holdfast/stop"
 	w := begin(t, setup{body: "resource_groups:\n  - {name: idle, nodes: [node1]}\n", share: map[string]string{
-		"worker": "#!/bin/sh\nwhile :; do sleep 0.2; done\n",
-		"start":  "#!/bin/sh\nsetsid /etc/holdfast/worker </dev/null >/dev/null 2>&1 & echo $! >/run/worker.pid\n",
-		"stop":   "#!/bin/sh\n[ ! -e /run/worker.pid ] || kill $(cat /run/worker.pid); rm -f /run/worker.pid\n"}})
+		"worker":   "#!/bin/sh\nwhile :; do sleep 0.2; done\n",
+		"start":    "#!/bin/sh\n. /etc/holdfast/settings\nsetsid /etc/holdfast/worker </dev/null >/dev/null 2>&1 & echo $! >/run/worker.pid\n",
+		"settings": "export CACHE=1\n",
+		"stop":     "#!/bin/sh\n[ ! -e /run/worker.pid ] || kill $(cat /run/worker.pid); rm -f /run/worker.pid\n"}})
 	for _, node := range w.up() {
-		w.must(node, "install", "/shared/worker", "/shared/start", "/shared/stop", "/etc/holdfast")
+		w.must(node, "install", "/shared/worker", "/shared/start", "/shared/stop", "/shared/settings", "/etc/holdfast")
 	}
 	runs := func(node string, want int) {
 		t.Helper()
@@ -346,11 +347,14 @@ func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
 	runs("node1", 1)
 
 	w.clmgr("node1", "offline", "resource_group", "shop")
-	edit("--threads 8")
-	for _, node := range []string{"node1", "node2"} {
-		refusedBeside(node, "node "+node+" seems to run its application", "online", "resource_group", "shop", "NODE=node1")
+	online := []string{"online", "resource_group", "shop", "NODE=node1"}
+	for _, node := range w.up() {
+		w.must(node, "sed", "-i", "s/1/2/", "/etc/holdfast/settings")
 	}
-	w.clmgr("node1", "online", "resource_group", "shop", "NODE=node1")
+	refusedBeside("node2", "node node2 seems to run its application", online...)
+	edit("--threads 8")
+	refusedBeside("node1", "node node1 seems to run its application", online...)
+	w.clmgr("node1", online...)
 
 	w.clmgr("node1", "suspend", "resource_group", "shop")
 	w.must("node1", stop)
@@ -363,4 +367,13 @@ func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
 	w.awaitHistory("although another node has group shop")
 	runs("node2", 0)
 	runs("node1", 1)
+
+	edit("--queue 3")
+	w.must("node2", start)
+	w.await("the standby's instance is shown", func() string {
+		if said := w.must("node1", "sh", "-c", "clmgr check -v || :"); !strings.Contains(said, "seems to run on node2") {
+			return said
+		}
+		return ""
+	})
 }

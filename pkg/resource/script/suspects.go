@@ -1,6 +1,7 @@
 package script
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,18 +19,19 @@ func (x *Applications) Suspects(r executor.Resource) []int {
 	if r.App.Detached {
 		return nil
 	}
-	var pids []int
-	for _, path := range scriptsOf(r) {
-		since, unseen := x.unseenSince(r, path)
-		if !unseen {
-			continue
-		}
-		if text, _ := os.ReadFile(path); shellscript.ShellOf(text) != "" || path != r.App.StartScript { // what cannot be read names nothing
-			pids = append(pids, x.run.Commanded(executor.ScopeOf(r), callsOf(path, text), since)...)
-		}
+	scripts := scriptsOf(r)
+	since, unseen := x.unseenSince(r, scripts)
+	if !unseen {
+		return nil
 	}
-	slices.Sort(pids)
-	return slices.Compact(pids)
+	var calls []shellscript.Call
+	for _, s := range scripts {
+		calls = append(calls, callsOf(s.path, s.text)...)
+	}
+	if len(calls) == 0 {
+		return nil
+	}
+	return x.run.Commanded(executor.ScopeOf(r), calls, since)
 }
 
 // callsOf lists a script's commands, with its own path where they refer to that.
@@ -47,33 +49,55 @@ func callsOf(path string, text []byte) []shellscript.Call {
 	return calls
 }
 
-// scriptsOf lists the start script, and those that it wraps.
-func scriptsOf(r executor.Resource) []string {
+// A scriptFile is a file whose text decides what a start runs.
+type scriptFile struct {
+	path   string
+	text   []byte
+	edited time.Time
+}
+
+// maxScripts bounds the files that are read for one application.
+const maxScripts = 16
+
+// scriptsOf reads the start script, those that it wraps, and those that they read or call.
+func scriptsOf(r executor.Resource) (scripts []scriptFile) {
 	paths := []string{r.App.StartScript}
 	for _, p := range shellscript.Wrapped(append([]string{r.App.StartScript}, r.App.StartArgs...)) {
 		paths = append(paths, p.Name)
 	}
-	return paths
+	for i := 0; i < min(len(paths), maxScripts); i++ {
+		path := paths[i]
+		file, err := os.Stat(path)
+		if err != nil || !file.Mode().IsRegular() || file.Size() > shellscript.MaxText || slices.Contains(paths[:i], path) {
+			continue
+		}
+		text, err := os.ReadFile(path)
+		if err != nil || bytes.ContainsRune(text, 0) { // a compiled program
+			continue
+		}
+		scripts = append(scripts, scriptFile{path, text, file.ModTime()})
+		paths = append(paths, shellscript.Sourced(path, text)...)
+	}
+	return scripts
 }
 
 // unseenSince reports whether a script is newer than what this node knows of the application's processes. The time is
-// that of the edit, or zero if the node knows nothing.
-func (x *Applications) unseenSince(r executor.Resource, script string) (_ time.Time, unseen bool) {
-	file, err := os.Stat(script)
-	if err != nil || !file.Mode().IsRegular() || file.Size() > shellscript.MaxText {
-		return time.Time{}, false
-	}
+// that of the first such edit, or zero if the node knows nothing.
+func (x *Applications) unseenSince(r executor.Resource, scripts []scriptFile) (since time.Time, unseen bool) {
 	seen, err := os.Stat(x.portraitFile(r))
 	if p := x.portraitOf(r); err != nil || len(p.Likenesses) == 0 && p.Settled == "" {
 		return time.Time{}, true
 	}
-	return file.ModTime().Add(-time.Second), file.ModTime().After(seen.ModTime()) // ps gives ages in seconds
+	for _, s := range scripts {
+		if s.edited.After(seen.ModTime()) && (!unseen || s.edited.Before(since)) {
+			since, unseen = s.edited, true
+		}
+	}
+	return since.Add(-time.Second), unseen // ps gives ages in seconds
 }
 
 // isOutdated reports whether the instance that runs is from after an edit, and what this node knows from before it.
 func (x *Applications) isOutdated(r executor.Resource, rec executor.AppRecord) bool {
-	return slices.ContainsFunc(scriptsOf(r), func(path string) bool {
-		edited, unseen := x.unseenSince(r, path)
-		return unseen && !edited.IsZero() && rec.Began >= executor.TicksAgo(time.Since(edited))
-	})
+	edited, unseen := x.unseenSince(r, scriptsOf(r))
+	return unseen && !edited.IsZero() && rec.Began >= executor.TicksAgo(time.Since(edited))
 }

@@ -164,6 +164,11 @@ func (wk *Worker) seekOnce(ctx context.Context, r executor.Resource, last instan
 	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool {
 		return (i.Kinship < executor.Alike || i.Shown && holds) && !replaces(i)
 	})
+	if !holds && len(found) == 0 && len(x.Likenesses(r)) > 0 { // after an edit of the script; they are only shown
+		for _, pid := range x.Suspects(r) {
+			found = append(found, executor.Instance{PID: pid})
+		}
+	}
 	now = instanceWatch{seen: executor.PIDsOf(found), ended: last.ended && len(found) > 0}
 	found = slices.DeleteFunc(found, func(i executor.Instance) bool { return !slices.Contains(last.seen, i.PID) })
 	var kind *problem.Kind

@@ -22,7 +22,8 @@ type seeker struct {
 	did   []string
 }
 
-func (x *seeker) Remember(executor.Resource, []string) error { return nil }
+func (x *seeker) Remember(executor.Resource, []string) error       { return nil }
+func (x *seeker) Likenesses(executor.Resource) []executor.Likeness { return nil }
 func (x *seeker) Seek(executor.Resource, executor.Clues) []executor.Instance {
 	return slices.Clone(x.found)
 }
