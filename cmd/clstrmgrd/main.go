@@ -14,8 +14,6 @@ import (
 	"runtime/debug"
 	"slices"
 
-	systemd "github.com/coreos/go-systemd/v22/daemon"
-
 	"github.com/holdfast-ha/holdfast/pkg/daemon"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/node/startup"
@@ -218,7 +216,7 @@ func (l *launch) serve(stderr io.Writer) error {
 					log.Warn("cannot keep a copy of the node file, so a mistake in it would prevent a restart", "error", err)
 				}
 			}
-			_, _ = systemd.SdNotify(false, systemd.SdNotifyReady)
+			tellReady()
 			go l.script.run(ctx, "daemon-start", log.Logger)
 		},
 		Abandon: func() {
