@@ -70,15 +70,19 @@ func (d *Shutdown) Await(ctx context.Context, limit time.Duration) (left []int, 
 	defer cancel()
 	wait, cancel := WhilePatient(limited)
 	defer cancel()
-	began, asked := time.Now(), false
+	began, asked, gone := time.Now(), false, false
 	var effort effortMeter
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, max(50*time.Millisecond, time.Since(began)/50)) {
 		if left, err = d.run.Processes(d.scope); err != nil {
 			return nil, fmt.Errorf("find the processes of %s: %w", d.scope, err)
 		}
 		heirs, _ := d.run.presumed.living(scopePath(d.scope)) // they get no signal here, but the unmount would kill them
-		if len(left) == 0 && len(heirs) == 0 {
+		// A listing takes time, so it misses both a process that forks and ends meanwhile, and its child. The next one has that.
+		wasGone := gone
+		if gone = len(left) == 0 && len(heirs) == 0; gone && wasGone {
 			return nil, nil
+		} else if gone {
+			continue
 		}
 		if !asked && len(left) > 0 && wait.Err() == nil {
 			switch idle, waited := effort.idleFor(left), time.Since(began); {
