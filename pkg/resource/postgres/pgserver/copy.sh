@@ -37,6 +37,10 @@ foreign() {
 		lost+found pg_commit_ts pg_dynshmem pg_log pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat \
 		pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact postmaster.opts postmaster.pid recovery.signal \
 		standby.signal tablespace_map tablespace_map.old >>"$work/known"
+	cat "$work/tablespaces" "$work/waldir" | while IFS= read -r dir; do # these may lie below the data directory
+		dir=${dir#"$data"/}
+		printf './%s\n' "${dir%%/*}"
+	done >>"$work/known"
 	(cd "$data" && find . -mindepth 1 -maxdepth 1 -print0) | grep -zvxFf "$work/known" || [ $? = 1 ]
 }
 
