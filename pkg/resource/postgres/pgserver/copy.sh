@@ -30,18 +30,31 @@ own() {
 		-o -name '*.pem' -o -name '*.keytab' \))
 }
 
+# nested lists the entries of the data directory that lead to a tablespace or to the WAL.
+nested() {
+	cat "$work/tablespaces" "$work/waldir" | while IFS= read -r dir; do
+		rest=${dir#"$data"/}
+		[ "$rest" = "$dir" ] || printf './%s\n' "${rest%%/*}"
+	done
+}
+
+# PostgreSQL's folders, and the names that it gives the files in them. A name that is missing here costs only a warning.
+folders="base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat
+	pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact"
+names='(t[0-9]+_)?[0-9]+(_fsm|_vm|_init)?(\.[0-9]+)?|[0-9A-F]+([-.][0-9A-F]+)*(\.(backup|done|history|partial|ready|snap|summary))*'
+names="$names|PG_VERSION|pg_control|pg_filenode\.map|pg_internal\.init[.0-9]*|pgsql_tmp[^/]*(/.*)?|state|replorigin_checkpoint"
+names="$names|(map|xid)-[^/]*|mmap\.[0-9]+|xlogtemp\.[0-9]+|RECOVERY(XLOG|HISTORY)|[^/]*\.(stat|tmp)|temp\.summary"
+
 # foreign lists what people or extensions have put into the data directory, other than this node's own files.
 foreign() {
 	own >"$work/known"
-	printf './%s\n' PG_VERSION backup_label backup_label.old backup_manifest base current_logfiles global holdfast_lineage log \
-		lost+found pg_commit_ts pg_dynshmem pg_log pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat \
-		pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact postmaster.opts postmaster.pid recovery.signal \
-		standby.signal tablespace_map tablespace_map.old >>"$work/known"
-	cat "$work/tablespaces" "$work/waldir" | while IFS= read -r dir; do # these may lie below the data directory
-		dir=${dir#"$data"/}
-		printf './%s\n' "${dir%%/*}"
-	done >>"$work/known"
+	printf './%s\n' PG_VERSION backup_label backup_label.old backup_manifest current_logfiles holdfast_lineage \
+		lost+found postmaster.opts postmaster.pid recovery.signal standby.signal tablespace_map tablespace_map.old $folders >>"$work/known"
+	nested >>"$work/known"
 	(cd "$data" && find . -mindepth 1 -maxdepth 1 -print0) | grep -zvxFf "$work/known" || [ $? = 1 ]
+	(cd "$data" && for dir in $folders pg_tblspc/*; do
+		[ ! -d "$dir" ] || find "./$dir/" -name lost+found -prune -o -type f -print0
+	done) | sort -zu | LC_ALL=C grep -zvE "/($names)\$" || [ $? = 1 ]
 }
 
 # spare moves the foreign files out of the way, which needs no room on one file system. It does that once for each
@@ -52,19 +65,31 @@ spare() {
 	if [ -s "$work/foreign" ]; then
 		mkdir -p "$work/aside"
 		to=$(mktemp -d "$work/aside/files-$(date +%F)-XXXX")
-		(cd "$data" && xargs -0 mv -t "$to" <"$work/foreign") || fail "move the files that are not PostgreSQL's out of $data"
+		(cd "$data" && xargs -0 sh -ec 'for file; do mkdir -p "$0/${file%/*}"; mv "$file" "$0/$file"; done' "$to" <"$work/foreign") ||
+			fail "move the files that are not PostgreSQL's out of $data"
 		sync -f "$to"
 	fi
-	touch "$work/spared"
+	echo "${to:-}" >"$work/spared"
+}
+
+# return_logs DIRECTORY puts this node's spared logs in place of the primary's.
+return_logs() {
+	for logs in log pg_log; do
+		if [ -n "$1" ] && [ -e "$1/$logs" ]; then
+			rm -rf "${data:?}/$logs"
+			mv "$1/$logs" "$data/"
+		fi
+	done
 }
 
 # drop_doubles removes the spared files that the new copy has too.
 drop_doubles() {
 	for dir in "$work"/aside/files-*; do
-		for file in "$dir"/* "$dir"/.[!.]*; do
-			! diff -rq --no-dereference "$file" "$data/${file##*/}" >/dev/null 2>&1 || rm -rf "$file" || :
-		done
-		rmdir "$dir" 2>/dev/null || :
+		[ -d "$dir" ] || continue
+		(cd "$dir" && find . ! -type d -exec sh -c 'for file; do
+			! diff -q --no-dereference "$file" "$0/$file" >/dev/null 2>&1 || rm -f "$file"
+		done' "$data" {} +) || :
+		find "$dir" -depth -type d -empty -delete || :
 	done
 }
 
@@ -143,8 +168,10 @@ set_aside() {
 end() {
 	tar -C "$data" -xpf "$work/own.tar"
 	touch "$data/standby.signal"
+	spared=$(cat "$work/spared" 2>/dev/null) || :
+	forget # first, so that another attempt would spare the logs again
+	return_logs "$spared"
 	drop_doubles
-	forget
 	rm -f "$work/own"
 	find "$data" -maxdepth 1 -type f -exec sync {} +
 	[ ! -d "$data/conf.d" ] || find "$data/conf.d/" -exec sync {} +
@@ -247,7 +274,7 @@ backup() {
 	esac
 	erase
 	[ -z "$(find "$data/" -maxdepth 0 -perm /027)" ] || chmod 700 "$data"
-	if one_device; then # a pg_basebackup that fails empties its directory, whoever has put something there
+	if one_device && [ -z "$(nested)" ]; then # a pg_basebackup that fails empties its directory, whoever has put something there
 		basebackup --pgdata="$work/new" "$@"
 		move_in
 	else

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -90,6 +91,55 @@ func TestOverwriteSparesFilesThatAreNotPostgreSQLs(t *testing.T) {
 		}
 		if len(saved) != 3 || !exists(s.Data+"/on both") {
 			t.Errorf("rewind %t: saved %v, want the three that the primary lacks", rewind, saved)
+		}
+		must(t, os.RemoveAll(asides[0]))
+	}
+}
+
+func TestOverwriteKeepsWALBelowTheDataDirectory(t *testing.T) {
+	p, ctx := realPair(t), t.Context()
+	s := p.standby
+	p.replay(t, "select 1")
+	must(t, s.Dir().Halt(ctx))
+	link, wal := filepath.Join(s.Data, "pg_wal"), filepath.Join(s.Data, "fast disk")
+	must(t, os.Rename(link, wal))
+	must(t, os.Symlink(wal, link))
+	for _, rewind := range []bool{true, false} {
+		must(t, s.Rejoin(ctx, s.Dir().Stamp(), rewind))
+		segments, _ := filepath.Glob(wal + "/0*")
+		if to, _ := os.Readlink(link); to != wal || len(segments) == 0 || len(s.Asides()) != 0 || s.HalfCopied() {
+			t.Fatalf("rewind %t: pg_wal leads to %q with %d files, and these are set aside: %v", rewind, to, len(segments), s.Asides())
+		}
+	}
+}
+
+func TestOverwriteSparesFilesInPostgreSQLsFolders(t *testing.T) {
+	p, ctx := realPair(t), t.Context()
+	s := p.standby
+	p.replay(t, "create table t (n int); insert into t values (1); vacuum t; create unlogged table u (n int); checkpoint")
+	must(t, s.Dir().Halt(ctx))
+	put := func(dir, name, text string) {
+		must(t, exec.Command("sh", "-c", `mkdir -p "$0" && chown --reference="$1" "$0"`, filepath.Dir(filepath.Join(dir, name)), dir).Run())
+		must(t, p.primary.edit(ctx, "store", filepath.Join(dir, name), text))
+	}
+	put(p.primary.Data, "log/monday.log", "the primary's")
+	dumps := []string{"base/backup/keep.dump", "base/1/copy of 1259", "global/keep.dump", "pg_wal/keep.dump"}
+	for _, rewind := range []bool{true, false} {
+		for _, name := range append(dumps, "log/monday.log") {
+			put(s.Data, name, "ours")
+		}
+		must(t, s.Rejoin(ctx, s.Dir().Stamp(), rewind))
+		asides := s.Asides()
+		if len(asides) != 1 {
+			t.Fatalf("rewind %t: these are set aside: %v", rewind, asides)
+		}
+		saved, err := exec.Command("find", asides[0], "-type", "f", "-printf", `%P\n`).Output()
+		must(t, err)
+		if got := strings.Split(strings.TrimSpace(string(saved)), "\n"); !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(dumps))) {
+			t.Errorf("rewind %t: saved %q, want %q", rewind, got, dumps)
+		}
+		if text, _ := readFile(s.Data + "/log/monday.log"); strings.TrimSpace(text) != "ours" {
+			t.Errorf("rewind %t: this node's log has %q", rewind, text)
 		}
 		must(t, os.RemoveAll(asides[0]))
 	}
