@@ -376,4 +376,23 @@ func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
 		}
 		return ""
 	})
+	w.clmgr("node1", "--yes", "move", "resource_group", "shop", "NODE=node2")
+	w.awaitHistory("since its start script was edited")
+	runs("node2", 1)
+	runs("node1", 0)
+
+	w.must("node2", start) // the stop script now knows only this one
+	w.must("node2", start)
+	runs("node2", 3)
+	w.await("the second instance is shown", func() string {
+		if said := w.must("node1", "sh", "-c", "clmgr check -v || :"); !strings.Contains(said, "runs twice on node2") {
+			return said
+		}
+		return ""
+	})
+	w.clmgr("node1", "modify", "application_controller", "shop_app", "STOP_TIMEOUT=2")
+	w.clmgr("node1", "--yes", "move", "resource_group", "shop", "NODE=node1")
+	w.awaitHistory("beside the instance that has been stopped")
+	runs("node2", 0)
+	runs("node1", 1)
 }

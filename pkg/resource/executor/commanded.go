@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,12 +11,21 @@ import (
 )
 
 // Commanded lists the daemons without an owner that run one of a script's commands, and have started after that time.
-// It leaves out those in a container.
-func (r *Runner) Commanded(s Scope, calls []shellscript.Call, after time.Time) []int {
+// It leaves out those in a container. Those of a service manager are Apart.
+func (r *Runner) Commanded(s Scope, calls []shellscript.Call, after time.Time) (found []Instance) {
 	table, _ := on().table(nil) // without it, nothing is seen
-	return pidsOf(r.strays(s, table, TicksAgo(time.Since(after)), func(p listed) bool {
+	for _, p := range r.strays(s, table, TicksAgo(time.Since(after)), func(p listed) bool {
 		return slices.ContainsFunc(calls, p.isRunBy) && on().abandoned(p.parent) && !on().surroundings(p.pid).enclosed
-	}))
+	}) {
+		found = append(found, Instance{PID: p.pid, Started: p.started, Apart: p.isService(), program: p.fingerprint()})
+	}
+	return found
+}
+
+// isService reports whether the process belongs to a unit. In a container, all may share the daemon's.
+func (p listed) isService() bool {
+	group := on().cgroupOf(p.pid)
+	return strings.Contains(group, ".service") && group != on().cgroupOf(os.Getpid())
 }
 
 // isRunBy also looks behind a wrapper such as nohup, and behind the interpreter that the system puts before a script.

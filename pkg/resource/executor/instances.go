@@ -24,8 +24,10 @@ type Seeker interface {
 	// Seek lists the other instances on this node. It changes nothing.
 	Seek(r Resource, clues Clues) []Instance
 	// Suspects lists the daemons whose command stands in the start script, while no start of its present text has been seen.
-	// They may be helpers, so they are neither adopted nor ended.
+	// They may be helpers, so they are not adopted. Those that followed an edit end just before the script runs them anew.
 	Suspects(r Resource) []int
+	// Doubles lists the instances that are the Same as the application's own, and were not there long before its start.
+	Doubles(r Resource, clues Clues) []Instance
 	// Replacements lists the instances of at least that kinship that have taken the application's place. It changes nothing.
 	Replacements(r Resource, clues Clues, least Kinship) ([]Instance, error)
 	// Adopt makes the replacements the application, but ends those that are astray.

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A Likeness describes one of the first processes that an application's start has left, so that another instance can be
@@ -26,6 +27,8 @@ type Likeness struct {
 	AtScript bool `json:"at_script,omitempty"`
 	// Settings are its variables by name, without those that any login or service has.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Began is the time of that start, so that a later edit of the script is noticed. It is no part of a comparison.
+	Began time.Time `json:"began,omitzero"`
 }
 
 // LinesOf returns the fingerprints in the likenesses.

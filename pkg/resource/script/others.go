@@ -78,6 +78,9 @@ func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 	for _, program := range x.Presumed(r) {
 		now = append(now, executor.Likeness{Line: program})
 	}
+	for i := range now {
+		now[i].Began = timeOf(rec.Began)
+	}
 	if rec.Began < executor.TicksAgo(settlesWithin) {
 		p.Settled = start
 	}
@@ -85,6 +88,13 @@ func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 		p.Likenesses = now
 	}
 	return x.savePortrait(r, p)
+}
+
+// timeOf rounds up, so that a script that was written just before a start does not count as edited after it.
+func timeOf(ticks uint64) time.Time {
+	const step = 100 * time.Millisecond
+	age := time.Duration(executor.Ticks()-ticks) * 10 * time.Millisecond //nolint:gosec // at most the time since the boot
+	return time.Now().Add(step - age).Round(step).UTC()
 }
 
 // Likenesses implements executor.Seeker.
@@ -122,8 +132,22 @@ func (x *Applications) hasDouble(r executor.Resource, known []executor.Likeness,
 	return clues.Others != nil && slices.ContainsFunc(clues.Others(), func(other executor.Resource) bool {
 		theirs := x.Likenesses(other)
 		return other.Name != r.Name && !slices.ContainsFunc(known, func(ours executor.Likeness) bool {
-			return !slices.ContainsFunc(theirs, func(l executor.Likeness) bool { return reflect.DeepEqual(l, ours) })
+			return !slices.ContainsFunc(theirs, func(l executor.Likeness) bool {
+				l.Began = ours.Began
+				return reflect.DeepEqual(l, ours)
+			})
 		})
+	})
+}
+
+// Doubles implements executor.Seeker.
+func (x *Applications) Doubles(r executor.Resource, clues executor.Clues) []executor.Instance {
+	rec, err := x.records.Load(r)
+	if err != nil || rec.State != executor.AppStarted {
+		return nil
+	}
+	return slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool {
+		return i.Kinship != executor.Same || i.Started+twinLead < rec.Began
 	})
 }
 

@@ -261,6 +261,9 @@ func (x *Applications) startScript(ctx context.Context, r executor.Resource) exe
 		return x.startDetached(ctx, r)
 	}
 	before, err := x.records.Load(r)
+	if err == nil {
+		err = x.endTrials(ctx, r)
+	}
 	if err != nil {
 		return unknown(err)
 	}

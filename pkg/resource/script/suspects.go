@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,6 +25,25 @@ func (x *Applications) Suspects(r executor.Resource) []int {
 	if !unseen {
 		return nil
 	}
+	return executor.PIDsOf(x.commanded(r, scripts, since))
+}
+
+// endTrials ends what somebody has started of an edited script, which is about to run the same commands. Each is either
+// the application or a helper that the script starts again.
+func (x *Applications) endTrials(ctx context.Context, r executor.Resource) error {
+	scripts := scriptsOf(r)
+	edited, unseen := x.unseenSince(r, scripts)
+	if !unseen || edited.IsZero() {
+		return nil
+	}
+	trials := slices.DeleteFunc(x.commanded(r, scripts, edited), func(i executor.Instance) bool { return i.Apart })
+	if len(trials) == 0 {
+		return nil
+	}
+	return x.End(ctx, r, trials, "since its start script was edited, because that script runs next")
+}
+
+func (x *Applications) commanded(r executor.Resource, scripts []scriptFile, since time.Time) []executor.Instance {
 	var calls []shellscript.Call
 	for _, s := range scripts {
 		calls = append(calls, callsOf(s.path, s.text)...)
@@ -84,12 +104,17 @@ func scriptsOf(r executor.Resource) (scripts []scriptFile) {
 // unseenSince reports whether a script is newer than what this node knows of the application's processes. The time is
 // that of the first such edit, or zero if the node knows nothing.
 func (x *Applications) unseenSince(r executor.Resource, scripts []scriptFile) (since time.Time, unseen bool) {
-	seen, err := os.Stat(x.portraitFile(r))
-	if p := x.portraitOf(r); err != nil || len(p.Likenesses) == 0 && p.Settled == "" {
+	file, err := os.Stat(x.portraitFile(r))
+	p := x.portraitOf(r)
+	if err != nil || len(p.Likenesses) == 0 && p.Settled == "" {
 		return time.Time{}, true
 	}
+	seen := file.ModTime()
+	if len(p.Likenesses) > 0 && !p.Likenesses[0].Began.IsZero() { // the file may have been written after an edit
+		seen = p.Likenesses[0].Began
+	}
 	for _, s := range scripts {
-		if s.edited.After(seen.ModTime()) && (!unseen || s.edited.Before(since)) {
+		if s.edited.After(seen) && (!unseen || s.edited.Before(since)) {
 			since, unseen = s.edited, true
 		}
 	}

@@ -24,7 +24,7 @@ import (
 //   - before a start, one is adopted, or ended if it runs without the group's disks (beneath.go);
 //   - after a time without monitors, also one with other options is adopted, unless it works outside the group's disks;
 //   - on a standby, it is ended;
-//   - beside the cluster's own, it is shown, because either may be the one that serves.
+//   - beside the cluster's own, it is shown, because either may be the one that serves. It ends when that is stopped.
 //
 // None of this holds back a start, and what is in doubt is only shown.
 
@@ -90,6 +90,28 @@ func (wk *Worker) remember(r executor.Resource) {
 			wk.Log().Warn("cannot record what an application's processes look like", "application", r.Name, "cause", err.Error())
 		}
 	}
+}
+
+// withDoubles runs a stop, and then ends what ran twice, because it would run beside the next holder's instance.
+func (wk *Worker) withDoubles(ctx context.Context, r executor.Resource, stop func() executor.Result) executor.Result {
+	x, ok := wk.seekerOf(r)
+	if !ok {
+		return stop()
+	}
+	clues := wk.cluesOf(ctx, wk.View().Definition, r)
+	doubles := x.Doubles(r, clues)
+	res := stop()
+	if len(doubles) == 0 || res.Status != executor.Stopped {
+		return res
+	}
+	left := executor.PIDsOf(x.Seek(r, clues)) // the stop script may have ended some
+	if doubles = slices.DeleteFunc(doubles, func(i executor.Instance) bool { return !slices.Contains(left, i.PID) }); len(doubles) == 0 {
+		return res
+	}
+	if err := x.End(ctx, r, doubles, "beside the instance that has been stopped"); err != nil {
+		return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
+	}
+	return res
 }
 
 // certain keeps the instances that may be ended.
@@ -164,7 +186,7 @@ func (wk *Worker) seekOnce(ctx context.Context, r executor.Resource, last instan
 	found := slices.DeleteFunc(x.Seek(r, clues), func(i executor.Instance) bool {
 		return (i.Kinship < executor.Alike || i.Shown && holds) && !replaces(i)
 	})
-	if !holds && len(found) == 0 && len(x.Likenesses(r)) > 0 { // after an edit of the script; they are only shown
+	if !holds && len(found) == 0 && len(x.Likenesses(r)) > 0 { // after an edit of the script; only a start ends them
 		for _, pid := range x.Suspects(r) {
 			found = append(found, executor.Instance{PID: pid})
 		}

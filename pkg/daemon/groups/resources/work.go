@@ -474,7 +474,7 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 		if failed, _ := ctx.Value(failedKey{}).([]string); slices.Contains(failed, r.Name) {
 			ctx = executor.WithHaste(ctx)
 		}
-		res = do(e.Stop)
+		res = wk.withDoubles(ctx, r, func() executor.Result { return do(e.Stop) })
 	}
 	took := wk.Now().Sub(began)
 	wk.needs.Metrics.ExecutorRun(string(r.Kind))
