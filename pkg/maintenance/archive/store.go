@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -494,6 +495,9 @@ func (s *Store) remove(r catalog.Ref, dir string) error {
 	if used {
 		return fmt.Errorf("image %s: %w", r, ErrUsed)
 	}
+	if err := s.spareForeign(r, dir); err != nil {
+		return fmt.Errorf("image %s: set aside the files that do not belong to it: %w", r, err)
+	}
 	if dir == r.String() { // so that a half-deleted image does not count
 		if err := s.at.rename(dir, incompleteDir(r)); err != nil {
 			return err
@@ -503,6 +507,31 @@ func (s *Store) remove(r catalog.Ref, dir string) error {
 		}
 	}
 	return s.at.removeAll(incompleteDir(r))
+}
+
+// ownFile matches what Holdfast writes into an image's directory, also while it writes, and what NFS leaves there.
+var ownFile = regexp.MustCompile(`^(image(\.[a-z0-9]+)+|list\.gz(\.age)?|\.(new-|now-|nfs).*)$`)
+
+// spareForeign moves what people have put into an image's directory to one beside it, which ends in .kept.
+func (s *Store) spareForeign(r catalog.Ref, dir string) error {
+	entries, err := s.at.list(dir)
+	if err != nil {
+		return err
+	}
+	kept := r.String() + ".kept"
+	for _, e := range entries {
+		name := e.Name()
+		if ownFile.MatchString(name) || slices.Contains([]string{digestFile, restoreFile, lockName, signatureFile}, name) {
+			continue
+		}
+		if err := s.at.mkdir(kept); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		if err := s.at.rename(dir+"/"+name, kept+"/"+name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Prune deletes the images of a subject that are no longer needed (backup.Prune). suspects are images with sudden

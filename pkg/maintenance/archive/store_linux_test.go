@@ -167,7 +167,13 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 		t.Error(err)
 	}
 	reading.Close()
+	second := catalog.Ref{Subject: system.Subject, Number: 2}.String()
+	must(t, os.WriteFile(s.at.path(second+"/dump.sql"), nil, 0o600))
 	prune(1, 2)
+	if kept := names(t, s, second+".kept"); !slices.Equal(kept, []string{"dump.sql"}) {
+		t.Errorf("of the deleted image's directory, %q is kept", kept)
+	}
+	must(t, s.at.removeAll(second+".kept"))
 	prune(1)
 	must(t, s.Delete(last))
 	if err := s.Delete(last); !errors.Is(err, catalog.ErrNoImage) {
