@@ -190,6 +190,26 @@ func TestStartIsRefusedAfterMountsByHand(t *testing.T) {
 	}
 }
 
+func TestOtherDataThatIsMountedByHandNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	w, disk := beginWithRealDisk(t)
+	for _, c := range []struct{ begin, end string }{
+		{"offline resource_group shop", "online resource_group shop NODE=node1"},
+		{"suspend resource_group shop", "resume resource_group shop"},
+	} {
+		w.clmgr("node1", strings.Fields(c.begin)...)
+		w.must("node1", "sh", "-c", "sh /etc/holdfast/shop.sh stop; :")
+		w.await("the disk is unmounted", func() string { return w.must("node1", "sh", "-c", "! mountpoint -q /data || umount /data 2>&1 || :") })
+		w.must("node1", "mkfs.ext4", "-qF", disk)
+		w.must("node1", "mount", disk, "/data")
+		w.refused("node1", 1, []string{"not the data that last served", "confirm new_data shop NODE=node1"}, strings.Fields(c.end)...)
+		w.clmgr("node1", "-f", "confirm", "new_data", "shop", "NODE=node1")
+		w.clmgr("node1", strings.Fields(c.end)...)
+		w.clmgr("node1", "move", "resource_group", "shop", "NODE=node2") // which now expects the new data
+		w.clmgr("node1", "move", "resource_group", "shop", "NODE=node1")
+	}
+}
+
 // A cold start has nobody to answer a refusal.
 func TestServicesStartBesideInstancesThatABootHasStarted(t *testing.T) {
 	t.Parallel()

@@ -13,7 +13,7 @@ import (
 )
 
 // StartedOutside says which of the group's applications somebody has started here in a way that the cluster cannot
-// adopt, or what was written beneath its mounts, and what to do about it. It returns "" if there is none.
+// adopt, what was mounted in place of its data or written beneath its mounts, and what to do about it. It returns "" if there is none.
 func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, error) {
 	d := wk.View().Definition
 	t, err := wk.Target(d, group, 0)
@@ -21,6 +21,9 @@ func (wk *Worker) StartedOutside(ctx context.Context, group string) (string, err
 		return "", err
 	}
 	for _, r := range t.Resources {
+		if why := wk.hasOtherData(ctx, r); why != "" {
+			return why, nil
+		}
 		if point := wk.lacksMount(ctx, t, r); point != "" {
 			return fmt.Sprintf("application %s runs on %s although %s is not mounted. The cluster would stop it, and the mount would hide what "+
 				"it has written there. Stop it, and save those files", r.Name, wk.Name(), point), nil

@@ -44,15 +44,27 @@ func ExpectedID(view *state.State, r executor.Resource, node string, now time.Ti
 	return id
 }
 
-func (wk *Worker) withExpected(ctx context.Context, r executor.Resource) context.Context {
-	return executor.WithExpected(ctx, executor.Expected{ID: ExpectedID(wk.View(), r, wk.Name(), wk.Wall()),
-		Accept: "clmgr confirm new_data " + r.Group + " NODE=" + wk.Name()})
+func (wk *Worker) expected(r executor.Resource) executor.Expected {
+	return executor.Expected{ID: ExpectedID(wk.View(), r, wk.Name(), wk.Wall()), Accept: "clmgr confirm new_data " + r.Group + " NODE=" + wk.Name()}
+}
+
+// hasOtherData says that somebody has acquired the resource here with other data than last served, or returns "".
+func (wk *Worker) hasOtherData(ctx context.Context, r executor.Resource) string {
+	x, identifies := wk.needs.Executors[r.Kind].(executor.Identifier)
+	want := wk.expected(r)
+	if !identifies || want.ID == "" {
+		return ""
+	}
+	found := x.Identify(executor.WithTenure(ctx, wk.tenure(r)), r)
+	if found == "" || found == want.ID {
+		return ""
+	}
+	return (&executor.OtherDataError{Place: string(r.Kind) + " " + r.Name + " on " + wk.Name(), Found: found, Expected: want}).Error()
 }
 
 // An occasion changes whenever a group that runs here may have got other data, or the log may have lost what it knew.
 type occasion struct {
 	since, version, era uint64
-	suspended           bool
 	changes, unsettled  int
 }
 
@@ -92,11 +104,12 @@ func (wk *Worker) reportData(ctx context.Context, view *state.State, last map[st
 			continue
 		}
 		inst := view.Instance(g.Name, wk.Name())
-		if !inst.Held || inst.State != state.Online || inst.Incarnation != wk.Incarnation(view) {
+		// While a group is suspended, anything may be mounted in place of its data.
+		if !inst.Held || inst.State != state.Online || inst.Incarnation != wk.Incarnation(view) || view.Group(g.Name).Suspended {
 			continue
 		}
 		keys := view.Definition.DataOf(g)
-		now := occasion{since: inst.Since, version: view.DefinitionVersion, era: view.Era, suspended: view.Group(g.Name).Suspended, changes: len(inst.Changes)}
+		now := occasion{since: inst.Since, version: view.DefinitionVersion, era: view.Era, changes: len(inst.Changes)}
 		for _, key := range keys {
 			if view.Served[key].Accepted != "" {
 				now.unsettled++

@@ -441,7 +441,7 @@ func (wk *Worker) Step(ctx context.Context, r executor.Resource, j Job) executor
 	ctx, cancel := iostall.WithTimeout(ctx, wk.limitOf(ctx, tried, j))
 	defer cancel()
 	if j == JobStart {
-		ctx = wk.withExpected(ctx, r)
+		ctx = executor.WithExpected(ctx, wk.expected(r))
 	} else {
 		ctx = executor.WithTenure(ctx, wk.tenure(r))
 	}
