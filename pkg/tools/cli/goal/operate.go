@@ -296,11 +296,15 @@ func VoteMissing(st *api.Status) []string {
 func OfflineGoal(groups []string, node string) Goal {
 	return Goal{
 		Missing: func(st *api.Status) []string { return NotOffline(st, groups, node) },
-		Done: func(*api.Status) string {
+		Done: func(st *api.Status) string {
+			out := console.Join(groups) + " is OFFLINE"
 			if node != "" {
-				return console.Join(groups) + " is OFFLINE on " + node
+				return out + " on " + node
 			}
-			return console.Join(groups) + " is OFFLINE"
+			if slices.ContainsFunc(groups, func(name string) bool { return st.Group(name) != nil && st.Group(name).Copies != nil }) {
+				out += "; its copies run as standbys until you stop their nodes' cluster services"
+			}
+			return out
 		},
 	}
 }
