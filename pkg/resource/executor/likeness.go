@@ -27,6 +27,8 @@ type Likeness struct {
 	AtScript bool `json:"at_script,omitempty"`
 	// Settings are its variables by name, without those that any login or service has.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Steady describes it without the host's name and the time (steady.go). It is nil if it has neither.
+	Steady *Likeness `json:"steady,omitempty"`
 	// Began is the time of that start, so that a later edit of the script is noticed. It is no part of a comparison.
 	Began time.Time `json:"began,omitzero"`
 }
@@ -166,7 +168,16 @@ func (p listed) likeness(in surroundings) (l Likeness, ok bool) {
 //
 // Another user may have data of his own, in his home. But root is who starts a service by hand, and then works on the same
 // data if the arguments or the directory choose them.
-func (l *Likeness) judge(p listed, in surroundings, mounts func() []string) (_ Kinship, sameData bool) {
+func (l *Likeness) judge(p listed, in surroundings, mounts func() []string) (kinship Kinship, sameData bool) {
+	if kinship, sameData = l.judgeExactly(p, in, mounts); kinship == Same || l.Steady == nil {
+		return kinship, sameData
+	}
+	p, in = steady(p, in)
+	loosely, same := l.Steady.judgeExactly(p, in, mounts)
+	return max(kinship, loosely), sameData || same
+}
+
+func (l *Likeness) judgeExactly(p listed, in surroundings, mounts func() []string) (_ Kinship, sameData bool) {
 	command, around, user := l.byCommand(p, in), l.bySurroundings(in), digest(p.user)
 	switch {
 	case command < Alike || around == Unrelated:
@@ -255,7 +266,7 @@ func (r *Runner) Likenesses(s Scope, mounts []string) (list []Likeness) {
 		}
 		in := on().surroundings(p.pid)
 		if l, ok := p.likeness(in); ok {
-			if liesOn(in.dir, mounts) {
+			if l.Steady = p.steadyLikeness(in, &l); liesOn(in.dir, mounts) {
 				l.Disks = mounts
 			}
 			list = append(list, l)

@@ -245,3 +245,20 @@ func TestStandbyRecognisesWhatTheHolderDescribes(t *testing.T) {
 		}
 	})
 }
+
+func TestLogThatIsNamedAfterTheTimeHidesNoInstance(t *testing.T) {
+	w := newWorld(t, "", nil)
+	program := executortest.Script(t, w.dir, "shop", serverText)
+	r := w.app(t, "shop", "TRACE=/run/shop-101500.trc "+program+" --log /run/shop-2027-01-08.log >/dev/null 2>&1 & echo $! >"+w.dir+"/pid\n"+
+		"until [ -e "+w.dir+"/up.$! ]; do sleep 0.01; done", "kill $(cat "+w.dir+"/pid)")
+	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+	must(t, w.x.Remember(r, nil))
+	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+	for log, want := range map[string]executor.Kinship{"/run/shop-2027-01-09.log": executor.Same, "/run/test-2027-01-09.log": executor.Unrelated} {
+		cmd := w.byHand(t, "TRACE=/run/shop-235959.trc", program, "--log", log)
+		if got := kinshipOf(w.x.Seek(r, executor.Clues{}), cmd); got != want {
+			t.Errorf("with the log %s it has kinship %d instead of %d", log, got, want)
+		}
+		endedBy(cmd)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
@@ -25,29 +26,35 @@ func (x *Applications) Suspects(r executor.Resource) []int {
 	if !unseen {
 		return nil
 	}
-	return executor.PIDsOf(x.commanded(r, scripts, since))
+	return executor.PIDsOf(x.commanded(r, callsIn(scripts), since))
 }
 
 // endTrials ends what somebody has started of an edited script, which is about to run the same commands. Each is either
-// the application or a helper that the script starts again.
+// the application or a helper that the script starts again. A command with a computed word may be another service's.
 func (x *Applications) endTrials(ctx context.Context, r executor.Resource) error {
 	scripts := scriptsOf(r)
 	edited, unseen := x.unseenSince(r, scripts)
 	if !unseen || edited.IsZero() {
 		return nil
 	}
-	trials := slices.DeleteFunc(x.commanded(r, scripts, edited), func(i executor.Instance) bool { return i.Apart })
+	certain := slices.DeleteFunc(callsIn(scripts), func(c shellscript.Call) bool {
+		return strings.Contains(strings.Join(c.Words, " "), shellscript.Unknown)
+	})
+	trials := slices.DeleteFunc(x.commanded(r, certain, edited), func(i executor.Instance) bool { return i.Apart })
 	if len(trials) == 0 {
 		return nil
 	}
 	return x.End(ctx, r, trials, "since its start script was edited, because that script runs next")
 }
 
-func (x *Applications) commanded(r executor.Resource, scripts []scriptFile, since time.Time) []executor.Instance {
-	var calls []shellscript.Call
+func callsIn(scripts []scriptFile) (calls []shellscript.Call) {
 	for _, s := range scripts {
 		calls = append(calls, callsOf(s.path, s.text)...)
 	}
+	return calls
+}
+
+func (x *Applications) commanded(r executor.Resource, calls []shellscript.Call, since time.Time) []executor.Instance {
 	if len(calls) == 0 {
 		return nil
 	}
