@@ -47,9 +47,12 @@ func (x *Applications) endTrials(ctx context.Context, r executor.Resource) error
 	return x.End(ctx, r, trials, "since its start script was edited, because that script runs next")
 }
 
+// callsIn reads each script behind the files that it may read, because those set its variables.
 func callsIn(scripts []scriptFile) (calls []shellscript.Call) {
-	for _, s := range scripts {
-		calls = append(calls, callsOf(s.path, s.text)...)
+	var text []byte
+	for _, s := range slices.Backward(scripts) {
+		text = slices.Concat(text, s.text, []byte("\n"))
+		calls = append(calls, callsOf(s.path, text)...)
 	}
 	return calls
 }
