@@ -8,8 +8,8 @@ import (
 // CheckSameData is the verification's check that all nodes have the same data under one name.
 const CheckSameData = "V0402"
 
-// DataKey names the data of a file system. An administrator who changes its device names other data.
-func (f *FileSystem) DataKey() string { return "file_system/" + f.Name + "/" + f.Device }
+// DataKey names the data of a file system. An administrator who changes its device names other data, but a new name does not.
+func (f *FileSystem) DataKey() string { return "file_system/" + f.Device }
 
 // DataOf lists the keys of the volume groups and file systems that must be the same wherever the group starts.
 func (d *Definition) DataOf(g *ResourceGroup) (keys []string) {
