@@ -210,6 +210,32 @@ func TestOtherDataThatIsMountedByHandNeedsConfirmation(t *testing.T) {
 	}
 }
 
+func TestChangeStartsNothingThatIsInUseOrKeptOffline(t *testing.T) {
+	t.Parallel()
+	w, disk := beginWithRealDisk(t)
+	w.clmgr("node1", "offline", "resource_group", "shop")
+	w.must("node2", "mount", disk, "/data")
+	w.refused("node1", 1, []string{"node node2 seems to have the file system"}, "modify", "resource_group", "shop", "NAME=store")
+	w.must("node2", "umount", "/data")
+	w.clmgr("node1", "modify", "resource_group", "shop", "NAME=store")
+	w.clmgr("node1", "modify", "file_system", "data", "NAME=files")
+	if g := w.view().Group("store"); g.Wanted != "OFFLINE" || len(g.OnlineOn()) > 0 {
+		t.Fatalf("the renamed group is %+v", g)
+	}
+
+	w.clmgr("node1", "modify", "resource_group", "store", "FILESYSTEMS=")
+	w.must("node2", "mount", disk, "/data")
+	inUse := []string{"node node2 has the", "outside the cluster"}
+	w.refused("node1", 1, inUse, "-f", "add", "resource_group", "fresh", "NODES=node1,node2", "FILESYSTEM=files")
+	w.clmgr("node1", "add", "resource_group", "fresh", "NODES=node1,node2")
+	w.refused("node1", 1, inUse, "-f", "modify", "resource_group", "fresh", "FILESYSTEM=files")
+
+	w.must("node2", "umount", "/data")
+	w.must("node1", "mkfs.ext4", "-qF", disk)
+	w.clmgr("node1", "modify", "resource_group", "store", "FILESYSTEM=files")
+	w.refused("node1", 1, []string{"confirm new_data"}, "online", "resource_group", "store")
+}
+
 // A cold start has nobody to answer a refusal.
 func TestServicesStartBesideInstancesThatABootHasStarted(t *testing.T) {
 	t.Parallel()
@@ -333,8 +359,8 @@ func TestScriptThatWasTriedByHandIsNotStartedAgain(t *testing.T) {
 	const start, stop = "/etc/holdfast/start", "/etc/holdfast/stop"
 	w := begin(t, setup{body: "resource_groups:\n  - {name: idle, nodes: [node1]}\n", share: map[string]string{
 		"worker":   "#!/bin/sh\nwhile :; do sleep 0.2; done\n",
-		"start":    "#!/bin/sh\n. /etc/holdfast/settings\nsetsid /etc/holdfast/worker </dev/null >/dev/null 2>&1 & echo $! >/run/worker.pid\n",
-		"settings": "export CACHE=1\n",
+		"start":    "#!/bin/sh\n. /etc/holdfast/settings\nsetsid $DIR/worker </dev/null >/dev/null 2>&1 & echo $! >/run/worker.pid\n",
+		"settings": "DIR=/etc/holdfast\nexport CACHE=1\n",
 		"stop":     "#!/bin/sh\n[ ! -e /run/worker.pid ] || kill $(cat /run/worker.pid); rm -f /run/worker.pid\n"}})
 	for _, node := range w.up() {
 		w.must(node, "install", "/shared/worker", "/shared/start", "/shared/stop", "/shared/settings", "/etc/holdfast")

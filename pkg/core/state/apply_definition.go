@@ -44,6 +44,7 @@ func (t *tx) setDefinition(c *SetDefinition) {
 		t.keepChanges(c.Definition)
 	}
 	t.install(c.Definition)
+	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
 	t.event(EventConfiguration, "", "", "definition version %d is active", t.s.DefinitionVersion)
 }
@@ -105,6 +106,7 @@ func (t *tx) activate(c *Activate) {
 	t.s.Staged = nil
 	t.s.StagedVersion++
 	t.install(s.Definition)
+	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
 	t.event(EventConfiguration, "", "", "definition version %d is active, by a sync", t.s.DefinitionVersion)
 }

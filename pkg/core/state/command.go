@@ -149,6 +149,8 @@ type SetDefinition struct {
 	Definition *cluster.Definition `json:"definition"`
 	// Keep makes held instances record what their nodes may still have from the old definition (Change).
 	Keep bool `json:"keep,omitempty"`
+	// Offline names the new groups that begin offline; see State.Successors.
+	Offline []string `json:"offline,omitempty"`
 }
 
 // Stage replaces the staged definition or, without a definition, drops it (undo). It has no effect on nodes or groups.
@@ -165,8 +167,9 @@ type Stage struct {
 // version, which ensures that the verified definition is the one activated, and in all cases that SetDefinition
 // refuses.
 type Activate struct {
-	Version uint64 `json:"version"`
-	Keep    bool   `json:"keep,omitempty"` // as in SetDefinition
+	Version uint64   `json:"version"`
+	Keep    bool     `json:"keep,omitempty"`    // as in SetDefinition
+	Offline []string `json:"offline,omitempty"` // likewise
 }
 
 // ReplaceVolume replaces the lost repository volume with a backup in the definition. It is the leader's own decision,

@@ -23,7 +23,8 @@ func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
 		return v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Create != nil && isNew(v.Create.Definition) ||
-			v.SetDefinition != nil && isNew(v.SetDefinition.Definition) || v.Stage != nil && isNew(v.Stage.Definition)
+			v.SetDefinition != nil && (isNew(v.SetDefinition.Definition) || len(v.SetDefinition.Offline) > 0) ||
+			v.Activate != nil && len(v.Activate.Offline) > 0 || v.Stage != nil && isNew(v.Stage.Definition)
 	case *State:
 		for _, n := range v.Nodes {
 			if len(n.SeenOnBy) > 0 {

@@ -54,7 +54,8 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err := defs.keepActive(ctx, view, "before the definition was changed"); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: true}})
+	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: true,
+		Offline: view.Successors(d)}})
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -45,7 +45,7 @@ func afterOrRefusal(view *state.State, d *cluster.Definition, now time.Time) (*s
 		view = &unstaged
 	}
 	after, res := state.Apply(view, state.Entry{Index: view.Index + 1, Term: view.Term, Command: &state.Command{At: now,
-		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}}})
+		SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true, Offline: view.Successors(d)}}})
 	if res.Refused != "" {
 		return nil, res.Refused
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/advice"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/preflight"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/adoption"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -36,6 +37,8 @@ type Needs struct {
 	// refuses any other.
 	KeepVolumeIDs func(old, d *cluster.Definition) error
 	Look          advice.Look // may be nil
+	// InUse lists what nodes have of a new definition's groups without holding them. It may be nil.
+	InUse func(ctx context.Context, d *cluster.Definition, groups []string) []adoption.Use
 }
 
 // New returns a Definitions that answers other nodes' requests about snapshots and applications.

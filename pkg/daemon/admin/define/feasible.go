@@ -51,6 +51,9 @@ func (defs *Definitions) serveFeasible(ctx context.Context, _ string, q feasible
 // which its file systems could not be mounted again. Suspended groups are skipped, because their requirements may be
 // met by the time they are resumed.
 func (defs *Definitions) feasible(ctx context.Context, view *state.State, d *cluster.Definition) error {
+	if err := defs.disksAreFree(ctx, view, d); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, fitLimit)
 	defer cancel()
 	var mu sync.Mutex

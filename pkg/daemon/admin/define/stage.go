@@ -50,6 +50,7 @@ func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedR
 		if err := defs.admissible(view, fresh); err != nil {
 			return api.Reply{}, err
 		}
+		command.Activate.Offline = view.Successors(fresh)
 		if err := defs.feasible(ctx, view, fresh); err != nil {
 			return api.Reply{}, err
 		}

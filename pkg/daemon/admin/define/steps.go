@@ -30,6 +30,9 @@ func (defs *Definitions) harmless(ctx context.Context, view *state.State, d *clu
 	if err := defs.keepsCopies(view, d); err != nil {
 		return advice.Answer{}, err
 	}
+	if err := defs.newGroupsRunNowhere(ctx, view, d); err != nil {
+		return advice.Answer{}, err
+	}
 	a, err := defs.consent(ctx, view, d, strict)
 	if err != nil {
 		return a, err

@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,14 +20,26 @@ import (
 const byHandLimit = 3 * time.Second
 
 // InUse lists what nodes have of the groups without holding them. A node that does not answer has nothing.
-func (a *Adoption) InUse(ctx context.Context, groups []string) (uses []Use) {
+func (a *Adoption) InUse(ctx context.Context, groups []string) []Use {
+	return a.InUseBy(ctx, nil, groups)
+}
+
+// A useQuestion asks a node what it has of some groups.
+type useQuestion struct {
+	Groups     []string            `json:"groups"`
+	Definition *cluster.Definition `json:"definition,omitempty"` // nil for the active one
+}
+
+// InUseBy is like InUse, for the groups of a definition that is not active yet.
+func (a *Adoption) InUseBy(ctx context.Context, next *cluster.Definition, groups []string) (uses []Use) {
 	view := a.View()
 	nodes := slices.DeleteFunc(view.NodeNames(), func(node string) bool {
-		return !view.Node(node).Alive() || !slices.ContainsFunc(groups, func(g string) bool { return standsAside(view, g, node) })
+		return !view.Node(node).Alive() ||
+			!slices.ContainsFunc(groups, func(g string) bool { return standsAside(view, cmp.Or(next, view.Definition), g, node) })
 	})
 	ctx, cancel := context.WithTimeout(ctx, byHandLimit)
 	defer cancel()
-	answers, _ := member.AskAll[map[string]Use](ctx, a.Member, nodes, methodHas, groups)
+	answers, _ := member.AskAll[map[string]Use](ctx, a.Member, nodes, methodHas, useQuestion{groups, next})
 	for _, group := range groups {
 		for _, node := range nodes {
 			if u := answers[node][group]; u.Things != "" {
@@ -43,42 +56,47 @@ type Use struct {
 	Group     string `json:"-"`
 	Node      string `json:"-"`
 	Things    string `json:"things"`
+	Disk      bool   `json:"disk,omitempty"`      // a file system or volume group is among them
 	Diskless  bool   `json:"diskless,omitempty"`  // only applications run, without any disk or address of the group
 	Misplaced bool   `json:"misplaced,omitempty"` // a disk is mounted on another directory than the group's
 	Suspected bool   `json:"suspected,omitempty"` // only a start script's text says that the processes are the group's
 }
 
-func standsAside(view *state.State, group, node string) bool {
-	g := view.Definition.Group(group)
+func standsAside(view *state.State, d *cluster.Definition, group, node string) bool {
+	g := d.Group(group)
 	return g != nil && g.Has(node) && !view.Instance(group, node).Held
 }
 
 // has names, for each group that this node does not hold, the addresses, mounted disks and scripts' applications that it has
 // all the same.
-func (a *Adoption) has(ctx context.Context, _ string, groups []string) (map[string]Use, error) {
+func (a *Adoption) has(ctx context.Context, _ string, q useQuestion) (map[string]Use, error) {
 	view, found := a.View(), map[string]Use{}
-	for _, group := range groups {
-		t, err := a.needs.Worker.Target(view.Definition, group, 0)
-		if err != nil || !standsAside(view, group, a.Name()) {
+	d := view.Definition
+	if q.Definition != nil {
+		d = q.Definition.Indexed()
+	}
+	for _, group := range q.Groups {
+		t, err := a.needs.Worker.Target(d, group, 0)
+		if err != nil || !standsAside(view, d, group, a.Name()) {
 			continue
 		}
 		all := slices.DeleteFunc(slices.Concat(t.Stages()...), func(r executor.Resource) bool { return !sole(r) })
 		var here []string
-		misplaced := false
+		misplaced, disk := false, false
 		for i, res := range resources.SideBySide(all, func(r executor.Resource) executor.Result { return a.needs.Worker.Step(ctx, r, resources.JobProbe) }) {
 			if res.Status == executor.Running {
-				here = append(here, nameOf(all[i]))
+				here, disk = append(here, nameOf(all[i])), disk || all[i].FileSystem != nil || all[i].VolumeGroup != nil
 			} else if point := mountedElsewhere(ctx, view, all[i].FileSystem); point != "" {
 				here, misplaced = append(here, nameOf(all[i])+" mounted on "+point), true
 			}
 		}
 		diskless := len(here) == 0
-		here = append(here, running(t, func(r executor.Resource) []int { return a.needs.Worker.Strays(ctx, view.Definition, r) })...)
+		here = append(here, running(t, func(r executor.Resource) []int { return a.needs.Worker.Strays(ctx, d, r) })...)
 		suspected := len(here) == 0
 		if suspected {
 			here = running(t, a.needs.Worker.Suspects)
 		}
-		found[group] = Use{Things: strings.Join(here, " and "), Diskless: diskless, Misplaced: misplaced, Suspected: suspected}
+		found[group] = Use{Things: strings.Join(here, " and "), Disk: disk || misplaced, Diskless: diskless, Misplaced: misplaced, Suspected: suspected}
 	}
 	return found, nil
 }
