@@ -236,6 +236,6 @@ func StandsBy(view *state.State, group, node string) bool {
 	}
 	return slices.ContainsFunc(g.Nodes, func(other string) bool {
 		i := view.Instance(group, other)
-		return i.Held && i.State == state.Online
+		return i.Held && (i.State == state.Online || i.State == state.Error && !view.Groups[group].Offline) // a failed stop leaves it running
 	})
 }
