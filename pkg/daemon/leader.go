@@ -72,6 +72,6 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 
 // openDecisions wires up package decisions.
 func (m *member) openDecisions() {
-	m.decisions = decisions.New(m.Member, decisions.Needs{Metrics: m.opt.Metrics, Heartbeats: m.heartbeats,
+	m.decisions = decisions.New(m.Member, decisions.Needs{BootID: m.opt.BootID, Metrics: m.opt.Metrics, Heartbeats: m.heartbeats,
 		Log: &m.raft, LossesOfStop: m.lookBeforePreference, TookOver: func(t api.Takeover) { m.shown.TookOver(t) }})
 }

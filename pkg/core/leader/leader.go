@@ -16,6 +16,9 @@ import (
 // refusedPause keeps a leader and a state that disagree from filling the log.
 const refusedPause = 300 * time.Millisecond
 
+// bootPatience is how long a leader that has just booted may take to introduce that boot, before it reports the end of the last.
+const bootPatience = 1500 * time.Millisecond
+
 // Duties holds a leader's work for one term. It is not safe for concurrent use.
 type Duties struct {
 	self    string
@@ -43,6 +46,7 @@ type Look struct {
 	Now         lease.Instant
 	View        *state.State       // the newest committed state
 	Incarnation uint64             // this node's, as numbered by the log; 0 if not assigned yet
+	BootID      string             // this node's; empty if unknown
 	Detector    *detector.Detector // in leader mode; read-only
 	Why         map[string]string  // the detector's latest explanation for each node, for the log
 	// Isolated records since when the detector has considered each node isolated, that is, seen only on the repository
@@ -103,6 +107,10 @@ func (d *Duties) facts(l Look) []Proposal {
 		if name == d.self { // an earlier leader may have declared it lost
 			if n.Lost != nil && n.Incarnation == l.Incarnation {
 				out = append(out, found)
+			} else if n.Lost == nil && n.Armed != nil && l.BootID != "" && l.BootID != n.BootID && l.Now.Sub(d.began) >= bootPatience {
+				// Nobody else would say so, and the log would show the groups of its earlier boot as online. This frees nothing.
+				out = append(out, fact(state.Command{NodeLost: &state.NodeLost{Node: name, Incarnation: n.Incarnation,
+					Sentence: "it has booted again, and has not seen its groups stopped yet"}}))
 			}
 			continue
 		}

@@ -22,17 +22,24 @@ func (gs *Groups) stopUnconfirmed(group, why string) concern.Concern {
 }
 
 // unconfirmed says why this node has not freed the groups that wait for it after a boot or a restore. The log knows only
-// that they wait.
+// that they wait. It also names those that are online in the log, but that this daemon cannot see.
 func (gs *Groups) unconfirmed(view *state.State) (list []concern.Concern) {
 	n := view.Node(gs.Name())
-	if n == nil || len(n.Former) == 0 && n.Unaccounted == nil && !n.Forced {
+	if n == nil {
 		return nil
 	}
 	for name, g := range gs.all {
+		if g.notStopped == "" {
+			continue
+		}
 		i := view.Instance(name, gs.Name())
+		if i.Held && i.State == state.Online && i.Incarnation == n.Incarnation && g.Known.Started == 0 && !suspended(view, name) {
+			list = append(list, concern.Of(problem.GroupUnseen.About(name).In(name).On(gs.Name()).Because(g.notStopped)))
+			continue
+		}
 		awaited := i.Held && (i.Incarnation != n.Incarnation || i.State == state.Unknown) && i.State != state.Unmanaged ||
 			!i.Held && n.Unaccounted != nil && slices.Contains(n.Unaccounted.Groups, name)
-		if awaited && g.notStopped != "" {
+		if awaited && (len(n.Former) > 0 || n.Unaccounted != nil || n.Forced) {
 			list = append(list, gs.stopUnconfirmed(name, g.notStopped))
 		}
 	}

@@ -31,6 +31,7 @@ var (
 		Meaning: "After a boot or a restore, a node cannot stop a group, or cannot tell that it is stopped. No node starts the group meanwhile.",
 		What:    "{node} cannot confirm that {object} is stopped there",
 		Advice:  "Repair that monitor or stop on {node}, or switch {node} off. The node tries again by itself. To see the result", Command: "clmgr status"})
+	GroupUnseen   = StopUnconfirmed.variant(Kind{Severity: Error, What: "{node} cannot tell whether {object} runs there"})
 	CheckedAtBoot = StopUnconfirmed.variant(Kind{Why: "it has booted, and is still checking",
 		Advice: "Wait: {node} ends that within half a minute. To see the result", Command: "clmgr status"})
 

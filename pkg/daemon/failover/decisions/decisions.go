@@ -29,6 +29,7 @@ type Decisions struct {
 
 // Needs lists this package's dependencies on the rest of the daemon.
 type Needs struct {
+	BootID     string
 	Metrics    *metrics.Metrics
 	Heartbeats Heartbeats
 	Log        Servers
@@ -104,7 +105,7 @@ func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence
 // findings proposes the findings of package leader, and returns the nodes that must be switched off. The ledger stays
 // locked throughout, so that no grant is issued between reading the ledger and dooming a node (attack A9).
 func (ds *Decisions) findings(led *Lead, view *state.State, now lease.Instant) (found []leader.Proposal, shots []leader.Shot) {
-	look := leader.Look{Now: now, View: view, Params: ds.Params(), Incarnation: ds.Incarnation(view),
+	look := leader.Look{Now: now, View: view, Params: ds.Params(), Incarnation: ds.Incarnation(view), BootID: ds.needs.BootID,
 		Why: ds.needs.Heartbeats.Why(), Isolated: ds.needs.Heartbeats.Isolated(), MayAnswer: ds.watchAddresses(led, view, now)}
 	led.Mu.Lock()
 	defer led.Mu.Unlock()
