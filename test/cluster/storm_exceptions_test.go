@@ -57,7 +57,7 @@ var exceptions = []exception{
 	{key: "one-side-goes-on", questions: []question{notServed},
 		page: "guides/two-nodes.md", sentence: "At any time, one of the two nodes casts the disk's vote.",
 		applies: func(s *storm, _ finding) bool { // and that one may be the unfit one
-			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && s.facts.anywhere(opStart, opMonitor, servicesStopped)
+			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && s.facts.anywhere(opStart, opMonitor, servicesStopped, swappedDisk)
 		}},
 	{key: "copy-may-be-newer", questions: []question{notServed},
 		page: "tasks/recovery.md", sentence: "waits for the absent node if the cluster has noticed the restore",
@@ -71,7 +71,7 @@ var exceptions = []exception{
 		page: "tested.md", sentence: "the group waits until you choose the newer copy",
 		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(cameBackSick) }},
 	{key: "last-seconds", questions: []question{lostChange},
-		page: "tasks/recovery.md", sentence: "A primary that lacks only its last ten seconds starts if its standby does not answer",
+		page: "tasks/recovery.md", sentence: "A primary that lacks only its last ten seconds starts if its standby does not answer or is stale",
 		applies: func(s *storm, _ finding) bool { // it looks as after a crash; the rows must still be kept, and be reported
 			return s.facts.anywhere(primaryWentBack) && s.facts.has("", keeperUnheard)
 		}},

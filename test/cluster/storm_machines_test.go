@@ -54,7 +54,9 @@ func (s *storm) switched(f defect, node string, begin func() (end func())) (repa
 }
 
 func (s *storm) hangStateDisk(node string) (repair func()) {
-	s.lastHang = time.Now()
+	if s.lastHang = time.Now(); s.facts.has("", wasCold) && time.Since(s.sickSince[node]) < hungDiskShows { // it may not have said what it runs
+		s.startedBesideHang = time.Now()
+	}
 	return s.switched(hungDisk, node, s.machines[node].stallStore)
 }
 

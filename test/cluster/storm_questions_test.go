@@ -207,13 +207,15 @@ type rowLoss struct {
 	primary string
 	row     int
 	keepers []string // the nodes that have it
-	askable bool     // one of them was running, and could be reached
+	askable bool     // one of them was running, could be reached, and was not stale
 }
 
 // noteRowLoss is called by the database, with its lock held.
 func (s *storm) noteRowLoss(primary string, row int) {
 	keepers := slices.DeleteFunc(s.setup.servingNodes(), func(n string) bool { return !s.db.servers[n].has(row) })
-	s.rowLosses <- rowLoss{primary, row, keepers, slices.ContainsFunc(keepers, func(n string) bool { return s.db.servers[n].up && s.lan.Open(primary, n) })}
+	s.rowLosses <- rowLoss{primary, row, keepers, slices.ContainsFunc(keepers, func(n string) bool {
+		return s.db.servers[n].up && s.lan.Open(primary, n) && s.db.servers[n].has(max(row, s.rowsAtRestore-1)) // the last may be unconfirmed
+	})}
 }
 
 // askServices is questions 3 and 4. It is asked all the time.

@@ -25,6 +25,9 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"cloud:1799428466:switch-reboots+8.51s,standby-monitor-hangs,holder-hangs+330ms,holder-off",
+	"cloud:1799428565:holder-off+3.26s,holder-disk-swapped,third-off,holder-monitor-fails",
+	"rooms:1799428457:holder-hangs,move+4.46s,standby-runs-it-too",
 	"fence:1:holder-returns-elsewhere+250ms,holder-cut",
 	"fence:1:holder-returns-elsewhere,others-reverted-cut",
 	"rooms:1:standby-runs-it-too",
