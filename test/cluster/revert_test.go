@@ -304,6 +304,7 @@ func TestRenamedGroupThatCannotStopStaysBlockedAfterARevert(t *testing.T) {
 			g := d.Group("g1")
 			g.Name, g.Nodes = "shop", []string{"n2", "n1"}
 		})
+		r.do(api.Request{Op: api.OpOnline, Groups: []string{"shop"}})
 		r.awaitAllOn("n2")
 		repair := r.snag(&snag{node: "n2", op: opStop, resource: "g1_app", err: errExit1}, 0)
 		node.revert()
