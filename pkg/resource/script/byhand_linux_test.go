@@ -223,7 +223,7 @@ func TestStartScriptThatStaysIsSparedIfTheApplicationServes(t *testing.T) {
 	onBothSystems(t, func(t *testing.T, w world) {
 		serves := true
 		w.x = script.New(script.Options{Runner: w.run, Serves: func(context.Context, executor.Resource) bool { return serves }})
-		r := w.app(t, "app", "sleep 1000; exit 0", "exit 0")
+		r := w.app(t, "app", idle+"; exit 0", "exit 0")
 		r.App.StartTimeout, r.App.StopTimeout = 300*time.Millisecond, 2*time.Second
 		expect(t, w.x.Start(t.Context(), r), executor.Running, "in the background")
 		expect(t, w.x.Probe(t.Context(), r), executor.Running, "are running")

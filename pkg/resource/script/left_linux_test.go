@@ -26,10 +26,10 @@ func TestProcessIsTrackedAfterLeavingCgroupAndEnvironment(t *testing.T) {
 		out = "echo $$ >" + top + "/cgroup.procs; "
 	}
 	pid := filepath.Join(w.dir, "app.pid")
-	r := w.app(t, "app", out+"exec env -i /bin/sh -c 'setsid sleep 1000 >/dev/null 2>&1 & echo $! >"+pid+"'", "exit 0")
+	r := w.app(t, "app", out+"exec env -i /bin/sh -c 'setsid "+idle+" >/dev/null 2>&1 & echo $! >"+pid+"'", "exit 0")
 	other := w.daemon(t, "other")
 	expect(t, w.x.Start(t.Context(), other), executor.Running, "")
-	stranger := exec.Command("sleep", "1000")
+	stranger := exec.Command("sleep", ages)
 	if err := stranger.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestProcessIsTrackedAfterLeavingCgroupAndEnvironment(t *testing.T) {
 // left.
 func TestProcessAttribution(t *testing.T) {
 	w := newWorld(t, "", nil)
-	stranger := exec.Command("sleep", "1000")
+	stranger := exec.Command("sleep", ages)
 	if err := stranger.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -105,10 +105,10 @@ func TestProcessAttribution(t *testing.T) {
 // started a second time, and it is stopped with its group.
 func TestManuallyRestartedApplicationIsAdopted(t *testing.T) {
 	w := newWorld(t, "", nil)
-	r, other := w.daemon(t, "app"), w.daemon(t, "other") // both run "sleep 1000"
+	r, other := w.daemon(t, "app"), w.daemon(t, "other") // both run the same command
 	// A start waits only briefly for the shell's child to execute its program, so the script waits for that.
-	r.App.StartScript = executortest.Script(t, w.dir, "app.start", "sleep 1000 & echo $! >"+w.dir+"/app.pid\n"+
-		"until grep -qz '^1000$' /proc/$!/cmdline; do sleep 0.01; done")
+	r.App.StartScript = executortest.Script(t, w.dir, "app.start", idle+" & echo $! >"+w.dir+"/app.pid\n"+
+		"until grep -qz '^"+ages+"$' /proc/$!/cmdline; do sleep 0.01; done")
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
 	expect(t, w.x.Start(t.Context(), other), executor.Running, "")
 	byHand := func(script string) {
@@ -128,7 +128,7 @@ func TestManuallyRestartedApplicationIsAdopted(t *testing.T) {
 			t.Fatal("the application did not end")
 		}
 	}
-	same := exec.Command("sleep", "1000") // another parent runs the same program, and waits for it
+	same := exec.Command("sleep", ages) // another parent runs the same program, and waits for it
 	if err := same.Start(); err != nil {
 		t.Fatal(err)
 	}

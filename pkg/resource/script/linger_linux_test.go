@@ -29,7 +29,7 @@ func TestPlannedStopLetsTheApplicationSave(t *testing.T) {
 		trap, beside, stop string
 		limit              time.Duration
 	}{
-		"it sleeps, and a second signal would abort it": {"trap - TERM; sleep 6 && : >saved; exit", "sleep 1000 &", "kill $(cat pid)", 14 * time.Second},
+		"it sleeps, and a second signal would abort it": {"trap - TERM; sleep 6 && : >saved; exit", idle + " &", "kill $(cat pid)", 14 * time.Second},
 		"it leaves the work to a child":                 {"(sleep 2 && : >saved) & exit", "", "kill $(cat pid)", time.Minute},
 		"the stop script tells it nothing":              {"sleep 1 && : >saved; exit", "", "rm pid", 6 * time.Second},
 	} {
@@ -49,7 +49,7 @@ func TestPlannedStopLetsTheApplicationSave(t *testing.T) {
 }
 
 func TestStopDoesNotWaitForProcessesThatNobodyHasTold(t *testing.T) {
-	for _, beside := range []string{"sleep 1000 &", "while :; do sleep 0.1; done &"} {
+	for _, beside := range []string{idle + " &", "while :; do sleep 0.1; done &"} {
 		w := newWorld(t, "", nil)
 		r := w.saver(t, "exit", beside, "kill $(cat pid)")
 		r.App.StopTimeout = time.Hour

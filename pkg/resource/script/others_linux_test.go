@@ -164,7 +164,7 @@ func TestHelperAloneIsNoInstance(t *testing.T) {
 
 func TestPlainToolIsNoPartOfTheLikeness(t *testing.T) {
 	w := newWorld(t, "", nil)
-	r, program := w.shop(t, "sleep 1000 & until grep -qz '^sleep$' /proc/$!/cmdline; do sleep 0.01; done")
+	r, program := w.shop(t, idle+" & until grep -qz '^sleep$' /proc/$!/cmdline; do sleep 0.01; done")
 	cmd := w.byHand(t, "STORE=/srv/shop", program, "run", "--workers", "4")
 	if found := w.x.Seek(r, executor.Clues{}); kinshipOf(found, cmd) != executor.Same || len(w.x.Likenesses(r)) != 1 {
 		t.Errorf("the server alone is found as %+v", found)

@@ -73,7 +73,7 @@ func TestFailedStopScriptWithNothingRunningSucceeds(t *testing.T) {
 	}
 	expect(t, w.x.Probe(t.Context(), failed), executor.Stopped, "")
 
-	dead := w.app(t, "dead", "sleep 1000 &", stop)
+	dead := w.app(t, "dead", idle+" &", stop)
 	expect(t, w.x.Start(t.Context(), dead), executor.Running, "")
 	if err := w.run.EndScope(t.Context(), executor.ScopeOf(dead), 0, 0); err != nil {
 		t.Fatal(err)
@@ -123,7 +123,7 @@ func TestStopScriptIsTrustedWithoutKnownProcess(t *testing.T) {
 func TestHangingStopScriptIsKilled(t *testing.T) {
 	w := newWorld(t, "", nil)
 	r := w.daemon(t, "deaf")
-	r.App.StopScript = executortest.Script(t, w.dir, "hangs", "sleep 1000")
+	r.App.StopScript = executortest.Script(t, w.dir, "hangs", idle)
 	r.App.StopTimeout = 100_000_000
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
 	res := w.x.Stop(t.Context(), r)

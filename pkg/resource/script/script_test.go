@@ -15,6 +15,13 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/script"
 )
 
+// The executor adopts and ends any daemon of this machine that has an application's command line. So the applications
+// of these tests run one that no test of another process runs.
+var (
+	ages = fmt.Sprint(10_000_000 + os.Getpid())
+	idle = "sleep " + ages
+)
+
 // A world is one directory with the scripts of applications, and an executor.
 type world struct {
 	dir string
@@ -44,7 +51,7 @@ func (w world) app(t *testing.T, name, start, stop string) executor.Resource {
 // daemon returns an application with one process, whose PID is in a file.
 func (w world) daemon(t *testing.T, name string) executor.Resource {
 	pid := filepath.Join(w.dir, name+".pid")
-	return w.app(t, name, "sleep 1000 & echo $! >"+pid, "kill $(cat "+pid+"); rm "+pid)
+	return w.app(t, name, idle+" & echo $! >"+pid, "kill $(cat "+pid+"); rm "+pid)
 }
 
 func (w world) present(_ *testing.T, r executor.Resource) bool {
@@ -72,12 +79,12 @@ func TestConformance(t *testing.T) {
 					},
 					Slow: func(t *testing.T, start bool) executor.Resource {
 						if start {
-							return w.app(t, "slow", "sleep 1000", "exit 0")
+							return w.app(t, "slow", idle, "exit 0")
 						}
-						return w.app(t, "slow", "sleep 1000 & echo $! >"+w.dir+"/slow.pid", "sleep 1000")
+						return w.app(t, "slow", idle+" & echo $! >"+w.dir+"/slow.pid", idle)
 					},
 					Stubborn: func(t *testing.T) executor.Resource {
-						r := w.app(t, "stubborn", "sleep 1000 & echo $! >"+w.dir+"/stubborn.pid", "echo no; exit 1")
+						r := w.app(t, "stubborn", idle+" & echo $! >"+w.dir+"/stubborn.pid", "echo no; exit 1")
 						if res := w.x.Start(t.Context(), r); res.Err != nil {
 							t.Fatal(res)
 						}
@@ -127,7 +134,7 @@ func TestDeadApplicationIsDetectedAndStopScriptRuns(t *testing.T) {
 
 func TestFailedStartIsUnknownUntilStopScriptRuns(t *testing.T) {
 	w := newWorld(t, "", nil)
-	r := w.app(t, "app", "sleep 1000 & echo $! >"+w.dir+"/app.pid; echo no licence; exit 4", "exit 0")
+	r := w.app(t, "app", idle+" & echo $! >"+w.dir+"/app.pid; echo no licence; exit 4", "exit 0")
 	res := w.x.Start(t.Context(), r)
 	expect(t, res, executor.Unknown, `exit status 4: "no licence"`)
 	if w.present(t, r) {
@@ -184,7 +191,7 @@ func TestCleanupAndRestart(t *testing.T) {
 
 func TestBackgroundStartIsNotAwaited(t *testing.T) {
 	w := newWorld(t, "", nil)
-	r := w.app(t, "bg", "echo $$ >"+w.dir+"/bg.pid; sleep 1000", "exit 0")
+	r := w.app(t, "bg", "echo $$ >"+w.dir+"/bg.pid; "+idle, "exit 0")
 	r.App.StartupMode = "background"
 	expect(t, w.x.Start(t.Context(), r), executor.Running, "background")
 	expect(t, w.x.Probe(t.Context(), r), executor.Running, "are running")
