@@ -402,6 +402,8 @@ type Group struct {
 	Generation   uint64        `json:"generation"`
 	Suspended    bool          `json:"suspended,omitempty"`
 	Sentence     string        `json:"sentence,omitempty"` // of the last decision about it
+	// Service says what its clients get: the best of its instances, and no better than its parents.
+	Service Service `json:"service,omitempty"`
 	// Wanted is GroupOnline, or GroupOffline if an operator took the group offline or stopped cluster services on all
 	// its nodes.
 	Wanted string `json:"wanted,omitempty"`
@@ -446,6 +448,9 @@ const (
 	RoutePending = "pending" // not yet
 	RouteFailed  = "failed"  // the agent keeps failing
 )
+
+// StepServe is the Op of the step that waits for the first pass of a group's monitors.
+const StepServe = "serve"
 
 // StepRoute is the Op of the step that waits for a Route.
 const StepRoute = "route"
@@ -516,7 +521,25 @@ type Instance struct {
 	// Observed is set if a suspended or UNMANAGED group does not run here although State says so (OFFLINE), or may have
 	// stopped (UNKNOWN). Reason says why.
 	Observed string `json:"observed,omitempty"`
+	// Service is what its own monitors say, while it is ONLINE or UNMANAGED.
+	Service Service `json:"service,omitempty"`
 }
+
+// A Service says what clients get from a group.
+type Service string
+
+// The values of Service. A group without monitors serves once it is ONLINE.
+const (
+	ServiceServing    Service = "serving"    // its monitors, ports and URLs have passed since its start
+	ServiceUnknown    Service = "unknown"    // a monitor cannot tell, nothing watches it, or its node is not heard
+	ServiceStarting   Service = "starting"   // it is ONLINE, but a monitor has not passed yet
+	ServiceRestarting Service = "restarting" // an application is being started again
+	ServiceFailed     Service = "failed"     // it is ONLINE, but has failed or cannot be reached
+	ServiceStopped    Service = "stopped"    // it is not ONLINE
+)
+
+// Down reports whether clients are known to get no service.
+func (s Service) Down() bool { return s != ServiceServing && s != ServiceUnknown && s != "" }
 
 // An InstanceChange is a resource that was added to or removed from a running group.
 type InstanceChange struct {
@@ -599,7 +622,7 @@ type Resource struct {
 
 // A PendingStep is one action that is planned or being done.
 type PendingStep struct {
-	Op     string     `json:"op"` // acquire, release, restart, route, start services, stop services
+	Op     string     `json:"op"` // acquire, serve, release, restart, route, start services, stop services
 	Group  string     `json:"group,omitempty"`
 	Node   string     `json:"node"`
 	Since  *time.Time `json:"since,omitempty"`

@@ -186,7 +186,7 @@ func (m *member) doLocal(view *state.State, a nodeplan.LocalAction) {
 		m.groups.Forbid(a.Group, a.Generation)
 	case nodeplan.DoReport:
 		m.Once("report/"+a.Group+"/"+string(a.Outcome), &state.Command{Report: &state.Report{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: a.Group, Generation: a.Generation,
-			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former}})
+			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former, Starting: a.Starting}})
 	case nodeplan.DoArm:
 		m.watchdog.SetArmed(true)
 	case nodeplan.DoDisarm:

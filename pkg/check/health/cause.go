@@ -67,6 +67,9 @@ func Causes(st *api.Status, problems []api.Problem) []Cause {
 
 // explains reports whether one problem follows from another.
 func explains(st *api.Status, root, effect *api.Problem) bool {
+	if effect.Code == problem.ParentDown.Code {
+		return root.Severity == api.SeverityError && isParent(st, root.Group, effect.Group)
+	}
 	switch root.Code {
 	case problem.NodeDown.Code, problem.WitnessDown.Code:
 		return followsFromNode(st, root.Object, effect)
@@ -99,6 +102,12 @@ func explains(st *api.Status, root, effect *api.Problem) bool {
 		return effect.Code == problem.GroupNowhere.Code && effect.Object != root.Object && lacks(st, effect, aGroup, root.Object)
 	}
 	return false
+}
+
+func isParent(st *api.Status, parent, child string) bool {
+	return slices.ContainsFunc(st.Dependencies, func(d api.Dependency) bool {
+		return d.Kind == api.DependsOnParent && slices.Equal(d.Groups, []string{parent, child})
+	})
 }
 
 // afterNotReady has the problems of a group that may quote what a node lacks for it.

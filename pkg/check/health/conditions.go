@@ -17,7 +17,7 @@ const moveGrace = 5 * time.Second
 // groupBarred reports a group that is offline because a required condition passes on none of its running nodes.
 func groupBarred(j *judge) {
 	j.eachGroup(func(g *api.Group) {
-		if serves(g) || g.Forecast != "" {
+		if runs(g) || g.Forecast != "" {
 			return
 		}
 		if c, nodes := Bars(j.st, g); c != nil {
@@ -94,7 +94,7 @@ func (j *judge) aboutToLeave(g *api.Group, c *api.Condition, holder string) bool
 // conditionFailed reports the failures on standbys.
 func conditionFailed(j *judge) {
 	j.eachCondition(func(c *api.Condition, groups []*api.Group) {
-		groups = slices.DeleteFunc(groups, func(g *api.Group) bool { bar, _ := Bars(j.st, g); return bar == c && !serves(g) })
+		groups = slices.DeleteFunc(groups, func(g *api.Group) bool { bar, _ := Bars(j.st, g); return bar == c && !runs(g) })
 		// The copies have their own problems, and the primary's node fails on any good day.
 		if nodes, names := j.among(groups, c.Where(api.ConditionFails)); len(nodes) > 0 && c.Kind != api.ConditionStandby {
 			kind := problem.ConditionFailed
@@ -187,7 +187,7 @@ func (j *judge) eachCondition(f func(c *api.Condition, groups []*api.Group)) {
 		}
 		var groups []*api.Group
 		for _, name := range c.Groups {
-			if g := j.st.Group(name); g != nil && (g.Wanted != api.GroupOffline || serves(g)) {
+			if g := j.st.Group(name); g != nil && (g.Wanted != api.GroupOffline || runs(g)) {
 				groups = append(groups, g)
 			}
 		}

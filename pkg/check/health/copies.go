@@ -60,7 +60,7 @@ func copyKept(j *judge) {
 	j.eachCopy(func(g *api.Group, c *api.Copy) {
 		if c.State == api.CopyKept && !g.Copies.New && c.Standby != api.StandbyStarting && LacksData(j.st, g) == nil {
 			kind := problem.CopyKept
-			if !serves(g) && g.Wanted == api.GroupOnline {
+			if !runs(g) && g.Wanted == api.GroupOnline {
 				kind = problem.CopyMayBeNeeded
 			}
 			j.add(kind.About(g.Name).On(c.Node))
@@ -75,7 +75,7 @@ func oneCopy(j *judge) {
 		holder := Holder(g)
 		current := g.Copies.Where(api.CopyCurrent)
 		ready := slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Secondary == api.GroupOnline })
-		if g.Copies == nil || !serves(g) || len(g.Nodes) < 2 && len(current) > 0 || len(current) > 1 && (ready || g.Suspended) {
+		if g.Copies == nil || !runs(g) || len(g.Nodes) < 2 && len(current) > 0 || len(current) > 1 && (ready || g.Suspended) {
 			continue
 		}
 		if len(current) == 0 && len(g.Copies.Unheard) > 0 {

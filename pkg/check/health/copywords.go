@@ -56,7 +56,7 @@ func describeCopy(st *api.Status, g *api.Group, node, separator string) string {
 	case api.StandbyStarting:
 		return "its standby is starting" + brackets(c.Detail) + separator + data
 	}
-	if c.Standby == api.StandbyRunning && c.State == api.CopyStale && serves(g) {
+	if c.Standby == api.StandbyRunning && c.State == api.CopyStale && runs(g) {
 		if c.Stalled {
 			return "its copy does not catch up" + brackets(c.Detail)
 		}

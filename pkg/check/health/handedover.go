@@ -21,7 +21,7 @@ func groupLeft(j *judge) {
 				kind = problem.GroupPerhapsDownWithNode
 			} else if in.Observed == api.Unknown {
 				kind = problem.GroupPerhapsNotRunning
-			} else if EndedWithNode(j.st, in) && !serves(g) {
+			} else if EndedWithNode(j.st, in) && !runs(g) {
 				kind = problem.GroupDownWithNode
 			}
 			how, command := "unmanaged", "clmgr manage resource_group "+g.Name

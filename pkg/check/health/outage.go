@@ -24,10 +24,10 @@ var outages = []outage{
 		return len(g.OnlineOn()) > 0 && Unanswered(st, g)
 	}},
 	{" in ERROR", " in ERROR", false, func(_ *api.Status, g *api.Group) bool {
-		return !serves(g) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State == api.GroupError })
+		return !runs(g) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.State == api.GroupError })
 	}},
 	{" may be down", " may be down", false, func(_ *api.Status, g *api.Group) bool {
-		return !serves(g) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
+		return !runs(g) && slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
 			return i.State == api.Unknown || i.Observed == api.Unknown
 		})
 	}},

@@ -30,7 +30,7 @@ func (j *judge) slowOn(g *api.Group) string {
 // takes seconds, whereas other applications may need minutes on any day.
 func (j *judge) dragsOn(g *api.Group) string {
 	long := func(since *time.Time) bool { return j.overdue(since, usualRecovery) }
-	if g.Copies == nil || serves(g) {
+	if g.Copies == nil || runs(g) {
 		return ""
 	}
 	for _, in := range g.Instances {
@@ -53,7 +53,7 @@ func holdsUp(st *api.Status, p *api.Problem, group string) bool {
 // startBlocked comes before the rules that would call such a start under way.
 func startBlocked(j *judge) {
 	j.eachFirstInstance(api.GroupAcquiring, func(g *api.Group, in *api.Instance) {
-		if gone := j.deadmanGone(in.Node); gone != nil && !serves(g) {
+		if gone := j.deadmanGone(in.Node); gone != nil && !runs(g) {
 			takeRemedy(j.add(problem.StartBlocked.About(g.Name).On(in.Node)), gone)
 		}
 	})

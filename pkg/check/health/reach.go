@@ -24,10 +24,7 @@ func Unreachable(st *api.Status, g *api.Group) bool {
 
 // Unanswered reports whether a group's service was found not to answer at its address.
 func Unanswered(st *api.Status, g *api.Group) bool {
-	codes := []string{problem.ServiceUnreachable.Code, problem.ServiceSilent.Code, problem.PortBlockedOnHolder.Code}
-	return slices.ContainsFunc(st.Concerns, func(p api.Problem) bool {
-		return p.Group == g.Name && (slices.Contains(codes, p.Code) || p.Code == problem.PortClosed.Code && p.Severity == api.SeverityError)
-	})
+	return slices.ContainsFunc(st.Concerns, func(p api.Problem) bool { return p.Group == g.Name && shutsOut(st, &p) })
 }
 
 // cutOffBy lists the groups that run on a node, and have an address in a network that is down there.

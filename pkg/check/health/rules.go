@@ -24,9 +24,9 @@ const (
 // rules are applied in this order. A rule may skip objects that an earlier one has reported.
 var rules = []func(*judge){
 	notConfigured, cutOff, starting, witnessAlone, noQuorum, stale, noLeader, clusterStopped,
-	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, startBlocked, groupRecovering, groupMoving,
+	siteAwaited, groupError, groupUnknown, changeFailed, groupLeft, copyApart, startBlocked, groupRecovering, serviceAwaited, groupMoving,
 	groupOffline, groupLacksData, groupBarred, groupNowhere,
-	applicationFailed, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
+	applicationFailed, parentDown, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
 	leftOut, siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, routeFailed, quorumRisk, fenceDown, backupUnusable, networkDown,
 	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
 	siteUnset, siteLoss, turnTaken, unsynced,
@@ -135,7 +135,7 @@ func (j *judge) eachFirstInstance(state string, f func(g *api.Group, in *api.Ins
 func groupError(j *judge) {
 	j.eachFirstInstance(api.GroupError, func(g *api.Group, in *api.Instance) {
 		kind := problem.GroupError
-		if serves(g) {
+		if runs(g) {
 			kind = problem.GroupErrorButServes
 		} else if in.Stuck {
 			kind = problem.GroupStuck
@@ -183,7 +183,7 @@ func groupRecovering(j *judge) {
 			return
 		}
 		kind := problem.GroupRecovering
-		if g.Recovery.Again && serves(g) {
+		if g.Recovery.Again && runs(g) {
 			kind = problem.StartRetriedButServes
 		} else if g.Recovery.Again {
 			kind = problem.StartRetried
@@ -224,7 +224,7 @@ func (j *judge) addStep(step *api.PendingStep, kind, slow *problem.Kind) {
 
 func groupOffline(j *judge) {
 	j.eachGroup(func(g *api.Group) {
-		if g.Wanted == api.GroupOffline && !serves(g) {
+		if g.Wanted == api.GroupOffline && !runs(g) {
 			c := problem.GroupOffline.About(g.Name).Because(g.Sentence)
 			if len(g.Nodes) > 0 && len(running(j.st, g.Nodes)) == 0 {
 				c = c.OfKind(problem.GroupWithoutServices).With("nodes", join(g.Nodes)).With("first", g.Nodes[0])
@@ -236,7 +236,7 @@ func groupOffline(j *judge) {
 
 func groupNowhere(j *judge) {
 	j.eachGroup(func(g *api.Group) {
-		if serves(g) || len(g.Instances) == 0 {
+		if runs(g) || len(g.Instances) == 0 {
 			return
 		}
 		c := problem.GroupNowhere.About(g.Name).Because(cmp.Or(g.Why, g.Sentence))

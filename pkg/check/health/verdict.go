@@ -61,9 +61,15 @@ func Judge(st *api.Status) Verdict {
 			break
 		}
 	}
+	for i := range j.found {
+		j.weighOutage(&j.found[i])
+	}
 	followOffers(st, j.found)
 	respectTurn(st, j.found)
 	for _, list := range j.also {
+		for i := range list {
+			j.weighOutage(&list[i])
+		}
 		followOffers(st, list)
 		respectTurn(st, list)
 	}
@@ -142,6 +148,9 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 		return calm(v, st)
 	}
 	first, more := alarms[0].What, andMore(len(alarms)-1)+v.updating()
+	if !slices.ContainsFunc(alarms, func(p api.Problem) bool { return p.Code != problem.GroupStarting.Code }) {
+		return InProgress, first + v.updating() + "; " + numbers(st)
+	}
 	switch v.Severity {
 	case api.SeverityUnknown:
 		return NotKnown, first + more
@@ -205,16 +214,18 @@ func numbers(st *api.Status) string {
 // Numbers holds the counts that monitoring systems graph.
 type Numbers struct{ Groups, Online, Nodes, Up int }
 
-// Count counts groups and nodes; groups that the operator wants offline, and witnesses, are left out.
+// Count counts groups and nodes; groups that the operator wants offline, and witnesses, are left out. A group that is
+// known not to serve is not counted as online.
 func Count(st *api.Status) Numbers {
 	var n Numbers
+	services := Services(st)
 	for i := range st.Groups {
 		g := &st.Groups[i]
 		if g.Wanted == api.GroupOffline {
 			continue
 		}
 		n.Groups++
-		if serves(g) {
+		if runs(g) && !services[g.Name].Is.Down() {
 			n.Online++
 		}
 	}
@@ -227,8 +238,8 @@ func Count(st *api.Status) Numbers {
 	return n
 }
 
-// serves reports whether the group runs somewhere.
-func serves(g *api.Group) bool {
+// runs reports whether the group runs somewhere.
+func runs(g *api.Group) bool {
 	return slices.ContainsFunc(g.Instances, func(i api.Instance) bool {
 		return (i.State == api.GroupOnline || i.State == api.GroupUnmanaged) && i.Observed == ""
 	})
@@ -269,13 +280,14 @@ type judge struct {
 	st       *api.Status
 	findings []api.Problem // the daemon's own
 	found    []api.Problem
+	services map[string]Service
 	seen     map[string]bool // objects that a more severe rule has already reported
 	also     map[subject][]api.Problem
 	blind    bool
 }
 
 func newJudge(st *api.Status) *judge {
-	return &judge{st: st, findings: st.Cluster.Findings, seen: map[string]bool{}, also: map[subject][]api.Problem{}}
+	return &judge{st: st, findings: st.Cluster.Findings, services: Services(st), seen: map[string]bool{}, also: map[subject][]api.Problem{}}
 }
 
 // alsoAbout lets About find a problem under an object that it does not name as its own.

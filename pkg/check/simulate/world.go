@@ -340,6 +340,12 @@ func (w *world) act(node string, m *machine, g *cluster.ResourceGroup) bool {
 	}
 	report := func(o state.Outcome, why string) { w.report(g.Name, node, o, why) }
 	switch i.State {
+	case state.Online: // a live cluster may have applications that are coming up
+		reports := scheduler.ComesUp(w.s, g.Name, node)
+		for _, c := range reports {
+			w.must(c)
+		}
+		return len(reports) > 0
 	case state.Acquiring:
 		w.arm(node)
 		if w.acquireFails[pair{g.Name, node}] {

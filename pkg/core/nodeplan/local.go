@@ -102,6 +102,8 @@ type LocalGroup struct {
 	// AppFailed is the generation whose application has used up its restarts, with the failure action fallover.
 	AppFailed uint64
 	AppWhy    string
+	// Awaited means that a monitor has not passed since the last start of its application.
+	Awaited bool
 	// Restarted is the operator's latest restart request that this process has carried out or attempted.
 	Restarted uint64
 	// Leaving means that a release initiated by the node itself (soft, or not listed) is unfinished. It is completed
@@ -153,6 +155,8 @@ type LocalAction struct {
 	Reason  string `json:"reason"`
 	// Former is the incarnation that a report refers to, if that is an earlier boot of the node.
 	Former uint64 `json:"former,omitempty"`
+	// Starting is state.Report.Starting.
+	Starting bool `json:"starting,omitempty"`
 }
 
 // Local returns the actions that a node takes on its own instances. v is the node's state at its own applied index.
@@ -476,9 +480,12 @@ func (l *localPlan) heal(name string, g LocalGroup, inst state.Instance) {
 // run starts or adopts, under a grant that was asked for under this arming.
 func (l *localPlan) run(name string, g LocalGroup, inst state.Instance, listed bool) {
 	if g.Started == inst.Generation {
+		if starting := g.Awaited && l.v.Upgraded(); inst.State == state.Acquiring || starting != inst.Starting {
+			l.do(LocalAction{Kind: DoReport, Group: name, Generation: inst.Generation, Outcome: state.OutcomeOnline, Starting: starting,
+				Reason: "all its resources are acquired"})
+		}
 		switch {
 		case inst.State == state.Acquiring:
-			l.report(name, inst, state.OutcomeOnline, "all its resources are acquired")
 		case inst.Restart != nil:
 			l.restart(name, g, inst, listed)
 		case g.AppFailed == inst.Generation && !inst.Failed:

@@ -83,7 +83,7 @@ func (a *aftermath) dropStranded() {
 		for i := range m.groups {
 			g := &m.groups[i]
 			for _, p := range slices.Concat(g.parents, g.targets) {
-				if up := &m.groups[p]; g.status == free && g.target >= 0 && !m.serves(up) && (up.def.Concurrent() || a.nodeOf(up) < 0) {
+				if up := &m.groups[p]; g.status == free && g.target >= 0 && !m.servesSoon(up) && (up.def.Concurrent() || a.nodeOf(up) < 0) {
 					g.target, g.blocked, g.wait, changed = -1, true, "it starts only after "+up.def.Name+", which would not be online", true
 				}
 			}

@@ -485,13 +485,23 @@ func (m *model) runs(g *group, r int, i *state.Instance) bool {
 	return st.Alive() && i.Incarnation == st.Incarnation
 }
 
-// serves reports whether the group is online and will stay so, so that its dependants may start.
+// serves reports whether the group's dependants may start. A monitor that cannot tell holds nothing back.
 func (m *model) serves(g *group) bool {
+	return m.stays(g, func(s state.Service) bool { return !s.Down() })
+}
+
+// servesSoon is like serves, but also true while the group's applications start or restart.
+func (m *model) servesSoon(g *group) bool {
+	return m.stays(g, func(s state.Service) bool { return s != state.ServiceFailed })
+}
+
+// stays reports whether the group is online with an instance whose service will do, and is to remain so.
+func (m *model) stays(g *group, willDo func(state.Service) bool) bool {
 	if !g.def.Concurrent() {
-		return m.isOnline(g) && g.leave.cause == ""
+		return m.isOnline(g) && g.leave.cause == "" && willDo(g.st.Service(g.inst))
 	}
 	for r, i := range g.insts {
-		if m.runs(g, r, i) && (g.leaves == nil || g.leaves[r].cause == "") {
+		if m.runs(g, r, i) && (g.leaves == nil || g.leaves[r].cause == "") && willDo(g.st.Service(i)) {
 			return true
 		}
 	}

@@ -263,7 +263,7 @@ func (m *model) standsOn(g, other *group) bool {
 func (m *model) ready(g *group) bool {
 	for _, list := range [2][]int{g.parents, g.targets} {
 		for _, i := range list {
-			if up := &m.groups[i]; !m.serves(up) {
+			if up := &m.groups[i]; !m.servesSoon(up) {
 				return false
 			}
 		}

@@ -105,7 +105,10 @@ func (m *model) isBlocked(g *group) bool {
 		for _, p := range list {
 			up := &m.groups[p]
 			switch {
-			case m.serves(up):
+			case m.servesSoon(up):
+			case m.stays(up, func(state.Service) bool { return true }):
+				g.blocked, g.wait = true, word+up.def.Name+" has a failed application"
+				return true
 			case up.unit >= 0 && up.unit == g.unit && up.status == free && notWanted(up) == "": // placed together
 			case m.isUnknown(up):
 				g.blocked, g.wait = true, word+up.def.Name+" is on a node that does not answer"

@@ -2,6 +2,8 @@ package scheduler
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
@@ -51,6 +53,11 @@ func (r *Rehearsal) Finish() {
 					Standby: &copies.Report{State: copies.Running}}})
 			}
 			i := r.State.Instance(g.Name, node)
+			if i.State == state.Online && r.State.Groups[g.Name].Service(&i).Down() {
+				for _, c := range ComesUp(r.State, g.Name, node) {
+					r.Apply(c)
+				}
+			}
 			if !i.Held || i.State != state.Acquiring && i.State != state.Releasing || !r.State.Node(node).Alive() {
 				continue
 			}
@@ -62,6 +69,29 @@ func (r *Rehearsal) Finish() {
 				Generation: i.Generation, Outcome: outcome, Applied: r.State.Index}})
 		}
 	}
+}
+
+// ComesUp returns what a node reports once the applications that it starts or restarts have passed their monitors.
+func ComesUp(v *state.State, group, node string) (reports []state.Command) {
+	i := v.Instance(group, node)
+	if i.State != state.Online || !v.Current(node, i.Incarnation) || !v.Node(node).Alive() {
+		return nil
+	}
+	if i.Starting {
+		reports = append(reports, state.Command{Report: &state.Report{Node: node, Incarnation: i.Incarnation, Group: group,
+			Generation: i.Generation, Outcome: state.OutcomeOnline, Applied: v.Index}})
+	}
+	for _, app := range slices.Sorted(maps.Keys(i.Apps)) {
+		if t := i.Apps[app].Trouble; t == state.TroubleRestarting || t == state.TroubleFailed && i.Restart != nil {
+			reports = append(reports, state.Command{AppReport: &state.AppReport{Node: node, Incarnation: i.Incarnation, Group: group,
+				Generation: i.Generation, Application: app}})
+		}
+	}
+	if i.Restart != nil {
+		reports = append(reports, state.Command{Restarted: &state.Restarted{Node: node, Incarnation: i.Incarnation, Group: group,
+			Generation: i.Generation, Number: i.Restart.Number}})
+	}
+	return reports
 }
 
 // Rounds returns how many plans can follow each other. In the longest chain each group stops after the one before it, and

@@ -223,7 +223,7 @@ func (m *model) startsAfter(g *group, k int) string {
 	}
 	for _, p := range g.parents {
 		if up := &m.groups[p]; !m.serves(up) {
-			return "it starts after its parent " + up.def.Name + " is online"
+			return "it starts after its parent " + up.def.Name + m.awaitedOf(up)
 		}
 		if up := &m.groups[p]; downByChange(m.v, up) {
 			return "it starts after the change of its parent " + up.def.Name + " is done"
@@ -231,7 +231,7 @@ func (m *model) startsAfter(g *group, k int) string {
 	}
 	for _, t := range g.targets {
 		if up := &m.groups[t]; !m.serves(up) {
-			return "it starts after " + up.def.Name + " is online"
+			return "it starts after " + up.def.Name + m.awaitedOf(up)
 		}
 	}
 	if wait := returnsTooSoon(m, g, k); wait != "" {
@@ -276,6 +276,14 @@ func (m *model) startsAfter(g *group, k int) string {
 		return "it starts after " + first + ", which comes before it on " + m.nodes[k].name
 	}
 	return ""
+}
+
+// awaitedOf says what a dependant awaits of a group that does not serve.
+func (m *model) awaitedOf(up *group) string {
+	if m.servesSoon(up) {
+		return " serves"
+	}
+	return " is online"
 }
 
 // isStopping reports whether the group is going offline, and has not got there yet.

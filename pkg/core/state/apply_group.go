@@ -172,7 +172,7 @@ func (t *tx) giveUp(c *GiveUp) {
 func (t *tx) turn(i *Instance, s InstanceState, sentence string) {
 	i.State, i.Sentence, i.Since = s, bounded(sentence), t.e.Index
 	i.DueTo, i.Cause, i.Failed, i.Retry = "", "", false, false
-	i.Apps, i.Restart = nil, nil
+	i.Apps, i.Restart, i.Starting = nil, nil, false
 }
 
 func (t *tx) report(c *Report) {
@@ -215,8 +215,13 @@ func (t *tx) report(c *Report) {
 
 func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	switch i.State {
-	case Online, Unmanaged:
-		return // already the case
+	case Online:
+		if i.Starting != c.Starting {
+			t.instance(d.Name, c.Node).Starting = c.Starting
+		}
+		return
+	case Unmanaged:
+		return
 	case Acquiring:
 	default:
 		t.refuse("group %s is %s on node %s: it cannot become online", d.Name, i.State, c.Node)
@@ -229,6 +234,7 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	w := t.instance(d.Name, c.Node)
 	w.Outside, w.Again = false, w.Again.served()
 	t.turn(w, Online, i.Sentence)
+	w.Starting = c.Starting
 	g := t.group(d.Name)
 	g.Tried, g.Unreleased = nil, "" // the recovery chain ends
 	g.Copies = g.Copies.Promoted(c.Node)

@@ -411,6 +411,8 @@ type Report struct {
 	// Former is an incarnation from an earlier boot of the node that holds the instance, which this boot has found
 	// stopped. It is used only with OutcomeFoundStopped. 0 means that the instance is the reporter's own.
 	Former uint64 `json:"former,omitempty"`
+	// Starting is used only with OutcomeOnline, which a node reports again whenever it changes. See Instance.Starting.
+	Starting bool `json:"starting,omitempty"`
 }
 
 // TimerFired says that a delayed fallback timer has fired and that its groups were planned for it.

@@ -342,6 +342,8 @@ type Instance struct {
 	Cause Cause `json:"cause,omitempty"`
 	// Failed means that the application has used up its restarts and needs a failover. It is set only while ONLINE.
 	Failed bool `json:"failed,omitempty"`
+	// Starting means that a monitor has not passed since the last start of its application. It is set only while ONLINE.
+	Starting bool `json:"starting,omitempty"`
 	// Retry means that the release has failed and the operator wants it retried. The planner decides when.
 	Retry    bool   `json:"retry,omitempty"`
 	Since    uint64 `json:"since,omitempty"`    // index of the last change of State

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/events"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
@@ -138,6 +139,11 @@ func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	i := view.Instance(group, gs.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
+	if d := view.Definition.Group(group); d != nil && (i.Starting || i.State == state.Acquiring && !i.Outside) { // it may still be coming up
+		for _, app := range d.Applications {
+			g.memoryOf(cluster.ApplicationKey(view.Definition.ApplicationController(app))).LookAway()
+		}
+	}
 	if len(gs.Shared.Failed()) > 0 {
 		g.SwapSince = gs.Now() // an interface failed while no daemon was watching
 	}

@@ -55,6 +55,7 @@ func (gs *Groups) Local(view *state.State) map[string]nodeplan.LocalGroup {
 func (g *Group) local() nodeplan.LocalGroup {
 	l := g.Known
 	l.Seen, l.Busy, l.Unstopped = g.Seen(), busyOf(g.Job), g.unstopped
+	l.Awaited = g.Watch != nil && g.Watch.awaited
 	if g.Watch != nil && g.Watch.Failed != "" {
 		l.AppFailed, l.AppWhy = g.Watch.Generation, g.Watch.Failed
 	}

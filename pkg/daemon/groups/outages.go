@@ -3,16 +3,11 @@ package groups
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
-
-// firstAnswerWithin is how long a service may take to answer after its start before that is shown.
-const firstAnswerWithin = 15 * time.Second
 
 // failedApps lists the applications of the running group that a trusted monitor has found failed.
 func (g *Group) failedApps() []string {
@@ -29,16 +24,6 @@ func (gs *Groups) outages(view *state.State) (list []concern.Concern) {
 		if i := view.Instance(name, gs.Name()); i.State == state.Releasing && i.Cause != state.CauseFailure {
 			for _, app := range g.failedApps() {
 				list = append(list, concern.Of(problem.ApplicationStopping.About(app).In(name).On(gs.Name()).Because(g.Apps[app].why)))
-			}
-		}
-		if g.Watch == nil {
-			continue
-		}
-		for _, key := range slices.Sorted(maps.Keys(g.Watch.posts)) {
-			if r := g.Watch.posts[key].resource; r.App != nil && g.Apps[r.Name] == nil {
-				if monitor := g.memoryOf(resources.Key(r)).Unanswered(firstAnswerWithin); monitor != "" {
-					list = append(list, concern.Of(problem.ServiceAwaited.About(r.Name).In(name).On(gs.Name()).With("monitor", monitor)))
-				}
 			}
 		}
 	}

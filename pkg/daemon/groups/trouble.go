@@ -46,6 +46,8 @@ func (g *Group) Heard(e monitor.Event) {
 	switch e.Kind {
 	case monitor.Recovered:
 		delete(g.Apps, e.App)
+	case monitor.Blind:
+		g.trouble(e.App, appTrouble{Is: state.TroubleUnwatched, why: e.Detail, Deserted: true})
 	case monitor.Failed:
 		// A monitor reports a fault before it gives up. Only an application with no process left fails without such a
 		// report.

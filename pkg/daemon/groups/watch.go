@@ -21,6 +21,7 @@ type watch struct {
 	Generation uint64
 	suspended  bool   // by the operator: nothing is watched, so that nothing is touched
 	Failed     string // why it failed, once restarts are used up and the action is fallover
+	awaited    bool   // an application that is watched has not passed all its monitors since its start
 	apps       map[string]AppStatus
 	posts      map[string]*post // by the key of the resource
 	ending     []watcher        // told to stop, but possibly still running
@@ -88,7 +89,7 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 		switch {
 		case r.App != nil && len(p.monitors) == 0:
 			// No monitor is left that could take its verdict back, and a wrong verdict is a reason to delete one.
-			if _, watched := before[r.Name]; watched && g.Apps[r.Name] != nil && g.Apps[r.Name].Is == state.TroubleFailed {
+			if _, watched := before[r.Name]; watched && g.Apps[r.Name] != nil && (g.Apps[r.Name].Is == state.TroubleFailed || g.Apps[r.Name].Deserted) {
 				delete(g.Apps, r.Name)
 			}
 		case r.App != nil && (w.suspended || r.App.MonitorsSuspended):
@@ -113,6 +114,26 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 	for _, p := range old {
 		w.ending = append(w.ending, p.watcher)
 		gs.Go(func(context.Context) { p.Stop() })
+	}
+	g.noteAwaited()
+}
+
+// noteAwaited brings watch.awaited up to date. It stays set during a restart, so that the log never has the group
+// serving between the end of the fault and the first pass of the other monitors.
+func (g *Group) noteAwaited() {
+	w := g.Watch
+	if w == nil {
+		return
+	}
+	w.awaited = false
+	for key, p := range w.posts {
+		var trouble state.Trouble
+		if t := g.Apps[p.resource.Name]; t != nil {
+			trouble = t.Is
+		}
+		if p.resource.App != nil && trouble != state.TroubleFailed && (trouble == state.TroubleRestarting || g.memoryOf(key).Awaited()) {
+			w.awaited = true
+		}
 	}
 }
 
@@ -144,6 +165,7 @@ func (gs *Groups) watchApplication(view *state.State, g *Group, p *post, running
 			}
 		})
 	}
+	c.Judged = func() { gs.OnLoop(g.noteAwaited) }
 	return monitor.Watch(gs.Context(), c)
 }
 
@@ -218,6 +240,7 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 	}
 	gs.Shared.StatusChanged()
 	g.Heard(e.event)
+	g.noteAwaited()
 	s := w.apps[e.event.App]
 	s.Group, s.Reason = e.group, e.event.Detail
 	note := ""
@@ -234,6 +257,8 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 		}
 	case monitor.Died, monitor.Hung, monitor.Unhealthy:
 		s.State = api.AppFailed
+	case monitor.Blind:
+		s.State = api.AppMonFailed
 	}
 	w.apps[e.event.App] = s
 	gs.Log().Info("monitor", "group", e.group, "application", e.event.App, "monitor", e.event.Monitor, "kind", e.event.Kind, "detail", e.event.Detail)

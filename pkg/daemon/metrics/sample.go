@@ -60,10 +60,11 @@ type Cluster struct {
 // A Problem is one thing that is wrong, or worth knowing.
 type Problem struct{ Severity, Code, Class, Object, Command string }
 
-// Wanted says whether the operator wants a resource group online.
+// Wanted says whether the operator wants a resource group online, and whether it serves.
 type Wanted struct {
-	Group  string
-	Online bool
+	Group         string
+	Online        bool
+	Known, Serves bool
 }
 
 // Severities lists the severities that a problem can have.
@@ -194,10 +195,11 @@ var (
 		"stranger (a certificate of this cluster, but the node is not a member), client (the client was deleted, its certificate has expired, or "+
 		"it was used as a node's certificate or the other way round), unknown (no certificate, or one of another CA).", "reason")
 
-	clusterInfo = gaugeDesc("cluster_info", "Always 1; the labels name the cluster of this node.", "cluster", "uuid")
-	problems    = gaugeDesc("problems", "Number of problems that clmgr check finds, by severity. INFO is for information only; nothing is wrong.", "severity")
-	problem     = gaugeDesc("problem", "1 for each problem that clmgr check finds; the label command has the next command to run.", "severity", "code", "class", "object", "command")
-	groupWanted = gaugeDesc("group_wanted", "Whether a resource group should be online (1), or an operator took it offline (0).", "group")
+	clusterInfo  = gaugeDesc("cluster_info", "Always 1; the labels name the cluster of this node.", "cluster", "uuid")
+	problems     = gaugeDesc("problems", "Number of problems that clmgr check finds, by severity. INFO is for information only; nothing is wrong.", "severity")
+	problem      = gaugeDesc("problem", "1 for each problem that clmgr check finds; the label command has the next command to run.", "severity", "code", "class", "object", "command")
+	groupWanted  = gaugeDesc("group_wanted", "Whether a resource group should be online (1), or an operator took it offline (0).", "group")
+	groupServing = gaugeDesc("group_serving", "Whether a resource group and its parents serve their clients (1) or not (0). It is absent while that is unknown.", "group")
 
 	factHolds     = gaugeDesc("evidence_holds", "Whether a fact held (1) or not (0) when this node last looked. It is missing if the node could not look.", "fact", "group")
 	factAge       = gaugeDesc("evidence_age_seconds", "How long ago this node last looked at a fact.", "fact", "group")
@@ -309,7 +311,9 @@ func (c collection) cluster(x *Cluster) {
 		c.gauge(problems, float64(count[severity]), severity)
 	}
 	for _, g := range x.Groups {
-		c.flag(groupWanted, g.Online, g.Group)
+		if c.flag(groupWanted, g.Online, g.Group); g.Known {
+			c.flag(groupServing, g.Serves, g.Group)
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ var (
 	NoPortAtAddress = PortClosed.variant(Kind{What: "{object} listens on {node}, but not at its service address",
 		Advice: "Let the application listen at all addresses. If clients reach it in another way, accept this", Command: "{waiver}"})
 
-	ServiceUnreachable = declare(Kind{Code: "service_unreachable", Severity: Warning, Class: "resource_group",
+	ServiceUnreachable = declare(Kind{Code: "service_unreachable", Severity: Error, Class: "resource_group",
 		Meaning: "A member could reach a port at a group's service address, and no longer can.",
 		Remedy:  "Check the firewalls and the network. If members are locked out on purpose, run clmgr clear resource_group GROUP.",
 		What:    "{node} no longer reaches {object} at its service address",

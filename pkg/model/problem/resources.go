@@ -13,12 +13,17 @@ var (
 	ApplicationStopping = ApplicationFailed.variant(Kind{What: "the application {object} of {group} has failed on {node} and is being stopped",
 		Advice: "Wait until it has stopped. To see how far it is", Command: "clmgr explain {group}"})
 
-	ServiceAwaited = declare(Kind{Code: "service_awaited", Severity: Warning, Class: "application_controller",
-		Meaning: "An application was started, but its port or URL has not answered yet.",
-		What:    "the application {object} of {group} has not answered monitor {monitor} since its start on {node}",
-		Advice:  "If it does not take this long to start, check its log and where it listens", Command: "clmgr explain {group}"})
+	ServiceAwaited = declare(Kind{Code: "service_awaited", Severity: Error, Class: "resource_group",
+		Meaning: "A group was started, but a monitor, port or URL has not passed yet.",
+		What:    "{object} was started on {node}, but does not serve yet",
+		Advice:  "Wait for its monitors. If it does not take this long to start, check its log and where it listens", Command: "clmgr explain {object}"})
 
-	ApplicationRestarting = declare(Kind{Code: "application_restarting", Severity: Warning, Class: "application_controller",
+	ParentDown = declare(Kind{Code: "parent_down", Severity: Error, Class: "resource_group",
+		Meaning: "A group runs, but its parent does not serve.",
+		What:    "{object} cannot serve, because its parent {parent} does not",
+		Advice:  "Look at the parent", Command: "clmgr explain {parent}"})
+
+	ApplicationRestarting = declare(Kind{Code: "application_restarting", Severity: Error, Class: "application_controller",
 		Meaning: "An application has failed, and the cluster restarts it on the same node.",
 		What:    "the application {object} of {group} has failed on {node} and is being restarted",
 		Advice:  "Wait until it runs again. If it fails again, check the log of the application", Command: "clmgr explain {group}"})
@@ -53,9 +58,9 @@ var (
 		Command: "clmgr modify application_controller {object} STARTUP_MODE=background"})
 
 	NotMonitored = declare(Kind{Code: "not_monitored", Severity: Warning, Class: "application_controller",
-		Meaning: "An application's monitor is suspended or broken, or its unit has no process to watch.",
+		Meaning: "An application's monitor is suspended, broken or cannot tell, or its unit has no process to watch.",
 		What:    "the application {object} of {group} is not monitored on {node}",
-		Advice:  "Repair its monitor, because the cluster would not notice a failure of the application", Command: "clmgr explain {group}"})
+		Advice:  "Repair what its monitor lacks, because the cluster would not notice a failure of the application", Command: "clmgr explain {group}"})
 	MonitorsSuspended = NotMonitored.variant(Kind{Why: "its monitors are suspended",
 		Advice: "When the work on it is done", Command: "clmgr manage application_controller resume {object}"})
 	NoProcessWatched = NotMonitored.variant(Kind{What: "application {object} is not monitored on {node}",

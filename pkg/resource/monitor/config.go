@@ -45,6 +45,7 @@ const (
 	Restarting Kind = "restarting" // the application is being cleaned up and restarted on this node
 	Recovered  Kind = "recovered"  // the monitor found it healthy after a restart
 	Failed     Kind = "failed"     // restarts are used up; Action says what the monitor wants
+	Blind      Kind = "blind"      // the monitor cannot tell whether it is well; the watch goes on
 )
 
 // An Event reports a monitor's observation, or the action taken on it.
@@ -123,6 +124,8 @@ type Config struct {
 	AwaitStorage func(ctx context.Context)
 	// Report is called for each event, in order. It must not block.
 	Report func(Event)
+	// Judged is called when Memory.Awaited may have changed. It must not block, and may be nil.
+	Judged func()
 	// Running means that the application is known to be running already (it was adopted). It then gets only the
 	// remainder of its stabilization time.
 	Running bool

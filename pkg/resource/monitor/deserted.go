@@ -17,7 +17,7 @@ import (
 // and left only a short job of its own, and then there is only a remark. If that cannot be so, a failure is reported.
 // The same goes for a start that leaves no process although the application has had some before.
 
-// deserted is the finding that a monitor cannot tell whether the application is well. The watch continues.
+// deserted is the finding that the application has failed although its monitor passes. The watch continues.
 const deserted Kind = "deserted"
 
 // forgivenGap is how long an application may have no process at all while it replaces itself.

@@ -25,7 +25,7 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 	starting, up := iostall.WithTimeout(ctx, time.Until(patience))
 	defer up()
 	var seen, well, alarmed, excused bool
-	failures, unasked := 0, 0
+	failures, unasked, first := 0, 0, time.Now()
 	for {
 		began := time.Now()
 		r := askOnce(ctx, w.c, m)
@@ -33,6 +33,10 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 			return
 		}
 		next := time.Now().Add(interval(m) / retriesPerInterval)
+		blind := r.State == portcheck.Unknown || r.State == portcheck.Absent
+		if r.State != portcheck.Well && w.c.Memory.noteBlind(m.Name, blind) {
+			w.c.Judged()
+		}
 		switch {
 		case r.State == portcheck.Well:
 			if !well {
@@ -40,15 +44,14 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 			}
 			seen, well, alarmed, excused, failures, unasked = true, true, false, false, 0, 0
 			next = began.Add(interval(m))
-		case !seen && !(over(starting) && time.Now().After(patience)):
-			next = began.Add(min(startupPause(m), interval(m)/retriesPerInterval))
-		case r.State == portcheck.Unknown || r.State == portcheck.Absent:
+		case blind:
 			// A restart brings back neither a name server nor the address.
 			if failures, unasked = 0, unasked+1; unasked >= failuresInARow && !alarmed {
 				well, alarmed = false, true
-				tell(deserted, fmt.Sprintf("application %s is not restarted, because it could not be checked: %s",
-					w.c.App.Name, r.Sentence))
+				tell(Blind, fmt.Sprintf("it is unknown whether application %s serves: %s", w.c.App.Name, r.Sentence))
 			}
+		case !seen && !(over(starting) && time.Now().After(patience)):
+			next = began.Add(min(startupPause(m, began.Sub(first)), interval(m)/retriesPerInterval))
 		case failures+1 < failuresInARow:
 			failures++
 			w.log.Info("a monitor failed, and asks again", "monitor", m.Name, "detail", r.Sentence)

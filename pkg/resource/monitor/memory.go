@@ -16,6 +16,7 @@ type Memory struct {
 	started    time.Time       // last start of the application; zero if unknown
 	hadProcess bool            // it has had a process of its own since
 	well       map[string]bool // monitors that have found it healthy since
+	blind      map[string]bool // monitors that have since been unable to tell
 	monitors   []cluster.ApplicationMonitor
 	expected   bool            // monitors has been set
 	untried    map[string]bool // monitors added or changed while it ran that have not yet found it healthy
@@ -86,7 +87,7 @@ func (m *Memory) noteWatched(starting bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.unwatched = (time.Time{}); starting {
-		m.started, m.well = time.Now(), nil
+		m.started, m.well, m.blind = time.Now(), nil, nil
 	}
 }
 
@@ -126,7 +127,7 @@ func (m *Memory) Expect(monitors []cluster.ApplicationMonitor, thoughtWell bool)
 func (m *Memory) noteStart(ours bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.started, m.hadProcess, m.well = time.Now(), false, nil
+	m.started, m.hadProcess, m.well, m.blind = time.Now(), false, nil, nil
 	m.unwatched, m.remarks.PassingAlone, m.life = time.Time{}, "", life{ours: ours}
 }
 
@@ -158,17 +159,25 @@ func (m *Memory) patience(monitor *cluster.ApplicationMonitor) time.Time {
 	return m.started.Add(Stabilization(monitor))
 }
 
-// Unanswered returns a monitor whose port or URL has not answered since a start that is older than the limit, or "".
-func (m *Memory) Unanswered(limit time.Duration) string {
+// noteBlind notes whether a monitor is unable to tell, and reports whether that is news.
+func (m *Memory) noteBlind(monitor string, blind bool) (news bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for i := range m.monitors {
-		x := &m.monitors[i]
-		if x.Asks() && longRunning(x) && !m.well[x.Name] && !m.untried[x.Name] && !m.started.IsZero() && time.Since(m.started) >= limit {
-			return x.Name
-		}
+	if m.blind == nil {
+		m.blind = map[string]bool{}
 	}
-	return ""
+	news, m.blind[monitor] = m.blind[monitor] != blind, blind
+	return news
+}
+
+// Awaited reports whether a monitor has yet to pass since the application's last start, or since it may have been started
+// unseen. Nobody waits for a monitor that cannot tell, or that is new beside a healthy application.
+func (m *Memory) Awaited() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.ContainsFunc(m.monitors, func(x cluster.ApplicationMonitor) bool {
+		return longRunning(&x) && (!m.unwatched.IsZero() || !m.started.IsZero() && !m.well[x.Name] && !m.blind[x.Name] && !m.untried[x.Name])
+	})
 }
 
 func (m *Memory) noteProcess() {

@@ -17,7 +17,7 @@ import (
 // watchHealth runs the custom monitor's method repeatedly. Failures are ignored until the first success or until
 // patience has passed, whichever comes first.
 func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor, patience time.Time, tell func(Kind, string)) {
-	well, excused, doubted := false, false, false
+	well, excused, doubted, first := false, false, false, time.Now()
 	shown := doubt{w: w, m: m}
 	defer shown.set(ctx, "")
 	starting, up := iostall.WithTimeout(ctx, time.Until(patience))
@@ -64,7 +64,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 		}
 		next := began.Add(interval(m))
 		if !well && !doubted { // check more often during startup, to notice success soon
-			next = began.Add(startupPause(m))
+			next = began.Add(startupPause(m, began.Sub(first)))
 		}
 		if !processes.sleepUntil(ctx, onBeat(next)) {
 			return
@@ -118,9 +118,10 @@ func runMethodOnce(ctx context.Context, c Config, m *cluster.ApplicationMonitor,
 	return seenWell, fmt.Sprintf("monitor %s: %s ended with 0", m.Name, m.MonitorMethod)
 }
 
-// startupPause returns how long to wait between two checks of an application that is coming up.
-func startupPause(m *cluster.ApplicationMonitor) time.Duration {
-	return min(interval(m), max(Stabilization(m)/20, 100*time.Millisecond))
+// startupPause returns how long to wait between two checks of an application that has been coming up for so long. Commands
+// and child groups wait for its first pass, which is thus noticed at most a tenth late.
+func startupPause(m *cluster.ApplicationMonitor, since time.Duration) time.Duration {
+	return min(interval(m), max(min(since/10, Stabilization(m)/20), 100*time.Millisecond))
 }
 
 // AwaitStartup waits after a start until every startup monitor reports that the application is up. The start fails if a
@@ -162,7 +163,7 @@ func probeStarted(ctx context.Context, c Config, m *cluster.ApplicationMonitor) 
 }
 
 func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error {
-	last, doubted := "its state was not checked", false
+	last, doubted, first := "its state was not checked", false, time.Now()
 	for {
 		state, detail := probeStarted(ctx, c, m)
 		if state == StateRunning {
@@ -174,7 +175,7 @@ func awaitUp(ctx context.Context, c Config, m *cluster.ApplicationMonitor) error
 		if startHasFailed(ctx, c, m) {
 			return fmt.Errorf("application %s has failed just after its start: %s", c.App.Name, last)
 		}
-		pause := startupPause(m)
+		pause := startupPause(m, time.Since(first))
 		if m.Type == TypeProcess {
 			pause = on().scanPause()
 		}

@@ -49,7 +49,7 @@ func watchOwn(ctx context.Context, c Config, m *cluster.ApplicationMonitor, pati
 			return
 		case !told && over(starting):
 			told = true
-			tell(deserted, fmt.Sprintf("monitor %s cannot watch application %s because its start script left no process. If a service manager runs the application, "+
+			tell(Blind, fmt.Sprintf("monitor %s cannot watch application %s because its start script left no process. If a service manager runs the application, "+
 				"set the names of its processes: clmgr modify application_monitor %s PROCESSES=NAME", m.Name, c.App.Name, m.Name))
 		}
 		pause := max(lookPause, on().scanPause())

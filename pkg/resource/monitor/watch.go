@@ -50,6 +50,9 @@ func Watch(ctx context.Context, c Config) *Watcher {
 	if c.Report == nil {
 		c.Report = func(Event) {}
 	}
+	if c.Judged == nil {
+		c.Judged = func() {}
+	}
 	if c.Memory == nil {
 		c.Memory = &Memory{}
 	}
@@ -118,6 +121,7 @@ func (w *Watcher) loop(ctx context.Context) {
 		}
 	}
 	for ctx.Err() == nil {
+		w.c.Judged()
 		began := time.Now()
 		f, suspend, ok := w.round(ctx, running, pending)
 		running = false
@@ -175,10 +179,14 @@ func (w *Watcher) round(ctx context.Context, running bool, pending map[int]bool)
 					delete(pending, f.monitor)
 				}
 				continue
-			case deserted:
+			case deserted, Blind:
 				pending[f.monitor] = true
 				w.notify(ctx, &w.c.Monitors[f.monitor], f.detail)
-				w.report(f.monitor, Failed, ActionNotify, f.detail)
+				if f.kind == Blind {
+					w.report(f.monitor, Blind, "", f.detail)
+				} else {
+					w.report(f.monitor, Failed, ActionNotify, f.detail)
+				}
 				continue
 			default:
 				return f, false, true
@@ -218,7 +226,11 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 		switch {
 		case kind == seenWell:
 			w.c.Memory.noteWell(m.Name)
-		case kind != deserted && kind != unproven && w.c.Memory.isUntried(m.Name):
+			w.c.Judged()
+		case kind == Blind, kind == unproven:
+			w.c.Memory.noteBlind(m.Name, true)
+			w.c.Judged()
+		case kind != deserted && w.c.Memory.isUntried(m.Name):
 			w.c.Memory.remark(func(r *Remarks) {
 				if r.Untried == "" { // the first words stay, because each change would be written to the log
 					r.Untried, r.UntriedSays = m.Name, detail

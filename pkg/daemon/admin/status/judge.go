@@ -18,6 +18,10 @@ import (
 
 // putVerdict adds the overall verdict to the status, for programs that do not compute their own.
 func putVerdict(s *api.Status) {
+	services := health.Services(s)
+	for i := range s.Groups {
+		s.Groups[i].Service = services[s.Groups[i].Name].Is
+	}
 	v := health.Judge(s)
 	s.Severity, s.Problems = v.Severity, v.Problems
 }
@@ -176,7 +180,9 @@ func judgement(st *api.Status) *metrics.Cluster {
 		out.Problems = append(out.Problems, metrics.Problem{Severity: string(p.Severity), Code: p.Code, Class: p.Class, Object: p.Object, Command: p.Command})
 	}
 	for i := range st.Groups {
-		out.Groups = append(out.Groups, metrics.Wanted{Group: st.Groups[i].Name, Online: st.Groups[i].Wanted == api.GroupOnline})
+		g := &st.Groups[i]
+		out.Groups = append(out.Groups, metrics.Wanted{Group: g.Name, Online: g.Wanted == api.GroupOnline,
+			Known: g.Service != api.ServiceUnknown, Serves: g.Service == api.ServiceServing})
 	}
 	return out
 }

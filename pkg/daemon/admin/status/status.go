@@ -417,6 +417,9 @@ func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node s
 		i.State, i.Reason = api.Unknown, node+" fell silent before its lease covered the group again" // only such an instance outlives its node
 	}
 	i.Since = bd.history.times.of(view.Instance(group, node).Since)
+	if sh.State == state.Online || sh.State == state.Unmanaged {
+		i.Service = api.Service(g.Service(g.Instances[node]))
+	}
 	i.Stuck = sh.State == state.Error && view.Instance(group, node).Held
 	for _, c := range view.Instance(group, node).Changes {
 		change := api.InstanceChange{Resource: c.Name, Release: c.Gone, Version: c.Version, Failed: c.Failed, Sentence: c.Sentence(node)}
@@ -496,6 +499,10 @@ func (bd *Board) pending(view *state.State) []api.PendingStep {
 				continue
 			}
 			switch i.State {
+			case state.Online:
+				if g.Service(i) == state.ServiceStarting {
+					out = append(out, api.PendingStep{Op: api.StepServe, Group: group, Node: node, Since: bd.history.times.of(i.Since)})
+				}
 			case state.Acquiring:
 				out = append(out, api.PendingStep{Op: "acquire", Group: group, Node: node, Reason: i.Sentence, Since: bd.history.times.of(i.Since)})
 			case state.Releasing:

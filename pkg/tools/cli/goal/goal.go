@@ -2,6 +2,7 @@ package goal
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -83,7 +84,8 @@ func (w *Waiting) Look(st *api.Status, now time.Time) {
 		return
 	}
 	w.good = time.Time{}
-	if st.Cluster.State == api.ClusterUnstable || st.Cluster.State == api.Unknown { // as during an election
+	restarts := slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Service == api.ServiceRestarting })
+	if restarts || st.Cluster.State == api.ClusterUnstable || st.Cluster.State == api.Unknown { // as during an election
 		w.settled = time.Time{}
 		return
 	}

@@ -28,6 +28,9 @@ func StartGoal(nodes []string, before *api.Status, r api.Request) Goal {
 			for i := range st.Groups {
 				g := &st.Groups[i]
 				out = append(out, ErrorsOf(st, g)...)
+				if StartedSince(before, g) {
+					out = append(out, NotServing(st, g, "")...)
+				}
 				if home && len(out) == 0 {
 					out = append(out, notAtHome(st, before, g)...)
 				}
@@ -188,7 +191,7 @@ func notOnline(st *api.Status, g *api.Group, node string) []string {
 	if g.Route != nil && g.Route.State != api.RouteSet {
 		out = append(out, notRouted(st, g))
 	}
-	return out
+	return append(out, NotServing(st, g, node)...)
 }
 
 // NotOffline lists the instances of the groups that still run, on the node or anywhere.

@@ -154,7 +154,7 @@ func Unsettled(st *api.Status) []string {
 		return nil
 	}
 	verbs := map[string]string{"acquire": "starting ", "release": "stopping ", "restart": "restarting the application of ",
-		api.StepRoute: "waiting for the platform to route the address of "}
+		api.StepServe: "waiting for the monitors of ", api.StepRoute: "waiting for the platform to route the address of "}
 	var out []string
 	for _, p := range st.Pending {
 		if p.Group != "" && verbs[p.Op] != "" {

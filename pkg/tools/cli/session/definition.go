@@ -287,7 +287,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] && !reply.Already {
 					if !busy[g.Name] {
-						out = append(out, goal.ErrorsOf(st, g)...)
+						out = append(out, s.harmTo(st, g)...)
 					}
 					out = append(out, goal.ChangesNow(g, ours)...)
 				}
@@ -326,7 +326,7 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			}
 			for i := range st.Groups {
 				if g := &st.Groups[i]; !inError[g.Name] && !busy[g.Name] {
-					out = append(out, goal.ErrorsOf(st, g)...)
+					out = append(out, s.harmTo(st, g)...)
 				}
 			}
 			if len(out) == 0 {
@@ -338,6 +338,14 @@ func (s *Session) Changed(ctx context.Context, what string, reply api.Reply, sen
 			return "the definition was changed, but then " + strings.Join(health.Condense(st, out), "; ")
 		},
 	})
+}
+
+// harmTo says where a group is in ERROR, or does not serve although the change has started it.
+func (s *Session) harmTo(st *api.Status, g *api.Group) []string {
+	if goal.StartedSince(s.Before, g) {
+		return append(goal.ErrorsOf(st, g), goal.NotServing(st, g, "")...)
+	}
+	return goal.ErrorsOf(st, g)
 }
 
 // busyWithOtherWork reports whether a group that the command does not name was already starting or stopping. If that

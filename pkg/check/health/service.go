@@ -1,0 +1,147 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+)
+
+// A Service is what clients get from a group.
+type Service struct {
+	Is     api.Service
+	Parent string // the parent that makes it worse than its own instances are, or ""
+}
+
+// bestFirst orders the services.
+var bestFirst = []api.Service{api.ServiceServing, api.ServiceUnknown, api.ServiceStarting, api.ServiceRestarting, api.ServiceFailed, api.ServiceStopped}
+
+func worse(a, b api.Service) bool { return slices.Index(bestFirst, a) > slices.Index(bestFirst, b) }
+
+// Services is the one definition of "serves": a group's monitors have passed since its start, nothing is known to keep
+// clients from it, and its parents serve.
+func Services(st *api.Status) map[string]Service {
+	out, parents, cutOff := make(map[string]Service, len(st.Groups)), map[string][]string{}, map[string]bool{}
+	for i := range st.Concerns {
+		if p := &st.Concerns[i]; shutsOut(st, p) {
+			cutOff[p.Group] = true
+		}
+	}
+	for i := range st.Groups {
+		g := &st.Groups[i]
+		is := ownService(g)
+		switch {
+		case is.Down():
+		case cutOff[g.Name], Unreachable(st, g), g.Route != nil && g.Route.State == api.RouteFailed && !g.Suspended:
+			is = api.ServiceFailed
+		case g.Route != nil && g.Route.State == api.RoutePending && !g.Suspended:
+			is = api.ServiceStarting
+		}
+		out[g.Name] = Service{Is: is}
+	}
+	for _, d := range st.Dependencies {
+		if d.Kind == api.DependsOnParent && len(d.Groups) == 2 {
+			parents[d.Groups[1]] = append(parents[d.Groups[1]], d.Groups[0])
+		}
+	}
+	var inherit func(child string) api.Service
+	inherit = func(child string) api.Service {
+		list := parents[child]
+		delete(parents, child) // each is visited once
+		for _, parent := range list {
+			is := inherit(parent)
+			if is == api.ServiceStopped { // the child itself is not
+				is = api.ServiceFailed
+			}
+			if own := out[child].Is; !own.Down() && worse(is, own) {
+				out[child] = Service{Is: is, Parent: parent}
+			}
+		}
+		return out[child].Is
+	}
+	for i := range st.Groups {
+		inherit(st.Groups[i].Name)
+	}
+	return out
+}
+
+// ownService returns the service of a group's best instance.
+func ownService(g *api.Group) api.Service {
+	best := api.ServiceStopped
+	for k := range g.Instances {
+		i, is := &g.Instances[k], api.ServiceStopped
+		switch {
+		case i.Observed == api.GroupOffline:
+		case i.State == api.Unknown, i.State == api.GroupUnmanaged, i.State == api.GroupOnline && g.Suspended:
+			is = api.ServiceUnknown
+		case i.State == api.GroupOnline:
+			is = cmp.Or(i.Service, api.ServiceServing)
+		}
+		if worse(best, is) {
+			best = is
+		}
+	}
+	return best
+}
+
+// shutsOut reports whether a concern says that clients do not get through to a group.
+func shutsOut(st *api.Status, p *api.Problem) bool {
+	switch p.Code {
+	case problem.ServiceUnreachable.Code, problem.ServiceSilent.Code, problem.PortBlockedOnHolder.Code:
+		return true
+	case problem.PortClosed.Code:
+		return p.Severity == api.SeverityError
+	case problem.ClientsRefused.Code: // a standby serves nobody
+		g := st.Group(p.Group)
+		return g != nil && slices.Contains(g.OnlineOn(), p.Node)
+	}
+	return false
+}
+
+// serviceAwaited reports the groups that are ONLINE, but have not answered yet.
+func serviceAwaited(j *judge) {
+	for i := range j.st.Pending {
+		if step := &j.st.Pending[i]; step.Op == api.StepServe && !j.reported(aGroup, step.Group) && j.services[step.Group].Is.Down() {
+			j.add(problem.ServiceAwaited.About(step.Group).On(step.Node)).Since = step.Since
+		}
+	}
+}
+
+// parentDown reports the groups that would serve if their parents did.
+func parentDown(j *judge) {
+	for i := range j.st.Groups {
+		if g := &j.st.Groups[i]; j.services[g.Name].Parent != "" && j.services[g.Name].Is.Down() && g.Wanted != api.GroupOffline {
+			j.found = append(j.found, ProblemOf(problem.ParentDown.About(g.Name).With("parent", j.services[g.Name].Parent)))
+		}
+	}
+}
+
+// weighOutage raises a problem that keeps clients from their service. A step that an operator has asked for is a warning,
+// and all else is an error.
+func (j *judge) weighOutage(p *api.Problem) {
+	if p.Severity != api.SeverityInfo && p.Severity != api.SeverityWarning {
+		return
+	}
+	down := func(group string) bool {
+		return j.services[group].Is.Down() && j.st.Group(group).Wanted != api.GroupOffline
+	}
+	switch p.Code {
+	case problem.GroupStarting.Code:
+		if down(p.Group) {
+			p.Severity = api.SeverityWarning
+		}
+	case problem.NetworkDown.Code:
+		if slices.ContainsFunc(cutOffBy(j.st, p.Object, p.Node), down) {
+			p.Severity = api.SeverityError
+		}
+	case problem.RouteAwaited.Code, problem.GroupSlow.Code, problem.GroupNowhere.Code, problem.GroupRecovering.Code:
+		if down(p.Group) {
+			p.Severity = api.SeverityError
+		}
+	default:
+		if shutsOut(j.st, p) && down(p.Group) {
+			p.Severity = api.SeverityError
+		}
+	}
+}
