@@ -128,6 +128,8 @@ type Reply struct {
 	Refused string `json:"refused,omitempty"`
 	// Strict means that it was refused only because it is strict, and has Warnings.
 	Strict bool `json:"strict,omitempty"`
+	// LeavesData means, with Strict, that a warning is about data which would not move with its group.
+	LeavesData bool `json:"leaves_data,omitempty"`
 	// Already means that nothing had to be changed.
 	Already bool `json:"already,omitempty"`
 	// Waits are the states to wait for before the command is done, where the cluster knows them better than the caller.

@@ -42,7 +42,7 @@ type featureOperator struct{ m *member }
 func (o featureOperator) Status() api.Status { return o.m.shown.Status() }
 
 func (o featureOperator) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	return operate.Unattended{Operations: o.m.operations}.Do(ctx, who, r)
+	return operate.Unattended{Operations: o.m.operations, Planned: true}.Do(ctx, who, r)
 }
 
 func (o featureOperator) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {

@@ -36,12 +36,13 @@ func (b boots) FormerEnd() (boot.FormerEnd, bool) {
 }
 
 func (b boots) StopAll() func(context.Context, *boot.Cluster) bool {
-	busy := b.m.groups.Working()
+	busy, n := b.m.groups.Working(), b.m.View().Node(b.m.Name())
+	survived := n != nil && n.BootID == b.m.opt.BootID && n.Dead != nil && n.Dead.Kind == state.ProofTime && !b.m.watchdog.Armed() && !b.Anew()
 	return func(ctx context.Context, c *boot.Cluster) bool {
 		if b.m.opt.Node.Witness { // it has probed nothing, so it must not vouch for a node that may have held groups
 			return c.Definition.IsWitness(b.m.Name())
 		}
-		booted := &groups.Boot{Definition: c.Definition, Generations: c.Generations, Outside: c.Outside}
+		booted := &groups.Boot{Definition: c.Definition, Generations: c.Generations, Outside: c.Outside, Survived: survived}
 		return b.m.groups.StopEverything(ctx, booted, busy)
 	}
 }

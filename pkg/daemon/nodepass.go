@@ -186,7 +186,7 @@ func (m *member) doLocal(view *state.State, a nodeplan.LocalAction) {
 		m.groups.Forbid(a.Group, a.Generation)
 	case nodeplan.DoReport:
 		m.Once("report/"+a.Group+"/"+string(a.Outcome), &state.Command{Report: &state.Report{Node: m.Name(), Incarnation: m.Shared.Incarnation, Group: a.Group, Generation: a.Generation,
-			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former, Starting: a.Starting}})
+			Outcome: a.Outcome, Sentence: a.Reason, Applied: view.Index, Stale: !m.Shared.CaughtUp, Former: a.Former, Starting: a.Starting, Down: a.Down}})
 	case nodeplan.DoArm:
 		m.watchdog.SetArmed(true)
 	case nodeplan.DoDisarm:
@@ -201,7 +201,8 @@ func (m *member) doLocal(view *state.State, a nodeplan.LocalAction) {
 		m.beginNewLife(a.Reason)
 	case nodeplan.DoReset:
 		n := view.Node(m.Name())
-		m.Log().Warn("the log demands a reset", "index", view.Index, "incarnation", m.Shared.Incarnation, "in_log", n.Incarnation, "dead", n.Dead != nil)
+		m.Log().Warn("the log demands a reset", "index", view.Index, "incarnation", m.Shared.Incarnation, "in_log", n.Incarnation, "dead", n.Dead != nil,
+			"boot", m.opt.BootID, "boot_in_log", n.BootID, "why", a.Reason)
 		m.watchdog.Reset(a.Reason)
 	}
 }

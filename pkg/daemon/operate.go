@@ -15,7 +15,8 @@ func (m *member) openOperations() {
 	requests[api.OpStartMigration], requests[api.OpStopMigration] = m.migrations.Begin, m.migrations.End
 	m.operations = operate.New(m.Member, operate.Needs{Board: m.shown, Guard: m.features, Fit: fit{m},
 		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker,
-		Standbys: m.standbys, Look: m.lookBefore, Requests: requests})
+		Standbys: m.standbys, Look: m.lookBefore,
+		Overruled: func(r api.Request) []api.Request { return m.cspoc.Overruled(r) }, Requests: requests})
 }
 
 // explain answers api.CallExplain.

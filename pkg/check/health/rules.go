@@ -110,6 +110,8 @@ func clusterStopped(j *judge) {
 	if len(dead) > 0 && len(off) > 0 && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Wanted != api.GroupOffline }) {
 		c = c.OfKind(problem.LastNodeFailed).With("dead", join(dead)+are(dead)).With("nodes", join(off)).With("list", strings.Join(off, ","))
 		groupLacksData(j) // its remedy comes first
+	} else if len(off) == 0 && slices.ContainsFunc(st.Groups, func(g api.Group) bool { return g.Wanted != api.GroupOffline }) {
+		c = c.OfKind(problem.AllNodesFailed)
 	}
 	j.add(c)
 }

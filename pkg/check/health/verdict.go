@@ -192,7 +192,7 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 	if st.Cluster.State == api.ClusterUnstable {
 		return InProgress, "the cluster has steps left to do; " + numbers(st)
 	}
-	if p := first(problem.GroupOffline.Code, problem.NoStandby.Code, problem.NotReviewed.Code); p != nil {
+	if p := first(problem.GroupOffline.Code, problem.NoStandby.Code, problem.NoFailover.Code, problem.NotReviewed.Code); p != nil {
 		return NoProblems, Counts(st) + "; " + p.What
 	}
 	return Well, Counts(st)

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/platform/shellscript"
 	"github.com/holdfast-ha/holdfast/pkg/util/timezone"
 )
@@ -48,7 +49,7 @@ var policyChecks = []Check{
 		Why: "no other node can take the group", Fix: "add nodes to its list"},
 	{ID: "V1304", Severity: api.SeverityWarning, Title: "applications are monitored", run: checkUnwatched,
 		Why: "if the application fails, its users notice it first", Fix: "add an application monitor (clmgr add application_monitor NAME TYPE=process ... APPLICATIONS=app)"},
-	{ID: "V1305", Severity: api.SeverityWarning, Title: "a failed application is moved, or somebody is told", run: checkNotifyOnly,
+	{ID: problem.CheckFailsOver, Severity: api.SeverityWarning, Title: "a failed application is moved, or somebody is told", run: checkNotifyOnly,
 		Why: "when the restarts are used up, the group stays on the node where its application does not work", Fix: "set FAILUREACTION=fallover, or a NOTIFYMETHOD that tells somebody"},
 	{ID: "V1306", Severity: api.SeverityWarning, Title: "the result of a start is checked", run: checkBackground,
 		Why: "the group becomes ONLINE even if the start script fails", Fix: "set STARTUP_MODE=foreground, or add a startup monitor"},
@@ -464,7 +465,7 @@ func checkPortOnAIX(in *Input, h *hits) {
 			if len(g.Applications) == 1 {
 				hit.fixed("name the application's port: clmgr modify resource_group " + g.Name + " PORT=NUMBER")
 			} else {
-				hit.fixed("name a port and its application: clmgr add application_monitor NAME TYPE=Port PORT=NUMBER FAILUREACTION=fallover APPLICATIONS=APPLICATION")
+				hit.fixed("name a port and its application: clmgr add application_monitor NAME TYPE=Port PORT=NUMBER APPLICATIONS=APPLICATION")
 			}
 		}
 	})

@@ -43,7 +43,7 @@ var storageChecks = []Check{
 		Why: "as soon as it is mounted, the daemon would lose its own files and the node would fail", Fix: "mount it on a directory of its own, for example /data"},
 	{ID: "V0415", Severity: api.SeverityWarning, Title: "the group can leave a node that has lost all paths to its disks", run: checkEndlessQueues,
 		Why: "its release would wait for the paths, and no other node may start the group meanwhile",
-		Fix: "run clmgr modify resource_group GROUP ON_RELEASE_FAILURE=reset, or give no_path_retry a number in /etc/multipath.conf"},
+		Fix: "run clmgr modify resource_group GROUP ON_RELEASE_FAILURE=auto, or give no_path_retry a number in /etc/multipath.conf"},
 	{ID: "V0416", Severity: api.SeverityWarning, Title: "shared file systems on AIX have a mount guard", run: checkMountGuards, Needs: []string{"mount guards"},
 		Why: "nothing stops an administrator from mounting it on a second node, which destroys it",
 		Fix: "run this on the node that has it mounted: chfs -a mountguard=yes MOUNTPOINT"},

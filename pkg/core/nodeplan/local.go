@@ -2,6 +2,7 @@ package nodeplan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sort"
 
@@ -92,6 +93,8 @@ type LocalGroup struct {
 	StopFailed      bool
 	StopFailedSince uint64
 	StopWhy         string
+	// Down means that the application had failed, or that the stop has taken it or an address away before it failed.
+	Down bool
 	// Releases tracks the consecutive failed attempts to release the group.
 	Releases ReleaseTries
 	// StopFor is the failure for which the group is being stopped. It is empty for a stop with another reason.
@@ -155,8 +158,9 @@ type LocalAction struct {
 	Reason  string `json:"reason"`
 	// Former is the incarnation that a report refers to, if that is an earlier boot of the node.
 	Former uint64 `json:"former,omitempty"`
-	// Starting is state.Report.Starting.
+	// Starting and Down are those of state.Report.
 	Starting bool `json:"starting,omitempty"`
+	Down     bool `json:"down,omitempty"`
 }
 
 // Local returns the actions that a node takes on its own instances. v is the node's state at its own applied index.
@@ -235,7 +239,7 @@ func (l *localPlan) ends() bool {
 		// A hypervisor may have paused the machine for longer than the proof of its death took. By its own clocks the
 		// lease still runs, while another node may have the groups, so every second counts. If nothing runs here, the
 		// log decides what follows.
-		l.do(LocalAction{Kind: DoReset, Reason: "the cluster has declared this node dead, so its groups may run on other nodes by now"})
+		l.do(LocalAction{Kind: DoReset, Reason: declaredDead + ": the leader said so in answer to a lease request"})
 		return true
 	case !over && l.n.Dead == nil:
 		return false
@@ -252,8 +256,22 @@ func (l *localPlan) ends() bool {
 	if !over && spared && l.survived() {
 		return true
 	}
-	l.do(LocalAction{Kind: DoReset, Reason: "the cluster has declared this node dead, so its groups may run on other nodes by now"})
+	l.do(LocalAction{Kind: DoReset, Reason: l.whyOver()})
 	return true
+}
+
+const declaredDead = "the cluster has declared this node dead, so its groups may run on other nodes by now"
+
+// whyOver names the fact in the log that has ended this incarnation.
+func (l *localPlan) whyOver() string {
+	switch {
+	case l.oldBoot:
+		return fmt.Sprintf("the log has the boot id %s as an older boot of this node, and %s as its newest, so this machine is a copy or was restored",
+			l.view.BootID, l.n.BootID)
+	case l.view.Incarnation < l.n.Incarnation:
+		return fmt.Sprintf("this daemon is incarnation %d, but another with the same boot id has joined as %d", l.view.Incarnation, l.n.Incarnation)
+	}
+	return fmt.Sprintf("%s: %s (proof: %s)", declaredDead, l.n.Dead.Sentence, l.n.Dead.Kind)
 }
 
 // survived handles a node that released everything cleanly while its lease ran out, and so needs no reset to come back.
@@ -453,7 +471,8 @@ func (l *localPlan) stop(name string, g LocalGroup, inst state.Instance, since u
 		l.do(LocalAction{Kind: DoTombstone, Group: name, Generation: inst.Generation, Reason: "it is stopped here"})
 	case failed && g.Busy == Idle:
 		l.wantArm = true
-		l.report(name, inst, state.OutcomeReleaseFailed, g.StopWhy)
+		l.do(LocalAction{Kind: DoReport, Group: name, Generation: inst.Generation, Outcome: state.OutcomeReleaseFailed, Reason: g.StopWhy,
+			Down: g.Down && l.v.Upgraded()})
 	default:
 		l.wantArm = true
 		l.do(LocalAction{Kind: DoStop, Group: name, Generation: inst.Generation, Since: since, Reason: why})

@@ -227,11 +227,15 @@ func (m *model) admitDependencies(g *group, move bool) Admission {
 	for _, p := range g.parents {
 		if up := &m.groups[p]; !m.isOnline(up) && !m.comes(up) {
 			return refused("group ", name, " cannot be brought online, because its parent ", up.def.Name, " is not online")
+		} else if m.hasFailed(up) {
+			return refused("group ", name, " would not start, because its parent ", up.def.Name, " has failed; first run clmgr restart resource_group ", up.def.Name)
 		}
 	}
 	for _, t := range g.targets {
 		if up := &m.groups[t]; !m.isOnline(up) && !m.comes(up) {
 			return refused("group ", name, " cannot be brought online, because it starts after ", up.def.Name, ", which is not online")
+		} else if m.hasFailed(up) {
+			return refused("group ", name, " would not start, because it starts after ", up.def.Name, ", which has failed; first run clmgr restart resource_group ", up.def.Name)
 		}
 	}
 	if !move && !m.isActive(g) {

@@ -54,7 +54,7 @@ func (m *model) mustLeave() {
 // node could take and that is only being retried, or one node after another would be reset with everything on it.
 func (m *model) evacuations() {
 	reset := func(g *group, k int, inst *state.Instance) {
-		if !inst.Retry && !g.retries && (inst.Again == nil || inst.Again.At.IsZero()) && g.def.OnReleaseFailure == cluster.OnReleaseFailureReset && !g.st.Suspended {
+		if !inst.Retry && !g.retries && (inst.Again == nil || inst.Again.At.IsZero()) && !g.st.Suspended && m.wantsReset(g, k, inst) {
 			m.nodes[k].evac = true
 			if m.nodes[k].bar == barNone {
 				m.nodes[k].bar = barResetting

@@ -495,6 +495,11 @@ func (m *model) servesSoon(g *group) bool {
 	return m.stays(g, func(s state.Service) bool { return s != state.ServiceFailed })
 }
 
+// hasFailed reports whether the group stays online, but will not serve without an operator.
+func (m *model) hasFailed(g *group) bool {
+	return !m.servesSoon(g) && m.stays(g, func(state.Service) bool { return true })
+}
+
 // stays reports whether the group is online with an instance whose service will do, and is to remain so.
 func (m *model) stays(g *group, willDo func(state.Service) bool) bool {
 	if !g.def.Concurrent() {

@@ -106,7 +106,7 @@ func (m *model) isBlocked(g *group) bool {
 			up := &m.groups[p]
 			switch {
 			case m.servesSoon(up):
-			case m.stays(up, func(state.Service) bool { return true }):
+			case m.hasFailed(up):
 				g.blocked, g.wait = true, word+up.def.Name+" has a failed application"
 				return true
 			case up.unit >= 0 && up.unit == g.unit && up.status == free && notWanted(up) == "": // placed together

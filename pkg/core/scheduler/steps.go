@@ -380,7 +380,7 @@ func (m *model) resets() {
 			if g.holder == k && !g.st.Suspended && (g.status == online || g.status == acquiring || g.status == releasing) {
 				busy = true
 			}
-			if g.holder == k && g.status == stuck && stuckGroup == "" {
+			if g.holder == k && g.status == stuck && stuckGroup == "" && g.def.OnReleaseFailure != cluster.OnReleaseFailureError {
 				stuckGroup = g.def.Name
 			}
 			for r, inst := range g.insts {
@@ -388,14 +388,14 @@ func (m *model) resets() {
 					continue
 				}
 				busy = busy || inst.State == state.Online || inst.State == state.Acquiring || inst.State == state.Releasing
-				if inst.State == state.Error && stuckGroup == "" {
+				if inst.State == state.Error && stuckGroup == "" && g.def.OnReleaseFailure == cluster.OnReleaseFailureReset {
 					stuckGroup = g.def.Name
 				}
 			}
 		}
 		if !busy {
 			m.res.Decisions = append(m.res.Decisions, Decision{Op: OpReset, Node: n.name, Incarnation: n.st.Incarnation,
-				Reason: "group " + stuckGroup + " could not be released there, and its ON_RELEASE_FAILURE is reset"})
+				Reason: "group " + stuckGroup + " could not be released there, and its ON_RELEASE_FAILURE is " + m.def.Group(stuckGroup).OnReleaseFailure})
 		}
 	}
 }

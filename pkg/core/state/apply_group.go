@@ -172,7 +172,7 @@ func (t *tx) giveUp(c *GiveUp) {
 func (t *tx) turn(i *Instance, s InstanceState, sentence string) {
 	i.State, i.Sentence, i.Since = s, bounded(sentence), t.e.Index
 	i.DueTo, i.Cause, i.Failed, i.Retry = "", "", false, false
-	i.Apps, i.Restart, i.Starting = nil, nil, false
+	i.Apps, i.Restart, i.Starting, i.Down = nil, nil, false, false
 }
 
 func (t *tx) report(c *Report) {
@@ -270,7 +270,7 @@ func (t *tx) reportStuck(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	why := cmp.Or(i.Cause, CauseLease) // without one, the node itself initiated the release
 	w := t.instance(d.Name, c.Node)
 	t.turn(w, Error, problem.ReleasedStopFailed+c.Sentence)
-	w.Cause = why
+	w.Cause, w.Down = why, c.Down
 	t.event(EventGroupReleaseFailed, c.Node, d.Name, "group %s could not be released on node %s%s", d.Name, c.Node, colon(c.Sentence))
 }
 

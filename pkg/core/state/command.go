@@ -413,6 +413,8 @@ type Report struct {
 	Former uint64 `json:"former,omitempty"`
 	// Starting is used only with OutcomeOnline, which a node reports again whenever it changes. See Instance.Starting.
 	Starting bool `json:"starting,omitempty"`
+	// Down is used only with OutcomeReleaseFailed. See Instance.Down.
+	Down bool `json:"down,omitempty"`
 }
 
 // TimerFired says that a delayed fallback timer has fired and that its groups were planned for it.

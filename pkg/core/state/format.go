@@ -22,7 +22,7 @@ const (
 func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
-		return v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && v.Report.Starting ||
+		return v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
 			v.Create != nil && isNew(v.Create.Definition) ||
 			v.SetDefinition != nil && (isNew(v.SetDefinition.Definition) || len(v.SetDefinition.Offline) > 0) ||
 			v.Activate != nil && len(v.Activate.Offline) > 0 || v.Stage != nil && isNew(v.Stage.Definition)
@@ -37,10 +37,12 @@ func isNew(value any) bool {
 				return true
 			}
 		}
-		return len(v.Served) > 0 || v.anyStarting() || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
+		return len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
 	case *cluster.Definition:
 		return v != nil && (slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() }) ||
-			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool { return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny }))
+			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool {
+				return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
+			}))
 	}
 	return false
 }

@@ -44,11 +44,10 @@ func (g *Group) Service(i *Instance) Service {
 // Down reports whether clients are known to get no service.
 func (s Service) Down() bool { return s != ServiceServing && s != ServiceUnknown }
 
-// anyStarting reports whether an instance has Starting set.
-func (s *State) anyStarting() bool {
+func (s *State) anyInstance(is func(*Instance) bool) bool {
 	for _, g := range s.Groups {
 		for _, i := range g.Instances {
-			if i.Starting {
+			if is(i) {
 				return true
 			}
 		}

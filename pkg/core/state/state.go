@@ -344,6 +344,8 @@ type Instance struct {
 	Failed bool `json:"failed,omitempty"`
 	// Starting means that a monitor has not passed since the last start of its application. It is set only while ONLINE.
 	Starting bool `json:"starting,omitempty"`
+	// Down means that the release has failed, and that its clients get no service any more.
+	Down bool `json:"down,omitempty"`
 	// Retry means that the release has failed and the operator wants it retried. The planner decides when.
 	Retry    bool   `json:"retry,omitempty"`
 	Since    uint64 `json:"since,omitempty"`    // index of the last change of State

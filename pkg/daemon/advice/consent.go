@@ -28,6 +28,8 @@ type Answer struct {
 	Warnings []string
 	// Strict means that only the operator's own wish to stop at any warning has refused them.
 	Strict bool
+	// LeavesData means that a warning is about data which would not move with its group.
+	LeavesData bool
 }
 
 // Ask weighs the open concerns, and what a new look finds. look may be nil.
@@ -39,7 +41,10 @@ func Ask(ctx context.Context, open concern.Board, look Look, steps []concern.Ste
 	// The planner weighs the facts that are open, but cannot know one that the look has only just found.
 	taken := slices.DeleteFunc(slices.Clone(seen), func(r concern.Raised) bool { return r.Code != problem.ProbePortTaken.Code })
 	for _, o := range slices.Concat(taken, seen.Advice(), open.Advice()).Against(objection.Operator, steps...) { // of two reports, the first counts
-		if o.Effect == objection.Refuses && o.Finding.Sort() != objection.Loss {
+		if o.Finding.Sort() == objection.Held {
+			return Answer{Refused: "group " + o.Group + " runs on, because it could not be released: " + o.Finding.Sentence() +
+				". End that process, or use clmgr -f to go on anyway"}
+		} else if o.Effect == objection.Refuses && o.Finding.Sort() != objection.Loss {
 			return Answer{Refused: "group " + o.Group + " runs on, because its address may not follow it: " + o.Finding.Sentence() +
 				". Repeat this when that is repaired, or use clmgr -f to go on anyway"}
 		} else if o.Effect == objection.Refuses {
@@ -47,6 +52,7 @@ func Ask(ctx context.Context, open concern.Board, look Look, steps []concern.Ste
 				". Repair or accept this as clmgr check -v shows, or use clmgr -f to go on anyway"}
 		}
 		a.Warnings = append(a.Warnings, o.Finding.Sentence())
+		a.LeavesData = a.LeavesData || o.Finding.Code == problem.DataOutside.Code
 	}
 	if strict && len(a.Warnings) > 0 {
 		a.Refused, a.Strict = "nothing was done, because of --strict and these warnings. Repair or accept them as clmgr check -v shows", true
@@ -56,7 +62,7 @@ func Ask(ctx context.Context, open concern.Board, look Look, steps []concern.Ste
 
 // Refusal returns the reply if the steps are refused.
 func (a Answer) Refusal() api.Reply {
-	return api.Reply{Refused: a.Refused, Warnings: a.Warnings, Strict: a.Strict}
+	return api.Reply{Refused: a.Refused, Warnings: a.Warnings, Strict: a.Strict, LeavesData: a.LeavesData}
 }
 
 // Told adds the warnings to the reply to steps that have gone on.

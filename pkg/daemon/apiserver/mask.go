@@ -100,7 +100,7 @@ func public(answer any) (_ any, err error) {
 }
 
 func publicDefinition(text string) (string, error) {
-	d, err := config.DecodeCluster("the definition", []byte(text))
+	d, err := config.DecodeStored("the definition", []byte(text))
 	if err != nil {
 		return "", fmt.Errorf("hide the arguments and parameters of the definition: %w", err)
 	}

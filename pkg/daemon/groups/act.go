@@ -247,6 +247,7 @@ func (gs *Groups) finishStop(g *Group, d resources.Done) {
 	if g.Known.Releases = g.Known.Releases.Failed(gs.Now()); g.Known.Releases.Count == 1 {
 		gs.needs.TellSystem("group " + d.Group + " could not be released on node " + gs.Name() + ": " + d.Sentence)
 	}
+	g.Known.Down = d.Down || g.Known.StartFailed == d.Generation || len(g.failedApps()) > 0
 	first := g.Known.StopFor
 	if g.Known.StartFailed == d.Generation {
 		first = g.Known.StartWhy

@@ -34,11 +34,16 @@ type Boot struct {
 	Definition  *cluster.Definition
 	Generations map[string]uint64 // the newest of each group, for the tombstones
 	Outside     []string          // groups that this boot runs UNMANAGED, and unclaimed ones: they are left alone
+	// Survived means that the node joins again without a boot, after it has seen all groups stopped and disarmed.
+	Survived bool
 }
 
 // StopEverything probes each group that the definition could give this node, stops it if it runs, and writes its
 // tombstone. The groups are handled concurrently, so that none waits for another. It reports whether all were seen
 // stopped. The groups in busy have other work in progress, so their state is unknown.
+//
+// After a lease that ran out, it only matters whether something runs that this boot has started. The log has freed those
+// groups already, so the answer frees nothing. A monitor that cannot tell then holds up its own group, and not the node.
 //
 // Groups that this boot runs UNMANAGED keep running, even if the cluster has declared the node dead meanwhile, because
 // that is how machines get patched. No other node can have such a group: the log shows it held here until there is
@@ -63,7 +68,7 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			if !gs.stopAtBoot(ctx, h, g.Name, doubts) {
+			if !gs.stopAtBoot(ctx, h, g.Name, doubts) && (!h.Survived || gs.needs.Starts.mayHave(g.Name)) {
 				all.Store(false)
 			}
 		})

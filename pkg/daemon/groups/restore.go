@@ -306,8 +306,7 @@ func (l *Losses) restore(ctx context.Context, t resources.Target, anew bool) err
 		return fmt.Errorf("it is not put back: %s", why)
 	}
 	if anew {
-		var status executor.Status
-		if err := l.needs.Worker.ReleaseStages(context.WithoutCancel(ctx), t, &status); err != nil {
+		if err := l.needs.Worker.ReleaseStages(context.WithoutCancel(ctx), t, &resources.Done{}); err != nil {
 			return err
 		}
 	} else {

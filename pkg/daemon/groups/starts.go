@@ -64,6 +64,14 @@ func (s *Starts) names() []string {
 	return slices.Collect(maps.Keys(s.groups))
 }
 
+// mayHave reports whether this boot may have started a group that was not seen stopped since.
+func (s *Starts) mayHave(group string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, known := s.groups[group]
+	return known || s.partial
+}
+
 // add, drop and follow report whether they have changed the record.
 func (s *Starts) add(group string, holds ...string) bool {
 	s.mu.Lock()

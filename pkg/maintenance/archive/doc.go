@@ -65,8 +65,8 @@
 // # Signatures of images
 //
 //   - `verified`: signed by this cluster, or by your SIGNER. A restore runs.
-//   - `unsigned`: made by a version that did not sign. A restore warns; a rebuild needs UNSIGNED=yes.
-//   - `foreign`: signed by another cluster, in its own store. A restore warns; a rebuild refuses.
+//   - `unsigned`: made by a version that did not sign. A restore or rebuild needs UNSIGNED=yes.
+//   - `foreign`: signed by another cluster, in its own store. A restore needs SIGNER= or UNSIGNED=yes; a rebuild refuses.
 //   - `missing`: the nodes remember signing it, but the signature is gone. A restore needs UNSIGNED=yes.
 //   - `unknown`: signed by somebody unexpected. A restore needs UNSIGNED=yes or SIGNER=.
 //   - `invalid`: the signature does not fit. A restore refuses, and marks the image as damaged.

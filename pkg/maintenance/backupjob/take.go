@@ -69,6 +69,7 @@ func (o *task) makeImage(ctx context.Context, s stores.Store, baseline rules.Bas
 	if err != nil {
 		return errors.Join(err, from.close())
 	}
+	baseline.Exact = from.aix != nil || o.Volumes != nil && o.Volumes.Live != ""
 	o.About.Begun, o.About.Root, o.About.Format = time.Now().UTC(), from.root, from.format
 	options := archive.Options{Compression: compression, Opaque: from.opaque, Recipients: o.Encrypt, Bandwidth: o.Bandwidth, Idle: idleLimit, Progress: p,
 		Watch: o.found.watch, Above: o.Above}

@@ -85,6 +85,8 @@ type Attribute struct {
 	// Default is the value that a query shows if nothing was set, and that ATTR= (an empty value) restores. It is empty
 	// if there is none.
 	Default string
+	// PowerHA takes the place of Default under DIALECT=powerha, unless it is empty.
+	PowerHA string
 	// Values lists the legal values of an enumeration in canonical spelling.
 	Values []string
 	// Refers is the class whose objects the value names.

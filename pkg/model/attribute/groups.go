@@ -12,8 +12,8 @@ import (
 
 func groupClass() Class {
 	type G = cluster.ResourceGroup
-	startup := enum(Attribute{Name: "STARTUP", Values: []string{"OHN", "OFAN", "OAAN", "OUDP"}, Default: "OHN",
-		Doc: "home node only, first available node (the default with replicated data), all available nodes, node distribution"}, func(g *G) *cluster.Startup { return &g.Startup }, nil)
+	startup := enum(Attribute{Name: "STARTUP", Values: []string{"OHN", "OFAN", "OAAN", "OUDP"}, Default: "OFAN", PowerHA: "OHN",
+		Doc: "home node only, first available node, all available nodes, node distribution"}, func(g *G) *cluster.Startup { return &g.Startup }, nil)
 	plain := startup.write
 	// Policies that the startup policy dictates change with it. FALLOVER and FALLBACK in the same command are set
 	// afterwards.
@@ -34,7 +34,7 @@ func groupClass() Class {
 		startup,
 		enum(Attribute{Name: "FALLOVER", Aliases: []string{"FAILOVER"}, Values: []string{"FNPN", "FUDNP", "BO"}, Default: "FNPN",
 			Doc: "next priority node, dynamic node priority, bring offline"}, func(g *G) *cluster.Fallover { return &g.Fallover }, nil),
-		enum(Attribute{Name: "FALLBACK", Values: []string{"NFB", "FBHPN"}, Default: "FBHPN", Doc: "never (NFB), or to a node of higher priority when it returns (FBHPN)"},
+		enum(Attribute{Name: "FALLBACK", Values: []string{"NFB", "FBHPN"}, Default: "NFB", PowerHA: "FBHPN", Doc: "never (NFB), or to a node of higher priority when it returns (FBHPN)"},
 			func(g *G) *cluster.Fallback { return &g.Fallback }, nil),
 		text(Attribute{Name: "FALLBACK_AT", Kind: KindName, Refers: "fallback_timer", Doc: "the timer that decides when it may fall back"},
 			func(g *G) *string { return &g.FallbackAt }),
@@ -76,8 +76,9 @@ func groupClass() Class {
 		integer(Attribute{Name: "PRIORITY", Default: "0", Doc: "when not all groups can run, those with a higher priority start first"},
 			math.MinInt, math.MaxInt, func(g *G) *int { return &g.Priority }),
 		integer(Attribute{Name: "WEIGHT", Default: "0", Doc: "how much of a node's CAPACITY the group needs"}, 0, 1_000_000, func(g *G) *int { return &g.Weight }),
-		enum(Attribute{Name: "ON_RELEASE_FAILURE", Values: []string{"error", "reset"}, Default: "error",
-			Doc: "what happens when the group cannot be stopped: it goes into ERROR and waits for you (error), or the node is reset (reset)"}, func(g *G) *string { return &g.OnReleaseFailure }, nil),
+		enum(Attribute{Name: "ON_RELEASE_FAILURE", Values: []string{"auto", "error", "reset"}, Default: "auto", PowerHA: "error",
+
+			Doc: "if the group cannot be stopped, it waits for you in ERROR (error), or its node is reset: always (reset), or if that ends an outage (auto)"}, func(g *G) *string { return &g.OnReleaseFailure }, nil),
 		names(Attribute{Name: "CONDITIONS", Aliases: []string{"CONDITION"}, Refers: "condition", Doc: "what must hold on a node for the group to run there"},
 			func(g *G) *[]string { return &g.Conditions }),
 		names(Attribute{Name: "MIRRORED_DISK", Aliases: []string{"MIRRORED_DISKS"}, Refers: "mirrored_disk", Doc: "its mirrored disk; the group then has two nodes"},

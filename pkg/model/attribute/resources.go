@@ -207,7 +207,7 @@ func monitorClass() Class {
 		seconds(Attribute{Name: "RESTARTINTERVAL", Aliases: []string{"RESTART_INTERVAL"},
 			Doc: "when the application has worked this long, its restarts are counted from 0 again; default: 1.1 x RESTARTCOUNT x (STABILIZATION + MONITORINTERVAL), for Process without MONITORINTERVAL"},
 			func(m *M) *time.Duration { return &m.RestartInterval }),
-		enum(Attribute{Name: "FAILUREACTION", Aliases: []string{"FAILURE_ACTION"}, Values: []string{"notify", "fallover"}, Default: "notify",
+		enum(Attribute{Name: "FAILUREACTION", Aliases: []string{"FAILURE_ACTION"}, Values: []string{"notify", "fallover"}, Default: "fallover", PowerHA: "notify",
 			Doc: "what happens when the restarts are used up: notify and leave the group there, or move it (fallover)"}, func(m *M) *string { return &m.FailureAction }, nil),
 		text(Attribute{Name: "NOTIFYMETHOD", Kind: KindPath, Doc: "a script that runs when the application fails"}, func(m *M) *string { return &m.NotifyMethod }),
 		text(Attribute{Name: "CLEANUPMETHOD", Kind: KindPath, Doc: "a script that runs before a restart; default: the stop script"}, func(m *M) *string { return &m.CleanupMethod }),

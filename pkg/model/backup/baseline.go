@@ -32,6 +32,9 @@ type Baseline struct {
 	Packing string `json:"packing,omitempty"`
 	// Unseen is the space that the last good image used, if that image was unreadable when this one was created.
 	Unseen int64 `json:"unseen,omitempty"`
+	// Exact means that a file which changes meanwhile spoils the image: a volume group was read without a snapshot, or
+	// AIX's programs leave the file out. It holds for this image alone.
+	Exact bool `json:"exact,omitempty"`
 
 	Calm     bool   `json:"calm,omitempty"`     // most files usually stay unchanged
 	Changing int    `json:"changing,omitempty"` // most files usually change; calm images needed to end that
@@ -78,6 +81,8 @@ func (b Baseline) Collapse(i Image) string {
 	switch {
 	case i.Accepted || b.Guard == GuardNone:
 		return ""
+	case b.Exact && i.Torn > 0:
+		return "files changed or vanished while it was made, so it may be incomplete"
 	case i.Files == 0 && (b.Files > 0 || b.Since == 0):
 		return "it has no files"
 	case i.Bytes == 0 && b.Bytes > 0:
@@ -147,7 +152,7 @@ func Judge(images []Image) Review {
 			b.adopt(own)
 		}
 		r.anyFiles = r.anyFiles || i.State.Counts() && i.Files > 0
-		b.Guard, b.Emptied, b.Unseen = guard, nil, 0
+		b.Guard, b.Emptied, b.Unseen, b.Exact = guard, nil, 0, own.Exact
 		if own.Since == b.Since { // otherwise the accepted image defines what is normal
 			b.Emptied, b.Unseen = own.Emptied, own.Unseen
 		}
@@ -170,7 +175,7 @@ func Judge(images []Image) Review {
 		b.noteStored(i.Stored, i.Packing)
 		afterCollapse = false
 	}
-	if b.Emptied, b.Unseen = nil, 0; guard == GuardSize || guard == GuardNone {
+	if b.Emptied, b.Unseen, b.Exact = nil, 0, false; guard == GuardSize || guard == GuardNone {
 		b.Calm, b.Changed = false, 0
 	}
 	return r

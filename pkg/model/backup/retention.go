@@ -38,6 +38,7 @@ type Image struct {
 	Bytes    int64     // size of their content
 	Overhead int64     // possible archive overhead in Bytes, if only its length is known
 	Stored   int64     // space used in the store
+	Torn     int64     // files that changed or vanished while they were read
 	Packing  string    // its compression
 	Compared bool      // compared with the previous image
 	Sudden   bool      // differs sharply from that image

@@ -131,7 +131,7 @@ func (d *Definition) MonitorsOf(a *ApplicationController) []ApplicationMonitor {
 	onlyAsked := len(out) == len(a.Monitors) &&
 		!slices.ContainsFunc(out, func(m ApplicationMonitor) bool { return !m.Asks() })
 	if a.OwnTimes() && onlyAsked {
-		m := ApplicationMonitor{Name: a.Name, Type: "agent", MonitorInterval: DefaultAgentMonitorInterval, FailureAction: "fallover"}
+		m := ApplicationMonitor{Name: a.Name, Type: "agent", MonitorInterval: DefaultAgentMonitorInterval, FailureAction: FailureFallover}
 		m.usual(fillIn)
 		out = append(out, m)
 	}

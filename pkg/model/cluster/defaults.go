@@ -43,6 +43,12 @@ const (
 	DefaultCollectionInterval    = 10 * time.Minute
 )
 
+// The values of ApplicationMonitor.FailureAction.
+const (
+	FailureFallover = "fallover"
+	FailureNotify   = "notify"
+)
+
 // The modes of a volume group.
 const (
 	VolumeGroupExclusive = "exclusive"
@@ -54,6 +60,9 @@ const (
 // Defaults writes the documented default into every unset value, so that readers need not know the defaults. It is
 // idempotent.
 func (d *Definition) Defaults() {
+	if d.Settings.Dialect == DialectPowerHA {
+		d.PowerHADefaults()
+	}
 	for i := range d.FenceDevices {
 		if f := &d.FenceDevices[i]; f.CheckInterval != nil && *f.CheckInterval == DefaultFenceCheck {
 			f.CheckInterval = nil // stored definitions have the default as empty
@@ -61,16 +70,14 @@ func (d *Definition) Defaults() {
 	}
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		if g.Startup != OnlineOnAllAvailable && d.Replicated(g) != nil {
-			// The home node's copy may be stale, and a fallback would interrupt the service for nothing.
-			unset.Default(&g.Startup, OnlineOnFirstAvailable)
-			unset.Default(&g.Fallback, NeverFallback)
-		}
 		g.defaultPolicies()
 		drop(&g.SitePolicy, "ignore") // stored definitions have the default as empty
 		if g.WritesReach == WritesReachAny && d.Replicated(g) == nil {
 			g.WritesReach = "" // there is nothing to choose yet
 		}
+	}
+	for i := range d.ApplicationMonitors {
+		unset.Default(&d.ApplicationMonitors[i].FailureAction, FailureFallover)
 	}
 	for i := range d.MirroredDisks { // written down, so that it stays when a second network is added
 		if len(d.Networks) == 1 {
@@ -95,8 +102,26 @@ func (d *Definition) Defaults() {
 	d.eachDefault(fillIn)
 }
 
+// PowerHADefaults sets the policies that are unset to PowerHA's defaults. The last release had them for every
+// cluster, so they are also what its texts mean where they are silent.
+func (d *Definition) PowerHADefaults() {
+	for i := range d.ResourceGroups {
+		g := &d.ResourceGroups[i]
+		unset.Default(&g.OnReleaseFailure, OnReleaseFailureError)
+		if d.Replicated(g) != nil { // the home node's copy may be stale, and a fallback would interrupt the service for nothing
+			continue
+		}
+		if unset.Default(&g.Startup, OnlineOnHomeNode); g.mayFallBack() {
+			unset.Default(&g.Fallback, FallbackToHigherPriority)
+		}
+	}
+	for i := range d.ApplicationMonitors {
+		unset.Default(&d.ApplicationMonitors[i].FailureAction, FailureNotify)
+	}
+}
+
 // Sparse is the inverse of Defaults. It returns a copy for export that omits every value equal to its default. The
-// policies are kept, so that readers need not know by heart what a group does.
+// policies and failure actions are kept, so that the text means the same to every release and dialect.
 func (d *Definition) Sparse() *Definition {
 	c := d.Clone()
 	c.Defaults()
@@ -164,7 +189,6 @@ func (d *Definition) eachDefault(how treatment) {
 	}
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		usual(how, &g.OnReleaseFailure, OnReleaseFailureError)
 		if g.NodePriorityPolicy == PriorityLeast || g.NodePriorityPolicy == PriorityMost {
 			usual(how, &g.NodePriorityTimeout, DefaultNodePriorityTimeout)
 		}
@@ -206,7 +230,6 @@ func (m *ApplicationMonitor) usual(how treatment) {
 	usual(how, &m.MonitorInterval, m.defaultInterval())
 	usual(how, &m.Stabilization, m.defaultStabilization())
 	usual(how, &m.HungSignal, DefaultHungSignal)
-	usual(how, &m.FailureAction, "notify")
 	usual(how, &m.InstanceCount, DefaultInstanceCount)
 	usualPointer(how, &m.RestartCount, DefaultRestartCount)
 	usual(how, &m.RestartInterval, m.defaultRestartInterval())
@@ -263,17 +286,21 @@ func (m *ApplicationMonitor) defaultRestartInterval() time.Duration {
 
 // defaultPolicies fills in the policies. Where OAAN and OUDP allow only one value, it uses that value.
 func (g *ResourceGroup) defaultPolicies() {
-	unset.Default(&g.Startup, OnlineOnHomeNode)
-	switch g.Startup {
-	case OnlineOnAllAvailable:
+	unset.Default(&g.Startup, OnlineOnFirstAvailable)
+	if g.Startup == OnlineOnAllAvailable {
 		unset.Default(&g.Fallover, FalloverBringOffline)
-		unset.Default(&g.Fallback, NeverFallback)
-	case OnlineUsingDistribution:
-		unset.Default(&g.Fallback, NeverFallback)
+	}
+	if g.FallbackAt != "" && g.mayFallBack() { // the timer has no other purpose
+		unset.Default(&g.Fallback, FallbackToHigherPriority)
 	}
 	unset.Default(&g.Fallover, FalloverToNextPriority)
-	unset.Default(&g.Fallback, FallbackToHigherPriority)
+	unset.Default(&g.Fallback, NeverFallback)
+	unset.Default(&g.OnReleaseFailure, OnReleaseFailureAuto)
 	drop(&g.RecoveryMethod, RecoverInParallel) // empty means the same
+}
+
+func (g *ResourceGroup) mayFallBack() bool {
+	return g.Startup != OnlineOnAllAvailable && g.Startup != OnlineUsingDistribution
 }
 
 func drop[T comparable](p *T, v T) {

@@ -242,7 +242,7 @@ type ApplicationMonitor struct {
 	// RestartInterval is the time without a failure after which the restart count resets. The default is a tenth more
 	// than all restarts may take.
 	RestartInterval time.Duration `json:"restart_interval,omitempty"`
-	FailureAction   string        `json:"failure_action,omitempty"` // "notify" (default) or "fallover"
+	FailureAction   string        `json:"failure_action,omitempty"` // "fallover" (default) or "notify"
 	NotifyMethod    string        `json:"notify_method,omitempty"`
 	CleanupMethod   string        `json:"cleanup_method,omitempty"` // default: the stop script
 	RestartMethod   string        `json:"restart_method,omitempty"` // default: the start script
@@ -404,7 +404,7 @@ type Settings struct {
 	// NoPortProbes stops members from sending a SYN to the ports on which a group listens. They do so to see that no
 	// firewall closes them.
 	NoPortProbes bool `json:"no_port_probes,omitempty"`
-	// Dialect is DialectPowerHA, or empty. Only clmgr reads it.
+	// Dialect is DialectPowerHA, or empty. It chooses the defaults, and the layouts of clmgr.
 	Dialect string `json:"dialect,omitempty"`
 	// BadLink says whether addresses and groups leave a link that loses packets: BadLinkMove or BadLinkAdvise. If it is
 	// empty, the release that created the cluster decides.

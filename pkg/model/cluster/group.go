@@ -45,6 +45,7 @@ const (
 
 // What happens when a group cannot be released.
 const (
+	OnReleaseFailureAuto  = "auto"  // reset if the service is down and another node is ready for it; otherwise error
 	OnReleaseFailureError = "error" // ERROR; nothing starts elsewhere without proof
 	OnReleaseFailureReset = "reset" // the node gives up its lease and is reset
 )
@@ -96,7 +97,7 @@ type ResourceGroup struct {
 	VGAutoImport bool `json:"vg_auto_import,omitempty"`
 
 	Priority         int    `json:"priority,omitempty"`
-	OnReleaseFailure string `json:"on_release_failure,omitempty"` // default "error"
+	OnReleaseFailure string `json:"on_release_failure,omitempty"` // default "auto"
 	Weight           int    `json:"weight,omitempty"`
 
 	// Conditions names what must hold on a node for the group to run there.

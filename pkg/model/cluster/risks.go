@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
-// A Risk is a setting by which a definition can lose data or give it away.
+// A Risk is a setting by which a definition can lose data, give it away, or leave a service down.
 type Risk struct {
 	Cause problem.Cause
 	// Check and Object are what a waiver names.
@@ -32,6 +32,9 @@ func (d *Definition) Risks(onAIX bool) (out []Risk) {
 		if len(g.Nodes) < 2 {
 			continue
 		}
+		for _, m := range d.staysFor(g) {
+			add(problem.CheckFailsOver, "application_monitor "+m, problem.NoFailover.About(m).With("of", g.Name))
+		}
 		if r := d.Replicated(g); r != nil && !r.Synchronous {
 			add(problem.CheckConfirmedWrites, r.Class+" "+r.Name, problem.Asynchronous.About(r.Name))
 		}
@@ -50,4 +53,21 @@ func (d *Definition) Risks(onAIX bool) (out []Risk) {
 		}
 	}
 	return out
+}
+
+// staysFor lists the monitors whose failure leaves a group where it is, although it could move.
+func (d *Definition) staysFor(g *ResourceGroup) (monitors []string) {
+	if g.Concurrent() || g.Fallover == FalloverBringOffline {
+		return nil
+	}
+	for _, name := range g.Applications {
+		if a := d.ApplicationController(name); a != nil {
+			for _, m := range d.MonitorsOf(a) {
+				if m.FailureAction != FailureFallover && m.Mode != "startup" {
+					monitors = append(monitors, m.Name)
+				}
+			}
+		}
+	}
+	return monitors
 }

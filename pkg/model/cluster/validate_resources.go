@@ -258,7 +258,7 @@ func (v resourceRules) monitor(p string, m *ApplicationMonitor) {
 		v.monitorEndpoint(p, m)
 	}
 	v.oneOf(p+"mode", m.Mode, "longrunning", "startup", "both")
-	v.oneOf(p+"failure_action", m.FailureAction, "notify", "fallover")
+	v.oneOf(p+"failure_action", m.FailureAction, FailureNotify, FailureFallover)
 	v.within(p+"monitor_interval", m.MonitorInterval, 1024*time.Second)
 	v.within(p+"stabilization", m.Stabilization, time.Hour)
 	v.inRange(p+"instance_count", m.InstanceCount, 1, 1024)
@@ -342,7 +342,7 @@ func (v groupRules) groups() {
 		if g.RecoveryMethod != "" {
 			v.oneOf(p+"recovery_method", g.RecoveryMethod, RecoverInParallel, RecoverSequentially)
 		}
-		v.oneOf(p+"on_release_failure", g.OnReleaseFailure, OnReleaseFailureError, OnReleaseFailureReset)
+		v.oneOf(p+"on_release_failure", g.OnReleaseFailure, OnReleaseFailureAuto, OnReleaseFailureError, OnReleaseFailureReset)
 		if g.Weight < 0 {
 			v.add(p+"weight", "0 (not counted) or more", "the weight %d is not allowed", g.Weight)
 		}

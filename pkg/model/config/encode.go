@@ -18,12 +18,26 @@ import (
 // output is deterministic, and decodes to an equal definition. It refuses a definition that DecodeCluster would refuse.
 //
 // The text contains the parameters of fence devices, including secrets, so store it in files of mode 0600.
-func EncodeCluster(d *cluster.Definition) ([]byte, error) {
+func EncodeCluster(d *cluster.Definition) ([]byte, error) { return encodeCluster(d, false) }
+
+// EncodeChange is like EncodeCluster, for a text that goes to the leader. It leaves the default of on_release_failure to
+// the leader, who knows whether all members can read it.
+func EncodeChange(d *cluster.Definition) ([]byte, error) {
+	return encodeCluster(d, d.Settings.Dialect != cluster.DialectPowerHA)
+}
+
+func encodeCluster(d *cluster.Definition, omitAuto bool) ([]byte, error) {
 	if problems := d.Validate(); len(problems) > 0 {
 		return nil, fmt.Errorf("write the cluster file: the configuration has %d problems, first: %v", len(problems), problems[0])
 	}
+	d = d.Sparse()
+	for i := range d.ResourceGroups {
+		if g := &d.ResourceGroups[i]; omitAuto && g.OnReleaseFailure == cluster.OnReleaseFailureAuto {
+			g.OnReleaseFailure = ""
+		}
+	}
 	var e encoder
-	e.fields(reflect.ValueOf(d.Sparse()).Elem(), 0)
+	e.fields(reflect.ValueOf(d).Elem(), 0)
 	return marked(e.String()), nil
 }
 

@@ -122,6 +122,7 @@ func ImportODM(b []byte) (d *cluster.Definition, left []string, err error) {
 	if o.d.Name == "" || len(o.d.Nodes) == 0 {
 		return nil, nil, errors.New("no cluster and no nodes were found (classes HACMPcluster and HACMPnode)")
 	}
+	o.d.PowerHADefaults()
 	return o.d, o.left, nil
 }
 

@@ -85,7 +85,7 @@ func DecodeSnapshot(name string, data []byte) (*Snapshot, error) {
 		}
 		rest = after
 	}
-	d, err := DecodeCluster(name, rest)
+	d, err := DecodeStored(name, rest)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ const (
 	Advice               // the group may not work on the node as it does now
 	Loss                 // advice that a stop would lose data
 	Anchor               // clients could not follow the group to another node
+	Held                 // the group could not be released on its node
 )
 
 // A Motive is why a group is to stop or move.
@@ -40,8 +41,8 @@ const (
 
 var table = map[Motive]map[Sort]Effect{
 	Recovery:   {Fact: Spares, Advice: Ranks, Loss: None},
-	Preference: {Fact: Waits, Advice: Waits, Loss: Waits, Anchor: Waits},
-	Operator:   {Fact: Refuses, Advice: Tells, Loss: Refuses, Anchor: Refuses},
+	Preference: {Fact: Waits, Advice: Waits, Loss: Waits, Anchor: Waits, Held: Waits},
+	Operator:   {Fact: Refuses, Advice: Tells, Loss: Refuses, Anchor: Refuses, Held: Refuses},
 }
 
 // Of returns what a finding of that sort does to a step with that motive.

@@ -38,6 +38,8 @@ func SortOf(code string, fact bool) Sort {
 		return Loss
 	case code == problem.RouteUnknown.Code:
 		return Anchor
+	case code == problem.CannotLeave.Code:
+		return Held
 	case has(aboutNode, code), has(aboutGroup, code):
 		return Advice
 	case fact:

@@ -80,6 +80,8 @@ var (
 		Meaning: "No node runs cluster services, so no group runs. It is an error if the last node that served has failed.",
 		What:    "cluster services are stopped on all nodes, so no group runs",
 		Advice:  "Start cluster services", Command: "clmgr online cluster"})
+	AllNodesFailed = ClusterStopped.variant(Kind{Severity: Error, What: "no group runs, because all nodes that can run one count as down",
+		Advice: "Start them. If one runs, read on it why it has not joined again", Command: "clmgr view log clstrmgr.debug"})
 	LastNodeFailed = ClusterStopped.variant(Kind{Severity: Error,
 		What:   "no group runs, because {dead} down and cluster services are stopped on {nodes}",
 		Advice: "Start cluster services", Command: "clmgr online node {list}"})

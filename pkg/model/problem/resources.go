@@ -117,6 +117,12 @@ var (
 		What:    "a file system of volume group {object} cannot be mounted again on {node}, and {group} runs without it",
 		Advice:  "Repair and mount it, or remove it, because the group cannot start without it. To see the cause", Command: "clmgr check -v"})
 
+	CannotLeave = declare(Kind{Code: "cannot_leave", Severity: Warning, Class: "resource_group",
+		Meaning: "A container or another mount namespace has a copy of a group's mount that an unmount would not reach.",
+		Remedy:  "End or restart the process without that mount. To give a container the host's files, use the option rslave.",
+		What:    "{object} could not leave {node}, because the mount namespace of process {process} ({program}) holds {mount}",
+		Advice:  "End that container or process, or start it again with the mount option rslave. To see it on {node}", Command: "ps -fp {process}"})
+
 	NameMoved = declare(Kind{Code: "name_moved", Severity: Warning,
 		Meaning: "A device name or a link now leads to something else than the running group holds.",
 		Remedy:  "Before the group's next start, make the name lead to the right thing again, or change the definition.",

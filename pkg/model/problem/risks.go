@@ -2,6 +2,7 @@ package problem
 
 // The checks of the verification whose waivers also accept a risky setting.
 const (
+	CheckFailsOver       = "V1305"
 	CheckConfirmedWrites = "V1223"
 	CheckLocksMove       = "V0440"
 	CheckExportClients   = "V0441"
@@ -9,6 +10,12 @@ const (
 
 // Settings that can lose data, or give it away.
 var (
+	NoFailover = declare(Kind{Code: "no_failover", Severity: Info, Class: "application_monitor",
+		Meaning: "A monitor has FAILUREACTION=notify, so its group does not move when the restarts are used up.",
+		Remedy:  "Set FAILUREACTION=fallover, or waive " + CheckFailsOver + ".",
+		What:    "{of} would not fail over if monitor {object} kept failing",
+		Advice:  "To accept that, run {waiver}. To let it move", Command: "clmgr modify application_monitor {object} FAILUREACTION=fallover"})
+
 	Asynchronous = declare(Kind{Code: "asynchronous", Severity: Warning, Class: "application_controller",
 		Meaning: "A primary does not wait for a standby, so a takeover can lose confirmed writes.",
 		Remedy:  "Set rep_mode:sync, which restarts the database, or waive " + CheckConfirmedWrites + ".",

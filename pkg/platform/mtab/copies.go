@@ -113,7 +113,6 @@ func (t tree) isCopy(c, m Mount) bool {
 	}
 	to, known := t.lines[c.Parent]
 	from, ok := t.lines[m.Parent]
-	within := func(m, parent Mount) string { return path.Join(parent.Root, strings.TrimPrefix(m.Point, parent.Point)) }
 	return ok && known && t.mounts[to].sharing.receivesFrom(t.mounts[from].sharing) && within(c, t.mounts[to]) == within(m, t.mounts[from])
 }
 
@@ -132,4 +131,23 @@ func (t tree) hidden(m Mount) bool {
 		m = t.mounts[parent]
 	}
 	return false
+}
+
+// Outlasts reports whether c, a mount of another namespace, would stay when m is unmounted in ours. incidental means that
+// it is in m's place below some other mount, as when a container is given the whole tree.
+func Outlasts(c Mount, theirs []Mount, m Mount, ours []Mount) (stays, incidental bool) {
+	to := slices.IndexFunc(theirs, func(p Mount) bool { return p.ID == c.Parent })
+	from := slices.IndexFunc(ours, func(p Mount) bool { return p.ID == m.Parent })
+	if to < 0 || from < 0 {
+		return true, false
+	}
+	a, b := theirs[to], ours[from]
+	incidental = a.Major == b.Major && a.Minor == b.Minor && within(c, a) == within(m, b)
+	// An unmount also passes through slaves that no table here shows, so any tie counts.
+	return !incidental || b.sharing.peers == "" || a.sharing == sharing{}, incidental
+}
+
+// within returns the directory of the parent's file system on which a mount lies.
+func within(m, parent Mount) string {
+	return path.Join(parent.Root, strings.TrimPrefix(m.Point, parent.Point))
 }

@@ -16,21 +16,28 @@ const maxSkippedLines = 2000
 type Call struct {
 	Line  int
 	Words []string
+	// Always means that it stands in no function, branch or loop.
+	Always bool
 }
 
 // Calls lists the commands of a text, also those in functions and substitutions. skipped has the lines that the parser
 // refuses; it goes on behind each.
 func Calls(text []byte) (calls []Call, skipped []int) {
 	r, before := &reader{Script: &Script{}, values: map[string]string{}}, 0
+	var guarded syntax.Pos // where the last function, branch or loop ends
 	visit := func(node syntax.Node) bool {
 		switch n := node.(type) {
+		case *syntax.IfClause, *syntax.CaseClause, *syntax.FuncDecl, *syntax.WhileClause, *syntax.ForClause, *syntax.BinaryCmd:
+			if n.End().After(guarded) {
+				guarded = n.End()
+			}
 		case *syntax.Assign:
 			if n.Name != nil && n.Value != nil {
 				r.values[n.Name.Value] = r.word(n.Value)
 			}
 		case *syntax.CallExpr:
 			if len(n.Args) > 0 {
-				c := Call{Line: before + int(n.Args[0].Pos().Line())} //nolint:gosec // the text is short
+				c := Call{Line: before + int(n.Args[0].Pos().Line()), Always: !guarded.After(n.Pos())} //nolint:gosec // the text is short
 				for _, w := range n.Args {
 					c.Words = append(c.Words, r.word(w))
 				}
@@ -40,7 +47,7 @@ func Calls(text []byte) (calls []Call, skipped []int) {
 		return true
 	}
 	skipped = statements(text, func(s *syntax.Stmt, linesBefore int) {
-		before = linesBefore
+		before, guarded = linesBefore, syntax.Pos{}
 		syntax.Walk(s, visit)
 	})
 	return calls, skipped

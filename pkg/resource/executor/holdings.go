@@ -157,6 +157,22 @@ type Tracker interface {
 	Strayed(ctx context.Context, r Resource) []string
 }
 
+// A Retained is an Executor whose resources can be kept in use from another mount namespace. Retainers lists those that
+// would make a release fail. It changes nothing.
+type Retained interface {
+	Retainers(ctx context.Context, r Resource) []Retainer
+}
+
+// A Retainer is a process that stands for a mount namespace.
+type Retainer struct {
+	PID     int
+	Started uint64 // in Ticks
+	Program string
+	Mount   string // the mount point on this node
+	// Incidental means that it was given the mount only as a part of a larger tree.
+	Incidental bool
+}
+
 // Tenure is a resource's status on this node according to the log. It matters when an executor has no record of its
 // own.
 type Tenure int

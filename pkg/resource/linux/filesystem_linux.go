@@ -33,6 +33,8 @@ type FileSystems struct {
 	nfs      string // control directory of the kernel's NFS server
 	held     *executor.Holdings[heldMount]
 	log      *slog.Logger
+
+	namespaces namespaces
 }
 
 var _ executor.Executor = (*FileSystems)(nil)

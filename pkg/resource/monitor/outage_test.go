@@ -29,24 +29,27 @@ func TestHopelessStopIsNotRepeated(t *testing.T) {
 func TestPortThatHasNotAnsweredSinceTheStartIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m Memory
-		expect := func(want string) {
+		expect := func(want bool) {
 			t.Helper()
-			if got := m.Unanswered(15 * time.Second); got != want {
-				t.Errorf("got %q, want %q", got, want)
+			if got := m.Awaited(); got != want {
+				t.Errorf("awaited: %v", got)
 			}
 		}
 		port := cluster.ApplicationMonitor{Name: "port", Type: "port", Port: 3306}
 		m.Expect([]cluster.ApplicationMonitor{custom(), port}, false)
-		expect("") // it was adopted
+		expect(false) // it was adopted
 		m.noteStart(true)
-		expect("")
-		time.Sleep(time.Minute)
-		expect("port")
+		m.noteWell(custom().Name)
+		expect(true)
+		m.noteBlind("port", true)
+		expect(false)
+		m.noteBlind("port", false)
+		expect(true)
 		m.noteWell("port")
-		expect("")
+		expect(false)
 		added := port
 		added.Name = "added"
 		m.Expect([]cluster.ApplicationMonitor{port, added}, true)
-		expect("")
+		expect(false)
 	})
 }

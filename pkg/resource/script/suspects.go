@@ -31,6 +31,7 @@ func (x *Applications) Suspects(r executor.Resource) []int {
 
 // endTrials ends what somebody has started of an edited script, which is about to run the same commands. Each is either
 // the application or a helper that the script starts again. A command with a computed word may be another service's.
+// One in a branch may not run at all, so it counts only if it is akin to what the script has started before.
 func (x *Applications) endTrials(ctx context.Context, r executor.Resource) error {
 	scripts := scriptsOf(r)
 	edited, unseen := x.unseenSince(r, scripts)
@@ -40,7 +41,12 @@ func (x *Applications) endTrials(ctx context.Context, r executor.Resource) error
 	certain := slices.DeleteFunc(callsIn(scripts), func(c shellscript.Call) bool {
 		return strings.Contains(strings.Join(c.Words, " "), shellscript.Unknown)
 	})
+	always := slices.DeleteFunc(slices.Clone(certain), func(c shellscript.Call) bool { return !c.Always })
 	trials := slices.DeleteFunc(x.commanded(r, certain, edited), func(i executor.Instance) bool { return i.Apart })
+	if len(trials) > 0 {
+		sure := executor.PIDsOf(slices.Concat(x.commanded(r, always, edited), x.run.Seek(executor.ScopeOf(r), x.Likenesses(r), executor.Clues{})))
+		trials = slices.DeleteFunc(trials, func(i executor.Instance) bool { return !slices.Contains(sure, i.PID) })
+	}
 	if len(trials) == 0 {
 		return nil
 	}

@@ -9,17 +9,17 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
-// confirmStranded asks a user at a terminal before a stop that should move groups takes one out of service. Scripts go
-// on, because a group may be bound to its node on purpose. Whoever stops the last running nodes expects no move.
+// confirmStranded gets consent before a stop that should move groups takes one out of service. Whoever
+// stops the last running nodes expects no move.
 func confirmStranded(ctx context.Context, s *session.Session, what string, r api.Request) error {
-	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || s.PlanOnly || !s.AtTerminal() {
+	if r.Manage != api.ManageMove || len(r.Nodes) == 0 || s.Force || s.Yes || s.PlanOnly {
 		return nil
 	}
 	names := stranded(ctx, s, r)
 	if len(names) == 0 {
 		return nil
 	}
-	return s.Sure("No other node can take "+console.Join(names)+", so this causes an outage.", what)
+	return s.Consent(ctx, "No other node can take "+console.Join(names)+", so this causes an outage.", what)
 }
 
 // stranded lists the groups that a stop would end while other nodes keep running. It is empty if that is not known.

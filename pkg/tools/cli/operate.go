@@ -121,9 +121,9 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 	r.Nodes = nodes
 	if word := t.ClassWord; st.Group(word) != nil && t.Class.Name == "cluster" && len(t.Names) == 0 { // clmgr stop GROUP looks the same
 		text := fmt.Sprintf("%q means the whole cluster here. For the group, run clmgr offline resource_group %[1]s.", word)
-		if !s.AtTerminal() || s.PlanOnly { // released scripts go on
+		if s.PlanOnly {
 			s.Warn("%s", text)
-		} else if err := s.Sure(text, t.What()); err != nil {
+		} else if err := s.Consent(ctx, text, t.What()); err != nil {
 			return err
 		}
 	}

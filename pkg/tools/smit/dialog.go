@@ -52,6 +52,7 @@ func (u *ui) open(operation string) {
 		return
 	}
 	if f.Subject == "" {
+		manual.FitDialect(u.ctx, &u.menus, f)
 		u.dialog(f)
 		return
 	}

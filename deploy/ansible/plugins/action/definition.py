@@ -31,7 +31,7 @@ class ActionModule(NodeAction):
         self.refuse(plan)
         if forbidden:
             raise Failed("nothing was changed, because " + stops.refusal(forbidden), code="would_stop", stops=result["stops"])
-        conditions = ["--if-version", plan["version"]] + ([] if plan.get("disruptive") or plan.get("untried") else ["--no-stop"])
+        conditions = ["--if-version", plan["version"]] + (["--yes"] if plan.get("disruptive") or plan.get("untried") else ["--no-stop"])
         if self.clmgr("apply", "-f", "-", *conditions, stdin=text)["result"] == "staged":
             self.clmgr("sync", "cluster")
         return result

@@ -78,7 +78,8 @@ class ActionModule(NodeAction):
 
     def stop_command(self, node: str) -> list[str]:
         # A warning against the target is the cheapest way to learn of a bad patch. Whoever accepts problems has overruled it.
-        return [*([] if names(self.args["accept"]) else ["--strict"]), "offline", "node", node, "MANAGE=move"]
+        # The plan has shown that only groups in may_stop end.
+        return [*([] if names(self.args["accept"]) else ["--strict"]), "--yes", "offline", "node", node, "MANAGE=move"]
 
     def plan(self, node: str) -> Json:
         """What the stop would do. It fails if that ends a service which must stay."""

@@ -34,7 +34,7 @@ func (r *Raised) speaksAgainst(s Step) bool {
 		return r.Group != "" && s.To != "" && (r.Node == s.To || s.From != "" && objection.AgainstAnyNode(r.Code))
 	case objection.Loss:
 		return r.Group != "" && s.From != "" && r.Node == s.From
-	case objection.Anchor:
+	case objection.Anchor, objection.Held:
 		return r.Group != "" && s.From != "" && s.To != "" && r.Node == s.From
 	}
 	return false
@@ -61,7 +61,7 @@ func (b Board) Against(m objection.Motive, steps ...Step) (list []Objection) {
 // Advice returns the board without the facts, which the planner weighs with all else that it knows of a node.
 func (b Board) Advice() (out Board) {
 	for i := range b {
-		if s := b[i].Sort(); s == objection.Advice || s == objection.Loss || s == objection.Anchor {
+		if s := b[i].Sort(); s == objection.Advice || s == objection.Loss || s == objection.Anchor || s == objection.Held {
 			out = append(out, b[i])
 		}
 	}

@@ -106,19 +106,41 @@ func (ops *Operations) Guard(do func(context.Context, api.Caller, api.Request) (
 	ops.mu.Lock()
 	defer ops.mu.Unlock()
 	if old := ops.guards[t.Guard]; old != nil {
-		old.Stop()
+		old.timer.Stop()
 		delete(ops.guards, t.Guard)
 	}
 	if t.Seconds == 0 {
 		return
 	}
-	ops.guards[t.Guard] = time.AfterFunc(time.Duration(t.Seconds)*time.Second, func() {
+	ops.guards[t.Guard] = &guard{undo: t.Undo, timer: time.AfterFunc(time.Duration(t.Seconds)*time.Second, func() {
 		ops.mu.Lock()
 		delete(ops.guards, t.Guard)
 		ops.mu.Unlock()
 		ops.Log().Warn("nobody leads the test any more, so this node starts what the test has stopped", "test", t.Guard, "by", who.String())
 		ops.undo(do, who, slices.Clone(t.Undo))
-	})
+	})}
+}
+
+// A guard has the requests that undo a test.
+type guard struct {
+	timer *time.Timer
+	undo  []api.Request
+}
+
+// Overruled lists the guards' requests that would start what an operator has just stopped. A test's own requests have IDs
+// that begin with the name of its guard.
+func (ops *Operations) Overruled(r api.Request) (list []api.Request) {
+	ops.mu.Lock()
+	defer ops.mu.Unlock()
+	for name, g := range ops.guards {
+		for _, undo := range g.undo {
+			group := r.Op == api.OpOffline && slices.ContainsFunc(undo.Groups, func(name string) bool { return slices.Contains(r.Groups, name) })
+			if !strings.HasPrefix(r.ID, name) && (group || r.Op == api.OpStop && undo.Op == api.OpStart) {
+				list = append(list, undo)
+			}
+		}
+	}
+	return list
 }
 
 // undo retries the requests until each is accepted. A request may need a leader, or a group may need the group that it

@@ -87,7 +87,7 @@ type Operations struct {
 	mu     sync.Mutex
 	ops    map[string]*remoteOp
 	runs   map[string]*commandRun
-	guards map[string]*time.Timer // test guards, by name
+	guards map[string]*guard // test guards, by name
 
 	accounts *account.Keeper // nil if this daemon changes no users
 	users    sync.Mutex      // serialises changes to users
@@ -98,7 +98,7 @@ type Operations struct {
 
 func (ops *Operations) init() {
 	ops.ops, ops.runs, ops.auto = map[string]*remoteOp{}, map[string]*commandRun{}, map[string]string{}
-	ops.guards = map[string]*time.Timer{}
+	ops.guards = map[string]*guard{}
 	ops.ctx, ops.stop = context.WithCancelCause(context.Background())
 }
 

@@ -146,7 +146,7 @@ func (defs *Definitions) addConsequences(out *api.Diff, view *state.State, d *cl
 
 // Check reports the faults in a text. It needs no cluster.
 func Check(_ context.Context, text api.DefinitionText) (api.CheckReport, error) {
-	d, err := Decode(text.File, text.YAML)
+	d, err := Decode(true, text.File, text.YAML)
 	if err != nil {
 		return verify.Unusable(text.File, err), nil
 	}

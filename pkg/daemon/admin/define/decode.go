@@ -10,10 +10,14 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
 )
 
-// Decode decodes and validates a definition's text. The error lists every fault with its position.
-func Decode(file, text string) (*cluster.Definition, error) {
-	file = cmp.Or(file, "definition")
-	d, err := config.DecodeCluster(file, []byte(text))
+// Decode decodes and validates a definition's text. The error lists every fault with its position. Until the cluster is
+// upgraded, the defaults are those of the last release, because its clmgr leaves them out of each change.
+func Decode(upgraded bool, file, text string) (*cluster.Definition, error) {
+	decode := config.DecodeStored
+	if upgraded {
+		decode = config.DecodeCluster
+	}
+	d, err := decode(cmp.Or(file, "definition"), []byte(text))
 	if err == nil {
 		return d, nil
 	}
@@ -38,18 +42,19 @@ type lastDecoded struct{ last atomic.Pointer[decodedText] }
 
 type decodedText struct {
 	text       string
+	upgraded   bool
 	definition *cluster.Definition
 }
 
 // of is like Decode. The caller may change the result.
-func (l *lastDecoded) of(file, text string) (*cluster.Definition, error) {
+func (l *lastDecoded) of(upgraded bool, file, text string) (*cluster.Definition, error) {
 	last := l.last.Load()
-	if last == nil || last.text != text {
-		d, err := Decode(file, text)
+	if last == nil || last.text != text || last.upgraded != upgraded {
+		d, err := Decode(upgraded, file, text)
 		if err != nil {
 			return nil, err
 		}
-		last = &decodedText{text, d}
+		last = &decodedText{text, upgraded, d}
 		l.last.Store(last)
 	}
 	return last.definition.Clone(), nil

@@ -9,7 +9,7 @@ import (
 
 // Proposed decodes a text that shall replace the definition of the view, and gives it the safe defaults.
 func Proposed(view *state.State, onAIX bool, file, text string) (*cluster.Definition, error) {
-	d, err := Decode(file, text)
+	d, err := Decode(view.Upgraded(), file, text)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ type proposals struct {
 
 // of returns a definition that the caller may change.
 func (p *proposals) of(file, text string) (*cluster.Definition, error) {
-	d, err := p.last.of(file, text)
+	d, err := p.last.of(p.view().Upgraded(), file, text)
 	if err != nil {
 		return nil, err
 	}

@@ -170,15 +170,15 @@ func TestOnlyTheNewestAutomaticSnapshotsAreKept(t *testing.T) {
 func TestCallersDoNotShareADecodedDefinition(t *testing.T) {
 	var l lastDecoded
 	const text = "name: c\nnodes: [n1]\n"
-	first, err := l.of("", text)
+	first, err := l.of(true, "", text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	first.Nodes[0].Name = "changed"
-	if again, _ := l.of("", text); again.Nodes[0].Name != "n1" {
+	if again, _ := l.of(true, "", text); again.Nodes[0].Name != "n1" {
 		t.Errorf("the second caller got %+v", again.Nodes)
 	}
-	if other, _ := l.of("", "name: d\nnodes: [n1]\n"); other.Name != "d" {
+	if other, _ := l.of(true, "", "name: d\nnodes: [n1]\n"); other.Name != "d" {
 		t.Errorf("another text gave the cluster %s", other.Name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // Preflight answers api.CallPreflight.
 func (defs *Definitions) Preflight(ctx context.Context, _ api.Caller, q api.PreflightRequest) (api.Preflight, error) {
-	d, err := Decode("", q.YAML)
+	d, err := Decode(defs.View().Upgraded(), "", q.YAML)
 	if err != nil {
 		return api.Preflight{}, err
 	}

@@ -28,11 +28,14 @@ func (o *Operations) do(ctx context.Context, op Operation) (api.Reply, error) {
 
 // Unattended makes the requests of parts that must go on in spite of a mere warning: a rolling update, whose nodes differ
 // for a while, and a node that hands its groups over. A certain fault still refuses them.
-type Unattended struct{ Operations *Operations }
+type Unattended struct {
+	Operations *Operations
+	Planned    bool // see Operation.Planned
+}
 
 // Do is like Operations.Do.
 func (u Unattended) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
-	return u.Operations.do(ctx, Operation{Who: who, Request: &r, Unattended: true})
+	return u.Operations.do(ctx, Operation{Who: who, Request: &r, Unattended: true, Planned: u.Planned})
 }
 
 // adopt prepares a start of cluster services, by the newest state. That takes longer than the leader's answer may.

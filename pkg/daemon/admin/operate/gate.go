@@ -39,6 +39,7 @@ var gate = []struct {
 	{toSend, (*inquiry).daemonsKnowIt},
 	{toAct | toAdvise, (*inquiry).followersKeepRunning}, // a plan shows what -f would do to them
 	{toJudge, (*inquiry).stopCanHelp},
+	{toJudge, (*inquiry).groupsCanLeave},
 	{toAct, (*inquiry).handBackDoesNoHarm},
 	{toJudge, (*inquiry).updateAllows},
 	{toJudge, (*inquiry).warningsAllow},
@@ -56,6 +57,7 @@ type answer struct {
 	refused  string
 	warnings []string
 	strict   bool // only the wish to stop at any warning has refused it
+	leaves   bool // data would stay behind
 	already  bool // nothing has to change
 	// err is set if the API gives the refusal as an error, and not as a reply.
 	err error
@@ -75,7 +77,7 @@ func (a answer) reply() (api.Reply, error) {
 	if a.err != nil {
 		return api.Reply{}, a.err
 	}
-	return api.Reply{Refused: a.refused, Warnings: a.warnings, Strict: a.strict}, nil
+	return api.Reply{Refused: a.refused, Warnings: a.warnings, Strict: a.strict, LeavesData: a.leaves}, nil
 }
 
 // An inquiry is one request on its way through the gate.
@@ -143,6 +145,19 @@ func (q *inquiry) stopCanHelp(context.Context) answer {
 	return refusal(needlessStop(q.view, q.o.Concerns.All(q.view), q.Request, q.now))
 }
 
+// groupsCanLeave refuses to empty a node that would keep a group, because the others would move in vain.
+func (q *inquiry) groupsCanLeave(context.Context) answer {
+	if q.Op != api.OpStop || q.Manage != api.ManageMove || q.Force || q.unattended {
+		return answer{}
+	}
+	for _, node := range q.Nodes {
+		if list := scheduler.Pinned(q.view, node); len(list) > 0 && q.view.Node(node).Up() {
+			return refusal(list[0].Why)
+		}
+	}
+	return answer{}
+}
+
 // updateAllows leaves a real start to GuardStart, which must hold the update back until the start is committed.
 func (q *inquiry) updateAllows(context.Context) answer {
 	switch guard := q.o.needs.Guard; {
@@ -175,7 +190,7 @@ func (q *inquiry) warningsAllow(ctx context.Context) answer {
 	if q.Op == api.OpStart { // what the look finds holds back the fallback, so the start itself need not be refused
 		return answer{}
 	}
-	return answer{refused: a.Refused, warnings: a.Warnings, strict: a.Strict}
+	return answer{refused: a.Refused, warnings: a.Warnings, strict: a.Strict, leaves: a.LeavesData}
 }
 
 func (q *inquiry) isComplete(context.Context) answer {

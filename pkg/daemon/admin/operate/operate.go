@@ -32,6 +32,8 @@ type Operation struct {
 	Close   *api.CloseLogin `json:"close_login,omitempty"`
 	// Unattended means that a part of the daemon has made the request, so nobody could answer a warning.
 	Unattended bool `json:"unattended,omitempty"`
+	// Planned means that it is no recovery, so what would refuse an operator refuses it too.
+	Planned bool `json:"planned,omitempty"`
 }
 
 // A Reply is the leader's answer to an operation.
@@ -67,6 +69,8 @@ type Needs struct {
 	Mounts      Mounts
 	Standbys    Standbys
 	Look        advice.Look // may be nil
+	// Overruled lists the requests of cluster tests' guards that an operator's request has made wrong. It may be nil.
+	Overruled func(api.Request) []api.Request
 }
 
 // Adoption takes over the groups that already run, before a start of cluster services goes to the leader.
@@ -186,7 +190,7 @@ func (op *Operation) limit() time.Duration {
 
 // lookLimit returns how long the leader may wait for the nodes' looks at an operation that can stop groups.
 func (op *Operation) lookLimit(view *state.State) time.Duration {
-	if op.Unattended || op.Request == nil && op.Definition == nil && op.Sync == nil && op.Undo == nil {
+	if op.Unattended && !op.Planned || op.Request == nil && op.Definition == nil && op.Sync == nil && op.Undo == nil {
 		return 0
 	}
 	for _, g := range view.Groups {
@@ -249,7 +253,7 @@ func (op *Operation) fromView(r api.Reply, err error) bool {
 func (o *Operations) lead(ctx context.Context, op Operation) (r Reply, err error) {
 	switch {
 	case op.Request != nil:
-		r.Reply, err = o.request(ctx, op.Who, *op.Request, op.Unattended)
+		r.Reply, err = o.request(ctx, op.Who, *op.Request, op.Unattended && !op.Planned)
 	case op.Definition != nil:
 		r.Reply, err = o.needs.Definitions.Change(ctx, op.Who, *op.Definition)
 	case op.Sync != nil:

@@ -1,8 +1,10 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -31,7 +33,22 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 	if reply.Refused == "" {
 		reply.Warnings = append(reply.Warnings, a.warnings...)
 	}
+	if reply.Refused == "" && err == nil && o.needs.Overruled != nil {
+		err = o.callOff(ctx, who, o.needs.Overruled(r))
+	}
 	return reply, err
+}
+
+// callOff uses up the IDs of requests that are yet to come, so that each node's attempt counts as a retry and does nothing.
+func (o *Operations) callOff(ctx context.Context, who api.Caller, requests []api.Request) error {
+	for _, r := range requests {
+		c := &state.Command{ID: member.PartID(r.ID, "0"), By: who.String(), Note: &state.Note{Event: state.EventNotify,
+			Sentence: "a cluster test will not start " + cmp.Or(strings.Join(r.Groups, ", "), "cluster services") + " again, because of a later command by " + who.String()}}
+		if _, err := o.Commit(ctx, c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // commit commits the commands of a request that has passed the gate.

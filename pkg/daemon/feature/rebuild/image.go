@@ -45,6 +45,7 @@ func (r *Rebuilds) ServeImage(ctx context.Context, remote string, body []byte, w
 	if o.Address, o.Trust, err = r.source(ctx, store, ref); err != nil {
 		return err
 	}
+	o.Trust.Unverified = true // the rebuild was admitted with this image
 	address, err := worker.Encode(o)
 	if err != nil {
 		return err

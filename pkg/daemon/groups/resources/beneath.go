@@ -85,7 +85,7 @@ func (wk *Worker) releaseAboveBare(ctx context.Context, t Target) error {
 		is, _ := wk.Probe(ctx, r)
 		return is != executor.Running && is != executor.Degraded
 	})
-	return wk.ReleaseStages(context.WithoutCancel(ctx), t, new(executor.Status))
+	return wk.ReleaseStages(context.WithoutCancel(ctx), t, &Done{})
 }
 
 // isBare reports whether a file system is seen unmounted. One that a change has yet to add does not count.

@@ -82,11 +82,16 @@ func (wk *Worker) foreignUsers(ctx context.Context, t Target) ([]executor.MountU
 		if r.App == nil || len(users) == 0 {
 			continue
 		}
-		owns := func(pid int) bool { return wk.whose(r)(ctx, pid, 0) == monitor.Own }
-		if x, ok := wk.needs.Executors[r.Kind].(executor.Claimer); ok {
-			owns = x.Claims(ctx, r)
-		}
+		owns := wk.owns(ctx, r)
 		users = slices.DeleteFunc(users, func(u executor.MountUser) bool { return owns(u.PID) })
 	}
 	return users, nil
+}
+
+// owns returns a function that reports whether a process belongs to an application.
+func (wk *Worker) owns(ctx context.Context, app executor.Resource) func(pid int) bool {
+	if x, ok := wk.needs.Executors[app.Kind].(executor.Claimer); ok {
+		return x.Claims(ctx, app)
+	}
+	return func(pid int) bool { return wk.whose(app)(ctx, pid, 0) == monitor.Own }
 }

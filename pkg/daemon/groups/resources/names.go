@@ -22,16 +22,22 @@ const (
 	namesEvery  = 5 * time.Second
 	namesShare  = 200 // the pause is at least this multiple of the check's duration, up to namesRarest
 	namesRarest = time.Minute
+	// retainersEvery is in rounds, because that look reads all processes.
+	retainersEvery = 3
 )
 
-// WatchNames reports this node's resources whose names have moved or vanished, until the context is done.
+// WatchNames reports this node's resources whose names have moved or vanished, and those that another namespace
+// keeps, until the context is done.
 func (wk *Worker) WatchNames(ctx context.Context) {
-	for pause := namesEvery; ; {
+	for pause, round := namesEvery, 1; ; round++ {
 		if sleep.For(ctx, pause) != nil {
 			return
 		}
 		began := wk.Now()
 		wk.Concerns.Raise(namesSource, wk.strayedNames(ctx, wk.View()))
+		if round%retainersEvery == 0 {
+			wk.raiseRetainers(ctx)
+		}
 		pause = min(max(namesEvery, namesShare*wk.Now().Sub(began)), namesRarest)
 	}
 }

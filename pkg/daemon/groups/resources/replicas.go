@@ -32,6 +32,8 @@ func (wk *Worker) act(ctx context.Context, r executor.Resource, j Job, do action
 	case JobStart:
 		if r.App != nil {
 			wk.firstStops.Delete(r.Name)
+			wk.retainers.lastStart.Store(executor.Ticks() + ownIfNamed)
+			defer func() { wk.retainers.lastStart.Store(executor.Ticks()) }()
 		}
 	}
 	replicas := wk.needs.Replicas

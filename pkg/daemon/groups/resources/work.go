@@ -29,11 +29,12 @@ type Worker struct {
 	// Proofs knows which scripts of monitors have passed.
 	Proofs *monitor.Proofs
 
-	needs   Needs
-	started sync.Map // the names of the groups that this daemon has begun to start
-	mounted sync.Map // for each group, when this daemon's last start from nothing ended, by the clock of the files
-	full    shortages
-	slow    slowStarts
+	needs     Needs
+	started   sync.Map // the names of the groups that this daemon has begun to start
+	mounted   sync.Map // for each group, when this daemon's last start from nothing ended, by the clock of the files
+	full      shortages
+	slow      slowStarts
+	retainers retainers
 	// firstStops has, for each failed application, the executor.Ticks of the first stop since its start.
 	firstStops sync.Map
 	// seeking has, for each application, the turn to adopt or end its other instances.
@@ -98,6 +99,8 @@ func New(own *member.Member, needs Needs) *Worker {
 		m.Proofs = monitor.NewProofs(filepath.Join(needs.Runner.Dir(), "monitors"))
 		m.Proofs.Sourced, m.Proofs.Broken = shellscript.Sourced, shellscript.HasSyntaxError
 	}
+	m.retainers.lastStart.Store(executor.Ticks())
+	member.Serve(own, rpcRetainers, m.serveRetainers)
 	member.Serve(own, methodHolds, m.serveHolds)
 	member.Serve(own, methodTryMonitor, m.serveTryMonitor)
 	return m
@@ -147,6 +150,7 @@ type Done struct {
 	Status     executor.Status // of the group as a whole, as seen last
 	Sentence   string
 	Cause      string // for a failed start: the first error, regardless of the clean-up
+	Down       bool   // for a failed stop: it has already ended the service
 	resources  map[string]executor.Result
 	Took       time.Duration
 	cancelled  bool
@@ -306,12 +310,12 @@ func (wk *Worker) StopGroup(ctx context.Context, t Target) Done {
 		ctx, cancel := wk.untilHopeless(ctx, t.Group)
 		defer cancel()
 		_ = wk.CloseProbePort(ctx, t.Group) // Routes tries again, and reports a failure
-		err := wk.ReleaseStages(ctx, t, &d.Status)
+		err := wk.ReleaseStages(ctx, t, &d)
 		for range triesAfterStalls {
 			if err == nil || !wk.stallHasPassed(ctx, t.Group) {
 				break
 			}
-			err = wk.ReleaseStages(ctx, t, &d.Status)
+			err = wk.ReleaseStages(ctx, t, &d)
 		}
 		if why := context.Cause(ctx); err != nil && why != nil {
 			return fmt.Errorf("%w, so %w", why, err)
@@ -332,7 +336,7 @@ func (wk *Worker) StopGroup(ctx context.Context, t Target) Done {
 		return d
 	}
 	if p := wk.ProbeGroup(ctx, t); p.Status != executor.Stopped {
-		p.Job, p.Outcome = JobStop, state.OutcomeReleaseFailed
+		p.Job, p.Outcome, p.Down = JobStop, state.OutcomeReleaseFailed, d.Down && p.Status != executor.Running
 		p.Sentence = "after the release: " + p.Sentence
 		return p
 	}
@@ -355,16 +359,19 @@ func (t *Target) everything() []executor.Resource {
 	return InOrder(t.Definition, t.Group, slices.Concat(t.Resources, t.Leftovers))
 }
 
-// ReleaseStages releases the resources until one fails, and then sets status to that resource's. A resource that is
+// ReleaseStages releases the resources until one fails, and notes in d how far it came. A resource that is
 // seen stopped counts as released despite any errors, because a stop script that finds nothing to stop often fails.
-func (wk *Worker) ReleaseStages(ctx context.Context, t Target, status *executor.Status) error {
+func (wk *Worker) ReleaseStages(ctx context.Context, t Target, d *Done) error {
 	for _, stage := range slices.Backward(t.releaseOrder()) {
 		results := SideBySide(stage, func(r executor.Resource) executor.Result {
 			return wk.asEvent(ctx, t, r, JobStop, executor.Stopped, func() executor.Result { return wk.Step(ctx, r, JobStop) })
 		})
+		for k, r := range stage {
+			d.Down = d.Down || (r.App != nil || r.IP != nil) && results[k].Status == executor.Stopped
+		}
 		at := slices.IndexFunc(results, func(res executor.Result) bool { return res.Status != executor.Stopped })
 		if at >= 0 { // never stop a resource that a running one depends on
-			*status = results[at].Status
+			d.Status = results[at].Status
 			return fmt.Errorf("%s %s could not be released: %s", stage[at].Kind, stage[at].Name, SentenceOf(results[at]))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
@@ -57,6 +58,8 @@ type Introduction struct {
 	underWay    bool
 	retryAt     lease.Instant
 	versionTold bool // or the report is in flight
+
+	refused atomic.Pointer[string] // the last refusal that was logged
 
 	mu     sync.Mutex
 	nonces map[string]question // the newest for each node
@@ -156,6 +159,9 @@ func (i *Introduction) answer(ctx context.Context, leader string, answer bootReq
 	case r.Leader != "":
 		return member.ErrNoLeader
 	case r.Refused != "":
+		if last := i.refused.Swap(&r.Refused); last == nil || *last != r.Refused {
+			i.Log().Warn("the cluster does not let this node join", "why", r.Refused)
+		}
 		return errors.New(r.Refused)
 	}
 	return nil

@@ -110,7 +110,7 @@ var reasonText = [...]string{
 	LeaseLost:    "no grant within l_hard: the lease has run out",
 	PetLate:      "a pet ended after its limit t_req + A + p",
 	Suspended:    "the machine was suspended: CLOCK_BOOTTIME grew against CLOCK_MONOTONIC by more than p",
-	Asked:        "the agent asked for it because the cluster has declared this node dead, or because the node must release its groups",
+	Asked:        "the daemon asked for it, and has logged why",
 	ClockLost:    "the machine was paused: the leader's clock advanced by more than p beyond ours",
 	SelfDisarmed: "no grant within l_hard, but no group was started: disarmed",
 	StopRefused:  "a clean stop was refused because the deadman is armed: groups are running here, or may be",

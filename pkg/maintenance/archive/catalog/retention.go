@@ -9,7 +9,7 @@ import (
 func (i Image) Retention(used bool) backup.Image {
 	f := backup.Image{Number: i.Number, State: i.State, Keep: i.Keep, Accepted: i.Accepted, Used: used, Idle: i.Idle, Begun: i.Begun,
 		Files: i.Sum.Files, Bytes: i.Sum.Bytes, Baseline: i.Baseline, Unread: i.Sum.Entries == 0,
-		Stored: i.Sum.Size, Packing: string(i.Compression), Compared: i.Before > 0, Sudden: backup.Sudden(i.Before, i.Changes)}
+		Torn: int64(i.Sum.Report.Changed), Stored: i.Sum.Size, Packing: string(i.Compression), Compared: i.Before > 0, Sudden: backup.Sudden(i.Before, i.Changes)}
 	if i.Baseline == nil && f.Bytes == 0 && f.Files > 0 {
 		// Older versions recorded only the archive's length. tar pads its last record, and writes headers for each
 		// entry.

@@ -28,6 +28,9 @@ type Trust struct {
 	Signers []string `json:"signers,omitempty"` // fingerprints
 	// Required says that one of the signers must have signed the image.
 	Required bool `json:"required,omitempty"`
+	// Unverified admits an image whose maker is unknown, if nothing suggests a forgery. It is for reads that write nothing,
+	// or that were agreed to.
+	Unverified bool `json:"unverified,omitempty"`
 	// Strict says that no other signer is accepted, although the store may be another cluster's.
 	Strict bool `json:"strict,omitempty"`
 	// Anyway is the operator's confirmation that an image without a trusted signature may be used.
@@ -64,14 +67,14 @@ func (t Trust) Judge(m Mark) Verdict {
 // Admit decides whether an image may be used. If so, warning describes anything that is unknown about it.
 func (t Trust) Admit(m Mark) (warning string, err error) {
 	var doubt string
-	switch t.Judge(m) {
+	verdict := t.Judge(m)
+	switch verdict {
 	case Verified:
 		return "", nil
 	case Unsigned:
-		return "the image is unsigned, so whoever can write to the store could have changed it", nil
+		doubt = "it is unsigned"
 	case Foreign:
-		return "the image is signed by " + m.Signer + ", which was not checked. " +
-			"To check it, add SIGNER= with the fingerprint that you have noted for its cluster", nil
+		doubt = "it is signed by " + m.Signer + ", which was not checked (SIGNER= takes the fingerprint that you have noted for its cluster)"
 	case Invalid:
 		return "", fmt.Errorf("%w: %s", ErrUntrusted, m.Fault)
 	case Missing:
@@ -79,7 +82,7 @@ func (t Trust) Admit(m Mark) (warning string, err error) {
 	case Unknown:
 		doubt = "it is signed by " + m.Signer + ", which is not trusted"
 	}
-	if t.Anyway {
+	if t.Anyway || t.Unverified && (verdict == Unsigned || verdict == Foreign) {
 		return "the image was used although " + doubt, nil
 	}
 	return "", fmt.Errorf("%w: %s. Somebody may have changed the store. "+

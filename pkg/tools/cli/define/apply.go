@@ -55,10 +55,10 @@ func Apply(ctx context.Context, s *session.Session, t *grammar.Target) error {
 		return err
 	}
 	before, after := decoded(now.YAML), decoded(text.YAML)
-	if err := s.WeighOverlap(what, before, after, text.File != "standard input"); err != nil || s.PlanOnly {
+	if err := s.WeighOverlap(ctx, what, before, after, text.File != "standard input"); err != nil || s.PlanOnly {
 		return err
 	}
-	if err := s.Confirm(what, plan, text.File); err != nil {
+	if err := s.Confirm(ctx, what, plan, text.File); err != nil {
 		return err
 	}
 	reply, err := applyText(ctx, s, what, text, now)
@@ -76,7 +76,7 @@ func Apply(ctx context.Context, s *session.Session, t *grammar.Target) error {
 
 // decoded returns an empty definition for a text that this clmgr cannot read. It is for warnings only.
 func decoded(yaml string) *cluster.Definition {
-	if d, faults := session.Decode("the definition", []byte(yaml)); len(faults) == 0 {
+	if d, faults := session.DecodeStored("the definition", []byte(yaml)); len(faults) == 0 {
 		return d
 	}
 	return &cluster.Definition{}
@@ -102,7 +102,7 @@ func baseOfApply(ctx context.Context, s *session.Session, what, file string) (ap
 		return now, exit.FailAs(api.CodeConflict, "%s: nothing was changed, because the definition has version %d, not %d. To see who has changed it: clmgr query audit",
 			what, now.Version, version)
 	}
-	if d, faults := session.Decode("the definition", []byte(now.YAML)); len(faults) == 0 {
+	if d, faults := session.DecodeStored("the definition", []byte(now.YAML)); len(faults) == 0 {
 		s.Staged = s.Stage || d.Settings.Staged()
 	}
 	if now.Staged && !s.Staged {
@@ -146,8 +146,8 @@ func applyText(ctx context.Context, s *session.Session, what string, text api.De
 	if rerr != nil || now.Version == seen.Version && now.StagedVersion == seen.StagedVersion {
 		return reply, err
 	}
-	was, faults1 := session.Decode("the definition", []byte(seen.YAML))
-	is, faults2 := session.Decode("the definition", []byte(now.YAML))
+	was, faults1 := session.DecodeStored("the definition", []byte(seen.YAML))
+	is, faults2 := session.DecodeStored("the definition", []byte(now.YAML))
 	changes := "the definition cannot be compared"
 	if len(faults1)+len(faults2) == 0 {
 		changes = session.ChangeLines(config.Diff(was, is))

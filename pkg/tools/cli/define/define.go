@@ -48,7 +48,7 @@ func AddObject(ctx context.Context, s *session.Session, t *grammar.Target) error
 	}
 	warnOfSplitNames(s)
 	warnOfUncollectable(s, t)
-	if t.Class.Name == "resource_group" && reply.Refused == "" && s.Form != session.FormJSON {
+	if t.Class.Name == "resource_group" && reply.Refused == "" && s.Form != session.FormJSON && made.Settings.Dialect == cluster.DialectPowerHA {
 		tellDefaultPolicies(s, t.Class, made.Group(t.Name()))
 	}
 	return s.Changed(ctx, what, reply, strings.TrimSpace(t.Class.Name+" "+t.Name())+" is defined and active on all nodes"+patience)
@@ -229,8 +229,14 @@ func SetStartup(ctx context.Context, s *session.Session, t *grammar.Target) erro
 func Export(ctx context.Context, s *session.Session, _ *grammar.Target) error {
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
-	d, err := s.Client.Definition(ctx)
-	if err != nil {
+	from := s.Client.Confirmed()
+	if s.Local {
+		from = s.Client
+	}
+	d, err := from.Definition(ctx)
+	if !s.Local && api.CodeOf(err) == api.CodeUnavailable {
+		return fmt.Errorf("%w. For this node's own copy, which may be old: clmgr --local export", err)
+	} else if err != nil {
 		return err
 	}
 	if s.Form == session.FormJSON {

@@ -67,7 +67,7 @@ func (v *service) askedApplication(d *cluster.Definition) (string, error) {
 		return v.name("app", 0), nil
 	}
 	return "", exit.Fail(exit.Incorrect, "group %s has the applications %s, so name the one to restart. For example: "+
-		"clmgr add application_monitor %s TYPE=Port PORT=80 FAILUREACTION=fallover APPLICATIONS=%s",
+		"clmgr add application_monitor %s TYPE=Port PORT=80 APPLICATIONS=%s",
 		v.group, console.Join(apps), v.name("port", 0), apps[0])
 }
 

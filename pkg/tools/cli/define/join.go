@@ -61,7 +61,7 @@ func AddCluster(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	}
 	d := decoded(c.YAML) // empty without a file
 	warnOfShortTimeouts(ctx, s, &cluster.Definition{}, d)
-	if err := s.WeighOverlap(what, &cluster.Definition{}, d, false); err != nil {
+	if err := s.WeighOverlap(ctx, what, &cluster.Definition{}, d, false); err != nil {
 		return err
 	}
 	if s.Form == session.FormJSON {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
-// tellDefaultPolicies explains the policies that the long form has chosen. They are PowerHA's, and surprise people who
+// tellDefaultPolicies explains the policies that PowerHA's dialect has chosen, because they surprise people who
 // come from elsewhere. They go to standard error, because scripts read the standard output.
 func tellDefaultPolicies(s *session.Session, class *attribute.Class, g *cluster.ResourceGroup) {
 	meanings := map[string]string{

@@ -177,8 +177,8 @@ func CompareSnapshots(ctx context.Context, s *session.Session, t *grammar.Target
 	if err != nil {
 		return err
 	}
-	a, faults := session.Decode(first.Name, []byte(first.YAML))
-	b, more := session.Decode(second.Name, []byte(second.YAML))
+	a, faults := session.DecodeStored(first.Name, []byte(first.YAML))
+	b, more := session.DecodeStored(second.Name, []byte(second.YAML))
 	if faults = append(faults, more...); len(faults) > 0 {
 		return session.Unusable(faults)
 	}
@@ -253,7 +253,7 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 			return exit.Fail(exit.Failed, "%s: the verification found errors; nothing was changed (use FORCE=yes to continue anyway)", what)
 		}
 	}
-	if err := s.Confirm(what, plan, name); err != nil {
+	if err := s.Confirm(ctx, what, plan, name); err != nil {
 		return err
 	}
 	s.Force = force

@@ -73,7 +73,7 @@ func syncDefinition(ctx context.Context, s *session.Session, t *grammar.Target) 
 	s.Before = st
 	r := api.StagedRequest{ID: client.NewID(), Version: now.StagedVersion}
 	// Daemons that know no conditions would refuse the field Force.
-	if d, faults := session.Decode("the definition", []byte(now.YAML)); len(faults) == 0 && len(d.Conditions) > 0 {
+	if d, faults := session.DecodeStored("the definition", []byte(now.YAML)); len(faults) == 0 && len(d.Conditions) > 0 {
 		r.Force = force
 		announceStops(ctx, s)
 	}

@@ -18,7 +18,7 @@ var Examples = []string{
 	"add mirrored_disk shop DISK=/dev/vg0/shop",
 	"add raw_disk db_log DEVICE=/dev/disk/by-id/wwn-0x5000c500a1b2c3d4 OWNER=db2",
 	"add nfs_export db_export DIRECTORY=/db/data CLIENTS=10.1.1.40",
-	"add application_monitor db_watch TYPE=process PROCESSES=postgres OWNER=postgres FAILUREACTION=fallover",
+	"add application_monitor db_watch TYPE=process PROCESSES=postgres OWNER=postgres",
 	`add application_controller db START_SCRIPT="/opt/db/start payments" STOP_SCRIPT=/opt/db/stop MONITORS=db_watch`,
 	"add fallback_timer weekend REPEATS=weekly DAY_OF_WEEK=0 HOUR=2",
 	"add condition router PING=10.1.1.254",

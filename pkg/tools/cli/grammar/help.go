@@ -61,10 +61,11 @@ var OptionHelp = [][2]string{
 	{"--timeout T", "how long to wait for the effect, in seconds, or for example 90s or 2m; 0 waits without a limit (default 360). The " +
 		"attribute TIMEOUT=T is the same"},
 	{"--no-wait", "do not wait for the effect; end when the cluster has accepted the command"},
-	{"--confirmed", "query, explain, export, status: include every change that the cluster has accepted so far, on any node. Without a quorum there is no answer"},
+	{"--confirmed", "query, explain, status: include every change that the cluster has accepted so far, as export does. Without a quorum there is no answer"},
+	{"--local", "export: print this node's own copy of the definition, which may be old"},
 	{"--stage", "add, modify, delete, set: stage the change until clmgr sync cluster. A command that would act at once refuses it"},
 	{"--plan", "only show what a change of the definition, or online, offline or move, would do. A command that has no plan refuses it"},
-	{"--yes", "change the definition, or move a group in spite of a warning, without asking"},
+	{"--yes", "agree that a service stops, or that data is lost or left behind. Without a terminal, such a command is refused otherwise"},
 	{"--strict", "refuse a move, a change or an update if a warning speaks against the node that a group would go to"},
 	{"--socket PATH", "the daemon's socket (default /run/holdfast/clstrmgrd.sock, or $HOLDFAST_SOCKET)"},
 	{"--connect HOST[,HOST]", "ask a cluster over the network at these nodes or addresses (or $HOLDFAST_CONNECT); this needs an access file"},
@@ -301,7 +302,7 @@ func AttributeDoc(a attribute.Attribute) string {
 		d += " without " + a.Unless
 	}
 	if a.Default != "" {
-		d += " (default " + a.Default + ")"
+		d += " (default " + a.Default + console.Hint(a.PowerHA != "", "; "+a.PowerHA+" with DIALECT=powerha") + ")"
 	}
 	if len(a.Aliases) > 0 {
 		d += "; also " + strings.Join(a.Aliases, ", ")

@@ -31,6 +31,9 @@ func Run(ctx context.Context, s *session.Session) error {
 	if s.Help {
 		return ShowHelp(s, append([]string{act.Name}, s.Words[1:]...))
 	}
+	if s.Local && (act.Name != "export" || s.Newest) {
+		return exit.Fail(exit.Incorrect, "--local works only with export, and not with --confirmed")
+	}
 	if s.Newest {
 		if !slices.Contains(confirmable, act.Name) {
 			return exit.Fail(exit.Incorrect, "--confirmed works only with %s; changes are always confirmed", strings.Join(confirmable, ", "))

@@ -389,7 +389,7 @@ func (c *Completion) definition() *cluster.Definition {
 	if !c.Asked {
 		c.Asked = true
 		if text, err := c.Client.Staged(c.Ctx); err == nil {
-			if d, faults := session.Decode("the definition", []byte(text.YAML)); len(faults) == 0 {
+			if d, faults := session.DecodeStored("the definition", []byte(text.YAML)); len(faults) == 0 {
 				c.def = d
 			}
 		}

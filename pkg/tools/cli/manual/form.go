@@ -60,6 +60,8 @@ type Field struct {
 	pairs     bool // name:value, of which some may be secret
 	quoted    bool // the pairs are quoted as in the shell
 	attribute string
+	powerHA   string // its default under PowerHA's dialect, if that differs
+	sent      bool   // it is part of the command even if it is unchanged
 	place     place
 	write     func(value string) []string
 	choices   func(c *Completion) []string
@@ -238,7 +240,7 @@ func (f *Form) attributes() {
 }
 
 func (f *Form) attributeField(a *attribute.Attribute) Field {
-	x := Field{Name: a.Name, Doc: grammar.AttributeDoc(*a), Value: a.Default, attribute: a.Name, place: atEnd, pairs: a.Kind == attribute.KindPairs, quoted: a.Quoted,
+	x := Field{Name: a.Name, Doc: grammar.AttributeDoc(*a), Value: a.Default, powerHA: a.PowerHA, attribute: a.Name, place: atEnd, pairs: a.Kind == attribute.KindPairs, quoted: a.Quoted,
 		Required: a.Required && a.Unless == "" && a.Implied == "",
 		Many:     a.Kind == attribute.KindNames || a.Kind == attribute.KindList,
 		Choice:   a.Kind == attribute.KindBool || len(a.Values) > 0 || a.Refers != "" && a.Kind != attribute.KindPairs,
@@ -348,7 +350,7 @@ func (f *Form) command(values []string, mask bool) ([]string, error) {
 		if x.Required && v == "" {
 			return nil, exit.Fail(exit.Missing, "%s needs a value: %s", x.Name, x.Doc)
 		}
-		if v == x.Value && (x.place != atName || v == "") {
+		if v == x.Value && !x.sent && (x.place != atName || v == "") {
 			continue
 		}
 		if x.place == atName && strings.HasPrefix(v, "-") {
@@ -402,6 +404,21 @@ func Choices(ctx context.Context, m *session.Menus, x *Field) []string {
 	return slices.DeleteFunc(slices.Clone(x.choices(c)), func(w string) bool { return w == FileMark })
 }
 
+// FitDialect shows PowerHA's defaults in a form, if the cluster has them.
+func FitDialect(ctx context.Context, m *session.Menus, f *Form) {
+	if !slices.ContainsFunc(f.Fields, func(x Field) bool { return x.powerHA != "" }) {
+		return
+	}
+	if d, err := definition(ctx, m); err != nil || d.Settings.Dialect != cluster.DialectPowerHA {
+		return
+	}
+	for i := range f.Fields {
+		if x := &f.Fields[i]; x.powerHA != "" {
+			x.Value, x.sent = x.powerHA, true // a service that is given by ADDRESS would get other values
+		}
+	}
+}
+
 // Subjects lists the objects of the form's class.
 func Subjects(ctx context.Context, m *session.Menus, f *Form) ([]string, error) {
 	d, err := definition(ctx, m)
@@ -440,7 +457,7 @@ func definition(ctx context.Context, m *session.Menus) (*cluster.Definition, err
 	if err != nil {
 		return nil, err
 	}
-	d, faults := session.Decode("the definition", []byte(text.YAML))
+	d, faults := session.DecodeStored("the definition", []byte(text.YAML))
 	if len(faults) > 0 {
 		return nil, fmt.Errorf("could not read the definition; this clmgr may be older than the daemon: %s", faults[0])
 	}

@@ -294,7 +294,7 @@ func (x *storage) deleteFileSystem(ctx context.Context, t *grammar.Target, destr
 	case destroy || speaksPowerHA(x.def) && (x.s.Force || name != "" && v.Open): // after its object is gone, it is not mounted any more
 		c.Spare, err = "", x.s.Sure(question, x.what)
 	case speaksPowerHA(x.def):
-		c.Spare, err = lvm.SpareMountedFiles, askOnTerminal(x.s, question, x.what)
+		c.Spare, err = lvm.SpareMountedFiles, x.s.Consent(ctx, question, x.what)
 	}
 	if err != nil {
 		return err

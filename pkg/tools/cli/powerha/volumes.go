@@ -67,18 +67,10 @@ func deleteVolume(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err != nil {
 		return err
 	}
-	if err := askOnTerminal(s, "This deletes the logical volume "+v.Name+" with all its data.", x.what); err != nil {
+	if err := s.Consent(ctx, "This deletes the logical volume "+v.Name+" with all its data.", x.what); err != nil {
 		return err
 	}
 	return x.do(ctx, g, &lvm.VolumeChange{Op: lvm.DeleteVolume, Name: v.Name}, "logical volume "+v.Name+" was deleted")
-}
-
-// askOnTerminal lets a script go on, as PowerHA does.
-func askOnTerminal(s *session.Session, consequence, what string) error {
-	if !s.Env.Terminal && s.Env.Confirm == nil {
-		return nil
-	}
-	return s.Sure(consequence, what)
 }
 
 func addPool(ctx context.Context, s *session.Session, t *grammar.Target) error {

@@ -46,6 +46,7 @@ type Command struct {
 	Yes      bool     // go on without asking
 	Strict   bool     // a warning against a move refuses it
 	PlanOnly bool     // show and do nothing
+	Local    bool     // the node's own copy of the definition will do
 	Newest   bool     // the output includes everything acknowledged before the call
 	Many     []string // -M: one operation per line
 	Options  map[string]string
@@ -352,6 +353,8 @@ func (p *Parser) long(s string) error {
 		c.Strict = true
 	case "plan":
 		c.PlanOnly = true
+	case "local":
+		c.Local = true
 	case "confirmed":
 		c.Newest = true
 	case "live":
@@ -373,11 +376,11 @@ func (p *Parser) long(s string) error {
 	return nil
 }
 
-var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, BreakGlass[1:]: true,
+var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, "local": true, BreakGlass[1:]: true,
 	NoStop[1:]: true}
 
 // LongOptions are the options with two dashes.
-var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "timeout", "socket", "connect", "access", "output", "file", "strict"}
+var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "local", "timeout", "socket", "connect", "access", "output", "file", "strict"}
 
 // SetTimeout sets how long to wait.
 func (c *Command) SetTimeout(v, what string) error {

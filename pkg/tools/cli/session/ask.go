@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -87,11 +88,18 @@ func lost(d api.Diff) string {
 	return out
 }
 
-// Confirm asks for confirmation before anything is lost, if a user can answer.
-func (s *Session) Confirm(what string, d api.Diff, file string) error {
+// Confirm asks a person before an object is deleted or a service stops. A script needs consent only for the stop, because
+// a snapshot keeps the objects.
+func (s *Session) Confirm(ctx context.Context, what string, d api.Diff, file string) error {
 	_, _, remove := counts(d)
-	if remove == 0 && len(d.Disruptive) == 0 || s.Yes || s.Force || s.Staged || !s.Env.Terminal && s.Env.Confirm == nil || file == "standard input" {
+	if remove == 0 && len(d.Disruptive) == 0 || s.Yes || s.Force || s.Staged {
 		return nil
+	}
+	if !s.answers() || file == "standard input" {
+		if len(d.Disruptive) == 0 {
+			return nil
+		}
+		return s.withoutAnswer(ctx, what)
 	}
 	if s.Env.Confirm != nil {
 		if !s.asked(console.Printable(what) + lost(d)) {

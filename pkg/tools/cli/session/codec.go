@@ -10,7 +10,16 @@ import (
 
 // Decode parses a cluster file and lists all its faults. If there are none, the definition is valid and complete.
 func Decode(file string, text []byte) (*cluster.Definition, []api.Fault) {
-	d, err := config.DecodeCluster(file, text)
+	return decode(config.DecodeCluster, file, text)
+}
+
+// DecodeStored is like Decode, for a text that a daemon has written.
+func DecodeStored(file string, text []byte) (*cluster.Definition, []api.Fault) {
+	return decode(config.DecodeStored, file, text)
+}
+
+func decode(how func(string, []byte) (*cluster.Definition, error), file string, text []byte) (*cluster.Definition, []api.Fault) {
+	d, err := how(file, text)
 	if err == nil {
 		return d, nil
 	}
@@ -25,5 +34,5 @@ func Decode(file string, text []byte) (*cluster.Definition, []api.Fault) {
 	return nil, out
 }
 
-// Encode writes a definition as a cluster file.
-func Encode(d *cluster.Definition) ([]byte, error) { return config.EncodeCluster(d) }
+// Encode writes a definition for a daemon.
+func Encode(d *cluster.Definition) ([]byte, error) { return config.EncodeChange(d) }

@@ -32,7 +32,7 @@ func (s *Session) Definition(ctx context.Context) (*cluster.Definition, uint64, 
 		}
 		return nil, 0, err
 	}
-	d, faults := Decode("the active definition", []byte(text.YAML))
+	d, faults := DecodeStored("the active definition", []byte(text.YAML))
 	if len(faults) > 0 {
 		return nil, 0, fmt.Errorf("could not read the active definition; this clmgr may be older than the daemon: %w",
 			&api.Error{Code: api.CodeInternal, Faults: faults})
@@ -118,7 +118,7 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 		return api.Reply{}, nil, fmt.Errorf("could not write the definition: %w", err)
 	}
 	if last == nil { // a retry does not ask again
-		if err := s.WeighOverlap(what, before, d, true); err != nil {
+		if err := s.WeighOverlap(ctx, what, before, d, true); err != nil {
 			return api.Reply{}, nil, err
 		}
 		ctx, cancel = s.Limited(whole) // the answer may have taken long
@@ -488,7 +488,7 @@ func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Defini
 		}
 		return nil, text, err
 	}
-	d, faults := Decode("the definition", []byte(text.YAML))
+	d, faults := DecodeStored("the definition", []byte(text.YAML))
 	if len(faults) > 0 {
 		return nil, text, fmt.Errorf("could not read the definition; this clmgr may be older than the daemon: %w", &api.Error{Code: api.CodeInternal, Faults: faults})
 	}

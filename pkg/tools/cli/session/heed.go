@@ -8,26 +8,26 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 )
 
-// Heed sends a write that may move groups. If warnings speak against a move, a script goes on and is told, a person is
-// asked first, and --strict refuses.
+// Heed sends a write that may move groups. If warnings speak against a move, a person is asked first, and --strict
+// refuses. A script goes on and is told, unless data would be left behind.
 func (s *Session) Heed(ctx context.Context, what string, write func(ctx context.Context, strict bool) (api.Reply, error)) (api.Reply, error) {
 	send := func(strict bool) (api.Reply, error) {
 		return Send(ctx, s, what, func(ctx context.Context) (api.Reply, error) { return write(ctx, strict) })
 	}
-	asks := s.answers() && !s.Yes && !s.Strict
-	strict := !s.Force && (asks || s.Strict)
-	reply, err := send(strict)
+	reply, err := send(!s.Force && (!s.Yes || s.Strict))
 	if err != nil || !reply.Strict {
 		return reply, err
 	}
-	if !asks {
+	if s.Strict {
 		for _, w := range reply.Warnings {
 			s.Warn("%s", w)
 		}
 		return reply, exit.Refused(what, reply.Refused)
 	}
-	if err := s.Sure("A warning is open: "+strings.Join(reply.Warnings, "; ")+".", what); err != nil {
-		return reply, err
+	if s.answers() || reply.LeavesData {
+		if err := s.Consent(ctx, "A warning is open: "+strings.Join(reply.Warnings, "; ")+".", what); err != nil {
+			return reply, err
+		}
 	}
 	return send(false)
 }

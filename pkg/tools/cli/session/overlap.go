@@ -1,14 +1,15 @@
 package session
 
 import (
+	"context"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // WeighOverlap warns if a change lets LOST_SERVER=assume_dead damage the data of another group. If the change adds the
-// storage, a user who can answer is asked too. A script always goes on, because released versions took such a change.
-func (s *Session) WeighOverlap(what string, before, after *cluster.Definition, mayAsk bool) error {
+// storage, it needs the user's consent. mayAsk is false if the standard input is taken.
+func (s *Session) WeighOverlap(ctx context.Context, what string, before, after *cluster.Definition, mayAsk bool) error {
 	risk := func(d *cluster.Definition, group string) string {
 		if g := d.Group(group); g != nil && d.Settings.WaiveTimeProof {
 			if overlap, text := d.OverlapOf(g); overlap == cluster.DamagedData {
@@ -28,9 +29,12 @@ func (s *Session) WeighOverlap(what string, before, after *cluster.Definition, m
 	}
 	warning := "with LOST_SERVER=assume_dead, " + strings.Join(risks, ". Also, ") +
 		". To be safe, give the nodes a watchdog or a fence device, and run: clmgr modify cluster LOST_SERVER=wait"
-	if mayAsk && before.Settings.WaiveTimeProof && s.answers() && !s.Yes && !s.Force && !s.PlanOnly {
+	needed := before.Settings.WaiveTimeProof && !s.Yes && !s.Force && !s.PlanOnly
+	if needed && mayAsk && s.answers() {
 		return s.Sure("WARNING: "+warning, what)
 	}
-	s.Warn("%s", warning)
+	if s.Warn("%s", warning); needed {
+		return s.withoutAnswer(ctx, what)
+	}
 	return nil
 }

@@ -31,8 +31,8 @@ func (s *Session) Plan(ctx context.Context, text api.DefinitionText) (api.Diff, 
 	return plan, nil
 }
 
-// weigh shows what a change of the definition would stop or move, and asks for confirmation if a user can answer. In a
-// script the change proceeds. It returns the text shown, so that a change that is retried after a concurrent one
+// weigh shows what a change of the definition would stop or move, and gets the user's consent. It
+// returns the text shown, so that a change that is retried after a concurrent one
 // prompts again only if its effect is now different.
 func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, error) {
 	if s.Staged {
@@ -58,6 +58,8 @@ func (s *Session) weigh(ctx context.Context, what, yaml, shown string) (string, 
 	}
 	if asks {
 		return stops, s.goOn(what)
+	} else if !s.Yes && !s.Force {
+		return stops, s.withoutAnswer(ctx, what)
 	}
 	return stops, nil
 }

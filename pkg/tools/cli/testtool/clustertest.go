@@ -171,7 +171,7 @@ func TestCluster(ctx context.Context, s *session.Session, t *grammar.Target) err
 
 // newTest records the state of the cluster before a test.
 func newTest(ctx context.Context, s *session.Session, t *grammar.Target, limit string) (*testRun, error) {
-	r := &testRun{s: s, id: client.NewID(), limit: defaultTestLimit, wanted: map[string]bool{}, forced: map[string]bool{}, down: map[string]string{}}
+	r := &testRun{s: s, id: client.NewID()[:12], limit: defaultTestLimit, wanted: map[string]bool{}, forced: map[string]bool{}, down: map[string]string{}}
 	if limit == "" && s.Timeout != nil {
 		limit = strconv.Itoa(int(s.Timeout.Seconds()))
 	}
@@ -429,7 +429,7 @@ func (r *testRun) await(ctx context.Context, what string, reply api.Reply, g goa
 
 // do asks the cluster for something and waits for it.
 func (r *testRun) do(ctx context.Context, what string, q api.Request, g goal.Goal) (string, error) {
-	q.ID, q.Reason = client.NewID(), "cluster test"
+	q.ID, q.Reason = r.id+client.NewID()[len(r.id):], "cluster test" // so that the guard knows it from an operator's
 	reply, err := session.Send(ctx, r.s, what, func(ctx context.Context) (api.Reply, error) { return r.s.Client.Do(ctx, q) })
 	if err != nil {
 		return "", err
