@@ -21,6 +21,7 @@ var allowedSearches = []struct{ path, search, why string }{
 	// The text is another program's or a library's.
 	{"cmd/cllab/", "not permitted", "the kernel's error, through a child process"},
 	{"pkg/daemon/admin/inspect/", "PRIVATE KEY", "PEM"},
+	{"pkg/model/config/cluster.go", "snapshotMark", "the first line of a stored format"},
 	{"pkg/daemon/checks/readiness/", "logTime", "a resource agent's timestamp"},
 	{"pkg/maintenance/archive/command.go", "otherFileSystem", "tar"},
 	{"pkg/maintenance/archive/sftp.go", "(text,", "ssh"},

@@ -14,6 +14,8 @@ type defect string
 const (
 	staysOff        defect = "stays off"
 	cutOff          defect = "cut off"
+	deaf            defect = "hears nothing" // it is cut off too
+	gatewaySilent   defect = "the gateway answers nobody"
 	cutLink         defect = "cut link" // of two nodes
 	lossy           defect = "lossy"
 	fullDisk        defect = "full disk"

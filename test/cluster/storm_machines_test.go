@@ -144,8 +144,16 @@ func (s *storm) rewire() {
 			}
 		}
 	}
+	for _, a := range s.names {
+		for _, b := range s.others(a) {
+			if s.facts.has(a, deaf) && s.facts[fact{cutOff, a}] == 1 && !s.facts.has(b, cutOff) && !s.facts.anywhere(cutLink) {
+				s.lan.Join(a, b)
+				s.lan.CutOneWay(b, a)
+			}
+		}
+	}
 	if s.router != nil {
-		s.router.ignore(slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return !s.facts.has(n, cutOff) })...)
+		s.router.ignore(slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return !s.facts.has(n, cutOff) && !s.facts.has("", gatewaySilent) })...)
 	}
 }
 
@@ -272,4 +280,54 @@ func (s *storm) noteStart(node string) {
 	if slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) }) {
 		s.startedBesideHang = time.Now()
 	}
+}
+
+// leader returns the member that leads, or else the holder.
+func (s *storm) leader() string {
+	if a := s.desk(); a != nil && s.machines[a.Status().Cluster.Leader] != nil {
+		return a.Status().Cluster.Leader
+	}
+	return s.holder()
+}
+
+// restartLeaders waits first, so that the log has been idle for a while.
+func (s *storm) restartLeaders() func() {
+	s.pass(time.Duration(12000+s.random(12000)) * time.Millisecond)
+	for range 3 {
+		if leader := s.leader(); !s.facts.has(leader, hungDisk) {
+			s.machines[leader].kill9()
+		}
+		s.pass(time.Duration(2000+s.random(3000)) * time.Millisecond)
+	}
+	return nil
+}
+
+// pauseHolder outlasts the lease only where a fence device can end the machine, because no watchdog runs meanwhile.
+func (s *storm) pauseHolder() func() {
+	holder, d := s.holder(), time.Duration(1+s.random(2000))*time.Millisecond
+	if s.setup.fence && len(s.repairs) == 0 && s.settled && !s.facts.anywhere(wasReverted, wasCold) {
+		d = 2 * shortLease
+	}
+	if m := s.machines[holder]; m.agent() != nil {
+		defer s.rewire()
+		defer s.facts.hold(cutOff, holder)()
+		go m.pause(d)
+		s.pass(d + stormStep)
+	}
+	return nil
+}
+
+// revertIdle loses more of a copy than the database's guard may miss, and less than an idle log may notice.
+func (s *storm) revertIdle() (repair func()) {
+	holder, standby := s.holder(), s.standby()
+	old := s.backups[standby]
+	s.pass(time.Duration(s.random(12000)) * time.Millisecond)
+	s.backups[standby] = s.imageOf(standby)
+	s.pass(time.Duration(12000+s.random(11000)) * time.Millisecond)
+	repair = s.keepOff(holder)
+	boot := s.keepOff(s.others(holder)...)
+	s.revert(standby)
+	s.backups[standby] = old
+	boot()
+	return repair
 }

@@ -229,3 +229,18 @@ func (s *storm) resume() {
 		}
 	}
 }
+
+// unmanageGroup leaves the node's services running.
+func (s *storm) unmanageGroup() (repair func()) {
+	first, holder := s.setup.groups()[:1], s.holder()
+	if !s.request(api.Request{Op: api.OpUnmanage, Groups: first}) {
+		return nil
+	}
+	s.facts.note(wasUnmanaged, holder)
+	release := s.facts.hold(unmanaged, holder)
+	manage := func() { s.request(api.Request{Op: api.OpManage, Groups: first}) }
+	return func() {
+		manage()
+		s.afterRepairs = append(s.afterRepairs, manage, release) // the command may have found no majority
+	}
+}

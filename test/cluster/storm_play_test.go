@@ -46,6 +46,7 @@ type storm struct {
 	manyRestored  bool           // there was more than one restore of a member
 	rowsReported  bool
 	outages       map[string]*downtime
+	settled       bool // the last step was given time to end
 	over          bool // a finding has ended the story
 	foretold      forecast
 
@@ -127,13 +128,16 @@ func play(t *testing.T, st story) (res result) {
 // tell lets the story happen, calls the night operator, and then repairs what is left.
 func (s *storm) tell(st story) {
 	s.prepare()
+	s.settled = true
 	for i, step := range st.steps {
+		check := s.leftAlone(step)
 		s.happen(i, step)
-		if step.next > 0 {
+		if s.settled = step.next == 0; !s.settled {
 			s.pass(step.next)
 			continue
 		}
 		s.settleDown(step)
+		check()
 		s.makePromise()
 	}
 	s.lasts(len(st.steps), s.askForecast)

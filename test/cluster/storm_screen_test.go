@@ -57,7 +57,7 @@ var (
 
 // leadsTo has the problems that send an administrator to a defect, if they also name its place.
 var leadsTo = map[defect][]*problem.Kind{
-	staysOff: ofSilence, cutOff: ofNetwork, cutLink: ofNetwork,
+	staysOff: ofSilence, cutOff: ofNetwork, cutLink: ofNetwork, gatewaySilent: ofNetwork,
 	lossy:        append([]*problem.Kind{problem.LinkLossy, problem.PathLossy, problem.InterfaceLossy}, ofNetwork...),
 	hungDisk:     append([]*problem.Kind{problem.DiskStalled, problem.LogStalled}, ofSilence...), // its daemon does not start
 	fullDisk:     {problem.OtherWarning},

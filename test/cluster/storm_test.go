@@ -25,6 +25,11 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"cloud:770244125:holder-cut,standby-monitor-fails+7.73s,holder-cut+3.21s,holder-off",
+	"database:903197:idle-standby-older,move",
+	"database:2:move,holder-deaf",
+	"fence:1:unmanage-group,turn-holder",
+	"fence:1:holder-paused,leader-restarts",
 	"cloud:1799428466:switch-reboots+8.51s,standby-monitor-hangs,holder-hangs+330ms,holder-off",
 	"cloud:1799428565:holder-off+3.26s,holder-disk-swapped,third-off,holder-monitor-fails",
 	"rooms:1799428457:holder-hangs,move+4.46s,standby-runs-it-too",

@@ -18,6 +18,8 @@ type trouble struct {
 	costs time.Duration
 	// unfolds is how long its consequences may take to begin, if that is longer than a takeover.
 	unfolds time.Duration
+	// harmless means that it is no reason to stop a healthy group, if nothing else is wrong.
+	harmless bool
 	// begin causes it, and returns its repair, or nil if it does not last.
 	begin func(*storm) (repair func())
 }
@@ -44,50 +46,50 @@ func withRoute(c *setup) bool { return c.routed }
 func withRooms(c *setup) bool { return c.rooms != nil }
 
 var troubles = []*trouble{
-	{key: "standby-start-fails", words: "every start fails on the standby",
+	{key: "standby-start-fails", words: "every start fails on the standby", harmless: true,
 		begin: func(s *storm) func() { return s.fails(s.standby(), opStart) }},
-	{key: "standby-start-hangs", words: "every start hangs on the standby", costs: hungActions,
+	{key: "standby-start-hangs", words: "every start hangs on the standby", harmless: true, costs: hungActions,
 		begin: func(s *storm) func() { return s.hangs(s.standby(), opStart) }},
-	{key: "standby-stop-fails", words: "every stop fails on the standby",
+	{key: "standby-stop-fails", words: "every stop fails on the standby", harmless: true,
 		begin: func(s *storm) func() { return s.fails(s.standby(), opStop) }},
-	{key: "standby-monitor-fails", words: "the standby's monitor fails", unfolds: standbyFaultShows,
+	{key: "standby-monitor-fails", words: "the standby's monitor fails", harmless: true, unfolds: standbyFaultShows,
 		begin: func(s *storm) func() { return s.fails(s.standby(), opMonitor) }},
-	{key: "standby-monitor-hangs", words: "the standby's monitor hangs", costs: hungActions, unfolds: standbyFaultShows,
+	{key: "standby-monitor-hangs", words: "the standby's monitor hangs", harmless: true, costs: hungActions, unfolds: standbyFaultShows,
 		begin: func(s *storm) func() { return s.hangs(s.standby(), opMonitor) }},
-	{key: "holder-start-fails", words: "every start fails on the holder",
+	{key: "holder-start-fails", words: "every start fails on the holder", harmless: true,
 		begin: func(s *storm) func() { return s.fails(s.holder(), opStart) }},
-	{key: "holder-stop-fails", words: "every stop fails on the holder",
+	{key: "holder-stop-fails", words: "every stop fails on the holder", harmless: true,
 		begin: func(s *storm) func() { return s.fails(s.holder(), opStop) }},
 	{key: "holder-monitor-fails", words: "the holder's monitor fails", unfolds: 2 * monitorInterval,
 		begin: func(s *storm) func() { return s.fails(s.holder(), opMonitor) }},
 	{key: "holder-hangs", words: "the holder's stop and monitor hang", costs: hungActions, unfolds: 2 * monitorInterval,
 		begin: func(s *storm) func() { return s.hangs(s.holder(), opStop, opMonitor) }},
 	{key: "application-crashes", words: "the application crashes", begin: (*storm).crashApplication},
-	{key: "standby-runs-it-too", words: "somebody starts a second instance on the standby", in: withAgent,
+	{key: "standby-runs-it-too", words: "somebody starts a second instance on the standby", harmless: true, in: withAgent,
 		unfolds: standbyFaultShows + 2*monitorInterval, begin: (*storm).startByHand},
 
 	{key: "holder-disk-full", words: "the holder's state disk is full",
 		begin: func(s *storm) func() { return s.fillDisk(s.holder()) }},
 	{key: "holder-disk-hangs", words: "the holder's state disk hangs", costs: hungDiskEnds, unfolds: hungDiskEnds + 10*time.Second,
 		begin: func(s *storm) func() { return s.hangStateDisk(s.holder()) }},
-	{key: "standby-disk-hangs", words: "the standby's state disk hangs",
+	{key: "standby-disk-hangs", words: "the standby's state disk hangs", harmless: true,
 		begin: func(s *storm) func() { return s.hangStateDisk(s.standby()) }},
-	{key: "repository-silent", words: "the repository disk is silent", in: withDisk,
+	{key: "repository-silent", words: "the repository disk is silent", harmless: true, in: withDisk,
 		begin: func(s *storm) func() { return s.silenceRepository(s.names...) }},
-	{key: "holder-without-repository", words: "the holder loses its path to the repository disk", in: withDisk,
+	{key: "holder-without-repository", words: "the holder loses its path to the repository disk", harmless: true, in: withDisk,
 		begin: func(s *storm) func() { return s.silenceRepository(s.holder()) }},
-	{key: "fence-away", words: "the fence device is away", in: withFence, costs: longLease - shortLease, begin: (*storm).takeFenceAway},
+	{key: "fence-away", words: "the fence device is away", harmless: true, in: withFence, costs: longLease - shortLease, begin: (*storm).takeFenceAway},
 	{key: "fence-lies", words: "the fence device calls running nodes off", in: withFence, costs: longLease - shortLease,
 		unfolds: 3 * fenceCheck, begin: (*storm).letFenceLie},
 	{key: "holder-returns-elsewhere", words: "the holder is restarted on another host, whose old one calls it off", in: withFence,
 		costs: longLease - shortLease, begin: (*storm).returnElsewhere},
-	{key: "standby-disk-swapped", words: "the standby's name for the shared disk leads to another disk", in: withSharedDisk,
+	{key: "standby-disk-swapped", words: "the standby's name for the shared disk leads to another disk", harmless: true, in: withSharedDisk,
 		begin: func(s *storm) func() { return s.swapDisk(s.standby()) }},
-	{key: "holder-disk-swapped", words: "the holder's name for the shared disk leads to another disk", in: withSharedDisk,
+	{key: "holder-disk-swapped", words: "the holder's name for the shared disk leads to another disk", harmless: true, in: withSharedDisk,
 		begin: func(s *storm) func() { return s.swapDisk(s.holder()) }},
-	{key: "api-away", words: "the platform's API is away", in: withRoute, costs: routeGivenUp, unfolds: routeCheck + apiTimeout,
+	{key: "api-away", words: "the platform's API is away", harmless: true, in: withRoute, costs: routeGivenUp, unfolds: routeCheck + apiTimeout,
 		begin: func(s *storm) func() { return s.lasting(apiAway, s.platform.away.Store, "") }},
-	{key: "api-late", words: "the platform's API acts late, also for a caller that is gone", in: withRoute, costs: 2*apiLate + routeCheck,
+	{key: "api-late", words: "the platform's API acts late, also for a caller that is gone", harmless: true, in: withRoute, costs: 2*apiLate + routeCheck,
 		begin: func(s *storm) func() { return s.lasting(apiActsLate, s.platform.late.Store, "") }},
 
 	{key: "holder-cut", words: "the holder is cut off",
@@ -114,9 +116,9 @@ var troubles = []*trouble{
 
 	{key: "holder-off", words: "the holder stays off",
 		begin: func(s *storm) func() { return s.keepOff(s.holder()) }},
-	{key: "standby-off", words: "the standby stays off",
+	{key: "standby-off", words: "the standby stays off", harmless: true,
 		begin: func(s *storm) func() { return s.keepOff(s.standby()) }},
-	{key: "third-off", words: "the third member stays off", in: withThird,
+	{key: "third-off", words: "the third member stays off", harmless: true, in: withThird,
 		begin: func(s *storm) func() { return s.keepOff(s.third()) }},
 	{key: "room-off", words: "the holder's room stays off", in: withRooms,
 		begin: func(s *storm) func() { return s.keepOff(s.setup.roomOf(s.holder())...) }},
@@ -127,7 +129,7 @@ var troubles = []*trouble{
 		s.facts.note(votesHaveMoved, "")
 		return s.keepOff(here...)
 	}},
-	{key: "daemons-restart", words: "all daemons restart", begin: onEach((*machine).kill9)},
+	{key: "daemons-restart", words: "all daemons restart", harmless: true, begin: onEach((*machine).kill9)},
 	{key: "power-cut", words: "all lose power", begin: onEach((*machine).crash)},
 
 	{key: "holder-reverted", words: "the holder is reverted", begin: func(s *storm) func() {
@@ -156,7 +158,7 @@ var troubles = []*trouble{
 	{key: "copy-put-back", words: "the standby gets a copy with rows of its own, and again after its discard", in: withRows, begin: (*storm).putCopyBack},
 	{key: "repository-reverted", words: "the holder loses all its paths, and gets the repository disk back as an older copy", in: withDisk,
 		begin: (*storm).revertRepository},
-	{key: "clock-wrong", words: "the holder's clock is two hours ahead",
+	{key: "clock-wrong", words: "the holder's clock is two hours ahead", harmless: true,
 		begin: func(s *storm) func() { return s.setClock(s.holder(), 2*time.Hour) }},
 
 	{key: "move", words: "the operator moves the group to the standby", begin: func(s *storm) func() {
@@ -170,14 +172,38 @@ var troubles = []*trouble{
 		return s.cutOff(standby)
 	}},
 	{key: "manage-into-cut", words: "the holder is cut off just as the operator manages its groups again", in: withRooms, begin: (*storm).manageIntoCut},
-	{key: "unmanage", words: "the operator stops the holder's services, and leaves its groups unmanaged",
+	{key: "unmanage", words: "the operator stops the holder's services, and leaves its groups unmanaged", harmless: true,
 		begin: func(s *storm) func() { return s.stopServices(s.holder(), api.ManageUnmanage) }},
 	{key: "stop-node", words: "the operator stops the holder's services, and moves its groups",
 		begin: func(s *storm) func() { return s.stopServices(s.holder(), api.ManageMove) }},
-	{key: "add-address", words: "the operator gives the group another address", begin: (*storm).addAddress},
-	{key: "raise-tolerance", words: "the operator raises the tolerance to a minute", costs: raisedTolerance, begin: (*storm).raiseTolerance},
-	{key: "replace-standby", words: "the operator replaces the standby by an empty machine",
+	{key: "add-address", words: "the operator gives the group another address", harmless: true, begin: (*storm).addAddress},
+	{key: "raise-tolerance", words: "the operator raises the tolerance to a minute", harmless: true, costs: raisedTolerance, begin: (*storm).raiseTolerance},
+	{key: "replace-standby", words: "the operator replaces the standby by an empty machine", harmless: true,
 		begin: func(s *storm) func() { return s.replace(s.standby()) }},
+	{key: "unmanage-group", words: "the operator unmanages the group alone", harmless: true, begin: (*storm).unmanageGroup},
+	{key: "turn-holder", words: "the holder is patched, if it gets a turn",
+		begin: func(s *storm) func() { return s.patch(s.holder()) }},
+	{key: "turn-other", words: "the last other member is patched, if it gets a turn", harmless: true,
+		begin: func(s *storm) func() { others := s.others(s.holder()); return s.patch(others[len(others)-1]) }},
+
+	{key: "leader-restarts", words: "the leader's daemon is killed three times after an idle time", harmless: true, begin: (*storm).restartLeaders},
+	{key: "leader-cut", words: "the leader is cut off", in: withThird,
+		begin: func(s *storm) func() { return s.cutOff(s.leader()) }},
+	{key: "holder-paused", words: "the hypervisor pauses the holder", begin: (*storm).pauseHolder},
+	{key: "holder-deaf", words: "the holder can send, but hears nothing", begin: func(s *storm) func() {
+		holder := s.holder()
+		return all(s.facts.hold(deaf, holder), s.cutOff(holder))
+	}},
+	{key: "gateway-silent", words: "the gateway stops answering", harmless: true, in: withDisk, unfolds: 20 * time.Second, begin: func(s *storm) func() {
+		defer s.rewire()
+		return all(s.facts.hold(gatewaySilent, ""), s.rewire)
+	}},
+	{key: "route-stolen", words: "somebody routes the address to the standby", harmless: true, in: withRoute, costs: routeCheck, begin: func(s *storm) func() {
+		s.platform.set("g1_ip", s.standby())
+		return nil
+	}},
+	{key: "idle-standby-older", words: "the holder stays off, and the standby comes back 12 to 23 idle seconds older", in: withRows,
+		begin: (*storm).revertIdle},
 }
 
 // hiccups are over within seconds, so they matter only in the middle of something else. The longer stories have them.

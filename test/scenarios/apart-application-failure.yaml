@@ -1,5 +1,6 @@
 name: the first group fails over beside the second, which then takes the node that it left
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a child whose node has gone to its parent restarts on a free one
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, node3]
   resource_groups:
     - {name: db, nodes: [node2, node1, node3], fallback: NFB}

@@ -1,5 +1,6 @@
 name: a failing condition does not keep a group with the policy BO beside its partner
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2]
   conditions:
     - {name: proxy, processes: [haproxy]}

@@ -1,5 +1,6 @@
 name: the first group may fall back by its own policy, and the second then stays
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

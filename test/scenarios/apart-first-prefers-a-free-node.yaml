@@ -1,5 +1,6 @@
 name: the first group goes to a free node, and falls back when the second has left a better one
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, node3]
   conditions:
     - {name: proxy, processes: [haproxy], required: true}

@@ -1,5 +1,6 @@
 name: the second group stays if its move would stop the first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

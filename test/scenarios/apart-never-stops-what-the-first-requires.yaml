@@ -1,5 +1,6 @@
 name: the second group stays if its move would stop a clone that the first requires
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: cached, group: cache, required: true}

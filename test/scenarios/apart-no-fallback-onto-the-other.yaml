@@ -1,5 +1,6 @@
 name: the second group does not fall back onto the first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: an operator may put the groups together, but an older placement does not keep them so
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

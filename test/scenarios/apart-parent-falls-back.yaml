@@ -1,5 +1,6 @@
 name: a parent falls back although its child stays apart from it
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, node3]
   resource_groups:
     - {name: db, nodes: [node1, node2]}

@@ -1,5 +1,6 @@
 name: a parent and its child that stay apart settle when a condition passes again
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: proxy, processes: [haproxy]}

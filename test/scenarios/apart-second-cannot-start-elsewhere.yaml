@@ -1,5 +1,6 @@
 name: the second group tries the other node once
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: with three nodes the groups stay apart
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

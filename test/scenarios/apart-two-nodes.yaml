@@ -1,5 +1,6 @@
 name: the first group starts beside the second, which moves away after the repair
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node tried in vain is left out for the rest of the chain
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

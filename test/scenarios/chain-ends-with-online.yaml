@@ -1,5 +1,6 @@
 name: "the chain ends with ONLINE: the next failover may try the node again"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failover that nobody can take ends in ERROR on the last node tried
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: when nobody can take it the last node tried shows ERROR, those before OFFLINE
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

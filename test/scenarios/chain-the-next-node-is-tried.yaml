@@ -1,5 +1,6 @@
 name: a failed acquisition goes on to the next node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

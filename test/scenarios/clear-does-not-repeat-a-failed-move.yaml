@@ -1,5 +1,6 @@
 name: clear does not stop a running group to repeat a move that has failed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group leaves a failing node once its failure on the other is old
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: proxy, processes: [haproxy]}

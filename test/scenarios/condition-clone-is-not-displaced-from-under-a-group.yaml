@@ -1,5 +1,6 @@
 name: a group does not displace the parent of a clone that it requires
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: cached, group: cache, required: true}

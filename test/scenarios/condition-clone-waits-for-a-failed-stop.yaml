@@ -1,5 +1,6 @@
 name: a clone keeps running under a group that requires it and could not be stopped
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: cached, group: cache, required: true}

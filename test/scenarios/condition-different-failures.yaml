@@ -1,5 +1,6 @@
 name: nothing moves between nodes that fail different conditions
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   conditions:

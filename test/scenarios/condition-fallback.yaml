@@ -1,5 +1,6 @@
 name: a group falls back when its home node passes again, and never before
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   conditions:

@@ -1,5 +1,6 @@
 name: a group with OHN starts on another node if its home node is up and fails
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   conditions:

@@ -1,5 +1,6 @@
 name: with BO a required condition stops the group and starts it again in place
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   conditions:

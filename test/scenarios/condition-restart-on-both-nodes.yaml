@@ -1,5 +1,6 @@
 name: a restart on both nodes does not move the address just because the standby is the first to pass again
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   conditions:
     - {name: proxy, processes: [haproxy]}

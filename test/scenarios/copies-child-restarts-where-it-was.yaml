@@ -1,5 +1,6 @@
 name: a replicated child that stops for its parent starts again on its node
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, node3]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

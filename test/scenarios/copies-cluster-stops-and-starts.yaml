@@ -1,5 +1,6 @@
 name: standbys stop last, and the last primary starts again
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

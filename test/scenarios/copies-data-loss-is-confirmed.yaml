@@ -1,5 +1,6 @@
 name: after confirmed data loss the old primary is kept until its copy is discarded
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

@@ -1,6 +1,7 @@
 name: a node whose standby has failed is skipped
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, node3]
   application_controllers:
     - {name: pg, agent: "ocf:heartbeat:pgsql", promotable: true, params: {rep_mode: sync}}

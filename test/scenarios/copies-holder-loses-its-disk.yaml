@@ -1,5 +1,6 @@
 name: a holder whose own copy is stale moves
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a same-node set does not go where its data cannot follow
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

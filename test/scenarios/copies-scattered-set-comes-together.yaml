@@ -1,5 +1,6 @@
 name: a same-node set whose data is on different nodes starts one member, which catches up and joins the other
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}, {name: logs, disk: /dev/vg0/logs, port: 7789}]
   resource_groups:

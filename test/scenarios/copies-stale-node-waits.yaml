@@ -1,6 +1,7 @@
 name: a stale node waits until the newest data is back
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

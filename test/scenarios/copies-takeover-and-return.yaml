@@ -1,5 +1,6 @@
 name: a current standby takes over, and the former primary can take it back
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the copies of an unmanaged group are stale until it is managed again
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   mirrored_disks: [{name: shop, disk: /dev/vg0/shop}]
   resource_groups:

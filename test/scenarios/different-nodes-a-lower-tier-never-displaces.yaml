@@ -1,5 +1,6 @@
 name: a lower tier never displaces a higher one
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a suspended group is not displaced
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

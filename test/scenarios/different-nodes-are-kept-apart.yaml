@@ -1,5 +1,6 @@
 name: members of a different-nodes set run on different nodes
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a displaced group may displace a lower one
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a displaced group does not return while the parent of the higher one restarts
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   resource_groups:
     - {name: db, nodes: [node1]}

@@ -1,5 +1,6 @@
 name: what a displaced group weighs is free for the one that displaces it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

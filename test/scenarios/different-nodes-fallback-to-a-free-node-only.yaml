@@ -1,6 +1,7 @@
 # When node1 is back the waiting q_rg and the fallback of p_rg both want it: p_rg is the more important, and q_rg takes what it leaves.
 name: a fallback goes to a free node, and displaces nobody
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group first takes a node where it displaces nobody
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group that the operator took offline keeps no node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a parent and its more important child swap nodes once
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   resource_groups:
     - {name: db, nodes: [node2, node1], startup: OFAN}

@@ -1,5 +1,6 @@
 name: the same tier never displaces
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a displaced group goes to another node of its list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

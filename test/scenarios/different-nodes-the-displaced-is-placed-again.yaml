@@ -1,5 +1,6 @@
 name: a displaced group is placed again as soon as a node is free
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a higher tier displaces a lower one when no other node is left
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the move of a lower onto a higher is refused
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

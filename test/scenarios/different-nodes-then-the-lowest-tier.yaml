@@ -1,5 +1,6 @@
 name: else the one where it displaces the lowest tier
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 # a_rg wants the node of c_rg, c_rg that of b_rg, and b_rg that of a_rg. They all go at the timer.
 name: three groups that may not share a node change places in a ring
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: of three groups on two nodes the lowest waits
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # Each group is at home where the other one is. A fallback displaces nobody, so neither could go alone: they change places at the timer.
 name: two groups that may not share a node change places at one fallback time
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the join of a node outside the list does not end ERROR
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

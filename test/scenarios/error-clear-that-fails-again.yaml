@@ -1,5 +1,6 @@
 name: a clear that does not help ends in ERROR again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: ERROR ends with online on a node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

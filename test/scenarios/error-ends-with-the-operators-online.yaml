@@ -1,5 +1,6 @@
 name: ERROR ends with the operator bringing it online
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

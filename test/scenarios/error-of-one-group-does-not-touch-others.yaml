@@ -1,5 +1,6 @@
 name: ERROR of one group leaves the others alone
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

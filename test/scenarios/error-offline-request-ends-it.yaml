@@ -1,5 +1,6 @@
 name: the operator may bring a group in ERROR offline
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: an operator whose online fails again sees ERROR again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

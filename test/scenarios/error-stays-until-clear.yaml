@@ -1,5 +1,6 @@
 name: ERROR stays between the tries for as long as all nodes fail, and clear tries at once
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: no node outside the list takes a group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: each group of the dead node goes by its own list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

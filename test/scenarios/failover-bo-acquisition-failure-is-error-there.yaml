@@ -1,5 +1,6 @@
 name: "BO: a failed acquisition is ERROR on that node only"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "BO: an application failure is ERROR on that node only"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

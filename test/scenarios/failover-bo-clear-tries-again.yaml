@@ -1,5 +1,6 @@
 name: "BO: clear lets the planner try again"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

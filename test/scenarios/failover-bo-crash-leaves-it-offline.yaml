@@ -1,5 +1,6 @@
 name: "BO: when the node dies no other takes over"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "BO: a lost network does not move it"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: "BO: services stopped with move take the group to another node, as the operator asked"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "BO: the operator may move it all the same"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 name: a cascade ends on the last node
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

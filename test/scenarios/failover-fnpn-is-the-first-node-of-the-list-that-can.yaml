@@ -1,5 +1,6 @@
 name: the next node is the first of the list that can take it, not the one after the failed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

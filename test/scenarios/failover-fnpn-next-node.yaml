@@ -1,5 +1,6 @@
 name: FNPN goes to the next node of the list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 name: FNPN skips nodes that are down
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

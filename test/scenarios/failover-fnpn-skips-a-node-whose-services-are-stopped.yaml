@@ -1,5 +1,6 @@
 name: FNPN skips nodes whose services are stopped
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

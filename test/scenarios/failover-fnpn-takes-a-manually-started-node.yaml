@@ -1,5 +1,6 @@
 name: a failover uses nodes with manual acquisition alike
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node whose measure is not known comes after those that are known
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

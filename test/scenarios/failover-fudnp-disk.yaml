@@ -1,5 +1,6 @@
 name: FUDNP disk takes the node with the least busy disk
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

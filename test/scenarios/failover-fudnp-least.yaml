@@ -1,5 +1,6 @@
 name: FUDNP least takes the lowest answer that is not zero
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a measure may name some values only and keeps the others
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: when the best node cannot acquire the second best is tried
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

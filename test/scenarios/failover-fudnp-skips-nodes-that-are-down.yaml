@@ -1,5 +1,6 @@
 name: FUDNP chooses among the nodes that can take the group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "FUDNP is for failovers: at start the startup policy decides"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

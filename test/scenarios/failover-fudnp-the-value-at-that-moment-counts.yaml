@@ -1,5 +1,6 @@
 name: FUDNP looks at the measures of that moment
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "FUDNP with FBHPN: a node of higher priority that joins later counts"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a child that dynamic node priority had placed stays there when its parent moves
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

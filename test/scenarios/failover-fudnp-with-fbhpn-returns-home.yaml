@@ -1,5 +1,6 @@
 name: "FUDNP with FBHPN: the group returns when its home joins"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

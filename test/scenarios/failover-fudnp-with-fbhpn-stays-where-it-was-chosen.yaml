@@ -1,5 +1,6 @@
 name: "FUDNP with FBHPN: nodes that were up already are no reason to fall back"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "FUDNP with FBHPN: unset-priority falls back at once"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

@@ -1,5 +1,6 @@
 name: without any measure FUDNP goes by the order of the list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3, node4]
   resource_groups:

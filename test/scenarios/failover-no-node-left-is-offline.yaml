@@ -1,6 +1,7 @@
 name: with no node up the group is OFFLINE, not in ERROR
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: groups on other nodes stay where they are
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

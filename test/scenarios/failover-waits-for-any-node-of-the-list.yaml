@@ -1,5 +1,6 @@
 name: a failed over group starts on the first node of its list that comes
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

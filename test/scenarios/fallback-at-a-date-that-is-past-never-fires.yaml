@@ -1,5 +1,6 @@
 name: a timer for a date in the past never fires
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a better node that joins after the timer waits for the next firing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

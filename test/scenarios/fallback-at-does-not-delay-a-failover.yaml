@@ -1,5 +1,6 @@
 name: a timer delays fallbacks, not failovers
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 name: the timer takes the group to the best node that is up then
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a monthly timer
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a timer that fires while the group is at home moves nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # The first firing after 1 February 2026 is 31 March, 58 days later.
 name: a monthly timer on the 31st fires in months that have one
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the timer does not move a group that the operator has placed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

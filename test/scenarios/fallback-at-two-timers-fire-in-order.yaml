@@ -1,5 +1,6 @@
 name: several timers fire in their order
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

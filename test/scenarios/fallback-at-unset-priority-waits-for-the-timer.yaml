@@ -1,5 +1,6 @@
 name: unset-priority under a timer waits for the timer
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

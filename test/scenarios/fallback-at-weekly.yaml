@@ -1,5 +1,6 @@
 name: a weekly timer lets the group fall back on Sunday at two
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

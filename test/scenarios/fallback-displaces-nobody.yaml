@@ -1,6 +1,7 @@
 # When node1 is back both have a node of their own.
 name: a fallback does not displace a group of a lower tier
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

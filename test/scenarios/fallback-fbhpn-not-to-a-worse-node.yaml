@@ -1,5 +1,6 @@
 name: FBHPN does not move to a node of lower priority
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: FBHPN returns as soon as a node of higher priority joins
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

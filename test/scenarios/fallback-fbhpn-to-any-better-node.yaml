@@ -1,6 +1,7 @@
 name: FBHPN goes to a better node even if it is not the home
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

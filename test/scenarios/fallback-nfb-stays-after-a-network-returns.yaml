@@ -1,5 +1,6 @@
 name: NFB stays when the network returns
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: NFB stays where it is when its home comes back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

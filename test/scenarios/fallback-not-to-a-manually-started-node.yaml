@@ -1,5 +1,6 @@
 name: a manual start does not bring a group back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

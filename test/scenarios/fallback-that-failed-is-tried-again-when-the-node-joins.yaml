@@ -1,5 +1,6 @@
 name: a node where the fallback failed is a target again after it has joined anew
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a fallback that cannot acquire goes back, and is not tried again and again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

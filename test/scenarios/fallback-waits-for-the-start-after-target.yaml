@@ -1,5 +1,6 @@
 name: a group does not fall back while it could not start again
 cluster:
+  settings: {dialect: powerha}
   nodes: [node1, node2, {name: w, witness: true}]
   resource_groups:
     - {name: db, nodes: [node1, node2], fallback: NFB}

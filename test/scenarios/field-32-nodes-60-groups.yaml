@@ -1,6 +1,7 @@
 name: a field of 32 nodes and 60 groups through a rolling restart, a cascade and back
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: field
   nodes:
     - {name: db01, capacity: 100}

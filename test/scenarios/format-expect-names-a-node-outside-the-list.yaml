@@ -1,6 +1,7 @@
 # A node of the cluster that is none of the group's may be named: the group is OFFLINE there, and the output does not list it.
 name: what is expected may name every node of the cluster
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a manual start acquires nothing on that node account
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a manual start of all nodes acquires nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node marked within the failure window is not taken in a failover
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failed acquisition does not wipe out the mark of a failed application
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node with a mark older than the failure window is taken when no unmarked one can be
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: an application failure moves the group on
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

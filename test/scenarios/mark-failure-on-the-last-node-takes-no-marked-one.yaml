@@ -1,5 +1,6 @@
 name: after a failure a node marked just before is not taken
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the application fails on one node after the other
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failure where the group does not run changes nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

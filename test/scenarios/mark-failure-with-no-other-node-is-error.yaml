@@ -1,5 +1,6 @@
 name: an application failure that nobody can take is ERROR on the node where it failed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

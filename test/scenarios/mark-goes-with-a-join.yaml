@@ -1,5 +1,6 @@
 name: a mark goes with a join of the node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

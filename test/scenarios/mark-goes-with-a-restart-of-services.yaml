@@ -1,5 +1,6 @@
 name: a mark goes when services are stopped and started again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a mark goes with clear, and the group falls back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

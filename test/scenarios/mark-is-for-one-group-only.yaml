@@ -1,5 +1,6 @@
 name: a mark is for one group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group that waits for want of unmarked nodes is taken when the mark is older than the window
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

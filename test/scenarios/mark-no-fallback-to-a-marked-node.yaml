@@ -1,5 +1,6 @@
 name: a marked node is never a target of fallback
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

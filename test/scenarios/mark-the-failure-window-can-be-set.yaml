@@ -7,6 +7,7 @@ cluster:
       nodes: [node1, node2]
       fallback: NFB
   settings:
+    dialect: powerha
     failure_window: 10m
 steps:
   - do: online cluster

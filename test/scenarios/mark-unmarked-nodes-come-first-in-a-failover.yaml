@@ -1,5 +1,6 @@
 name: in a failover unmarked nodes come first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

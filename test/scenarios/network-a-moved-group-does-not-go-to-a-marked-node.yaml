@@ -1,5 +1,6 @@
 name: a lost network does not send a group where its application failed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

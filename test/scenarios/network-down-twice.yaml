@@ -1,5 +1,6 @@
 name: a network that goes down twice is down
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

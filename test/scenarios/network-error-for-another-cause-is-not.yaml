@@ -1,5 +1,6 @@
 name: a group in ERROR for another cause is not tried again by a network
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: a group in ERROR for lack of a network is tried again when it returns
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

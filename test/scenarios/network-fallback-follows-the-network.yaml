@@ -1,5 +1,6 @@
 name: a returned network counts for fallback like a join
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

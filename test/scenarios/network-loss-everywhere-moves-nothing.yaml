@@ -1,5 +1,6 @@
 name: a network that is lost everywhere moves nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

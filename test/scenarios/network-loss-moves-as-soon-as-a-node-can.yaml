@@ -1,5 +1,6 @@
 name: a group that stayed moves when another node can take it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: a lost network moves the group that has an address on it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: the loss of another network does not matter
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1, net2]

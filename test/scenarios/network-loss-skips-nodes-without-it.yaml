@@ -1,5 +1,6 @@
 name: a failover skips nodes that have lost the network
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

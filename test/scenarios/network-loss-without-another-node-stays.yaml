@@ -1,5 +1,6 @@
 name: a lost network moves a group only if another node can take it now
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: a group that is OFFLINE for lack of a network starts when it returns
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

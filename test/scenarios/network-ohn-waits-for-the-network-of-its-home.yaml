@@ -1,5 +1,6 @@
 name: OHN waits for its home node to have the network
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

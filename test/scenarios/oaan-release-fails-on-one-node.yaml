@@ -1,5 +1,6 @@
 name: a failed release of an OAAN group is ERROR there only
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

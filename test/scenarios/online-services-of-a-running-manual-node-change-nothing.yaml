@@ -1,5 +1,6 @@
 name: services that run already are left as they were started
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: another move replaces the first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

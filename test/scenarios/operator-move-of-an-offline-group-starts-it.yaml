@@ -1,5 +1,6 @@
 name: a move of a group that is offline starts it there
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a move to where it is makes that node the first priority
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a move to where it is succeeds and plans nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: under FBHPN a moved group does not return home meanwhile
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

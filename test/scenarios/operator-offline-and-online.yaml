@@ -1,5 +1,6 @@
 name: the operator takes a group offline and brings it back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

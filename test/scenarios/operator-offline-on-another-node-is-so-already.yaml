@@ -1,5 +1,6 @@
 name: offline on a node where it does not run is so already
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

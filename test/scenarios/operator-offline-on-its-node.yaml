@@ -1,5 +1,6 @@
 name: offline on the node where it runs
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group that the operator took offline stays so when nodes come and go
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

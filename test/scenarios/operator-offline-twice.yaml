@@ -1,5 +1,6 @@
 name: offline of a group that is offline succeeds
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: online on a node makes it the first priority
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: online without a node takes the first node of the list that can take it, home or not
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: online of a group that is online succeeds and plans nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a move whose acquisition fails goes on to the next node, and is not tried again and again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the placement ends when that node dies
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the placement ends when services of that node stop
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the placement ends when the cluster stops
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 # The placement stands until the node leaves; the loss of a network is no leaving.
 name: the placed node comes first when it can take the group again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: unset-priority under FBHPN falls back at once
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: unset-priority without a placement is nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -10,6 +10,7 @@ cluster:
   dependencies:
     - {parent: db_rg, child: app_rg}
   settings:
+    dialect: powerha
     acquisition_order: [app_rg, db_rg]
     release_order: [db_rg, app_rg, web_rg]
 steps:

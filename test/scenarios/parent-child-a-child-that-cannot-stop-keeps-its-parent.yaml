@@ -1,6 +1,7 @@
 # a_rg is wanted back on node1. b_rg cannot stop, so it may still use a_rg. Its sister c_rg must not stay down for that.
 name: a child that cannot stop holds back the fallback and the move of its parent, but not its recovery
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

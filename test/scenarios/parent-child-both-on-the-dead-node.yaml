@@ -1,5 +1,6 @@
 name: parent and child on one node fall over in order
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a child that is restarted for its parent comes back where it was
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a concurrent parent serves its children while one instance runs
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the failover of a child leaves its parent alone
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: when the parent falls over the child is brought down and started after it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

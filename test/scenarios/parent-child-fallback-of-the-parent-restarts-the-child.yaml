@@ -1,5 +1,6 @@
 name: a fallback of the parent stops and starts the child
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the operator cannot bring a child online without its parent
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a parent without an online child can be moved
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

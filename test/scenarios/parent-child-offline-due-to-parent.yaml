@@ -1,5 +1,6 @@
 name: a child without its parent is OFFLINE due to its parent
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: offline or move of a parent with an online child is refused
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the child follows a parent that had to try two nodes
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a child goes down when its parent ends in ERROR, and comes back with clear
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

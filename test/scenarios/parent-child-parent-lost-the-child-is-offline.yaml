@@ -1,5 +1,6 @@
 name: when the parent cannot run the child is brought down
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: children of a group on a silent node run on, and none is started
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

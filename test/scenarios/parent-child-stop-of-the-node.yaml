@@ -1,5 +1,6 @@
 name: "services stop: the child is released before the parent"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

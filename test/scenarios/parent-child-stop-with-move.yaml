@@ -1,5 +1,6 @@
 name: "services stop with move: child down, parent moves, child starts"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

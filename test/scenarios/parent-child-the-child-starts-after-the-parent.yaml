@@ -1,5 +1,6 @@
 name: the child starts after its parent, wherever that is
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

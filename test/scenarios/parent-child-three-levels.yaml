@@ -1,5 +1,6 @@
 name: three levels start in order and fall over in order
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: without its parent the child waits
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: equal priorities go by the order of the definition
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

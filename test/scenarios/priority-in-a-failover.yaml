@@ -1,5 +1,6 @@
 name: when not all fit the higher priority is taken over
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

@@ -1,5 +1,6 @@
 name: what an important group needs is as important
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

@@ -1,5 +1,6 @@
 name: when not all can be placed the higher priority goes first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

@@ -3,8 +3,8 @@ cluster:
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:
-    - {name: db_rg, nodes: [node1, node2], fallback: NFB}
-    - {name: app_rg, nodes: [node1, node3]}
+    - {name: db_rg, nodes: [node1, node2]}
+    - {name: app_rg, nodes: [node1, node3], fallback: FBHPN}
   dependencies:
     - {parent: db_rg, child: app_rg}
 steps:

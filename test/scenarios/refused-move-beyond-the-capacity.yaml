@@ -1,5 +1,6 @@
 name: a node without room is refused
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, {name: node2, capacity: 8}]
   resource_groups:

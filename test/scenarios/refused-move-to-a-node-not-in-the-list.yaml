@@ -1,5 +1,6 @@
 name: a node that is not in the list is refused
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node without the network is refused
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

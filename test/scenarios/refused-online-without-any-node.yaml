@@ -1,5 +1,6 @@
 name: online is refused when no node can take it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: services of a dead node cannot be started before it has booted
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

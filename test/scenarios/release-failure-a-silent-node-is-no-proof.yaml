@@ -1,5 +1,6 @@
 name: a silent node with a failed release proves nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: clear tries the release again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

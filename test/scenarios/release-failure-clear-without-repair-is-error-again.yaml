@@ -1,5 +1,6 @@
 name: clear without repair is ERROR again, and nothing starts elsewhere
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

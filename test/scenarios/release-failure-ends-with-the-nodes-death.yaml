@@ -1,5 +1,6 @@
 name: the proven death of the node frees a group whose release had failed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failed release is ERROR, and nothing starts elsewhere
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

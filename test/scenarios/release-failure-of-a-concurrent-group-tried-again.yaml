@@ -1,5 +1,6 @@
 name: clear tries the failed release of one instance of a concurrent group again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

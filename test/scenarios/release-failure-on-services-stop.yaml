@@ -1,5 +1,6 @@
 name: services of a node with a failed release do not stop
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

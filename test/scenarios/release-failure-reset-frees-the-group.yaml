@@ -1,5 +1,6 @@
 name: "on_release_failure reset: the node is reset, and the group goes on"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # The reset ends nothing of the placement on node2; b_rg and c_rg fall back when node1 joins again.
 name: "reset: the other groups of the node are moved away in order"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 # The instance of con_rg on node1 is released before the node gives up its lease; a suspended group is left to the reset.
 name: "reset: concurrent instances leave first too"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "reset: an offline request whose release fails resets the node too"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "reset: the node joins again by join"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # What the release was for is over: the operator wants the group online, or elsewhere, as soon as the release succeeds.
 name: "online and move after a failed release: released once more, and started"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

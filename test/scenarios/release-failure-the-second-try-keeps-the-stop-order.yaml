@@ -1,6 +1,7 @@
 # b_rg is stopped before each try, and comes back.
 name: a failed release that is tried again keeps the order of stops
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

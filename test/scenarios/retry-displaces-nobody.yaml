@@ -1,5 +1,6 @@
 name: a group that is tried again displaces no group of a lower tier
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the set of a group that is tried again is not moved from node to node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the pauses between the tries grow to five minutes
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1]
   resource_groups:

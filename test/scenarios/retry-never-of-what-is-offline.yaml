@@ -1,5 +1,6 @@
 name: what the operator has taken offline is not tried again
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "BO: a failed acquisition is tried again on the home node alone, a failed application is not"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: an application that has failed on all nodes is tried again, first where it failed longest ago
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group that no node could take is tried again by itself, so it serves soon after its disk has come
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

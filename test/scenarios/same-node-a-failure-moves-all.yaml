@@ -1,5 +1,6 @@
 name: an application failure of one moves all
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a lost network of one moves all
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   networks: [net1]

@@ -1,6 +1,7 @@
 # Once this went round in circles: the set left for node2, where b_rg cannot run, came back, and left again.
 name: "same node: nothing moves to where a member that waits could not start"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

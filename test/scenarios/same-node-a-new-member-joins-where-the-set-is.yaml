@@ -1,5 +1,6 @@
 name: a member that starts later goes where the set is
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 # b_rg alone could run on node1; its set could not, because a_rg needs net1, and a_rg comes first in the set.
 name: "same node: what a member that waits lacks is a reason to refuse; what it failed at is forgotten with the move"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: the set falls back together
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

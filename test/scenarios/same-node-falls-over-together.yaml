@@ -1,5 +1,6 @@
 name: the set falls over together
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a move is refused to a node that is not common
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

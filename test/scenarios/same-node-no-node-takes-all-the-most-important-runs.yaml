@@ -1,5 +1,6 @@
 name: if no node takes all, the most important runs and the failing one is in ERROR
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: one of the set may be offline
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: if one cannot be acquired the set goes on to the next common node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: candidates are the nodes common to all lists
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a member whose release failed pins the set
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: on a silent node the whole set is UNKNOWN
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the groups of a same-node set start on one node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the set ends where the most important can run
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

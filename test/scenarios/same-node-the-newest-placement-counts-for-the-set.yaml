@@ -1,5 +1,6 @@
 name: the newest move of a same-node set replaces older placements of its other groups
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: three groups of one set
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a same-node set of parent and child keeps both rules
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

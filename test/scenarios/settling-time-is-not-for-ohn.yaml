@@ -7,6 +7,7 @@ cluster:
       nodes: [node1, node2, node3]
       startup: OHN
   settings:
+    dialect: powerha
     settling_time: 30s
 steps:
   - do: online node1

@@ -1,6 +1,7 @@
 name: two silent nodes are proven one after the other
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

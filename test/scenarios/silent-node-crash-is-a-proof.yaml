@@ -1,5 +1,6 @@
 name: the crash of a silent node is proven at once
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a group on a silent node is UNKNOWN, and nothing of it starts elsewhere
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

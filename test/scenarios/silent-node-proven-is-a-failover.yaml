@@ -1,5 +1,6 @@
 name: when the death is proven the group fails over
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,6 +1,7 @@
 name: a silent node takes nothing over
 assume_majority: true
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

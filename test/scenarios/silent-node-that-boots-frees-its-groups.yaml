@@ -1,5 +1,6 @@
 name: a silent node that boots frees its groups, and joins
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

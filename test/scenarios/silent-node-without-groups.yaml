@@ -1,5 +1,6 @@
 name: a silent node without groups changes nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

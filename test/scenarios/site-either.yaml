@@ -1,5 +1,6 @@
 name: a group that runs in either site falls back only inside one
 cluster:
+  settings: {dialect: powerha}
   name: rooms
   sites: [{name: a}, {name: b}, {name: c}]
   nodes: [{name: a1, site: a}, {name: a2, site: a}, {name: b1, site: b}, {name: b2, site: b}, {name: w, site: c, witness: true}]

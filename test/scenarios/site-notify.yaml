@@ -6,7 +6,7 @@ cluster:
   resource_groups:
     - {name: db, nodes: [a1, a2, b1, b2], fallback: NFB}
     - {name: web, nodes: [a1, a2, b1, b2], fallback: NFB, site_failure: fallover}
-  settings: {site_failure: notify}
+  settings: {dialect: powerha, site_failure: notify}
 steps:
   - do: online cluster
     expect:

@@ -1,5 +1,6 @@
 name: when its placement ends, a group goes home at once, but one that waits for an operator stays in its site
 cluster:
+  settings: {dialect: powerha}
   name: rooms
   sites: [{name: a}, {name: b}]
   nodes: [{name: a1, site: a}, {name: a2, site: a}, {name: b1, site: b}, {name: b2, site: b}]

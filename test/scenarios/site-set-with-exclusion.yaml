@@ -1,5 +1,6 @@
 name: a parent does not chase a child that cannot share its site
 cluster:
+  settings: {dialect: powerha}
   name: rooms
   sites: [{name: a}, {name: b}]
   nodes: [{name: a1, site: a}, {name: b1, site: b}]

@@ -1,5 +1,6 @@
 name: a room that has the third vote takes the majority with it
 cluster:
+  settings: {dialect: powerha}
   name: rooms
   sites: [{name: a}, {name: b}, {name: c}]
   nodes: [{name: a1, site: a}, {name: b1, site: b}, {name: w, site: a, witness: true}]

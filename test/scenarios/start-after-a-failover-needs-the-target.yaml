@@ -1,5 +1,6 @@
 name: a failover of the source needs the target, too
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a later failure of the target does not stop the source
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # A start is a start: moved, the source could not start again.
 name: "start-after: the move of a running source while its target is offline is refused"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a source is not started while its target is UNKNOWN
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

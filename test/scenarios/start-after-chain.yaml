@@ -1,5 +1,6 @@
 name: start-after chains are kept in order
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1]
   resource_groups:

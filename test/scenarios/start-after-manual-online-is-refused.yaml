@@ -1,5 +1,6 @@
 name: the operator cannot start the source without its target
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

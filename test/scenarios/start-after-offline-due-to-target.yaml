@@ -1,5 +1,6 @@
 name: a source that waits is OFFLINE due to its target
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

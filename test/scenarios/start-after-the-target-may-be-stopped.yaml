@@ -1,5 +1,6 @@
 name: the target may be taken offline while the source runs
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

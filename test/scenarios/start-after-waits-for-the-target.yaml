@@ -1,5 +1,6 @@
 name: the source starts when its target is online
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

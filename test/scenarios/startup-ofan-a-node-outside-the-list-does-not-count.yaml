@@ -1,5 +1,6 @@
 name: OFAN is not started by a node outside its list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: OFAN with all nodes at once takes the first of its list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

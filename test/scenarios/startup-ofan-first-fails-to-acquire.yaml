@@ -1,5 +1,6 @@
 name: OFAN goes on to the next node when the first cannot acquire
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "after a loss of all nodes the startup policy applies again: OHN waits for its home"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

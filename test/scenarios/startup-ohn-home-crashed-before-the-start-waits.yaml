@@ -1,5 +1,6 @@
 name: "OHN: a home node that died before its services started is waited for"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

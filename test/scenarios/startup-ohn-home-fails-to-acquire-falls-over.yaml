@@ -1,5 +1,6 @@
 name: OHN whose home fails to acquire falls over by its failover policy
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: OHN with one node
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: OHN starts on the home node only
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

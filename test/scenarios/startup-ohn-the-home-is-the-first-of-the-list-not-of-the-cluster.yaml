@@ -1,5 +1,6 @@
 name: the home node is the first of the group list
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: OHN whose home is down waits for it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

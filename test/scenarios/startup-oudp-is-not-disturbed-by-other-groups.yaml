@@ -1,5 +1,6 @@
 name: groups of other startup policies do not keep an OUDP group away
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

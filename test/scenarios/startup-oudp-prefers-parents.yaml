@@ -1,5 +1,6 @@
 name: OUDP prefers a group on which others depend
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: OUDP prefers a group after which others start
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,6 +1,7 @@
 # a_rg would fall back to node2, but could leave node3 only after c_rg. It stays; so b_rg must not wait for node3.
 name: "stop-after: a fallback that is called off makes no room for another group"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

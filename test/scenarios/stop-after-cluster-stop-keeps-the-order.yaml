@@ -1,5 +1,6 @@
 name: a cluster stop stops the other first
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a fallback does not happen at the price of stopping the other group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

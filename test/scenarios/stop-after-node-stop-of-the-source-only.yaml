@@ -1,5 +1,6 @@
 name: when the source must stop the other is stopped first, and comes back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a node stop with move moves both in order
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the source cannot be stopped while the other runs
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

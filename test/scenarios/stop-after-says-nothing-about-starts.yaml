@@ -1,5 +1,6 @@
 name: stop-after orders no starts
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

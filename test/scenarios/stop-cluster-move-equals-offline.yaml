@@ -1,5 +1,6 @@
 name: a cluster stop with move is a cluster stop
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: the crash of a node whose services are stopped moves nothing
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a stop of one node leaves groups elsewhere alone
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

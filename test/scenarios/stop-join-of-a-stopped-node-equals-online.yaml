@@ -1,5 +1,6 @@
 name: join of a node stopped in order equals online
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

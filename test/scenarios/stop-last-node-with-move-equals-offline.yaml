@@ -1,5 +1,6 @@
 name: a move from the last node leaves the group offline
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

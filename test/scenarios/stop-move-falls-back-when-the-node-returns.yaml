@@ -1,5 +1,6 @@
 name: after a rolling stop the group returns under FBHPN
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: services stopped with move take the groups to other nodes
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

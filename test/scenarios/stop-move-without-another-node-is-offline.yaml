@@ -1,5 +1,6 @@
 name: move without another node leaves the group offline
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

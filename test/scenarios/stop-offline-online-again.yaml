@@ -1,5 +1,6 @@
 name: a node whose services start again takes its groups back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: services stopped without move release the groups and leave them offline
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: after a cluster stop the startup policy applies to groups that were offline by request
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

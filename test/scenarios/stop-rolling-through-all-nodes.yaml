@@ -1,5 +1,6 @@
 name: a rolling restart takes the group round
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failure of a suspended application moves nothing until resume
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: "clear forgets the failure of a suspended application: at resume it stays"
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

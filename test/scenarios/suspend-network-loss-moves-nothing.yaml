@@ -1,5 +1,6 @@
 name: a lost network does not move a suspended group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   networks: [net1]

@@ -1,5 +1,6 @@
 name: a group suspended while offline does not start
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

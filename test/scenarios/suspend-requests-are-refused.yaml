@@ -1,5 +1,6 @@
 name: anything but resume and clear is refused on a suspended group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

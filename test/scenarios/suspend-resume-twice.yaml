@@ -1,5 +1,6 @@
 name: resume of a group that is not suspended succeeds
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

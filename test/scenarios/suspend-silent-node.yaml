@@ -1,5 +1,6 @@
 name: a suspended group on a silent node is UNKNOWN too
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a timer that fires during suspend has passed
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

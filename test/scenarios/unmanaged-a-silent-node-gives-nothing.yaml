@@ -1,5 +1,6 @@
 name: an unmanaged group on a silent node stays where it is
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

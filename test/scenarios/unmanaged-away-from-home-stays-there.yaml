@@ -1,5 +1,6 @@
 name: a group left unmanaged away from its home is taken back where it runs, and falls back then
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

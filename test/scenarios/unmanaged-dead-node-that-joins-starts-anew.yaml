@@ -1,5 +1,6 @@
 name: a dead node with an unmanaged group that joins starts it by the startup policy
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: an unmanaged group is not taken over, not even when its node dies, until the operator says so
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

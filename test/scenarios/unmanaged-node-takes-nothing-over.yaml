@@ -1,5 +1,6 @@
 name: an unmanaged node takes nothing over
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

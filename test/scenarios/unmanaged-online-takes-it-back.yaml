@@ -1,5 +1,6 @@
 name: a start of services takes an unmanaged group back without moving it
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: groups of managed nodes fail over as usual
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: anything but clear is refused on an unmanaged group
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

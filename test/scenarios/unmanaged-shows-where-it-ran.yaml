@@ -1,5 +1,6 @@
 name: UNMANAGED shows on the node where the group ran, OFFLINE elsewhere
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a whole cluster is left unmanaged and taken back
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2, node3]
   resource_groups:

@@ -1,5 +1,6 @@
 name: a failover takes the next node with room
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}, node3]
   resource_groups:

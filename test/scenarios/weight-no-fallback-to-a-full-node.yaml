@@ -1,5 +1,6 @@
 name: no fallback to a node without room
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

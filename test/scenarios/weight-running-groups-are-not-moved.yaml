@@ -1,5 +1,6 @@
 name: running groups are not moved for the sake of weight
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

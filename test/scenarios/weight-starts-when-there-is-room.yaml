@@ -1,5 +1,6 @@
 name: a group that found no room starts when there is some
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [{name: node1, capacity: 10}, {name: node2, capacity: 10}]
   resource_groups:

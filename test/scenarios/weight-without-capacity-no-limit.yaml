@@ -1,5 +1,6 @@
 name: no capacity is no limit
 cluster:
+  settings: {dialect: powerha}
   name: demo
   nodes: [node1, node2]
   resource_groups:

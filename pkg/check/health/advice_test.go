@@ -46,7 +46,7 @@ func TestAdviceFollowsWhatIsPossible(t *testing.T) {
 		}, "no restart has brought it back", explainApp},
 		{func(st *api.Status) {
 			st.Concerns = []api.Problem{ProblemOf(problem.ServiceUnreachable.About("app_rg").On("node2"))}
-		}, "Warning: node2 no longer reaches", "clmgr clear resource_group app_rg"},
+		}, "Problem: node2 no longer reaches", "clmgr clear resource_group app_rg"},
 	} {
 		st := well()
 		c.happens(st)

@@ -64,7 +64,7 @@ var scenarios = []scenario{
 	}, api.SeverityUnknown, "no_quorum", "all networks are down on node1", "clmgr confirm quorum_lost DEAD=node2,node3"},
 	{"no network under a group", func(st *api.Status) {
 		st.Nodes[0].Networks[0].State, st.Groups[0].Resources[0].Network, st.Nodes[1].State = api.Down, "net1", api.NodeIsolated
-	}, api.SeverityWarning, "network_down", "Warning: network net1 is down on node1, so clients there cannot reach app_rg", "clmgr query node node1"},
+	}, api.SeverityError, "network_down", "Problem: network net1 is down on node1, so clients there cannot reach app_rg", "clmgr query node node1"},
 	{"refused by a quorum", func(st *api.Status) {
 		age := 20.0
 		st.Cluster.AgeSeconds = &age
@@ -96,11 +96,11 @@ var scenarios = []scenario{
 		"clmgr confirm node_down node1"},
 	{"silent holder, its lease runs out", func(st *api.Status) { silent(st); st.Groups[0].Forecast = "app_rg starts on node2 in at most 4 s" }, api.SeverityWarning, "group_unknown",
 		"app_rg starts on node2 in at most 4 s", "clmgr explain app_rg"},
-	{"move in progress", func(st *api.Status) { moves(st, 2*time.Second) }, api.SeverityOK, "group_moving", "In progress: app_rg is being started on node2; 1 of 2 groups online", "clmgr explain app_rg"},
-	{"move that hangs", func(st *api.Status) { moves(st, 4*time.Minute) }, api.SeverityWarning, "group_slow", "for more than 180 s", "clmgr view log hacmp.out"},
-	{"between stop and start", func(st *api.Status) { waits(st, time.Second) }, api.SeverityOK, "group_moving",
+	{"move in progress", func(st *api.Status) { moves(st, 2*time.Second) }, api.SeverityWarning, "group_moving", "In progress: app_rg is being started on node2; 1 of 2 groups online", "clmgr explain app_rg"},
+	{"move that hangs", func(st *api.Status) { moves(st, 4*time.Minute) }, api.SeverityError, "group_slow", "for more than 180 s", "clmgr view log hacmp.out"},
+	{"between stop and start", func(st *api.Status) { waits(st, time.Second) }, api.SeverityWarning, "group_moving",
 		"In progress: app_rg waits for its start on node2", "clmgr explain app_rg"},
-	{"start that never begins", func(st *api.Status) { waits(st, 4*time.Minute) }, api.SeverityWarning, "group_slow",
+	{"start that never begins", func(st *api.Status) { waits(st, 4*time.Minute) }, api.SeverityError, "group_slow",
 		"app_rg waits for its start on node2, for more than 180 s", "clmgr explain app_rg"},
 	{"taken offline by the operator", func(st *api.Status) { offline(&st.Groups[0]); st.Groups[0].Wanted = api.GroupOffline }, api.SeverityOK, "group_offline",
 		"No problems: 1 of 1 groups online, 3 of 3 nodes up, one more failure is survived; app_rg is offline", "clmgr online resource_group app_rg"},
@@ -108,8 +108,15 @@ var scenarios = []scenario{
 		"clmgr explain app_rg"},
 	{"dead application", func(st *api.Status) { st.Groups[0].Applications[0].State = api.AppFailed }, api.SeverityError, "application_failed",
 		"the application appapp of app_rg has failed on node1", "clmgr restart resource_group app_rg"},
-	{"application that is restarted", func(st *api.Status) { a := &st.Groups[0].Applications[0]; a.State, a.Restarting = api.AppFailed, true }, api.SeverityWarning,
+	{"application that is restarted", func(st *api.Status) { a := &st.Groups[0].Applications[0]; a.State, a.Restarting = api.AppFailed, true }, api.SeverityError,
 		"application_restarting", "is being restarted", "clmgr explain app_rg"},
+	{"port that has not answered yet", func(st *api.Status) {
+		st.Groups[0].Instances[0].Service, st.Pending = api.ServiceStarting, []api.PendingStep{{Op: api.StepServe, Group: "app_rg", Node: "node1"}}
+	}, api.SeverityError, "service_awaited", "app_rg was started on node1, but does not serve yet", "clmgr explain app_rg"},
+	{"parent that does not serve", func(st *api.Status) {
+		st.Groups[1].Instances[1].Service = api.ServiceFailed
+		st.Dependencies = []api.Dependency{{Kind: api.DependsOnParent, Groups: []string{"db_rg", "app_rg"}}}
+	}, api.SeverityError, "parent_down", "app_rg cannot serve, because its parent db_rg does not", "clmgr explain db_rg"},
 	{"broken monitor", func(st *api.Status) { st.Groups[0].Applications[0].State = api.AppMonFailed }, api.SeverityWarning, "not_monitored", "is not monitored", "clmgr explain app_rg"},
 	{"address taken away", func(st *api.Status) { st.Groups[0].Resources[0].State = "stopped" }, api.SeverityWarning, "resource_lost", "service ip svc of app_rg is stopped on node1",
 		"clmgr query service_ip svc"},
@@ -130,7 +137,7 @@ var scenarios = []scenario{
 	{"takeover", func(st *api.Status) {
 		moves(st, time.Second)
 		st.Groups[0].Recovery = &api.Recovery{Why: "node1 failed"}
-	}, api.SeverityWarning,
+	}, api.SeverityError,
 		"group_recovering", "app_rg is being recovered after a failure", "clmgr explain app_rg"},
 	{"between two failed starts", func(st *api.Status) { waits(st, time.Second); st.Groups[0].Recovery = &api.Recovery{Again: true} }, api.SeverityError,
 		"group_recovering", "app_rg could not be started", "clmgr explain app_rg"},

@@ -72,7 +72,7 @@ cluster:
   name: demo
   nodes: [node1, node2]
   resource_groups:
-    - {name: app_rg, nodes: [node1, node2]}
+    - {name: app_rg, nodes: [node1, node2], startup: OHN, fallback: FBHPN}
     - {name: all_rg, nodes: [node2, node1], startup: OAAN, fallover: BO, fallback: NFB}
 steps:
   - do: online cluster

@@ -209,6 +209,7 @@ var plants = map[string]plant{
 		n.Devices = map[string]verify.Device{"/dev/mapper/app": {Exists: true, Number: "device 253:0"}, "/dev/disk/by-id/app": {Exists: true, Number: "device 253:0"}}
 	}},
 	"V0415": {"n2", func(_ *verify.Input, d *cluster.Definition, n *verify.Facts) {
+		d.ResourceGroups[0].OnReleaseFailure = cluster.OnReleaseFailureError
 		n.EndlessQueues = map[string][]string{d.ResourceGroups[0].Name: {"mpatha"}}
 	}},
 	"V0416": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
@@ -339,7 +340,12 @@ var plants = map[string]plant{
 	"V1502": {"", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) {
 		d.FallbackTimers = []cluster.FallbackTimer{{Name: "t", Repeats: "never", Year: 2020, Month: 1, DayOfMonth: 1}}
 	}},
-	"V1503": {"", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) { d.Settings.SettlingTime = time.Minute }},
+	"V1503": {"", func(_ *verify.Input, d *cluster.Definition, _ *verify.Facts) {
+		d.Settings.SettlingTime = time.Minute
+		for i := range d.ResourceGroups {
+			d.ResourceGroups[i].Startup = cluster.OnlineOnHomeNode
+		}
+	}},
 	"V1601": {"n2", func(_ *verify.Input, _ *cluster.Definition, n *verify.Facts) {
 		n.Units["holdfast.service"] = verify.Unit{Exists: true}
 	}},

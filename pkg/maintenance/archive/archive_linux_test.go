@@ -26,7 +26,7 @@ func TestRoundTripWithEachCompression(t *testing.T) {
 			t.Fatalf("%s: %+v", image.State, image.Sum)
 		}
 		to := filepath.Join(t.TempDir(), "new")
-		restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Node: "node1"})
+		restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Node: "node1"})
 		must(t, err)
 		if restored.Entries != image.Sum.Entries {
 			t.Errorf("%d of %d entries were restored", restored.Entries, image.Sum.Entries)

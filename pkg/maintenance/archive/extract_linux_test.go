@@ -78,7 +78,7 @@ func TestListAndRestoreSelectSameFiles(t *testing.T) {
 		"/a": "a/f,a/sub/g", "/a/,/a/f": "a/f,a/sub/g", "/a/*/g": "a/sub/g", "/my music": "my music/x",
 		"/n[1]": "n[1]", "/n[12]": "n1", `/back\slash`: `back\slash`, "/a,/none": "",
 	} {
-		o := catalog.Restoring{To: t.TempDir(), Only: strings.Split(only, ",")}
+		o := catalog.Restoring{Trust: unsigned, To: t.TempDir(), Only: strings.Split(only, ",")}
 		view, refused := View(t.Context(), s, ref, o)
 		out, err := Restore(t.Context(), s, ref, o)
 		if have := strings.Join(regularFiles(t, o.To), ","); have != want || int64(len(view.Content)) != out.Entries ||
@@ -88,7 +88,7 @@ func TestListAndRestoreSelectSameFiles(t *testing.T) {
 	}
 	to := t.TempDir()
 	tree(t, to, "a/sub/g")
-	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to, Only: []string{"/a"}}); !errors.Is(err, ErrExists) || len(regularFiles(t, to)) != 1 {
+	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to, Only: []string{"/a"}}); !errors.Is(err, ErrExists) || len(regularFiles(t, to)) != 1 {
 		t.Errorf("a file below the directory exists: %v", err)
 	}
 }
@@ -101,7 +101,7 @@ func TestLinkCreatedDuringRestoreIsNotFollowed(t *testing.T) {
 	docs := to + "/home/bob/docs"
 	_, err := Restore(t.Context(), &meddled{Store: s, between: func(*Reading) {
 		must(t, os.RemoveAll(docs), os.Symlink(outside, docs), os.Lchown(docs, 4711, 4711))
-	}}, ref, catalog.Restoring{To: to, Overwrite: true})
+	}}, ref, catalog.Restoring{Trust: unsigned, To: to, Overwrite: true})
 	if !errors.Is(err, ErrPartial) || !strings.Contains(err.Error(), "docs/passwd") || len(regularFiles(t, outside)) > 0 ||
 		!slices.Contains(regularFiles(t, to), "home/zoe") {
 		t.Errorf("%v; outside: %q", err, regularFiles(t, outside))
@@ -125,7 +125,7 @@ func TestRestoreRefusesPathsControlledByOtherUsers(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		must(t, prepare(dir))
-		_, err := Restore(t.Context(), s, ref, catalog.Restoring{To: dir + "/to", Overwrite: true})
+		_, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: dir + "/to", Overwrite: true})
 		if err == nil || errors.Is(err, ErrPartial) || len(regularFiles(t, outside))+len(regularFiles(t, dir)) > 0 {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -155,7 +155,7 @@ func TestImageCannotEscapeTargetDirectory(t *testing.T) {
 		entries(tar.Header{Name: "./h", Typeflag: tar.TypeLink, Linkname: "../outside/secret"}),
 	} {
 		s, ref := imageOf(t, source)
-		if _, err := Restore(t.Context(), s, ref, catalog.Restoring{To: dir + "/to"}); err == nil || len(regularFiles(t, dir)) != 1 {
+		if _, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: dir + "/to"}); err == nil || len(regularFiles(t, dir)) != 1 {
 			t.Errorf("%v, %q", err, regularFiles(t, dir))
 		}
 		must(t, os.RemoveAll(dir+"/to"))
@@ -174,7 +174,7 @@ func TestParentsKeepOwnerAndACLsAreNotInherited(t *testing.T) {
 		to := t.TempDir()
 		must(t, unix.Setxattr(to, "system.posix_acl_default",
 			acl([3]uint32{1, 7, nobody}, [3]uint32{2, 7, 99}, [3]uint32{4, 5, nobody}, [3]uint32{16, 7, nobody}, [3]uint32{32, 0, nobody}), 0))
-		_, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to, Only: []string{"/home/ann/.ssh/*"}})
+		_, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to, Only: []string{"/home/ann/.ssh/*"}})
 		must(t, err)
 		for _, name := range []string{"/home", "/home/ann", "/home/ann/.ssh", "/home/ann/.ssh/key", "/home/ann/.ssh/pipe"} {
 			var want, have unix.Stat_t
@@ -195,7 +195,7 @@ func TestLostACLIsReportedAndGrantsNoAccess(t *testing.T) {
 	must(t, unix.Setxattr(source+"/f", "system.posix_acl_access",
 		acl([3]uint32{1, 6, nobody}, [3]uint32{2, 6, 99}, [3]uint32{4, 0, nobody}, [3]uint32{16, 6, nobody}, [3]uint32{32, 0, nobody}), 0))
 	s, ref := imageOf(t, Files{Root: source})
-	out, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to})
+	out, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to})
 	must(t, err)
 	if info, err := os.Stat(to + "/f"); err != nil || info.Mode() != 0o600 || !strings.Contains(fmt.Sprint(out.Warnings), "posix_acl_access") {
 		t.Errorf("%v, %v, %q", info.Mode(), err, out.Warnings)
@@ -213,7 +213,7 @@ func TestPathsOfAnyLength(t *testing.T) {
 	s, ref := imageOf(t, Files{Root: source})
 	_, err = Prove(t.Context(), s, ref, t.TempDir(), catalog.Restoring{})
 	must(t, err, root.Remove(deep+"f"))
-	_, err = Restore(t.Context(), s, ref, catalog.Restoring{To: source, Overwrite: true})
+	_, err = Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: source, Overwrite: true})
 	must(t, err)
 	if text, err := root.ReadFile(deep + "f"); string(text) != "deep" {
 		t.Error(err)
@@ -221,7 +221,7 @@ func TestPathsOfAnyLength(t *testing.T) {
 
 	s, ref = imageOf(t, entries(tar.Header{Name: strings.Repeat("n", 300) + "/f"}, tar.Header{Name: "zebra"}))
 	to := t.TempDir()
-	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to}); !errors.Is(err, ErrPartial) || len(regularFiles(t, to)) != 1 {
+	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to}); !errors.Is(err, ErrPartial) || len(regularFiles(t, to)) != 1 {
 		t.Errorf("a name that no file system takes: %v", err)
 	}
 }
@@ -237,17 +237,17 @@ func TestRestoreAcrossMountPoints(t *testing.T) {
 	}
 	s, ref := imageOf(t, Files{Root: source})
 	for range 2 {
-		_, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to, Overwrite: true})
+		_, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to, Overwrite: true})
 		must(t, err)
 	}
 	must(t, os.Link(source+"/first", source+"/small/second"))
 	s, ref = imageOf(t, Files{Root: source})
-	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to, Overwrite: true}); !errors.Is(err, ErrPartial) || !strings.Contains(err.Error(), "another file system") {
+	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to, Overwrite: true}); !errors.Is(err, ErrPartial) || !strings.Contains(err.Error(), "another file system") {
 		t.Error(err)
 	}
 	write(t, source+"/small/e", strings.Repeat("e", 500<<10))
 	s, ref = imageOf(t, Files{Root: source})
-	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to, Overwrite: true}); err == nil || !strings.Contains(err.Error(), "/small has no room") {
+	if _, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to, Overwrite: true}); err == nil || !strings.Contains(err.Error(), "/small has no room") {
 		t.Error(err)
 	}
 }
@@ -262,7 +262,7 @@ func TestInterruptedRestoreLeavesNoPartialFiles(t *testing.T) {
 		s, ref := imageOf(t, Files{Root: source})
 		to := t.TempDir()
 		write(t, to+"/b", "mine")
-		o := catalog.Restoring{To: to, Overwrite: true}
+		o := catalog.Restoring{Trust: unsigned, To: to, Overwrite: true}
 		_, err := Restore(t.Context(), &meddled{Store: s, between: func(r *Reading) {
 			r.Packed = io.MultiReader(io.LimitReader(r.Packed, 500<<10), rest)
 		}}, ref, o)
@@ -282,7 +282,7 @@ func TestRestoreHandlesDuplicateNames(t *testing.T) {
 	own := func(h tar.Header) tar.Header { h.Uid, h.Gid = os.Geteuid(), os.Getegid(); return h }
 	s, ref := imageOf(t, entries(own(tar.Header{Name: "./f"}), own(tar.Header{Name: "./f", Typeflag: tar.TypeLink, Linkname: "./f"})))
 	to := t.TempDir()
-	_, err := Restore(t.Context(), s, ref, catalog.Restoring{To: to})
+	_, err := Restore(t.Context(), s, ref, catalog.Restoring{Trust: unsigned, To: to})
 	if left, _ := os.ReadDir(to); err != nil || len(left) != 1 {
 		t.Errorf("%v, %v", left, err)
 	}

@@ -29,7 +29,7 @@ func TestOtherUsersLinksAreNotFollowed(t *testing.T) {
 	must(t, err)
 	for _, o := range []catalog.Restoring{{Overwrite: true}, {Only: []string{"/home/bob/docs/passwd"}}, {Only: []string{"/home/bob/docs"}, Overwrite: true}} {
 		for _, owner := range []int{4711, 0} {
-			o.To = t.TempDir()
+			o.To, o.Trust = t.TempDir(), unsigned
 			link := filepath.Join(o.To, "home/bob/docs")
 			must(t, os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(outside, link), os.Lchown(link, owner, owner))
 			_, err := Restore(t.Context(), s, image.Ref(), o)
@@ -56,7 +56,7 @@ func TestRestoreWithoutSpaceReplacesNothing(t *testing.T) {
 	s := newStore(t)
 	image, err := s.Take(t.Context(), system, Files{Root: source}, Options{})
 	must(t, err)
-	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Overwrite: true})
 	if text, _ := os.ReadFile(filepath.Join(to, "a")); err == nil || !strings.Contains(err.Error(), "no room") || string(text) != "old" {
 		t.Errorf("%v; the file has %d bytes", err, len(text))
 	}

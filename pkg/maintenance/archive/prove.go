@@ -24,6 +24,7 @@ type Provable interface {
 // Prove restores an image into a new directory below scratch, compares every file with the image's list, and removes
 // the directory. If everything matches, the image is proven.
 func Prove(ctx context.Context, s Provable, r catalog.Ref, scratch string, o catalog.Restoring) (catalog.Restored, error) {
+	o.Trust.Unverified = true
 	tree, err := target.Open(scratch)
 	if err != nil {
 		return catalog.Restored{}, err

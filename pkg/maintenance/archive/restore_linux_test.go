@@ -32,7 +32,7 @@ func TestRestoreOverFiles(t *testing.T) {
 	refused := func(want error, o catalog.Restoring) {
 		t.Helper()
 		if o.To == "" {
-			o.To = to
+			o.To, o.Trust = to, unsigned
 		}
 		if _, err := Restore(t.Context(), s, image.Ref(), o); !errors.Is(err, want) {
 			t.Errorf("%+v: %v, want %v", o, err, want)
@@ -45,26 +45,26 @@ func TestRestoreOverFiles(t *testing.T) {
 	refused(ErrExists, catalog.Restoring{Only: []string{"/etc/hosts"}})
 	refused(ErrExists, catalog.Restoring{Only: []string{"etc/n*"}})
 	refused(ErrNoMatch, catalog.Restoring{Only: []string{"/etc/passwd"}})
-	refused(ErrForeign, catalog.Restoring{To: source, Node: "node2"})
+	refused(ErrForeign, catalog.Restoring{Trust: unsigned, To: source, Node: "node2"})
 
-	restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Only: []string{"/etc/da*", "/fifo"}})
+	restored, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Only: []string{"/etc/da*", "/fifo"}})
 	if err != nil || restored.Entries != 2 {
 		t.Errorf("%+v, %v", restored, err)
 	}
 	if info, err := os.Stat(to); err != nil || info.Mode().Perm() != 0o711 {
 		t.Errorf("the directory itself was changed: %v", err)
 	}
-	if _, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Only: []string{"/etc/second name"}}); err == nil || !strings.Contains(err.Error(), "hard link to ./etc/hosts") {
+	if _, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Only: []string{"/etc/second name"}}); err == nil || !strings.Contains(err.Error(), "hard link to ./etc/hosts") {
 		t.Error(err)
 	}
 	must(t, os.Rename(filepath.Join(to, "etc"), filepath.Join(to, "real")), os.Symlink("real", filepath.Join(to, "etc")))
-	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Overwrite: true})
 	must(t, err)
 	if link, err := os.Readlink(filepath.Join(to, "etc")); err != nil || link != "real" {
 		t.Errorf("a link to a directory was replaced: %v", err)
 	}
 	must(t, os.Remove(filepath.Join(to, "etc")), os.Rename(filepath.Join(to, "real"), filepath.Join(to, "etc")))
-	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: to, Overwrite: true})
+	_, err = Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: to, Overwrite: true})
 	must(t, err)
 	sameTrees(t, source, to)
 }
@@ -102,7 +102,7 @@ func TestCompareDetectsEachDifference(t *testing.T) {
 		},
 	} {
 		must(t, os.RemoveAll(source), os.Mkdir(source, 0o755))
-		_, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{To: source})
+		_, err := Restore(t.Context(), s, image.Ref(), catalog.Restoring{Trust: unsigned, To: source})
 		must(t, err, change())
 		list, err := s.openList(image.String())
 		must(t, err)

@@ -28,7 +28,7 @@ func TestStoreOverSSH(t *testing.T) {
 		must(t, err)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	_, err = Restore(t.Context(), s, catalog.Ref{Subject: system.Subject, Number: 2}, catalog.Restoring{To: to})
+	_, err = Restore(t.Context(), s, catalog.Ref{Subject: system.Subject, Number: 2}, catalog.Restoring{Trust: unsigned, To: to})
 	must(t, err)
 	sameTrees(t, source, to)
 	deleted, _, err := s.Prune(system.Subject, 1)

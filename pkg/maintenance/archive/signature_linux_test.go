@@ -134,7 +134,8 @@ func TestMissingAndForeignSignatures(t *testing.T) {
 	expect(trust, seal.Missing, true)
 	editRecord(t, dir, asOlderVersion)
 	editRecord(t, dir, func(k map[string]any) { k["mark"] = map[string]any{"signer": trust.Signers[0]} })
-	expect(trust, seal.Unsigned, false) // it now looks like an old image, unless the cluster knows better
+	expect(trust, seal.Unsigned, true) // it now looks like an old image, unless the cluster knows better
+	expect(seal.Trust{Anyway: true}, seal.Unsigned, false)
 	expect(seal.Trust{Required: true}, seal.Missing, true)
 	expect(seal.Trust{Required: true, Anyway: true}, seal.Missing, false)
 
@@ -152,10 +153,13 @@ func TestStoreOfLostCluster(t *testing.T) {
 	editRecord(t, old.at.path(stripped.String()), asOlderVersion)
 	s, err := Open(t.Context(), old.at.String(), "cluster2")
 	must(t, err)
-	for want, trust := range map[seal.Verdict]seal.Trust{seal.Foreign: {}, seal.Verified: trust} {
+	for want, trust := range map[seal.Verdict]seal.Trust{seal.Foreign: {Anyway: true}, seal.Verified: trust} {
 		if out, err := Restore(t.Context(), s, good, catalog.Restoring{To: t.TempDir(), Trust: trust}); err != nil || out.Signature != want {
 			t.Errorf("%+v, %v", out, err)
 		}
+	}
+	if _, err := Restore(t.Context(), s, good, catalog.Restoring{To: t.TempDir()}); !errors.Is(err, seal.ErrUntrusted) {
+		t.Errorf("a signer that nobody has named: %v", err)
 	}
 	if _, err := Verify(t.Context(), s, stripped, catalog.Restoring{}); !errors.Is(err, seal.ErrUntrusted) {
 		t.Errorf("an unsigned image after signed ones: %v", err)

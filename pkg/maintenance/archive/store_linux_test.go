@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/catalog"
 	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/listing"
+	"github.com/holdfast-ha/holdfast/pkg/maintenance/archive/seal"
 	"github.com/holdfast-ha/holdfast/pkg/model/backup"
 )
 
@@ -150,7 +151,7 @@ func TestRetentionIgnoresCorruptedImages(t *testing.T) {
 	if image, err = s.Check(t.Context(), last, Options{}); !errors.Is(err, catalog.ErrDamaged) || image.State != backup.Damaged || image.Reason == "" {
 		t.Fatalf("%s is %s: %v", image, image.State, err)
 	}
-	if _, err := Restore(t.Context(), s, last, catalog.Restoring{To: t.TempDir()}); err == nil {
+	if _, err := Restore(t.Context(), s, last, catalog.Restoring{Trust: unsigned, To: t.TempDir()}); err == nil {
 		t.Error("a damaged image is restored as if it were good")
 	}
 	reading, err := s.Read(catalog.Ref{Subject: system.Subject, Number: 2}) // a restore is using it
@@ -296,7 +297,7 @@ func TestTakeFileWithExternalProgram(t *testing.T) {
 	if i.File() != "image.mksysb" || i.Sum.Size != 12 || i.Sum.Entries != 1 || i.Sum.Report.Messages[0] != "0512-038" {
 		t.Errorf("%s: %+v", i.File(), i.Sum)
 	}
-	if _, err := Restore(t.Context(), s, i.Ref(), catalog.Restoring{To: "/tmp"}); !errors.Is(err, ErrOpaque) {
+	if _, err := Restore(t.Context(), s, i.Ref(), catalog.Restoring{Trust: unsigned, To: "/tmp"}); !errors.Is(err, ErrOpaque) {
 		t.Error(err)
 	}
 	_, err = s.TakeFile(t.Context(), about, func(context.Context, string) (catalog.Report, error) { return catalog.Report{}, errors.New("0512-009") }, Options{})
@@ -339,3 +340,6 @@ func TestNumbersAreNotReusedAfterJobDirectoryIsLost(t *testing.T) {
 		t.Errorf("image %d follows image %d: %v", next.Number, lost.Number, err)
 	}
 }
+
+// unsigned admits the images of a store that has no key.
+var unsigned = seal.Trust{Unverified: true}

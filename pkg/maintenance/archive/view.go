@@ -14,6 +14,7 @@ const viewLimit = 5000
 
 // View lists the first entries that a restore would write.
 func View(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (out catalog.Viewed, err error) {
+	o.Trust.Unverified = true
 	err = withImage(ctx, &o, s, r, &out.Restored, func(reading *Reading) error {
 		c, err := readCatalogue(ctx, &o, reading)
 		if err != nil {
@@ -40,6 +41,7 @@ func View(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (
 
 // Verify checks the signature and all digests of an image. It needs no private key, but if one is given it must match.
 func Verify(ctx context.Context, s Readable, r catalog.Ref, o catalog.Restoring) (out catalog.Restored, err error) {
+	o.Trust.Unverified = true
 	unknown := false
 	verify := func(reading *Reading) error {
 		unknown = reading.Image.State == backup.Unknown

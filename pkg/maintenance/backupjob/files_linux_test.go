@@ -189,3 +189,6 @@ func TestCommandOutputAndLeftoverChildrenAreReported(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
+
+// unsigned admits the images of a store that has no key.
+var unsigned = seal.Trust{Unverified: true}

@@ -59,7 +59,7 @@ func TestBackupOfRemoteHost(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	to := t.TempDir()
-	if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}); r.Error != "" {
+	if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{Trust: unsigned, To: to}}); r.Error != "" {
 		t.Fatal(r.Error)
 	}
 	if text, err := os.ReadFile(to + files + "/a"); string(text) != "content" {

@@ -76,7 +76,7 @@ func TestReadVolumes(t *testing.T) {
 			t.Fatalf("%q: %+v", c.live, r)
 		}
 		to := t.TempDir()
-		if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{To: to}}); r.Error != "" {
+		if r := do(task{Do: "restore", Image: r.Image.Ref().String(), Restore: catalog.Restoring{Trust: unsigned, To: to}}); r.Error != "" {
 			t.Fatal(r.Error)
 		}
 		for path, want := range map[string]string{"/db/file": c.outer, "/db/log/file": c.inner} {

@@ -66,7 +66,7 @@ func TestCreateTakeListAndRestore(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	restore := func(o *task) {
-		o.Image, o.Restore = "conf/n1/3", catalog.Restoring{To: dir + "/back", Only: []string{files + "/deep/a"}}
+		o.Image, o.Restore = "conf/n1/3", catalog.Restoring{Trust: unsigned, To: dir + "/back", Only: []string{files + "/deep/a"}}
 	}
 	if r := do("restore", restore); r.Error != "" {
 		t.Error(r.Error)

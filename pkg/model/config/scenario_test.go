@@ -46,7 +46,7 @@ func TestDecodeScenario(t *testing.T) {
 	if s.Name != "home node comes back" || len(s.Cluster.Nodes) != 3 || len(s.Steps) != 4 || !s.Start.Equal(time.Date(2026, 2, 1, 9, 0, 0, 0, time.UTC)) {
 		t.Errorf("got %+v", s)
 	}
-	if g := s.Cluster.Group("dnp_rg"); g.Startup != "OHN" || g.Fallback != "FBHPN" || g.OnReleaseFailure != "error" {
+	if g := s.Cluster.Group("dnp_rg"); g.Startup != "OFAN" || g.Fallback != "FBHPN" || g.OnReleaseFailure != "auto" {
 		t.Errorf("no defaults: %+v", g)
 	}
 	if s.Steps[0].Expect["app_rg"]["node2"] != "OFFLINE" || !s.Steps[1].Refused || s.Steps[3].Do != "wait 10m" {

@@ -39,12 +39,12 @@ func TestPortMonitor(t *testing.T) {
 		"a slow start":     {portcheck.Closed, 0, 19 * s, nil},
 		"a reload":         {portcheck.Closed, 30 * s, 33 * s, nil},
 		"two slow answers": {portcheck.Silent, 30 * s, 50 * s, nil},
-		"a closed port":    {portcheck.Closed, 25 * s, 40 * s, []string{"34s unhealthy", "34s restarting", "40s recovered"}},
+		"a closed port":    {portcheck.Closed, 25 * s, 40 * s, []string{"34s unhealthy", "34s restarting", "40.24s recovered"}},
 		"a hang":           {portcheck.Silent, 25 * s, 60 * s, []string{"1m4s hung", "1m4s restarting", "1m4s recovered"}},
 		"errors for ever": {portcheck.Wrong, 25 * s, time.Hour,
 			[]string{"34s unhealthy", "34s restarting", "59s unhealthy", "59s failed fallover"}},
-		"no name server": {portcheck.Unknown, 25 * s, 99 * s, []string{"34s failed notify", "1m40s recovered"}},
-		"a lost address": {portcheck.Absent, 25 * s, 99 * s, []string{"34s failed notify", "1m40s recovered"}},
+		"no name server": {portcheck.Unknown, 25 * s, 99 * s, []string{"34s blind", "1m40s recovered"}},
+		"a lost address": {portcheck.Absent, 25 * s, 99 * s, []string{"34s blind", "1m40s recovered"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

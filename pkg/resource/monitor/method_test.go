@@ -79,7 +79,7 @@ func TestCustomMonitorRestartsAndGivesUp(t *testing.T) {
 		}}
 		w := Watch(t.Context(), f.config(custom()))
 		<-w.Done()
-		want := []string{"40s unhealthy", "40s restarting", "46s recovered", "1m6s unhealthy", "1m6s failed fallover"}
+		want := []string{"40s unhealthy", "40s restarting", "45.18s recovered", "1m5.18s unhealthy", "1m5.18s failed fallover"}
 		if got := f.seen(); !slices.Equal(got, want) || f.restarts != 1 {
 			t.Errorf("%q, %d restarts, wanted %q", got, f.restarts, want)
 		}
@@ -208,7 +208,7 @@ func TestStartupMonitors(t *testing.T) {
 			return Outcome{}
 		}}
 		c := f.config(m)
-		if err := AwaitStartup(t.Context(), c); err != nil || time.Since(f.began) != 7*time.Second {
+		if err := AwaitStartup(t.Context(), c); err != nil || time.Since(f.began) < 7*time.Second || time.Since(f.began) > 7700*time.Millisecond {
 			t.Errorf("came up after %s: %v", time.Since(f.began), err)
 		}
 		f.health = func(time.Duration) Outcome { return sick }

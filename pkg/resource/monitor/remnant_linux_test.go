@@ -51,7 +51,7 @@ func TestStartWithoutProcessIsReportedNotRestarted(t *testing.T) {
 		Cleanup: func(context.Context, string) error { restarted = true; return nil },
 		Restart: func(context.Context, string) error { restarted = true; return nil }}
 	w, events := watching(t, c)
-	if e := next(t, events, Failed); e.Action != ActionNotify || !strings.Contains(e.Detail, "PROCESSES=") {
+	if e := next(t, events, Blind); !strings.Contains(e.Detail, "PROCESSES=") {
 		t.Errorf("%+v", e)
 	}
 	w.Stop()

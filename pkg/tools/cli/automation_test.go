@@ -63,15 +63,16 @@ func TestConditionsOfApply(t *testing.T) {
 		options string // N stands for the active version
 		want    api.Code
 	}{
-		"a stop is allowed by default": {stop, "", ""},
-		"nothing stops":                {api.Diff{}, "--no-stop", ""},
-		"a service stops":              {stop, "--no-stop --force --yes", exit.CodeWouldStop},
-		"it would stop at the sync":    {stop, "--no-stop --stage", exit.CodeWouldStop},
-		"only a plan":                  {stop, "--no-stop --plan", exit.CodeWouldStop},
-		"a condition is untried":       {api.Diff{Untried: []string{"c"}}, "--no-stop", exit.CodeWouldStop},
-		"the version is active":        {stop, "--if-version N", ""},
-		"another version":              {stop, "--if-version=N0", api.CodeConflict},
-		"no version":                   {stop, "--if-version five", api.CodeInvalid},
+		"a stop needs consent":      {stop, "", exit.CodeWouldStop},
+		"a stop has consent":        {stop, "--yes", ""},
+		"nothing stops":             {api.Diff{}, "--no-stop", ""},
+		"a service stops":           {stop, "--no-stop --force --yes", exit.CodeWouldStop},
+		"it would stop at the sync": {stop, "--no-stop --stage", exit.CodeWouldStop},
+		"only a plan":               {stop, "--no-stop --plan", exit.CodeWouldStop},
+		"a condition is untried":    {api.Diff{Untried: []string{"c"}}, "--no-stop", exit.CodeWouldStop},
+		"the version is active":     {stop, "--yes --if-version N", ""},
+		"another version":           {stop, "--if-version=N0", api.CodeConflict},
+		"no version":                {stop, "--if-version five", api.CodeInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)

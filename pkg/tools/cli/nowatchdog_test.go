@@ -40,7 +40,7 @@ func TestNewFenceDeviceGetsTimeForItsAgent(t *testing.T) {
 	}
 }
 
-// A person is asked, and a script is warned but never refused.
+// A person is asked, and a script needs --yes.
 func TestSharedStorageWithAssumeDead(t *testing.T) {
 	const warning = "run group rg2 a second time. That can damage the data"
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
@@ -52,7 +52,7 @@ func TestSharedStorageWithAssumeDead(t *testing.T) {
 		for _, c := range []struct {
 			option, answer string
 			terminal, done bool
-		}{{"", "", false, true}, {"--strict", "", false, true}, {"", "no\n", true, false}, {"", "yes\n", true, true}, {"--force", "", true, true}} {
+		}{{"", "", false, false}, {"--yes", "", false, true}, {"", "no\n", true, false}, {"", "yes\n", true, true}, {"--force", "", true, true}} {
 			l := newLab(t)
 			l.succeeds(t, "add volume_group vg1")
 			if got := l.succeeds(t, "modify cluster LOST_SERVER=assume_dead"); !strings.Contains(got, "group rg1") || strings.Contains(got, "rg2") {

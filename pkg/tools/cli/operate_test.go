@@ -73,7 +73,7 @@ func TestPromisedPowerHACommandsWork(t *testing.T) {
 			if len(reqs) != 1 {
 				t.Fatalf("%s: %d requests", tc.line, len(reqs))
 			}
-			reqs[0].ID = ""
+			reqs[0].ID, reqs[0].Strict = "", false // the first attempt asks for the warnings
 			if !reflect.DeepEqual(reqs[0], tc.want) {
 				t.Errorf("%s: asked %+v", tc.line, reqs[0])
 			}

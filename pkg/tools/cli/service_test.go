@@ -120,6 +120,10 @@ func TestDisruptiveChangesPrompt(t *testing.T) {
 	if got := ask("", "--yes", "modify", "resource_group", "rg1", "PRIORITY=8"); got.status != 0 || priority() != 8 {
 		t.Errorf("%d %q, priority %d", got.status, got.errors, priority())
 	}
+	if got := l.run("modify", "resource_group", "rg1", "PRIORITY=9"); got.status != exit.Failed || priority() != 8 || !strings.Contains(got.errors, "add --yes") {
+		t.Errorf("a script: %d %q, priority %d", got.status, got.errors, priority())
+	}
+	l.run("--yes", "modify", "cluster", "DIALECT=powerha") // whose clients cannot say that
 	if got := l.run("modify", "resource_group", "rg1", "PRIORITY=9"); got.status != 0 || priority() != 9 || !strings.Contains(got.errors, "Plan:\n") ||
 		strings.Contains(got.out, "Plan") {
 		t.Errorf("%d %q %q, priority %d", got.status, got.out, got.errors, priority())
@@ -186,8 +190,10 @@ func TestShortFormWaitsUntilTheNodesAreReady(t *testing.T) {
 	}
 }
 
-func TestLongFormPrintsDefaults(t *testing.T) {
-	got := newLab(t).run("add", "rg", "web", "NODES=node2,node1", "FALLOVER=FNPN")
+func TestLongFormPrintsPowerHAsDefaults(t *testing.T) {
+	l := newLab(t)
+	l.succeeds(t, "modify cluster DIALECT=powerha")
+	got := l.run("add", "rg", "web", "NODES=node2,node1", "FALLOVER=FNPN")
 	if got.out != "resource_group web is defined and active on all nodes\n" || strings.Contains(got.errors, "FALLOVER") ||
 		!strings.Contains(got.errors, "waits for its home node node2") || !strings.Contains(got.errors, "FALLBACK=FBHPN") {
 		t.Errorf("%d %q %q", got.status, got.out, got.errors)

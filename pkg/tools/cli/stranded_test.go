@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
-func TestStopThatStrandsGroupAsksOnlyOnTerminal(t *testing.T) {
+func TestStopThatStrandsGroupNeedsConsent(t *testing.T) {
 	for _, tc := range []struct {
 		line, answer string
 		terminal     bool
@@ -17,7 +17,8 @@ func TestStopThatStrandsGroupAsksOnlyOnTerminal(t *testing.T) {
 	}{
 		{"offline node node1 MANAGE=move", "no", true, true, false},
 		{"offline node node1 MANAGE=move", "yes", true, true, true},
-		{"offline node node1 MANAGE=move", "", false, false, true},
+		{"offline node node1 MANAGE=move", "", false, true, false},
+		{"--yes offline node node1 MANAGE=move", "", false, false, true},
 		{"-f offline node node1 MANAGE=move", "", true, false, true},
 		{"offline node node1 MANAGE=offline", "", true, false, true},
 		{"offline node node1,node2,node3 MANAGE=move", "", true, false, true},

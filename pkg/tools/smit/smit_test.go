@@ -266,19 +266,19 @@ func TestAddAGroup(t *testing.T) {
 	for range 27 { // skip the fields of the short forms
 		x.press(tcell.KeyDown)
 	}
-	x.until("[OHN")
-	x.press(tcell.KeyTab)
 	x.until("[OFAN")
+	x.press(tcell.KeyTab)
+	x.until("[OAAN")
 	x.press(tcell.KeyF1)
 	x.until("HELP", "first available node", "Tab selects the next")
 	x.press(tcell.KeyF3, tcell.KeyF6)
-	x.until("COMMAND", "clmgr add resource_group app_rg NODES=node2,node1 STARTUP=OFAN")
+	x.until("COMMAND", "clmgr add resource_group app_rg NODES=node2,node1 STARTUP=OAAN")
 	x.press(tcell.KeyF3, tcell.KeyEnter)
 	x.until("COMMAND STATUS", "Command: OK", "stdout: yes", "exit status: 0", "app_rg is defined")
 	if text, _ := x.backend.YAML(); !strings.Contains(text, "app_rg") {
 		t.Errorf("the definition is\n%s", text)
 	}
-	if s := x.script(); !strings.Contains(s, "\nclmgr add resource_group app_rg NODES=node2,node1 STARTUP=OFAN\n") {
+	if s := x.script(); !strings.Contains(s, "\nclmgr add resource_group app_rg NODES=node2,node1 STARTUP=OAAN\n") {
 		t.Errorf("the script is\n%s", s)
 	}
 	x.press(tcell.KeyF3)

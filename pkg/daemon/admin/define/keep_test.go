@@ -39,7 +39,7 @@ func TestLargestDefinitionIsKeptAndRestored(t *testing.T) {
 	}
 	want, version := m.View().Definition, m.View().DefinitionVersion
 	shown, err := m.Show(t.Context(), boss, api.DefinitionQuery{})
-	if _, unread := Decode("", shown.YAML); err != nil || unread != nil || len(shown.YAML) <= config.MaxFile {
+	if _, unread := Decode(true, "", shown.YAML); err != nil || unread != nil || len(shown.YAML) <= config.MaxFile {
 		t.Fatalf("the export has %d bytes: %v, %v", len(shown.YAML), err, unread)
 	}
 	if r, err := m.AddSnapshot(t.Context(), boss, api.NewSnapshot{Name: "mine"}); err != nil || len(r.Nodes) != 3 {
@@ -94,7 +94,7 @@ func TestVersionThatIsUsedAgainIsKeptAgain(t *testing.T) {
 	_, all := nodes(t)
 	m := all["n1"]
 	m.KeepOld(m.View().Definition, 7)
-	other, _ := Decode("", m.with(t, "net2"))
+	other, _ := Decode(true, "", m.with(t, "net2"))
 	m.KeepOld(other, 7)
 	if kept, err := m.readLocal(autoName(7)); err != nil || !strings.Contains(kept.YAML, "net2") {
 		t.Errorf("%v: %s", err, kept.YAML)

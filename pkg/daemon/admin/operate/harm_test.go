@@ -91,7 +91,7 @@ func TestAdviceIsToldAndRefusesOnlyAStrictMove(t *testing.T) {
 			}
 			do := all["n2"].Do
 			if c.unattended {
-				do = Unattended{all["n2"]}.Do
+				do = Unattended{Operations: all["n2"]}.Do
 			}
 			for _, r.Strict = range []bool{true, false} {
 				reply, err := do(t.Context(), who, r)

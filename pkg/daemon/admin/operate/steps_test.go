@@ -85,6 +85,7 @@ func TestFallbackThatARequestCausesCountsAsItsStop(t *testing.T) {
 	} {
 		view := runningOnN1()
 		view.Definition.Group("web").Nodes = []string{"n2", "n1"}
+		view.Definition.Group("web").Fallback = cluster.FallbackToHigherPriority
 		view.Groups["shop"].Instances, view.Groups["shop"].Offline = map[string]*state.Instance{}, true
 		c.before(view)
 		if got := unforcedSteps(view, c.request, time.Now()); slices.Contains(got, concern.Step{Group: "web", From: "n1", To: "n2"}) != c.stops {

@@ -153,7 +153,7 @@ func TestFirewalls(t *testing.T) {
 			r.after(5 * time.Second)
 		}
 		r.change(func() { n1.firewall[80], n2.firewall[80] = tcpconn.Silent, tcpconn.Silent })
-		r.after(within, "n2 service_unreachable")
+		r.after(within, "n2 service_unreachable critical")
 		r.change(func() {
 			if n2.doubts != 1 {
 				t.Errorf("the holder was asked %d times to look for another machine with its address", n2.doubts)

@@ -47,7 +47,7 @@ func ParseSigners(typed []string) (out []string, err error) {
 
 // RestoringOf converts a request to restore options. The request's signers replace the ones that are normally trusted.
 func RestoringOf(q *api.RestoreImage, trust seal.Trust) (o Restoring, err error) {
-	if trust.Anyway, trust.Unverified = q.Unsigned, q.Verify; len(q.Signers) > 0 {
+	if trust.Anyway = q.Unsigned; len(q.Signers) > 0 {
 		trust.Required = true
 		trust.Signers, err = ParseSigners(q.Signers)
 	}

@@ -28,7 +28,7 @@ type Trust struct {
 	Signers []string `json:"signers,omitempty"` // fingerprints
 	// Required says that one of the signers must have signed the image.
 	Required bool `json:"required,omitempty"`
-	// Unverified admits an image whose maker is unknown, if nothing suggests a forgery. It is for reads that write nothing,
+	// Unverified admits an image whose maker is unknown, if nothing suggests a forgery. It is for reads whose result nobody uses,
 	// or that were agreed to.
 	Unverified bool `json:"unverified,omitempty"`
 	// Strict says that no other signer is accepted, although the store may be another cluster's.
