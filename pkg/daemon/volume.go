@@ -12,7 +12,7 @@ func (m *member) openVolume() {
 	m.volume.Volume = repodisk.New(m.Member, repodisk.Needs{Node: m.opt.Node, Identity: m.id, Logger: m.a.log, Clock: m.opt.Clock,
 		StartVoter: m.opt.StartVoter, Format: m.opt.FormatVolume, Open: m.opt.OpenVolume,
 		Loop: &m.progress, Log: &m.raft, Links: &m.links, Granter: m.grants, Watchdog: m.watchdog,
-		Probes: probes{m}, Holder: holder{m}})
+		Probes: probes{m}, Holder: holder{m}, StateStalls: m.stateStalls})
 }
 
 // probes implements repodisk.Probes.

@@ -72,6 +72,8 @@ var provocations = []struct {
 		commands: "resume resource_group g2; online resource_group g2; online resource_group g1"},
 	{kind: problem.GroupsTogether, more: "dependencies: [{apart_if_possible: [g1, g2]}]",
 		provoke: typing("move resource_group g1 NODE=n1", "move resource_group g2 NODE=n1"), commands: "unset priority g1,g2"},
+	{kind: problem.NoFailover, commands: "modify application_monitor watch FAILUREACTION=fallover",
+		provoke: typing("add application_monitor watch TYPE=Custom MONITORMETHOD=/bin/true FAILUREACTION=notify APPLICATIONS=g1_app")},
 	{kind: problem.NodeMigrating, provoke: typing("start migration n2"), commands: "stop migration n2"},
 	{kind: problem.TurnTaken, provoke: typing("start turn n2"), commands: "stop turn n2"},
 	{kind: problem.NodeStopped, provoke: typing("start turn n3", "offline node n3"), commands: "stop turn n3; online node n3"},

@@ -251,8 +251,12 @@ func (r *rig) definition() string {
 	p("resource_groups:")
 	for _, g := range r.options.groups {
 		f := strings.Fields(g)
+		more := strings.ReplaceAll(r.options.order, "GROUP", f[0])
+		if !strings.Contains(more, "on_release_failure") { // most tests look at a group whose stop has failed
+			more += ", on_release_failure: error"
+		}
 		p("  - {name: %s, nodes: [%s], startup: OHN, fallover: FNPN, fallback: NFB, service_ips: [%s_ip], file_systems: [%s_fs], applications: [%s_app]%s}",
-			f[0], strings.Join(f[1:], ", "), f[0], f[0], f[0], strings.ReplaceAll(r.options.order, "GROUP", f[0]))
+			f[0], strings.Join(f[1:], ", "), f[0], f[0], f[0], more)
 	}
 	if r.options.fence {
 		p("fence_devices:\n  - {name: power, agent: /opt/fence, nodes: [%s], timeout: 5s}", strings.Join(r.names[:r.options.nodes], ", "))

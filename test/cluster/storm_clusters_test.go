@@ -89,7 +89,7 @@ func (c *setup) define(r *rig) {
 	d, err := config.DecodeCluster("", []byte(r.definition()))
 	must(r.t, err)
 	for i := range d.ResourceGroups {
-		d.ResourceGroups[i].Startup = cluster.OnlineOnFirstAvailable
+		d.ResourceGroups[i].Startup, d.ResourceGroups[i].OnReleaseFailure = "", "" // the defaults
 		name := d.ApplicationControllers[i].Name
 		d.ApplicationControllers[i] = cluster.ApplicationController{Name: name, Agent: "ocf:heartbeat:Dummy", Params: map[string]string{"state": "/run/" + name},
 			StartTimeout: actionTimeout, StopTimeout: actionTimeout, MonitorTimeout: monitorTimeout}

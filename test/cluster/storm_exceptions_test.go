@@ -67,9 +67,6 @@ var exceptions = []exception{
 	{key: "copies-parted", questions: []question{notServed},
 		page: "tasks/recovery.md", sentence: "If both have writes of their own and the group does not run, it waits until you choose one",
 		applies: func(s *storm, _ finding) bool { return len(s.rowsGone) > 0 }},
-	{key: "former-holder-counts", questions: []question{notServed}, // a fault of ours; mending it changes the state's rules, so it needs a new format
-		page: "tested.md", sentence: "the group waits until you choose the newer copy",
-		applies: func(s *storm, f finding) bool { return f.group == "db" && s.facts.anywhere(cameBackSick) }},
 	{key: "last-seconds", questions: []question{lostChange},
 		page: "tasks/recovery.md", sentence: "A primary that lacks only its last ten seconds starts if its standby does not answer or is stale",
 		applies: func(s *storm, _ finding) bool { // it looks as after a crash; the rows must still be kept, and be reported
@@ -95,19 +92,6 @@ var exceptions = []exception{
 		applies: func(s *storm, f finding) bool { // the holder has given the group up in that time
 			after := s.outages[f.group].held.Sub(s.lastHang)
 			return after >= 0 && after < hungDiskShows && time.Since(s.lastHang) < hungDiskEnds && s.decides(s.lastHolder)
-		}},
-	{key: "hung-node-keeps-the-vote", questions: []question{notServed}, // a fault of ours: it should hand the voter over
-		page: "tested.md", sentence: "the groups stop until that node's daemon has ended",
-		applies: func(s *storm, _ finding) bool {
-			return s.setup.hasDisk() && s.facts.anywhere(cutLink) && slices.ContainsFunc(s.living(), func(n string) bool { return s.facts.has(n, hungDisk) })
-		}},
-	{key: "last-votes-lose-packets", questions: []question{notServed, falseForecast}, // a fault of ours
-		page: "tested.md", sentence: "While a vote is missing, a link that loses a fifth of its packets can cost a lease",
-		applies: func(s *storm, _ finding) bool {
-			return slices.ContainsFunc(s.names, func(n string) bool {
-				defer s.facts.hold(staysOff, n)()
-				return s.facts.has(n, lossy) && !slices.ContainsFunc(s.names, s.decides)
-			})
 		}},
 	{key: "room-was-away", questions: []question{notServed},
 		page: "tasks/sites.md", sentence: "A site that was away cannot take over from one that has failed meanwhile",

@@ -102,6 +102,7 @@ func New(cfg Config) *Member {
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
 	m.Concerns = &Concerns{m: m, lists: map[source]ownList{}}
 	m.Serve(methodReport, false, m.serveReport)
+	m.Serve(methodEcho, true, func(context.Context, string, []byte) ([]byte, error) { return nil, nil })
 	serveQuickReports(m)
 	return m
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/quorum/consensus"
+	"github.com/holdfast-ha/holdfast/pkg/quorum/peer"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -88,6 +89,20 @@ func (m *Member) Report(ctx context.Context, c *state.Command) (state.Result, er
 		return reportBothWays(ctx, m, c)
 	}
 	return reportDirectly(ctx, m, c)
+}
+
+const methodEcho = "echo"
+
+// Hears returns nil once this node has had an answer from the cluster, to a question that it asked after the call.
+func (m *Member) Hears(ctx context.Context) error {
+	if t := m.Term(); t != nil {
+		return t.Confirm(ctx)
+	}
+	_, _, err := AskLeader[[]byte](ctx, m, methodEcho, nil)
+	if errors.Is(err, peer.ErrUnknownMethod) { // that is the answer of the last release
+		return nil
+	}
+	return err
 }
 
 // detourEvery is how often an unanswered report looks whether it needs the detour by now.

@@ -226,5 +226,11 @@ func try(ctx context.Context, own *member.Member, c *state.Command) (state.Resul
 			}
 		}
 	}()
+	// A primary that can send but hears nothing loses its standby too. It must not take out the copy that is to replace it.
+	if c.Copy != nil && c.Copy.Stale != nil {
+		if err := own.Hears(ctx); err != nil {
+			return state.Result{}, err
+		}
+	}
 	return own.Report(ctx, c)
 }

@@ -176,14 +176,16 @@ func (c *cut) starves(now lease.Instant) bool {
 	return f != nil && len(f.held) > 0 && tolerance > 0 && now.Sub(lease.Instant(c.disk.lastNet.Load())) > tolerance*2/5
 }
 
-// networks returns this node's networks for its heartbeat.
+// networks returns this node's networks for its heartbeat. In a cut, a node that cannot write its log calls them lost. It
+// is no majority even with the vote, so both nodes then send the vote to the other one.
 func (c *cut) networks(f *diskFacts) []repository.Network {
-	if len(c.reach) == 0 {
+	useless := c.since != 0 && c.needs.StateStalls != nil && c.needs.StateStalls()
+	if len(c.reach) == 0 && !useless {
 		return f.networks
 	}
 	out := slices.Clone(f.networks)
 	for i := range out {
-		out[i].Targets = c.reach[out[i].Name]
+		out[i].Targets, out[i].Up = c.reach[out[i].Name], out[i].Up && !useless
 	}
 	return out
 }

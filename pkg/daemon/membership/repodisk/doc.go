@@ -91,7 +91,7 @@
 //
 // A node without a majority keeps its groups for a time that depends on the case:
 //
-//   - One node has lost all links. The vote goes to the other, and the first keeps its groups for the patience.
+//   - One node has lost all links, or cannot write its log. The vote goes to the other, and the first keeps its groups for the patience.
 //   - One node reaches targets on more networks. The vote goes to it, and it keeps its groups for 2 min while the vote
 //     moves. The other keeps them for the patience.
 //   - Neither reaches the targets, or neither has a link. The vote goes to the only node with groups, or else stays.

@@ -68,6 +68,8 @@ type Needs struct {
 	Probes   Probes
 	Holder   Holder
 	Watchdog Watchdog
+	// StateStalls reports whether this node cannot write its log. It may be nil.
+	StateStalls func() bool
 }
 
 // Log is the replicated log.
