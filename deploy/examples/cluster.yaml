@@ -114,7 +114,7 @@ resource_groups:
     fs_before_ip: true              # clients must not find an address without its data
     # after: {db_svc: [db]}         # the address comes up behind its application; serial: [a, b] and parallel: [a, b] too
     priority: 10                    # the higher is placed first
-    on_release_failure: error       # or reset: the node that cannot stop the group is reset
+    on_release_failure: auto        # if it cannot be stopped: error waits for you, reset resets the node, auto if that helps
   - name: web_rg
     nodes: [node2, node3, node1]
     startup: OFAN

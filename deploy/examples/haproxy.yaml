@@ -22,7 +22,6 @@ conditions:
 resource_groups:
   - name: web
     nodes: [node1, node2]
-    startup: OFAN # start on any node that is up
     fallback: NFB # stay there when the other one returns
     service_ips: [web_ip]
     conditions: [proxy, router]

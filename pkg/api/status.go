@@ -430,6 +430,8 @@ type Group struct {
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 	// AwaitsSite is the site in which the group would start at an operator's command, while it waits for that.
 	AwaitsSite string `json:"awaits_site,omitempty"`
+	// AwaitsRequest is a node on which the group would start at an operator's command, while a policy keeps it from that.
+	AwaitsRequest string `json:"awaits_request,omitempty"`
 	// Route is nil unless the group is online with an address that has ROUTED_BY.
 	Route *Route `json:"route,omitempty"`
 	// ProbePort answers a load balancer where the group is online.

@@ -30,7 +30,7 @@ func (w *world) must(node string, argv ...string) string {
 
 func (w *world) clmgr(node string, args ...string) string {
 	w.t.Helper()
-	return w.must(node, append([]string{"clmgr"}, args...)...)
+	return w.must(node, append([]string{"clmgr", "--yes"}, args...)...) // the test means what it asks for
 }
 
 // refused runs clmgr and expects a refusal with the given exit status and all the given words in its message.

@@ -144,6 +144,10 @@ func (w *world) definitionIsThere(dir string) {
 	t := w.t
 	want, err := os.ReadFile(filepath.Join(dir, "export.yaml"))
 	check(t, err)
+	stored, err := config.DecodeStored("export.yaml", want) // the release left PowerHA's defaults out
+	check(t, err)
+	want, err = config.EncodeCluster(stored)
+	check(t, err)
 	if got := w.clmgr("node1", "export"); strings.TrimSpace(got) != strings.TrimSpace(string(want)) {
 		t.Errorf("the definition was\n%s\nand is\n%s", want, got)
 	}

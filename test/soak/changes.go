@@ -34,7 +34,7 @@ func (s *soak) settingsOf(v service) []setting {
 	add("RECOVERY_METHOD", "parallel", "sequential")
 	add("PRIORITY", "0", "5")
 	add("WEIGHT", "0", "2")
-	add("ON_RELEASE_FAILURE", "error", "reset")
+	add("ON_RELEASE_FAILURE", "auto", "error", "reset")
 
 	object = "service_ip " + v.name + "_ip"
 	add("ADDRESS", s.address(v.host), s.address(v.host+1))

@@ -233,7 +233,7 @@ func (r *round) operate(arguments string, untouchable ...string) (ok bool) {
 func (r *round) clmgr(arguments string) (output string, ok bool) {
 	n := r.anyNode()
 	r.note("  %s# clmgr %s", n.Name, arguments)
-	output, err := r.shell(n, `TERM=dumb script -qec "stty cols 500 rows 50; clmgr --timeout 60 `+arguments+` </dev/null" /dev/null`)
+	output, err := r.shell(n, `TERM=dumb script -qec "stty cols 500 rows 50; clmgr --yes --timeout 60 `+arguments+` </dev/null" /dev/null`)
 	r.plans += output
 	if err != nil {
 		r.note("    (it has failed or was refused)")

@@ -53,7 +53,7 @@ sql 1 'create table t (n int primary key)' && commits 1 1 || give_up "the databa
 
 say "--- A new volume group"
 await 120 "the group is online on n1" group_on rg1 1
-step 1 'clmgr modify resource_group rg1 VG_AUTO_IMPORT=yes'
+step 1 'clmgr --yes modify resource_group rg1 VG_AUTO_IMPORT=yes'
 type_line tasks/cspoc.md 'add file_system .* PHYSICAL_VOLUMES='
 type_line tasks/cspoc.md 'extend volume_group'
 step 1 'echo kept >/data/file && sync'

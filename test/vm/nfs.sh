@@ -86,7 +86,7 @@ await 120 "the writer is told so" on 3 'grep failed /root/v4'
 written v4
 
 say "--- the server's memory of its clients goes with the group: it does"
-T=120 on 1 'clmgr modify resource_group rg NFS_STATE=/data/memory >/dev/null' || fail "the group does not get it"
+T=120 on 1 'clmgr --yes modify resource_group rg NFS_STATE=/data/memory >/dev/null' || fail "the group does not get it"
 await 60 "the server has it" on 2 'test -s /data/memory/main.sqlite'
 writer v4 lock
 move 1

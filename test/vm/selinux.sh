@@ -39,7 +39,7 @@ step 1 "clmgr add file_system data MOUNT_POINT=$home SIZE=320M TYPE=xfs VOLUME_G
 await 60 "it is mounted" on 1 "mountpoint $home"
 is "$(type_of 1 $home)" postgresql_db_t "it has the policy's label"
 step 1 "cp -r --preserve=mode,ownership $home.old/. $home" # without their labels, so the files inherit that one
-step 1 "clmgr add application_controller pg AGENT=systemd:postgresql@$postgres-main && clmgr modify resource_group db APPLICATIONS=app,pg"
+step 1 "clmgr add application_controller pg AGENT=systemd:postgresql@$postgres-main && clmgr --yes modify resource_group db APPLICATIONS=app,pg"
 await 180 "the database answers" sql 1 'create table t (n int primary key)'
 commits 1 1 || give_up "the database takes no row"
 is "$(domain_of 1 postgres)" postgresql_t "it is confined"
@@ -48,7 +48,7 @@ say "--- Somebody else's file system, and a mirrored disk"
 step 1 "mkfs.ext4 -q $disk-other && debugfs -w -R 'write /etc/hosts file' $disk-other"
 step each 'chcon -t bin_t /usr/sbin/drbdsetup /usr/sbin/drbdadm' # as security.md says
 step each "mkdir -p /srv/other /var/www && ln -s $disk-copy\${HOSTNAME#n} /dev/copy"
-step 1 "clmgr add file_system other DEVICE=$disk-other MOUNT_POINT=/srv/other && clmgr modify resource_group db FILESYSTEM=data,other"
+step 1 "clmgr add file_system other DEVICE=$disk-other MOUNT_POINT=/srv/other && clmgr --yes modify resource_group db FILESYSTEM=data,other"
 await 60 "it is mounted" on 1 'mountpoint /srv/other'
 is "$(type_of 1 /srv/other)" unlabeled_t "Holdfast has not labelled it"
 step 1 'clmgr add mirrored_disk web DISK=/dev/copy NETWORK=net1 &&

@@ -11,4 +11,4 @@ service_ips:
 application_controllers:
   - {name: db_app, agent: "ocf:heartbeat:pgsql", promotable: true, params: {pgdata: /var/lib/postgresql/15/main}}
 resource_groups:
-  - {name: db, nodes: [node1, node2], fallback: NFB, service_ips: [db_ip], applications: [db_app], on_release_failure: reset}
+  - {name: db, nodes: [node1, node2], service_ips: [db_ip], applications: [db_app]}

@@ -249,6 +249,8 @@ func groupNowhere(j *judge) {
 			c = c.OfKind(problem.GroupStartsSoon).With("forecast", g.Forecast)
 		case g.Suspended:
 			c.Kind = problem.SuspendedNowhere
+		case g.AwaitsRequest != "":
+			c = c.OfKind(problem.HomeAwaited).With("other", g.AwaitsRequest)
 		}
 		j.add(c)
 	})

@@ -176,12 +176,12 @@ func (t *tx) wantRestart(d *cluster.ResourceGroup, pick func(*Instance) ([]strin
 }
 
 // restartFailed asks the nodes to restart the failed, abandoned applications that the operator has cleared.
-func (t *tx) restartFailed(d *cluster.ResourceGroup) {
+func (t *tx) restartFailed(d *cluster.ResourceGroup, restarting bool) {
 	t.wantRestart(d, func(i *Instance) ([]string, bool) {
 		if i.Failed { // it should have failed over, but could not
 			return nil, true
 		}
-		failed := i.FailedApps()
+		failed := i.troubled(restarting)
 		return failed, len(failed) > 0
 	}, true)
 }
@@ -215,10 +215,13 @@ func mends(r *Restart, i *Instance) bool {
 }
 
 // FailedApps lists the applications that have failed and are left alone, by name.
-func (i *Instance) FailedApps() []string {
+func (i *Instance) FailedApps() []string { return i.troubled(false) }
+
+// troubled is like FailedApps. With restarting, it also lists those that are being restarted.
+func (i *Instance) troubled(restarting bool) []string {
 	var out []string
 	for name, a := range i.Apps {
-		if a.Trouble == TroubleFailed {
+		if a.Trouble == TroubleFailed || restarting && a.Trouble == TroubleRestarting {
 			out = append(out, name)
 		}
 	}
@@ -227,9 +230,9 @@ func (i *Instance) FailedApps() []string {
 }
 
 // anyFailed reports whether an application of the group has failed and was left alone.
-func anyFailed(g *Group) bool {
+func anyFailed(g *Group, restarting bool) bool {
 	for _, i := range g.Instances {
-		if len(i.FailedApps()) > 0 {
+		if len(i.troubled(restarting)) > 0 {
 			return true
 		}
 	}

@@ -210,7 +210,7 @@ func (t *tx) clearGroup(c *ClearGroup) {
 		return
 	}
 	changes := c.Changes && !g.Suspended && clearChanges(t, d)
-	if !changes && len(g.Marks) == 0 && len(g.Tried) == 0 && g.Phase != PhaseError && !anyState(g, Error) && !anyState(g, TempError) && !anyFailed(g) {
+	if !changes && len(g.Marks) == 0 && len(g.Tried) == 0 && g.Phase != PhaseError && !anyState(g, Error) && !anyState(g, TempError) && !anyFailed(g, c.Restarting) {
 		return // there is nothing to clear
 	}
 	t.event(EventExternalStateChange, "", c.Group, "the errors of group %s are cleared by %s", c.Group, t.by())
@@ -221,7 +221,7 @@ func (t *tx) clearGroup(c *ClearGroup) {
 		forgetPlacement(t, c.Group, func(node string) bool { return node != holder && g.Marks[node] != nil })
 	}
 	if c.Restart && !g.Suspended {
-		t.restartFailed(d)
+		t.restartFailed(d, c.Restarting)
 	}
 	for _, node := range d.Nodes {
 		t.unmark(c.Group, node)

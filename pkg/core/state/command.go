@@ -465,6 +465,8 @@ type (
 		Restart bool `json:"restart,omitempty"`
 		// Changes retries failed definition changes and forgets a failed move.
 		Changes bool `json:"changes,omitempty"`
+		// Restarting extends Restart to applications that a monitor is restarting, whose last attempt may be older than the repair.
+		Restarting bool `json:"restarting,omitempty"`
 	}
 	// UnmanageGroup stops managing the group and leaves it running where it is.
 	UnmanageGroup struct {

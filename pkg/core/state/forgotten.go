@@ -30,6 +30,8 @@ type Forgotten struct {
 	Generation uint64        `json:"generation,omitempty"`
 	// Current has the copies that were current there, by copies.Set.Of.
 	Current map[string][]string `json:"current,omitempty"`
+	// Booted is a switch: a holder whose node has booted since does not run, so its copy is not preferred.
+	Booted bool `json:"booted,omitempty"`
 }
 
 // decisive lists the events that record a decision about the definition, a group or its data. The others tell of nodes
@@ -54,7 +56,7 @@ func Parted(lost, kept *State) []Event {
 func Forgot(node string, lost, kept *State) *Forgotten {
 	events := slices.DeleteFunc(Parted(lost, kept), func(e Event) bool { return !slices.Contains(decisive, e.Name) })
 	more := max(0, len(events)-maxLost)
-	f := &Forgotten{Node: node, Lost: LostDecisions{Newest: events[more:], More: more}, Generation: lost.Generation}
+	f := &Forgotten{Node: node, Lost: LostDecisions{Newest: events[more:], More: more}, Generation: lost.Generation, Booted: kept.Upgraded()}
 	for name, g := range lost.Groups {
 		if g.Copies == nil {
 			continue
@@ -118,7 +120,11 @@ func (t *tx) forgotten(c *Forgotten) {
 	}
 	for _, name := range t.s.GroupNames() {
 		if set := t.s.Groups[name].Copies; set != nil && len(c.Current[set.Of]) > 0 {
-			changeCopies(t, name, set.Reconcile(c.Current[set.Of], copyFacts(t, t.s.definition(name))))
+			facts := copyFacts(t, t.s.definition(name))
+			if h := facts.Holder; c.Booted && h.Node != "" && h.Incarnation != t.s.Nodes[h.Node].Incarnation {
+				facts.Holder = copies.Sender{}
+			}
+			changeCopies(t, name, set.Reconcile(c.Current[set.Of], facts))
 		}
 	}
 }

@@ -22,7 +22,8 @@ const (
 func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
-		return v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
+		return v.Forgotten != nil && v.Forgotten.Booted || v.ClearGroup != nil && v.ClearGroup.Restarting ||
+			v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
 			v.Create != nil && isNew(v.Create.Definition) ||
 			v.SetDefinition != nil && (isNew(v.SetDefinition.Definition) || len(v.SetDefinition.Offline) > 0) ||
 			v.Activate != nil && len(v.Activate.Offline) > 0 || v.Stage != nil && isNew(v.Stage.Definition)

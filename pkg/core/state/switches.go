@@ -2,8 +2,8 @@ package state
 
 import "slices"
 
-// Some fields of commands are switches: Anew, Cancel, AwaitSilent, Changes, Restart, Keep, Base, Sole, After, Number, Soft
-// and Retry. Each asks Apply for a rule that entries without it do not get. Stored logs have such entries, and members
+// Some fields of commands are switches: Anew, Cancel, AwaitSilent, Changes, Restart, Keep, Base, Sole, After, Number, Soft,
+// Retry, Booted and Restarting. Each asks Apply for a rule that entries without it do not get. Stored logs have such entries, and members
 // replay different parts of them, so both meanings stay for good. A new rule needs a new field or command in the same
 // way. Apply never asks for a node's version.
 
@@ -26,6 +26,6 @@ func (s *State) SetSwitches(c *Command) {
 	case c.NodeServices != nil && c.NodeServices.Stop == StopMove && len(c.NodeServices.Nodes) > 0:
 		c.NodeServices.AwaitSilent = anyNode(func(n *Node) bool { return n.Lost != nil && n.takesPart() })
 	case c.ClearGroup != nil:
-		c.ClearGroup.Changes, c.ClearGroup.Restart = true, true
+		c.ClearGroup.Changes, c.ClearGroup.Restart, c.ClearGroup.Restarting = true, true, s.Upgraded()
 	}
 }

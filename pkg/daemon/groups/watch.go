@@ -118,8 +118,8 @@ func (gs *Groups) fitWatch(view *state.State, group string, started func(executo
 	g.noteAwaited()
 }
 
-// noteAwaited brings watch.awaited up to date. It stays set during a restart, so that the log never has the group
-// serving between the end of the fault and the first pass of the other monitors.
+// noteAwaited brings watch.awaited up to date. A fault sets it too. Faults reach the log in commands of their own, and
+// in no order of those may the group seem to serve.
 func (g *Group) noteAwaited() {
 	w := g.Watch
 	if w == nil {
@@ -127,11 +127,8 @@ func (g *Group) noteAwaited() {
 	}
 	w.awaited = false
 	for key, p := range w.posts {
-		var trouble state.Trouble
-		if t := g.Apps[p.resource.Name]; t != nil {
-			trouble = t.Is
-		}
-		if p.resource.App != nil && trouble != state.TroubleFailed && (trouble == state.TroubleRestarting || g.memoryOf(key).Awaited()) {
+		t := g.Apps[p.resource.Name]
+		if p.resource.App != nil && (t != nil && t.Is != state.TroubleUnwatched || g.memoryOf(key).Awaited()) {
 			w.awaited = true
 		}
 	}

@@ -46,7 +46,7 @@
 // signed.
 //
 // On AIX, Holdfast checks the exit status and message of `mksysb` or `savevg`, lists the image, and restores one file.
-// Their warning 0512-003 (files not archived) is no failure, and their `-X` may enlarge /tmp. The images are not
+// Their warning 0512-003 (files not archived) puts the image in doubt, and their `-X` may enlarge /tmp. The images are not
 // compressed, because a file that changes while AIX packs it can spoil the image.
 //
 // # How a restore protects its target

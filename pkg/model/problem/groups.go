@@ -77,6 +77,8 @@ var (
 		Advice:  "Find out why no node can run it", Command: "clmgr explain {object}"})
 	GroupStartsSoon = GroupNowhere.variant(Kind{Severity: Warning,
 		Advice: "Wait: {forecast}", Command: "clmgr explain {object}"})
+	HomeAwaited = GroupNowhere.variant(Kind{Advice: "To start it on {other} without its home node",
+		Command: "clmgr online resource_group {object} NODE={other}"})
 	StartBlocked     = GroupNowhere.variant(Kind{What: "{object} runs on no node, and its start on {node} cannot begin"})
 	SuspendedNowhere = GroupNowhere.variant(Kind{Advice: "The cluster does not start it while it is suspended. If the maintenance is over",
 		Command: "clmgr resume resource_group {object}"})

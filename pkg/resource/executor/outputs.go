@@ -55,13 +55,15 @@ func OutputsOf(dir, group string) (paths []string) {
 	return paths
 }
 
-// openOutput opens the file for an application's output. If there is no room or no directory, the application is still
-// started and its output is discarded.
+// openOutput opens the file for an application's output. If there is no room or no directory, or the disk does not answer,
+// the application is still started and its output is discarded.
 func (r *Runner) openOutput(a *action) error {
 	path := filepath.Join(r.o.OutputDir, escape(a.Group)+"."+escape(string(a.Kind))+"."+escape(a.Resource)+outputName)
-	// Trouble with another application's file must not block this start.
-	_, _ = r.cutting.Fresh(func() (int, error) { return CutOutputs(r.o.OutputDir) })
-	f, err := appendOutput(path)
+	f, err := openWithin(outputPatience, func() (*os.File, error) {
+		// Trouble with another application's file must not block this start.
+		_, _ = r.cutting.Fresh(func() (int, error) { return CutOutputs(r.o.OutputDir) })
+		return appendOutput(path)
+	})
 	var info os.FileInfo
 	if err == nil {
 		if info, err = f.Stat(); err == nil {
@@ -75,6 +77,33 @@ func (r *Runner) openOutput(a *action) error {
 		return fmt.Errorf("start %s without output: %w", a.Scope(), err)
 	}
 	return nil
+}
+
+// outputPatience is how long a start waits for the disk with the logs.
+const outputPatience = 3 * time.Second
+
+// openWithin leaves a call behind that the kernel holds, and closes its file when it returns.
+func openWithin(limit time.Duration, open func() (*os.File, error)) (*os.File, error) {
+	type opened struct {
+		f   *os.File
+		err error
+	}
+	done, late := make(chan opened), make(chan struct{})
+	go func() {
+		f, err := open()
+		select {
+		case done <- opened{f, err}:
+		case <-late:
+			_ = f.Close() // also if it is nil
+		}
+	}()
+	select {
+	case o := <-done:
+		return o.f, o.err
+	case <-time.After(limit):
+		close(late)
+		return nil, fmt.Errorf("its disk has not answered for %v", limit)
+	}
 }
 
 // appendOutput opens an output file. It creates the directory too, which somebody may have removed.

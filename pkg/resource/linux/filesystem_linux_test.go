@@ -314,6 +314,9 @@ func TestMountInOtherNamespaceIsNotReportedStopped(t *testing.T) {
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	_, err = bufio.NewReader(out).ReadString('\n')
 	check(t, err)
+	if found := x.Retainers(t.Context(), r); len(found) != 1 || found[0].PID != cmd.Process.Pid {
+		t.Errorf("the look before the stop finds %+v", found)
+	}
 	res := x.Stop(t.Context(), r)
 	if res.Status != executor.Unknown || res.Err == nil || !strings.Contains(res.Detail, fmt.Sprintf("process %d", cmd.Process.Pid)) {
 		t.Errorf("stop while another namespace has the mount: %+v", res)

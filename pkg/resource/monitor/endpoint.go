@@ -46,7 +46,7 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 			next = began.Add(interval(m))
 		case blind:
 			// A restart brings back neither a name server nor the address.
-			if failures, unasked = 0, unasked+1; unasked >= failuresInARow && !alarmed {
+			if failures, unasked = 0, unasked+1; (unasked >= failuresInARow || !seen && !w.c.Running) && !alarmed {
 				well, alarmed = false, true
 				tell(Blind, fmt.Sprintf("it is unknown whether application %s serves: %s", w.c.App.Name, r.Sentence))
 			}

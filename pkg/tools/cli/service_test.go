@@ -236,3 +236,28 @@ func TestDeletedGroupCanBeAddedAgain(t *testing.T) {
 	}
 	runAdvice(l.run("delete", "rg", "other").errors, 4)
 }
+
+// Ansible applies a file, and the menus type the commands.
+func TestServiceIsTheSameHoweverItIsEntered(t *testing.T) {
+	short, long, file := newLab(t), newLab(t), newLab(t)
+	short.succeeds(t, "add resource_group shop NODES=node1,node2 ADDRESS=10.1.1.100 AGENT=systemd:shop PORT=8080")
+	long.succeeds(t, "add service_ip shop_ip ADDRESS=10.1.1.100 NETWORK=net1")
+	long.succeeds(t, "add application_controller shop_app AGENT=systemd:shop")
+	long.succeeds(t, "add application_monitor shop_port TYPE=Port PORT=8080 APPLICATIONS=shop_app")
+	long.succeeds(t, "add resource_group shop NODES=node1,node2 SERVICE_LABEL=shop_ip APPLICATIONS=shop_app")
+	file.succeeds(t, "apply -f "+file.file("c.yaml", strings.NewReplacer(
+		"file_systems:\n", "  - {name: shop_ip, address: 10.1.1.100, network: net1}\nfile_systems:\n",
+		"application_monitors:\n", "  - {name: shop_app, agent: \"systemd:shop\", monitors: [shop_port]}\napplication_monitors:\n",
+		"resource_groups:\n", "  - {name: shop_port, type: port, port: 8080}\nresource_groups:\n",
+	).Replace(twoGroups)+"  - {name: shop, nodes: [node1, node2], service_ips: [shop_ip], applications: [shop_app]}\n"))
+	want, _ := short.backend.YAML()
+	for name, l := range map[string]*lab{"the long commands": long, "a file": file} {
+		if !l.def().Equal(short.def()) {
+			got, _ := l.backend.YAML()
+			t.Errorf("by %s:\n%s\nby the short command:\n%s", name, got, want)
+		}
+	}
+	if d := short.def(); d.Group("shop").Startup != "OFAN" || d.Group("shop").Fallback != "NFB" || d.ApplicationMonitor("shop_port").FailureAction != "fallover" {
+		t.Error(want)
+	}
+}

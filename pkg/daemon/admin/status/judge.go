@@ -127,7 +127,12 @@ func (bd *Board) expect(view *state.State, groups []api.Group, quorum bool, now 
 			if !n.Can {
 				why = append(why, n.Node+": "+n.Reason)
 				addObstacles(g, outlook.Obstacles(g.Name, []string{n.Node}))
+			} else if st := view.Group(g.Name); st.Phase == state.PhaseStart && !st.Suspended && g.Startup == string(cluster.OnlineOnHomeNode) {
+				g.AwaitsRequest = cmp.Or(g.AwaitsRequest, n.Node)
 			}
+		}
+		if g.AwaitsRequest != "" {
+			why = append([]string{"it waits for its home node " + g.Nodes[0] + " (STARTUP=OHN)"}, why...)
 		}
 		g.Why = strings.Join(why, "; ")
 	}

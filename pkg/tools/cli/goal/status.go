@@ -236,7 +236,7 @@ func whyOffline(g *api.Group) string {
 			return "due to " + strings.ToLower(i.Due)
 		}
 	}
-	return g.Sentence
+	return cmp.Or(g.Why, g.Sentence) // the last decision may be long past
 }
 
 // InBrackets formats the reason that follows a statement. A reason consists of the decision and its cause, which may be
