@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/pkg/model/config"
 	"github.com/holdfast-ha/holdfast/test/compat"
 )
 

@@ -71,6 +71,9 @@ func (gs *Groups) BeginJob(view *state.State, group string, generation uint64, j
 	}
 	ranBefore := gs.startedHere(view.Instance(group, gs.Name()))
 	t.Ran = ranBefore || executor.HandedOver(ctx)
+	if j == resources.JobStart {
+		g.ranBefore = t.Ran
+	}
 	silent := g.hush()
 	dm := gs.needs.Watchdog.Deadman()
 	if j != resources.JobProbe {
@@ -247,7 +250,7 @@ func (gs *Groups) finishStop(g *Group, d resources.Done) {
 	if g.Known.Releases = g.Known.Releases.Failed(gs.Now()); g.Known.Releases.Count == 1 {
 		gs.needs.TellSystem("group " + d.Group + " could not be released on node " + gs.Name() + ": " + d.Sentence)
 	}
-	g.Known.Down = d.Down || g.Known.StartFailed == d.Generation || len(g.failedApps()) > 0
+	g.Known.Down = d.Down || g.Known.StartFailed == d.Generation && !g.ranBefore || len(g.failedApps()) > 0
 	first := g.Known.StopFor
 	if g.Known.StartFailed == d.Generation {
 		first = g.Known.StartWhy

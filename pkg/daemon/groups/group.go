@@ -40,6 +40,7 @@ type Group struct {
 	SwapSince, swapAt lease.Instant
 	announcing        *announcing // of its addresses; nil if none
 	stopsForeign      bool        // the stop in progress removes what belongs to another node
+	ranBefore         bool        // its last start found it running or handed over, so it may serve although that start failed
 	unstopped         bool        // it is in Needs.Starts
 	notStopped        string      // why a stop or a probe has not found it stopped
 }

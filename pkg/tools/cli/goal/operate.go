@@ -261,6 +261,9 @@ func ManagedGoal(groups []string, managed bool) Goal {
 				if g == nil {
 					continue
 				}
+				if managed {
+					out = append(out, ErrorsOf(st, g)...)
+				}
 				for k := range g.Instances {
 					i := &g.Instances[k]
 					if managed == (i.State == api.GroupUnmanaged) && (managed || i.State == api.GroupOnline) {
