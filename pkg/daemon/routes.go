@@ -21,7 +21,7 @@ func (m *member) lookBefore(ctx context.Context, steps []concern.Step) concern.B
 	return sideBySide(ctx, steps, m.evidence.LookBefore, m.routes.LookBefore, func(ctx context.Context, steps []concern.Step) concern.Board {
 		leaving := map[string][]string{}
 		for _, s := range steps {
-			if s.To != "" {
+			if s.Gives() {
 				leaving[s.From] = append(leaving[s.From], s.Group)
 			}
 		}

@@ -34,7 +34,6 @@ const (
 	// These stay once they have happened.
 	wasReverted     defect = "was reverted"
 	primaryWentBack defect = "the primary went back by seconds"
-	cameBackSick    defect = "the holder of the snapshot came back with a failing monitor"
 	leftInDoubt     defect = "went off while its monitor could not tell that the group was stopped"
 	wasCold         defect = "no majority had running daemons"
 	wasForced       defect = "the configuration was forced"

@@ -218,9 +218,6 @@ func (s *storm) revert(nodes ...string) {
 			s.facts.note(unfollowed, n)
 		}
 		s.suspects[s.backups[n].holder] = true
-		if s.backups[n].holder == n && s.facts.has(n, opMonitor) {
-			s.facts.note(cameBackSick, n)
-		}
 	}
 }
 

@@ -57,7 +57,7 @@ func TestAllIsNotWellDuringMaintenance(t *testing.T) {
 	})
 }
 
-func TestPlannedMoveRaisesNoAlarm(t *testing.T) {
+func TestPlannedMoveIsShownAsProgress(t *testing.T) {
 	inBubble(t, oneGroup, func(r *rig) {
 		r.awaitAllWell()
 		r.snag(&snag{delay: 200 * time.Millisecond}, 0)
@@ -65,10 +65,12 @@ func TestPlannedMoveRaisesNoAlarm(t *testing.T) {
 		moving := false
 		for range 2000 {
 			v := r.verdictOf("n1")
-			if v.Severity != api.SeverityOK || v.AllIsWell() && !strings.Contains(v.Headline, "1 of 1 groups") {
+			serves := strings.Contains(v.Headline, "1 of 1 groups")
+			inProgress := strings.HasPrefix(v.Headline, "In progress")
+			if serves && v.Severity != api.SeverityOK && !inProgress || !serves && (v.Severity != api.SeverityWarning || !inProgress) {
 				r.fatal("%s", v.Headline)
 			}
-			moving = moving || strings.HasPrefix(v.Headline, "In progress")
+			moving = moving || inProgress
 			time.Sleep(5 * time.Millisecond)
 		}
 		if !moving || r.holder("g1") != "n2" {

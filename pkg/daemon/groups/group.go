@@ -140,7 +140,7 @@ func (gs *Groups) Adopt(view *state.State, group string, generation uint64) {
 	i := view.Instance(group, gs.Name())
 	g.inherit(i)
 	g.memories, g.change = nil, changeState{survey: len(i.Changes) > 0 && g.Status != executor.Running}
-	if d := view.Definition.Group(group); d != nil && (i.Starting || i.State == state.Acquiring && !i.Outside) { // it may still be coming up
+	if d := view.Definition.Group(group); d != nil && (i.Starting || i.State == state.Acquiring || i.Outside) { // it may still be coming up, also by hand
 		for _, app := range d.Applications {
 			g.memoryOf(cluster.ApplicationKey(view.Definition.ApplicationController(app))).LookAway()
 		}

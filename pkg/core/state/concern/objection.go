@@ -11,7 +11,11 @@ import (
 type Step struct {
 	Group    string
 	From, To string // either may be empty
+	ForMove  bool   // the group stops so that another can move, as a child does
 }
+
+// Gives reports whether a move depends on the release of the group.
+func (s Step) Gives() bool { return s.From != "" && (s.To != "" || s.ForMove) }
 
 // An Objection is a finding that speaks against a step.
 type Objection struct {
@@ -34,8 +38,10 @@ func (r *Raised) speaksAgainst(s Step) bool {
 		return r.Group != "" && s.To != "" && (r.Node == s.To || s.From != "" && objection.AgainstAnyNode(r.Code))
 	case objection.Loss:
 		return r.Group != "" && s.From != "" && r.Node == s.From
-	case objection.Anchor, objection.Held:
+	case objection.Anchor:
 		return r.Group != "" && s.From != "" && s.To != "" && r.Node == s.From
+	case objection.Held:
+		return r.Group != "" && s.Gives() && r.Node == s.From
 	}
 	return false
 }

@@ -50,6 +50,11 @@ func stepsOf(view *state.State, r api.Request, now time.Time) (steps []concern.S
 			steps = append(steps, step)
 		}
 	}
+	if slices.ContainsFunc(steps, concern.Step.Gives) {
+		for k, s := range steps {
+			steps[k].ForMove = s.To == "" && !names(r, s.Group, s.From)
+		}
+	}
 	return steps
 }
 

@@ -132,3 +132,18 @@ func TestSlowLookLeavesTimeForTheRequest(t *testing.T) {
 		})
 	}
 }
+
+// The child's failed release would reset its node, which has no part in the move.
+func TestMoveIsRefusedIfAChildCannotBeReleased(t *testing.T) {
+	view := runningOnN1()
+	view.Definition.Dependencies = []cluster.Dependency{{Parent: "web", Child: "db"}}
+	open := warningOnN1(problem.CannotLeave)
+	move := api.Request{Op: api.OpMove, Groups: []string{"web"}, Node: "n2", RestartChildren: true}
+	if why := advice.Ask(t.Context(), open, nil, unforcedSteps(view, move, time.Now()), false).Refused; !strings.Contains(why, "group db runs on") {
+		t.Errorf("the move of the parent: %q", why)
+	}
+	offline := api.Request{Op: api.OpOffline, Groups: []string{"db"}}
+	if why := advice.Ask(t.Context(), open, nil, unforcedSteps(view, offline, time.Now()), false).Refused; why != "" {
+		t.Errorf("a stop that gives nothing away: %q", why)
+	}
+}

@@ -215,3 +215,21 @@ func TestRefusedRequestIsCountedOnce(t *testing.T) {
 		})
 	}
 }
+
+// A deposed leader that granted would lengthen a lease which its successor takes for ended.
+func TestNoGrantUnlessTheTermIsConfirmed(t *testing.T) {
+	for _, urgent := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			_, m, lead := leading(t, Needs{})
+			req := requestOf("n2")
+			req.Urgent, lead.err = urgent, errors.New("no majority")
+			if a := m.Grant(t.Context(), "n2", req); a.Grant != nil || lead.rounds != 1 {
+				t.Errorf("urgent %v, without a majority: %+v after %d rounds", urgent, a, lead.rounds)
+			}
+			lead.err = nil
+			if a := m.Grant(t.Context(), "n2", req); a.Grant == nil || lead.rounds != 2 {
+				t.Errorf("urgent %v, with a majority: %+v after %d rounds", urgent, a, lead.rounds)
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package recovery
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -53,4 +54,16 @@ func TestNobodyWaitsForALogThatIsGone(t *testing.T) {
 			}
 		}
 	})
+}
+
+// An idle log grows so slowly that a store from minutes ago lacks only a few entries.
+func TestStoreThatLacksAnOldEntryIsRestored(t *testing.T) {
+	for aged, want := range map[uint64]bool{100: false, 101: true} {
+		rec := &Recovery{Member: member.New(member.Config{Logger: slog.New(slog.DiscardHandler)}), endAtStart: 100}
+		rec.compareLength("n2", logEnd{Term: 1, Index: 102, Present: true, Aged: aged})
+		if rec.Restored() != want {
+			t.Errorf("the store ends at 100, and entry %d is old: restored is %v", aged, !want)
+		}
+		rec.Close(nil)
+	}
 }

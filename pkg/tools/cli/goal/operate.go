@@ -221,6 +221,8 @@ func FlagGoal(groups []string, suspended bool, word string) Goal {
 			for _, name := range groups {
 				if g := st.Group(name); g != nil && g.Suspended != suspended {
 					out = append(out, "waiting for "+name+" to be "+word)
+				} else if g != nil && !suspended {
+					out = append(out, NotServing(st, g, "")...)
 				}
 			}
 			if !suspended {
@@ -262,7 +264,7 @@ func ManagedGoal(groups []string, managed bool) Goal {
 					continue
 				}
 				if managed {
-					out = append(out, ErrorsOf(st, g)...)
+					out = slices.Concat(out, ErrorsOf(st, g), NotServing(st, g, ""))
 				}
 				for k := range g.Instances {
 					i := &g.Instances[k]
