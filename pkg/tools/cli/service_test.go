@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -251,8 +252,12 @@ func TestServiceIsTheSameHoweverItIsEntered(t *testing.T) {
 		"resource_groups:\n", "  - {name: shop_port, type: port, port: 8080}\nresource_groups:\n",
 	).Replace(twoGroups)+"  - {name: shop, nodes: [node1, node2], service_ips: [shop_ip], applications: [shop_app]}\n"))
 	want, _ := short.backend.YAML()
+	service := func(l *lab) []any { // the file also gives the older groups the new defaults
+		d := l.def()
+		return []any{d.Group("shop"), d.ServiceIP("shop_ip"), d.ApplicationController("shop_app"), d.ApplicationMonitor("shop_port")}
+	}
 	for name, l := range map[string]*lab{"the long commands": long, "a file": file} {
-		if !l.def().Equal(short.def()) {
+		if !reflect.DeepEqual(service(l), service(short)) {
 			got, _ := l.backend.YAML()
 			t.Errorf("by %s:\n%s\nby the short command:\n%s", name, got, want)
 		}

@@ -29,9 +29,9 @@ application_controllers:
   - {name: pg, agent: "ocf:heartbeat:pgsql", promotable: true, params: {pgdata: /pg}}
   - {name: web, agent: "systemd:web"}
 resource_groups:
-  - {name: one, nodes: [n1, n2], applications: [paf]}
-  - {name: two, nodes: [n1, n2, n3], applications: [pg]}
-  - {name: files, nodes: [n1, n2], service_ips: [ip], file_systems: [fs, more], nfs_exports: [home], applications: [web]}
+  - {name: one, on_release_failure: error, nodes: [n1, n2], applications: [paf]}
+  - {name: two, on_release_failure: error, nodes: [n1, n2, n3], applications: [pg]}
+  - {name: files, on_release_failure: error, nodes: [n1, n2], service_ips: [ip], file_systems: [fs, more], nfs_exports: [home], applications: [web]}
 `
 
 func edited(t *testing.T, text string, pairs ...string) string {
