@@ -84,7 +84,7 @@ func TestOCFAgents(t *testing.T) {
 	w.whole()
 
 	w.refused(next, 2, []string{"redis", "promotable"}, "add", "application_controller", "r", "AGENT=ocf:heartbeat:redis")
-	w.refused(next, 2, []string{"configfil", `did you mean "configfile"`}, "modify", "application_controller", "web", "PARAMS=configfil:/x")
+	w.refused(next, 2, []string{"configfil", `did you mean "configfile"`}, "--yes", "modify", "application_controller", "web", "PARAMS=configfil:/x")
 	w.refused(next, 2, []string{"ocf:PROVIDER:TYPE"}, "add", "application_controller", "r", "AGENT=ocf:nginx")
 	w.clmgr(next, "add", "application_controller", "delay", "AGENT=ocf:heartbeat:Delay", "PARAMS=startdelay:0 stopdelay:0 mondelay:0")
 	w.clmgr(next, "modify", "resource_group", group, "APPLICATIONS=fs,vip,web,app,delay")

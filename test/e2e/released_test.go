@@ -140,16 +140,22 @@ func (w *world) bootOnStoredState(dir string) {
 	}
 }
 
+// sameExport reports whether today's export means what a release's did. That left PowerHA's defaults out.
+func sameExport(t *testing.T, released, now string) bool {
+	t.Helper()
+	stored, err := config.DecodeStored("export.yaml", []byte(released))
+	check(t, err)
+	want, err := config.EncodeCluster(stored)
+	check(t, err)
+	return strings.TrimSpace(now) == strings.TrimSpace(string(want))
+}
+
 // definitionIsThere checks the definition, its snapshots, the staged changes and the client's access.
 func (w *world) definitionIsThere(dir string) {
 	t := w.t
 	want, err := os.ReadFile(filepath.Join(dir, "export.yaml"))
 	check(t, err)
-	stored, err := config.DecodeStored("export.yaml", want) // the release left PowerHA's defaults out
-	check(t, err)
-	want, err = config.EncodeCluster(stored)
-	check(t, err)
-	if got := w.clmgr("node1", "export"); strings.TrimSpace(got) != strings.TrimSpace(string(want)) {
+	if got := w.clmgr("node1", "export"); !sameExport(t, string(want), got) {
 		t.Errorf("the definition was\n%s\nand is\n%s", want, got)
 	}
 	w.snapshotsAreThere(dir)

@@ -110,7 +110,7 @@ func TestOlderClusterIsUpgradedWhileItIsStopped(t *testing.T) {
 		return lacks(err == nil, out)
 	})
 	n1.await("the group is online", n1.runs)
-	if now := n1.must("clmgr", "export"); now != definition {
+	if now := n1.must("clmgr", "export"); !sameExport(t, definition, now) {
 		t.Errorf("the definition was\n%s\nand is\n%s", definition, now)
 	}
 	for _, m := range all {

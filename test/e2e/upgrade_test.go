@@ -108,7 +108,7 @@ func TestUpgradeFromNewestRelease(t *testing.T) {
 	})
 	u.end()
 	for _, m := range all {
-		if now := m.must("clmgr", "export"); now != definition {
+		if now := m.must("clmgr", "export"); !sameExport(t, definition, now) {
 			t.Errorf("the definition was\n%s\nand on %s it is\n%s", definition, m.name, now)
 		}
 	}
