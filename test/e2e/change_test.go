@@ -44,7 +44,7 @@ func TestChangeNeverGivesResourceToTwoNodes(t *testing.T) {
 
 	check(t, w.Cut(w.ctx(), "node1", "", lab.Both))
 	w.await("the other side can change the definition", func() string {
-		r := w.run("node2", "clmgr", "modify", "resource_group", "first", "FILESYSTEM=", "--no-wait")
+		r := w.run("node2", "clmgr", "--yes", "modify", "resource_group", "first", "FILESYSTEM=", "--no-wait")
 		return r.Stderr
 	})
 	if v := w.run("node1", "mount").Stdout; strings.Contains(v, "/data") { // otherwise this machine was slow, and node1 has released it by itself
