@@ -141,7 +141,7 @@ func (w *world) bootOnStoredState(dir string) {
 }
 
 // sameExport reports whether today's export means what a release's did. That left PowerHA's defaults out.
-func sameExport(t *testing.T, released, now string) bool {
+func sameExport(t testing.TB, released, now string) bool {
 	t.Helper()
 	stored, err := config.DecodeStored("export.yaml", []byte(released))
 	check(t, err)
