@@ -101,7 +101,8 @@ func TestBrowserShowsThePicture(t *testing.T) {
 	w.Until("document.querySelectorAll('#groups li').length === 200 && document.getElementById('groups').getBoundingClientRect().bottom < 1000")
 	w.Picture("200-well")
 	b.Change(takeover)
-	w.Until("document.querySelectorAll('#groups details:first-child li.moving').length === 67 && document.querySelectorAll('#problems article').length < 3")
+	// One card is for the 67 groups, one for the node, and two for the groups that wait for them.
+	w.Until("document.querySelectorAll('#groups details:first-child li.moving').length === 67 && document.querySelectorAll('#problems article').length === 4")
 	w.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": "dark"}}}, nil)
 	w.Picture("200-takeover-dark")
 	w.Size(360, 640)
