@@ -57,6 +57,9 @@ var copyScenarios = []scenario{
 		api.SeverityWarning, "one_copy", "only node1 has a current copy", "clmgr online node node2"},
 	{"standby failed", func(st *api.Status) { behind(st, api.CopyStale, api.StandbyFailed, api.GroupError) }, api.SeverityWarning, "one_copy",
 		"(and 1 more problem)", explainApp},
+	{"the last copy counts as current, but its standby has failed", func(st *api.Status) {
+		onlyStale(st, api.NodeDead).Copies.Nodes[1] = api.Copy{Node: "node2", State: api.CopyCurrent, Standby: api.StandbyFailed}
+	}, api.SeverityError, "group_nowhere", "its standby on node2 has failed, and node1 is down", acceptLoss},
 	{"standby of a stopped group failed", func(st *api.Status) {
 		g := behind(st, api.CopyCurrent, api.StandbyFailed, api.GroupError)
 		offline(g)

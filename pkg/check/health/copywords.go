@@ -159,8 +159,11 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 		}
 		return p
 	}
-	if len(current) == len(g.Nodes) || slices.ContainsFunc(current, func(node string) bool { return Willing(st, g, node) }) {
+	if slices.ContainsFunc(current, func(node string) bool { return Willing(st, g, node) }) {
 		return nil
+	}
+	if p := lastCopyFailed(st, g, current); p != nil || len(current) == len(g.Nodes) {
+		return p
 	}
 	p := &api.Problem{What: "only " + join(current) + " " + have(current) + " the newest data", Why: copiesAre(st, g, g.Nodes),
 		Advice: "Start " + current[0], Command: "clmgr explain " + g.Name}
@@ -188,6 +191,23 @@ func LacksData(st *api.Status, g *api.Group) *api.Problem {
 		p.Command, p.Risky = lossCommand(g, best), true
 	}
 	return p
+}
+
+// lastCopyFailed is for a copy that counts as current, but whose standby has failed, while the primary's node is absent.
+// The standby may have found that it lacks writes, which no repair brings back.
+func lastCopyFailed(st *api.Status, g *api.Group, current []string) *api.Problem {
+	primary := st.Node(g.Copies.Primary)
+	at := slices.IndexFunc(current, func(node string) bool {
+		n, c := st.Node(node), g.Copies.On(node)
+		return n != nil && n.State == api.NodeNormal && c.Standby == api.StandbyFailed && !c.Partial
+	})
+	if at < 0 || primary == nil || !absent(primary) || g.Copies.New {
+		return nil
+	}
+	node := current[at]
+	return &api.Problem{What: "its standby on " + node + " has failed, and " + nodeAway(st, primary.Name), Why: copiesAre(st, g, g.Nodes),
+		Advice: "Start " + primary.Name + ", or repair the standby on " + node + ", which is tried again by itself. Only if the data on " +
+			primary.Name + " is lost for good, give up what " + node + " lacks", Command: lossCommand(g, node), Risky: true}
 }
 
 func lacksSource(g *api.Group) *api.Problem {
