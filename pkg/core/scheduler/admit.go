@@ -130,6 +130,8 @@ func (m *model) admitMove(name, to string, move bool) Admission {
 			return refused("group ", name, " cannot run on node ", to, ": ", m.sentence(g, &m.nodes[k], obstacle{bar: m.nodes[k].bar}))
 		case g.def.Concurrent():
 			return m.admitOnlineThere(g, k)
+		case g.status == stuck && move && g.holder != k:
+			return refused("group ", name, " cannot leave node ", m.nodes[g.holder].name, ", because its stop has failed; first run clmgr clear resource_group ", name)
 		case g.status == unknown:
 			return refused("group ", name, " cannot move, because it may still run on node ", m.nodes[g.holder].name, ", which does not answer or has not yet confirmed that it is stopped")
 		}

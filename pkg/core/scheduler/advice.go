@@ -30,7 +30,7 @@ func preferenceWaits(m *model, members []int, at, to int) bool {
 		steps = append(steps, concern.Step{Group: m.groups[i].def.Name, From: m.nodes[at].name, To: m.nodes[to].name})
 		for _, c := range descendants(m, &m.groups[i]) {
 			for _, k := range m.groups[c].list {
-				steps = append(steps, concern.Step{Group: m.groups[c].def.Name, From: m.nodes[k].name})
+				steps = append(steps, concern.Step{Group: m.groups[c].def.Name, From: m.nodes[k].name, ForMove: true})
 			}
 		}
 	}

@@ -88,3 +88,15 @@ func TestPlanNamesTheGroupsThatStopForAPreference(t *testing.T) {
 		t.Errorf("with a warning the plan is %+v", r)
 	}
 }
+
+func TestFallbackWaitsForAChildThatCannotBeReleased(t *testing.T) {
+	w := &gateWorld{planWorld: newPlanWorld(t, &cluster.Definition{
+		ResourceGroups: []cluster.ResourceGroup{member("a", cluster.FallbackToHigherPriority, "n1", "n2"), member("b", cluster.NeverFallback, "n3")},
+		Dependencies:   []cluster.Dependency{{Parent: "a", Child: "b"}}})}
+	w.online("a", "n2")
+	w.online("b", "n3")
+	w.raise("n3", concern.Concern{Code: problem.CannotLeave.Code, Group: "b", What: "a container has its mount"})
+	if p := Plan(w.s, start); len(p.Decisions) > 0 || len(p.Waiting) != 1 {
+		t.Errorf("the plan is %+v, and %+v waits", p.Decisions, p.Waiting)
+	}
+}
