@@ -157,6 +157,29 @@ func groupsTogether(j *judge) {
 	}
 }
 
+// groupsBoundApart reports groups that shared a node before a dependency forbade it.
+func groupsBoundApart(j *judge) {
+	for _, d := range j.st.Dependencies {
+		if d.Kind != api.OnOtherNodes {
+			continue
+		}
+		first := map[string]string{} // by node
+		for _, name := range d.Groups {
+			g := j.st.Group(name)
+			if g == nil {
+				continue
+			}
+			for _, node := range g.OnlineOn() {
+				if first[node] == "" {
+					first[node] = name
+				} else if !j.reported(aGroup, name) {
+					j.alsoAbout(aGroup, first[node], *j.add(problem.GroupsBoundApart.About(name).On(node).With("other", first[node]).With("unavailable", "")))
+				}
+			}
+		}
+	}
+}
+
 // placedOn lists those of the groups that an operator has moved to the node, as a command takes them.
 func placedOn(node string, groups ...*api.Group) string {
 	var names []string

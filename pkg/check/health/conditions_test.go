@@ -79,6 +79,11 @@ var conditionScenarios = []scenario{
 		"app_rg and db_rg should run apart, but both run on node1", "clmgr explain db_rg"},
 	{"an operator has moved them together", func(st *api.Status) { together(st); st.Groups[0].Override = &api.Override{Node: "node1"} },
 		api.SeverityWarning, "groups_together", "app_rg and db_rg should run apart, but both run on node1", "clmgr unset priority app_rg"},
+	{"a new dependency finds two groups on one node", func(st *api.Status) {
+		together(st)
+		st.Groups[0].ApartFrom, st.Groups[1].ApartFrom = nil, nil
+		st.Dependencies = []api.Dependency{{Kind: api.OnOtherNodes, Groups: []string{"app_rg", "db_rg"}}}
+	}, api.SeverityWarning, "groups_together", "app_rg and db_rg must run apart, but both still run on node1", "clmgr explain db_rg"},
 }
 
 func together(st *api.Status) {

@@ -28,7 +28,7 @@ var rules = []func(*judge){
 	groupOffline, groupLacksData, groupBarred, groupNowhere,
 	applicationFailed, parentDown, conditionUnmet, notMonitored, resourceLost, changeWaiting, groupSuspended, groupUnmanaged,
 	leftOut, siteDown, nodeQuarantined, witnessDown, nodeDown, nodeStopped, concerns, routeFailed, quorumRisk, fenceDown, backupUnusable, networkDown,
-	conditionFailed, conditionUnknown, groupsTogether, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
+	conditionFailed, conditionUnknown, groupsTogether, groupsBoundApart, otherWarnings, oneCopy, standbyFailed, copyKept, noTakeover, noStandby,
 	siteUnset, siteLoss, turnTaken, unsynced,
 }
 

@@ -103,7 +103,7 @@ func shutsOut(st *api.Status, p *api.Problem) bool {
 func serviceAwaited(j *judge) {
 	for i := range j.st.Pending {
 		if step := &j.st.Pending[i]; step.Op == api.StepServe && !j.reported(aGroup, step.Group) && j.services[step.Group].Is.Down() {
-			j.add(problem.ServiceAwaited.About(step.Group).On(step.Node)).Since = step.Since
+			j.add(problem.ServiceAwaited.About(step.Group).On(step.Node))
 		}
 	}
 }
@@ -130,6 +130,9 @@ func (j *judge) weighOutage(p *api.Problem) {
 	case problem.GroupStarting.Code:
 		if down(p.Group) {
 			p.Severity = api.SeverityWarning
+			if j.awaitsRecovery(p.Group) {
+				p.Severity = api.SeverityError
+			}
 		}
 	case problem.NetworkDown.Code:
 		if slices.ContainsFunc(cutOffBy(j.st, p.Object, p.Node), down) {
@@ -144,4 +147,21 @@ func (j *judge) weighOutage(p *api.Problem) {
 			p.Severity = api.SeverityError
 		}
 	}
+}
+
+// awaitsRecovery reports whether one of a group's parents, or of theirs, is down because of a failure.
+func (j *judge) awaitsRecovery(group string) bool {
+	if j.behindFailure == nil {
+		var failed []string
+		for i := range j.st.Groups {
+			if g := &j.st.Groups[i]; g.Recovery != nil && j.services[g.Name].Is.Down() {
+				failed = append(failed, g.Name)
+			}
+		}
+		j.behindFailure = map[string]bool{}
+		for _, name := range j.st.StoppedWith(failed...) {
+			j.behindFailure[name] = true
+		}
+	}
+	return j.behindFailure[group]
 }

@@ -29,3 +29,15 @@ func TestGroupServesNoBetterThanItsParents(t *testing.T) {
 		}
 	}
 }
+
+func TestChildThatWaitsForARecoveryIsCritical(t *testing.T) {
+	for recovery, want := range map[*api.Recovery]api.Severity{nil: api.SeverityWarning, {Why: "node1 is dead"}: api.SeverityError} {
+		st := well()
+		st.Groups = append(st.Groups, api.Group{Name: "web", Wanted: api.GroupOnline, Queued: &api.PendingStep{Group: "web", Node: "node3"}})
+		st.Dependencies = []api.Dependency{{Kind: api.DependsOnParent, Groups: []string{"db_rg", "web"}}}
+		st.Group("db_rg").On("node2").State, st.Group("db_rg").Recovery = api.GroupAcquiring, recovery
+		if v := Judge(st); Worst(v.About(aGroup, "web")) != want {
+			t.Errorf("with the recovery %v: %+v", recovery, v.About(aGroup, "web"))
+		}
+	}
+}

@@ -284,6 +284,8 @@ type judge struct {
 	seen     map[string]bool // objects that a more severe rule has already reported
 	also     map[subject][]api.Problem
 	blind    bool
+
+	behindFailure map[string]bool // see awaitsRecovery
 }
 
 func newJudge(st *api.Status) *judge {

@@ -130,6 +130,8 @@ var (
 		Advice:  "The cluster separates them when another node can take one. To see what each node lacks", Command: "clmgr explain {object}"})
 	GroupsPlacedTogether = GroupsTogether.variant(Kind{Advice: "An operator has moved {placed} there. To let the cluster separate them",
 		Command: "clmgr unset priority {placed}"})
+	GroupsBoundApart = GroupsTogether.variant(Kind{What: "{other} and {object} must run apart, but both still run on {node}",
+		Advice: "A new dependency stops no group. Move one of them. To see where it can go", Command: "clmgr explain {object}"})
 
 	NoTakeover = declare(Kind{Code: "no_takeover", Severity: Warning, Class: "resource_group",
 		Meaning: "A group runs, but would run nowhere after a crash of its node.",

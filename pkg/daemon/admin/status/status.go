@@ -501,7 +501,7 @@ func (bd *Board) pending(view *state.State) []api.PendingStep {
 			switch i.State {
 			case state.Online:
 				if g.Service(i) == state.ServiceStarting {
-					out = append(out, api.PendingStep{Op: api.StepServe, Group: group, Node: node, Since: bd.history.times.of(i.Since)})
+					out = append(out, api.PendingStep{Op: api.StepServe, Group: group, Node: node})
 				}
 			case state.Acquiring:
 				out = append(out, api.PendingStep{Op: "acquire", Group: group, Node: node, Reason: i.Sentence, Since: bd.history.times.of(i.Since)})
