@@ -99,12 +99,28 @@ func (gs *Groups) isWell(ctx context.Context, t resources.Target, r executor.Res
 // restartApps stops all applications in reverse order, and starts those that were seen to stop. An application has
 // started once its monitors find it well. They are asked last, because it may need the others for that.
 func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) {
+	started, done := apps, restartDone{t.Generation, end.number}
+	if !gs.needs.Starts.hasRestarted(t.Group, done) {
+		if started = gs.stopAndStart(ctx, t, apps, end); len(started) == len(apps) {
+			gs.needs.Starts.noteRestarted(t.Group, done)
+		}
+	}
+	for _, r := range started {
+		if err := monitor.AwaitWell(ctx, gs.needs.Worker.MonitorConfig(t.Definition, r, t.Generation, false)); err != nil {
+			end.failed[r.Name] = err.Error()
+			continue
+		}
+		end.done, end.begun = append(end.done, r.Name), append(end.begun, resources.Key(r))
+	}
+}
+
+// stopAndStart returns the applications whose start has succeeded.
+func (gs *Groups) stopAndStart(ctx context.Context, t resources.Target, apps []executor.Resource, end *restartEnd) (started []executor.Resource) {
 	for _, r := range slices.Backward(apps) {
 		if res := gs.needs.Worker.Step(ctx, r, resources.JobStop); res.Status != executor.Stopped {
 			end.failed[r.Name] = "it could not be stopped: " + resources.SentenceOf(res)
 		}
 	}
-	var started []executor.Resource
 	for _, r := range apps {
 		if end.failed[r.Name] != "" {
 			continue
@@ -126,13 +142,7 @@ func (gs *Groups) restartApps(ctx context.Context, t resources.Target, apps []ex
 		}
 		started = append(started, r)
 	}
-	for _, r := range started {
-		if err := monitor.AwaitWell(ctx, gs.needs.Worker.MonitorConfig(t.Definition, r, t.Generation, false)); err != nil {
-			end.failed[r.Name] = err.Error()
-			continue
-		}
-		end.done, end.begun = append(end.done, r.Name), append(end.begun, resources.Key(r))
-	}
+	return started
 }
 
 // say builds the message for the history and the operator.

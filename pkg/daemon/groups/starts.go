@@ -36,24 +36,34 @@ type Starts struct {
 	mu       sync.Mutex
 	groups   map[string][]string
 	leftOver []string // see Groups.LeaveLog
-	partial  bool     // an earlier daemon of this boot may have started groups that are missing here
+	restarts map[string]restartDone
+	partial  bool // an earlier daemon of this boot may have started groups that are missing here
 	unstored bool
 }
 
+// A restartDone names a group's last state.Restart that has started all its applications. A later daemon of the boot
+// only waits for their monitors.
+type restartDone struct {
+	Generation uint64 `json:"generation"`
+	Number     uint64 `json:"number"`
+}
+
 type startsFile struct {
-	Boot     string              `json:"boot"`
-	Groups   map[string][]string `json:"groups"`
-	LeftOver []string            `json:"left_over,omitempty"`
-	Partial  bool                `json:"partial,omitempty"`
+	Restarts map[string]restartDone `json:"restarts,omitempty"`
+	Boot     string                 `json:"boot"`
+	Groups   map[string][]string    `json:"groups"`
+	LeftOver []string               `json:"left_over,omitempty"`
+	Partial  bool                   `json:"partial,omitempty"`
 }
 
 // OpenStarts reads what earlier daemons of the boot have recorded.
 func OpenStarts(path, boot string, log *slog.Logger) *Starts {
-	s := &Starts{path: path, boot: boot, log: log, groups: map[string][]string{}, partial: true}
+	s := &Starts{path: path, boot: boot, log: log, groups: map[string][]string{}, restarts: map[string]restartDone{}, partial: true}
 	var f startsFile
 	if b, err := os.ReadFile(path); err == nil && json.Unmarshal(b, &f) == nil && f.Boot == boot {
 		s.partial, s.leftOver = f.Partial, f.LeftOver
 		maps.Copy(s.groups, f.Groups)
+		maps.Copy(s.restarts, f.Restarts)
 	}
 	return s
 }
@@ -90,6 +100,7 @@ func (s *Starts) drop(group string) bool {
 	defer s.mu.Unlock()
 	_, known := s.groups[group]
 	delete(s.groups, group)
+	delete(s.restarts, group)
 	s.unstored = s.unstored || known
 	return known
 }
@@ -119,6 +130,20 @@ func (s *Starts) follow(defined map[string][]string) bool {
 	changed := !maps.EqualFunc(s.groups, next, slices.Equal)
 	s.groups, s.unstored = next, s.unstored || changed
 	return changed
+}
+
+// noteRestarted writes the file too, so the loop must not call it.
+func (s *Starts) noteRestarted(group string, r restartDone) {
+	s.mu.Lock()
+	s.restarts[group], s.unstored = r, true
+	s.mu.Unlock()
+	s.store()
+}
+
+func (s *Starts) hasRestarted(group string, r restartDone) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.restarts[group] == r
 }
 
 func (s *Starts) left() []string {
@@ -151,7 +176,7 @@ func (s *Starts) store() {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	s.mu.Lock()
-	f, due := startsFile{Boot: s.boot, Groups: maps.Clone(s.groups), LeftOver: s.leftOver, Partial: s.partial}, s.unstored
+	f, due := startsFile{Boot: s.boot, Groups: maps.Clone(s.groups), Restarts: maps.Clone(s.restarts), LeftOver: s.leftOver, Partial: s.partial}, s.unstored
 	s.unstored = false
 	s.mu.Unlock()
 	if !due {
