@@ -49,9 +49,13 @@ func TestCheckPutsAnAddressInFrontOfAProcess(t *testing.T) {
 	if c := l.def().Condition("front_check"); c.Script != "/usr/bin/killall" || len(c.Args) != 2 || c.Processes != nil || c.Interval != time.Second/2 {
 		t.Errorf("%+v", c)
 	}
-	l.refuses(t, "modify resource_group front CHECK=", "CONDITIONS-=front_check")
+	l.refuses(t, "modify resource_group front CHECK=", "CHECK=none")
 	l.refuses(t, "modify resource_group frnt CHECK=nginx", `did you mean "front"`)
 	l.refuses(t, "delete condition front_check", "used by resource_group front")
+	if l.succeeds(t, "modify resource_group front CHECK=none"); l.def().Condition("front_check") != nil || len(l.def().Group("front").Conditions) > 0 {
+		t.Errorf("the check is still there: %+v", l.def().Conditions)
+	}
+	l.succeeds(t, "modify resource_group front CHECK=haproxy")
 
 	if out := l.succeeds(t, "delete resource_group front"); !strings.Contains(out, "clmgr delete condition front_check") {
 		t.Error(out)

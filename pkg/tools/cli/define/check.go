@@ -89,6 +89,19 @@ func (v *service) replaceCheck(d *cluster.Definition) error {
 	return grammar.ClassNamed("condition").Modify(d, name, []attribute.Assignment{{Attribute: kind, Value: check}})
 }
 
+// removeCheck keeps a condition that others use too.
+func (v *service) removeCheck(d *cluster.Definition) error {
+	g, name := d.Group(v.group), v.name("check", 0)
+	if !slices.Contains(g.Conditions, name) {
+		return nil
+	}
+	g.Conditions = slices.DeleteFunc(g.Conditions, func(c string) bool { return c == name })
+	if len(d.Users("condition", name)) > 0 {
+		return nil
+	}
+	return grammar.ClassNamed("condition").Delete(d, name, false)
+}
+
 // takeChecks moves CHECK, PORT and URL out of the assignments of clmgr modify resource_group.
 func takeChecks(s *session.Session) map[string]string {
 	words := map[string]string{}
@@ -113,7 +126,11 @@ func modifyChecks(ctx context.Context, s *session.Session, t *grammar.Target, wo
 		if _, err := t.Class.Get(d, v.group, "NAME"); err != nil {
 			return err
 		}
-		if made = d; words["CHECK"] != "" {
+		if made = d; strings.EqualFold(words["CHECK"], "none") {
+			if err := v.removeCheck(d); err != nil {
+				return err
+			}
+		} else if words["CHECK"] != "" {
 			if err := v.replaceCheck(d); err != nil {
 				return err
 			}
@@ -127,11 +144,11 @@ func modifyChecks(ctx context.Context, s *session.Session, t *grammar.Target, wo
 	has := func(class, text string) {
 		lines = append(lines, "resource_group "+v.group+" has the "+class+" "+text)
 	}
-	if name := v.name("check", 0); words["CHECK"] != "" {
+	if name := v.name("check", 0); words["CHECK"] != "" && !strings.EqualFold(words["CHECK"], "none") {
 		has("condition", name+": "+describeCheck(made.Condition(name)))
 	}
 	v.describeEndpoints(made, has)
-	for _, word := range endpointWords {
+	for _, word := range append([]string{"CHECK"}, endpointWords...) {
 		if strings.EqualFold(words[word], "none") {
 			lines = append(lines, "resource_group "+v.group+" has no "+word)
 		}
@@ -144,9 +161,6 @@ func (v *service) refuseChecks(s *session.Session, what string) error {
 	name := v.name("check", 0)
 	for _, word := range slices.Sorted(maps.Keys(v.words)) {
 		switch empty := v.words[word] == ""; {
-		case empty && word == "CHECK":
-			return exit.Fail(exit.Missing, "%s: CHECK is empty. To remove the check, run: clmgr %s CONDITIONS-=%s",
-				what, what, name)
 		case empty:
 			return exit.Fail(exit.Missing, "%s: %s is empty. To remove the check, run: clmgr %s %s=none", what, word, what, word)
 		case len(s.Set) > 0 && word == "CHECK":
