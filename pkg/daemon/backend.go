@@ -70,7 +70,7 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallSync.By(by(a, operations, (*operate.Operations).Sync)),
 		api.CallUndo.By(by(a, operations, (*operate.Operations).Undo)),
 		api.CallSnapshots.By(by(a, definitions, (*define.Definitions).Snapshots)),
-		api.CallAddSnapshot.By(by(a, definitions, (*define.Definitions).AddSnapshot)),
+		api.CallAddSnapshot.By(by(a, func(m *member) *member { return m }, (*member).addSnapshot)),
 		api.CallDeleteSnapshot.By(by(a, definitions, (*define.Definitions).DeleteSnapshot)),
 		api.CallVerify.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).Verify)),
 
@@ -221,6 +221,16 @@ func (a *Agent) Events(since uint64, limit int) (api.EventList, error) {
 		return api.EventList{}, err
 	}
 	return m.shown.Events(since, limit), nil
+}
+
+// addSnapshot saves no definition that the cluster may have replaced, because a later restore would bring that back.
+func (m *member) addSnapshot(ctx context.Context, who api.Caller, s api.NewSnapshot) (api.SnapshotReply, error) {
+	if s.YAML == "" {
+		if err := m.operations.Confirm(ctx); err != nil {
+			return api.SnapshotReply{}, api.Errorf(api.CodeOf(err), "%v. To save this node's own copy, which may be old: clmgr --local export", err)
+		}
+	}
+	return m.definitions.AddSnapshot(ctx, who, s)
 }
 
 // Confirm implements apiserver.Backend.
