@@ -154,7 +154,7 @@ lint-go: $(GOLANGCI) ## gofmt and the linters of Go, which include all of vet
 sim: ## the seeded simulation: prints seeds and steps; STEPS=n, SEED=n
 	$(GO) test ./test/sim -run '^TestSim$$' -count=1 -v -timeout 40m -sim.steps=$(or $(STEPS),300000) $(if $(SEED),-sim.seed=$(SEED))
 
-storm: ## real daemons in fake time under troubles that last: all pairs, in about an hour; STORIES=n longer ones instead, STORY=one that was printed, SEED=n, ONLY=expression, PIECES="1 2" of 40
+storm: ## real daemons in fake time under troubles that last: all pairs, in about two hours; STORIES=n longer ones instead, STORY=one that was printed, SEED=n, ONLY=expression, PIECES="1 2" of 80
 	@STORY='$(STORY)' STORIES='$(STORIES)' SEED='$(SEED)' ONLY='$(ONLY)' PIECES='$(PIECES)' ./test/storm.sh
 
 locks: ## competing clients of locks under faults, in fake time: 200 histories judged by porcupine; N=n, SEED=n

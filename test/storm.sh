@@ -14,7 +14,7 @@ elif [ -n "${STORIES:-}" ]; then
   echo "$STORIES stories from SEED=$SEED"
   of=$((cores * (STORIES / 200 + 1))) args=(-storm.stories "$STORIES")
 else
-  of=40 args=(-storm.pairs)
+  of=80 args=(-storm.pairs)
 fi
 args+=(-storm.seed "${SEED:-1}" -storm.only "${ONLY:-}")
 
