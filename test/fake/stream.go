@@ -74,6 +74,7 @@ type half struct {
 	chunks  []chunk // in flight, or waiting to be read
 	size    int
 	unacked *time.Timer // runs while sent data is unacknowledged
+	sentAt  time.Time   // when that timer began
 	fin     bool        // the writer has closed
 	finAt   time.Time
 	gone    bool  // the reader has closed, so new data is answered with a reset
@@ -111,6 +112,12 @@ func (h *half) fits(size int) bool {
 	return h.lan.fits(h.path, size)
 }
 
+// congested reports whether TCP would only repeat its oldest segment, and send nothing new (RFC 5681, section 3.1). The
+// caller holds the lock.
+func (h *half) congested(back bool) bool {
+	return !back && h.unacked != nil && time.Since(h.sentAt) > 2*leastRTO // a probe for lost tails comes first
+}
+
 // signal must be called with the lock held.
 func (h *half) signal() {
 	close(h.wake)
@@ -122,7 +129,7 @@ func (h *half) repath() {
 	there, back, delay := h.passes()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !there {
+	if !there || h.congested(back) {
 		return
 	}
 	now := time.Now()
@@ -163,14 +170,14 @@ func (h *half) write(b []byte, deadline *deadline) (int, error) {
 			defer h.mu.Unlock()
 			c := chunk{data: append([]byte(nil), b...)}
 			behind := len(h.chunks) > 0 && h.chunks[len(h.chunks)-1].at.IsZero()
-			there = there && !behind && h.fits(len(b))
+			there = there && !behind && !h.congested(back) && h.fits(len(b))
 			if there {
 				c.at = time.Now().Add(delay)
 			}
 			h.chunks = append(h.chunks, c)
 			h.size += len(b)
 			if !(there && back) && h.unacked == nil {
-				h.unacked = time.AfterFunc(userTimeout, func() { h.kill(syscall.ETIMEDOUT) })
+				h.sentAt, h.unacked = time.Now(), time.AfterFunc(userTimeout, func() { h.kill(syscall.ETIMEDOUT) })
 			}
 			h.signal()
 			return len(b), nil
