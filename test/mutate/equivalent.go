@@ -20,8 +20,8 @@ var equivalents = []equivalent{
 	{"scheduler/leave.go", "to: -«1»", "2", "no node: only the sign is looked at"},
 	{"scheduler/place.go", "in, -«1»)", "2", "no node to leave: it is compared with indexes from 0 up only"},
 	{"", "leaving: -«1»", "2", "no node to leave: it is compared with indexes from 0 up only"},
-	{"scheduler/place.go", "node: -«1»", "2", "no node: only the sign is looked at"},
-	{"scheduler/place.go", "in.startup == cluster.OnlineOnHomeNode && len(g.list) > «0»", "1", "the first of a list of one is the list"},
+	{"scheduler/choose.go", "node: -«1»", "2", "no node: only the sign is looked at"},
+	{"scheduler/choose.go", "in.startup == cluster.OnlineOnHomeNode && len(g.list) > «0»", "1", "the first of a list of one is the list"},
 }
 
 func (e equivalent) is(m Mutant) bool {
