@@ -99,6 +99,14 @@ var exceptions = []exception{
 	{key: "route-forgotten", questions: []question{notServed},
 		page: "tasks/routed-addresses.md", sentence: "a restore from snapshots can make the cluster forget which node that is",
 		applies: func(s *storm, _ finding) bool { return s.facts.has("", apiAway) && s.facts.anywhere(wasReverted) }},
+	{key: "route-changed-unseen", questions: []question{notServed, calledRunning},
+		page: "tasks/routed-addresses.md", sentence: "nobody can learn that the route was changed by hand",
+		applies: func(s *storm, _ finding) bool { return s.facts.has("", apiAway) && s.facts.has("", routeWasStolen) }},
+	{key: "nobody-to-ask", questions: []question{notServed},
+		page: "reference/failure-modes.md", sentence: "Two nodes without an answering probe target cannot tell which of them is cut off",
+		applies: func(s *storm, _ finding) bool {
+			return s.setup.hasDisk() && s.facts.has("", gatewaySilent) && s.facts.anywhere(cutOff)
+		}},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

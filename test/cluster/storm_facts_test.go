@@ -25,6 +25,7 @@ const (
 	fenceLies       defect = "the fence device lies"
 	apiAway         defect = "the API is away"
 	apiActsLate     defect = "the API acts late"
+	routeWasStolen  defect = "somebody has changed the route"
 	wrongClock      defect = "wrong clock"
 	servicesStopped defect = "services stopped"
 	unmanaged       defect = "unmanaged"

@@ -268,9 +268,10 @@ func (w *shift) typeOn(node string, p *api.Problem, args ...string) string {
 	if result.wasRefused() {
 		w.find(deadEnd, "", "%s advises %s, which is refused: %s", node, p.Command, strings.Join(strings.Fields(result.errors), " "))
 	}
+	failsByItself := func(n string) bool { return w.facts.has(n, opMonitor) && w.facts.has(n, opStop) } // while a command waits for its monitors
 	_, harm, _ := strings.Cut(p.Advice, "this resets")
 	for _, n := range w.names {
-		if w.machines[n].diedSince(began) && !strings.Contains(harm, n) && !w.facts.has(n, hungDisk, cutOff, lossy) {
+		if w.machines[n].diedSince(began) && !strings.Contains(harm, n) && !w.facts.has(n, hungDisk, cutOff, lossy) && !failsByItself(n) {
 			w.find(deadEnd, "", "%s has reset %s, and the advice was only: %s", p.Command, n, p.Advice)
 		}
 	}

@@ -200,6 +200,7 @@ var troubles = []*trouble{
 	}},
 	{key: "route-stolen", words: "somebody routes the address to the standby", harmless: true, in: withRoute, costs: routeCheck, begin: func(s *storm) func() {
 		s.platform.set("g1_ip", s.standby())
+		s.facts.note(routeWasStolen, "")
 		return nil
 	}},
 	{key: "idle-standby-older", words: "the holder stays off, and the standby comes back 12 to 23 idle seconds older", in: withRows,
