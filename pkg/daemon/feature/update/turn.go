@@ -119,7 +119,7 @@ func (u *Updates) updating() string {
 // indispensable returns why the cluster would not survive if the machine were emptied and switched off now, or "".
 func (u *Updates) indispensable(ctx context.Context, who api.Caller, node string, mayStop []string) (string, error) {
 	st := u.needs.Status()
-	why := othersMissing(&st, node)
+	why := cmp.Or(othersMissing(&st, node), neededSoon(&st, node, mayStop))
 	if why == "" {
 		ending, refused, err := u.ending(ctx, who, &st, node)
 		if err != nil {
@@ -157,6 +157,19 @@ func othersMissing(st *api.Status, node string) string {
 		return fmt.Sprintf("%d of %d votes would be left, and %d are needed; see clmgr status", there, q.Voters, q.Needed)
 	case q.Bridge == node:
 		return "the other voters reach each other only through it; see clmgr status"
+	}
+	return ""
+}
+
+// neededSoon names a group whose application is failing on another node, and that may have to come to this one.
+func neededSoon(st *api.Status, node string, mayStop []string) string {
+	for i := range st.Groups {
+		g := &st.Groups[i]
+		for _, in := range g.Instances {
+			if in.Service == api.ServiceRestarting && in.Node != node && slices.Contains(g.Nodes, node) && !slices.Contains(mayStop, g.Name) {
+				return "an application of " + g.Name + " is being restarted on " + in.Node + ", and may have to move; see clmgr explain " + g.Name
+			}
+		}
 	}
 	return ""
 }
