@@ -101,7 +101,9 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool { return s.facts.has("", apiAway) && s.facts.anywhere(wasReverted) }},
 	{key: "route-changed-unseen", questions: []question{notServed, calledRunning},
 		page: "tasks/routed-addresses.md", sentence: "nobody can learn that the route was changed by hand",
-		applies: func(s *storm, _ finding) bool { return s.facts.has("", apiAway) && s.facts.has("", routeWasStolen) }},
+		applies: func(s *storm, _ finding) bool { // the next call shows it
+			return s.facts.has("", routeWasStolen) && (s.facts.has("", apiAway) || time.Since(s.apiBack) < routeCheck)
+		}},
 	{key: "nobody-to-ask", questions: []question{notServed},
 		page: "reference/failure-modes.md", sentence: "Two nodes without an answering probe target cannot tell which of them is cut off",
 		applies: func(s *storm, _ finding) bool {

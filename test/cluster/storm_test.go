@@ -25,6 +25,7 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"disk:703:repository-silent,holder-paused",
 	"disk:419:holder-hangs,turn-other",
 	"fence:4693:fence-lies,holder-deaf",
 	"fence:5692:unmanage-group,holder-hangs",

@@ -88,7 +88,9 @@ var troubles = []*trouble{
 	{key: "holder-disk-swapped", words: "the holder's name for the shared disk leads to another disk", harmless: true, in: withSharedDisk,
 		begin: func(s *storm) func() { return s.swapDisk(s.holder()) }},
 	{key: "api-away", words: "the platform's API is away", harmless: true, in: withRoute, costs: routeGivenUp, unfolds: routeCheck + apiTimeout,
-		begin: func(s *storm) func() { return s.lasting(apiAway, s.platform.away.Store, "") }},
+		begin: func(s *storm) func() {
+			return all(s.lasting(apiAway, s.platform.away.Store, ""), func() { s.apiBack = time.Now() })
+		}},
 	{key: "api-late", words: "the platform's API acts late, also for a caller that is gone", harmless: true, in: withRoute, costs: 2*apiLate + routeCheck,
 		begin: func(s *storm) func() { return s.lasting(apiActsLate, s.platform.late.Store, "") }},
 

@@ -50,6 +50,9 @@ func (bd *Board) countVotes(view *state.State) *scheduler.VoteCount {
 	}
 	q := bd.quorum(view, &c)
 	v := &scheduler.VoteCount{Have: q.Have, Total: q.Voters, Alive: q.Alive, Bridge: q.Bridge}
+	if _, lacks := withoutVolume(view, bd.Concerns.All(view))[q.Bridge]; lacks && bd.volumeAnswers(view) {
+		v.Alive, v.Bridge = v.Alive-1, "" // no node could take over the volume's vote, whichever fails
+	}
 	for _, s := range bd.Servers() {
 		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() && !bd.lacksLog(view, node) {
 			v.Nodes = append(v.Nodes, node)
