@@ -1,5 +1,5 @@
 # What the release was for is over: the operator wants the group online, or elsewhere, as soon as the release succeeds.
-name: "online and move after a failed release: released once more, and started"
+name: "online after a failed release: released once more, and started; a move is refused"
 cluster:
   settings: {dialect: powerha}
   name: demo
@@ -35,6 +35,8 @@ steps:
   - do: online a_rg
     expect: {a_rg: {node1: ONLINE, node2: OFFLINE}}
   - do: move b_rg node2
+    refused: true
+  - do: online b_rg node2
     expect: {b_rg: {node1: OFFLINE, node2: ONLINE}}
   - do: online c_rg node1
     expect: {c_rg: {node1: ONLINE, node2: OFFLINE}}
