@@ -133,7 +133,7 @@ func stopServices(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if err := confirmStranded(ctx, s, t.What(), r); err != nil {
 		return err
 	}
-	return s.Do(ctx, t.What(), r, goal.StopGoal(nodes, r.Manage))
+	return s.Do(ctx, t.What(), r, goal.LeaveGoal(st, nodes, r.Manage))
 }
 
 // groupsAndNode reads the groups of a request, and the attribute NODE or NODES (one node).

@@ -120,6 +120,39 @@ func StopGoal(nodes []string, manage string) Goal {
 	}
 }
 
+// LeaveGoal is StopGoal, but with MANAGE=move the groups that had to stop must not have failed on their new nodes. The
+// next line of a script may reboot the only node that can run them.
+func LeaveGoal(before *api.Status, nodes []string, manage string) Goal {
+	stop := StopGoal(nodes, manage)
+	if manage != api.ManageMove {
+		return stop
+	}
+	var moved []string
+	for i := range before.Groups {
+		if g := &before.Groups[i]; slices.ContainsFunc(g.OnlineOn(), func(on string) bool { return slices.Contains(nodes, on) }) {
+			moved = append(moved, g.Name)
+		}
+	}
+	moved = append(moved, before.StoppedWith(moved...)...)
+	stopping := stop.Missing
+	stop.Missing = func(st *api.Status) []string {
+		out := stopping(st)
+		if len(out) > 0 {
+			return out
+		}
+		for _, name := range moved {
+			if g := st.Group(name); g != nil && StartedSince(before, g) {
+				out = append(out, NotServing(st, g, "")...)
+				if len(g.OnlineOn()) == 0 {
+					out = append(out, ErrorsOf(st, g)...)
+				}
+			}
+		}
+		return out
+	}
+	return stop
+}
+
 // stopped reports whether no part of a group runs on a stopping node. A group that could not be started is in error on
 // the last node that tried, but holds nothing there: a node with part of a group is not OFFLINE.
 func stopped(n *api.Node, i *api.Instance, manage string) bool {
@@ -351,7 +384,7 @@ func Of(r api.Request, before *api.Status) Goal {
 	case api.OpStart:
 		return StartGoal(r.Nodes, before, r)
 	case api.OpStop:
-		return StopGoal(r.Nodes, r.Manage)
+		return LeaveGoal(before, r.Nodes, r.Manage)
 	case api.OpOffline:
 		return OfflineGoal(r.Groups, r.Node)
 	case api.OpMove:

@@ -85,3 +85,19 @@ func TestElectionIsNoReasonToGiveUp(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeIsNotLeftWhileItsGroupHasFailedElsewhere(t *testing.T) {
+	before, _ := status(api.Instance{Node: "node1", State: api.GroupOnline})
+	for now, reached := range map[*api.Instance]bool{
+		{Node: "node2", State: api.GroupOnline}:                                   true,
+		{Node: "node2", State: api.GroupOnline, Service: api.ServiceFailed}:       false,
+		{Node: "node2", State: api.GroupError, Reason: "it could not be started"}: false,
+	} {
+		st, g := status(*now)
+		st.Node("node1").State = api.NodeOffline
+		g.Generation++
+		if missing := LeaveGoal(before, []string{"node1"}, api.ManageMove).Missing(st); (len(missing) == 0) != reached {
+			t.Errorf("%+v: missing %q", now, missing)
+		}
+	}
+}
