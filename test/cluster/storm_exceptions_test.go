@@ -109,6 +109,13 @@ var exceptions = []exception{
 		applies: func(s *storm, _ finding) bool {
 			return s.setup.hasDisk() && s.facts.has("", gatewaySilent) && s.facts.anywhere(cutOff)
 		}},
+	{key: "fault-too-new", questions: []question{falseForecast},
+		page: "reference/failure-modes.md", sentence: "A fault shows only after it has happened.",
+		applies: func(s *storm, _ finding) bool {
+			return slices.ContainsFunc(s.others(s.foretold.lost...), func(n string) bool {
+				return s.facts.has(n, opMonitor) && !s.turnGiven.IsZero() && s.turnGiven.Sub(s.sickSince[n]) < standbyFaultShows
+			})
+		}},
 	{key: "untried-start", questions: []question{falseForecast},
 		page: "reference/all-is-well.md", sentence: "Only a start shows that a start works.",
 		applies: func(s *storm, _ finding) bool {

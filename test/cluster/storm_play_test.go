@@ -26,6 +26,7 @@ type storm struct {
 	costly       []*trouble
 	backups      map[string]machineImage
 	lastHolder   string
+	turnGiven    time.Time            // while a machine is patched
 	apiBack      time.Time            // when the platform's API was last repaired
 	suspects     map[string]bool      // the nodes that the cluster has not seen to be rid of the first group
 	sickSince    map[string]time.Time // when a node's monitor began to fail, or its daemon started since

@@ -22,6 +22,8 @@ func (s *storm) patch(node string) (repair func()) {
 	}) != nil {
 		return nil
 	}
+	s.turnGiven = time.Now()
+	defer func() { s.turnGiven = time.Time{} }()
 	start := func() {}
 	if !s.machines[node].witness {
 		if start = s.stopServices(node, api.ManageMove); start == nil {
