@@ -25,6 +25,7 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"cloud:1799480336:holder-monitor-fails+1.4s,move,standby-disk-hangs+5.23s,repair",
 	"disk:703:repository-silent,holder-paused",
 	"disk:419:holder-hangs,turn-other",
 	"fence:4693:fence-lies,holder-deaf",

@@ -137,11 +137,18 @@ func (m *model) choose(members []int, in intent, leaving int) choice {
 	return chooseIn(m, members, in, s)
 }
 
+// placementOvertaken reports whether the node that an operator chose has reported a fault since, while another is ready.
+func placementOvertaken(m *model, members []int, in intent) bool {
+	return in.override != "" && in.fallover != cluster.FalloverBringOffline && readyElsewhere(m, members, m.nodeIdx[in.override]) &&
+		unreadySince(m, members, m.override(&m.units[in.lead.unit])) != ""
+}
+
 // chooseIn is choose with one standard for conditions.
 func chooseIn(m *model, members []int, in intent, s situation) choice {
+	overtaken := placementOvertaken(m, members, in)
 	for _, first := range [2]string{in.override, in.to} {
 		k, ok := m.nodeIdx[first]
-		if first == "" || !ok {
+		if first == "" || !ok || overtaken && first == in.override {
 			continue
 		}
 		if mk := m.marked(members, k, in.alone); mk == marked || mk == markedOld && (first != in.to || first == in.override) {
@@ -190,7 +197,7 @@ func chooseIn(m *model, members []int, in intent, s situation) choice {
 	if candidates = inOrder; !s.startup && !s.request && !in.retry { // a warning is no reason to change the site
 		candidates = badLinksLast(m, members, m.sites.order(members, in.lead, advisedLast(m, members, candidates), false))
 	}
-	if !s.request && !in.retry {
+	if (!s.request || overtaken) && !in.retry {
 		candidates = unreadyLast(m, members, candidates)
 	}
 	last, preferred := m.nodeIdx[replicas.Preferred(m.def, replicated(m, members))]
