@@ -4,7 +4,7 @@
 //
 // It serves one agent over a unix socket. Its safety rules are in pkg/fencing/deadman/keeper. Run as "cldeadman hold", it is
 // the second holder of the watchdog's descriptor and does nothing else; "cldeadman rest" pets a device that cannot be
-// stopped while there is no deadman.
+// stopped while there is no deadman. "cldeadman scribe" writes down why the node is about to be reset.
 //
 // It does not promise to survive everything. It promises that, whatever stops it, the watchdog is no longer petted.
 //

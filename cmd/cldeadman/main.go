@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/fdstore"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/lastword"
 	"github.com/holdfast-ha/holdfast/pkg/fencing/watchdog"
 	"github.com/holdfast-ha/holdfast/pkg/util/buildinfo"
 )
@@ -46,6 +47,10 @@ func run(args []string) error {
 	}
 	if len(args) > 0 && args[0] == "rest" {
 		return rest(args[1:])
+	}
+	if len(args) == 2 && args[0] == "scribe" {
+		ignoreSignals() // it ends with its deadman
+		return lastword.Scribe(os.Stdin, args[1])
 	}
 	o, err := parse(args)
 	if err != nil {

@@ -47,6 +47,7 @@ type daemon struct {
 	later   *watchdog.Later // the device while it awaits its first pet; nil once open
 	stored  chan error      // systemd's answer about a device that was opened late
 	record  *record
+	word    lastWord
 }
 
 // serve runs the deadman: it acquires the device, reports readiness and enters the loop.
@@ -65,7 +66,7 @@ func serve(o options, warnings []wire.Warning) error {
 	if err != nil {
 		return err
 	}
-	d := &daemon{o: o, a: a, dev: a.device, agent: -1}
+	d := &daemon{o: o, a: a, dev: a.device, agent: -1, word: startScribe(o)}
 	d.later, _ = a.device.(*watchdog.Later)
 	inForce, err := d.firstTimeout()
 	if err != nil {
@@ -226,8 +227,8 @@ func (d *daemon) settle() {
 		a := d.k.Next(now())
 		switch a.Op {
 		case keeper.Wait:
-			d.wakeAt = a.At
 			d.flush()
+			d.wakeAt = d.word.follow(d.k.Left(), d.agent >= 0, a.At)
 			return
 		case keeper.Ask:
 			random(&d.nonce)

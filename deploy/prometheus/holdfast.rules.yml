@@ -19,6 +19,14 @@ groups:
           summary: The Holdfast daemon of {{ $labels.instance }} does not answer
           description: Applications keep running while its lease lasts. Look at the daemon's log, or at the machine.
 
+      - alert: HoldfastClusterDown
+        expr: max(up{job="holdfast"}) == 0 or absent(up{job="holdfast"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: No node of the cluster answers
+          description: Its services are down, unless only Prometheus is cut off. No other alert and no notification can tell you that.
+
       - alert: HoldfastNodeDown
         expr: max by (node) (holdfast_node_up) == 0 unless on (node) holdfast_node_witness
         for: 30s
@@ -262,7 +270,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The store of {{ $labels.instance }} took {{ $value | humanizeDuration }} for one write
-          description: After 1 s the daemon stops itself, so that a node whose disk hangs cannot lead.
+          description: If a write hangs for 65 s, the daemon stops itself. Check that disk and the paths to it.
 
       - alert: HoldfastStateDiskFull
         expr: holdfast_state_free_bytes < 64 * 1024 * 1024

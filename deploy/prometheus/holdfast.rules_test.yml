@@ -409,7 +409,7 @@ tests:
           - exp_labels: {severity: "warning", job: "holdfast", instance: "node2:6193"}
             exp_annotations:
               summary: "The store of node2:6193 took 750ms for one write"
-              description: "After 1 s the daemon stops itself, so that a node whose disk hangs cannot lead."
+              description: "If a write hangs for 65 s, the daemon stops itself. Check that disk and the paths to it."
       - eval_time: 30s
         alertname: HoldfastBackupOverdue
       - eval_time: 3m
@@ -575,3 +575,18 @@ tests:
               description: "It may have data that no other copy has, so it does not follow the primary. clmgr check -v shows what to do."
       - eval_time: 14m
         alertname: HoldfastWarning
+
+  # All nodes fail, one after the other.
+  - interval: 15s
+    input_series:
+      - {series: 'up{job="holdfast",instance="node1:6193"}', values: '0x20'}
+      - {series: 'up{job="holdfast",instance="node2:6193"}', values: '1x10 0x10'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: HoldfastClusterDown}
+      - eval_time: 4m
+        alertname: HoldfastClusterDown
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No node of the cluster answers
+              description: Its services are down, unless only Prometheus is cut off. No other alert and no notification can tell you that.

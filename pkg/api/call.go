@@ -104,7 +104,7 @@ func declare[Q, A any](c Call) TypedCall[Q, A] {
 // A Param is a field of a question that is sent in the URL.
 type Param struct {
 	Name     string
-	Field    reflect.StructField // time.Duration (in seconds), uint64, string, or bool (true if present, with any value)
+	Field    reflect.StructField // time.Duration (in seconds), time.Time, uint64, string, or bool (true if present, with any value)
 	Required bool
 }
 
@@ -134,6 +134,8 @@ func (c *Call) Query(question any) (values url.Values, wait time.Duration) {
 		case time.Duration:
 			wait = x
 			values.Set(p.Name, strconv.FormatFloat(x.Seconds(), 'f', 3, 64))
+		case time.Time:
+			values.Set(p.Name, x.Format(time.RFC3339Nano))
 		case bool:
 			values.Set(p.Name, "yes")
 		default:
@@ -152,6 +154,10 @@ func (c *Call) ReadQuery(values url.Values, question any) error {
 		switch x := f.Addr().Interface().(type) {
 		case *time.Duration:
 			*x, err = seconds(text, p.Name)
+		case *time.Time:
+			if text != "" && x.UnmarshalText([]byte(text)) != nil {
+				err = Errorf(CodeInvalid, "%s=%q is not a time such as 2027-01-31T14:30:00Z", p.Name, bounded(text, 40))
+			}
 		case *uint64:
 			*x, err = number(text, p.Name)
 		case *bool:

@@ -322,11 +322,12 @@ type Node struct {
 	Site        string        `json:"site,omitempty"`
 	Addresses   []Address     `json:"addresses,omitempty"` // boot addresses, and service and persistent IPs held there
 	Networks    []NodeNetwork `json:"networks,omitempty"`
-	Lease       *Lease        `json:"lease,omitempty"`  // nil: not known here
-	Reason      string        `json:"reason,omitempty"` // the last sentence about the node
-	Since       *time.Time    `json:"since,omitempty"`  // of the state
-	Was         string        `json:"was,omitempty"`    // the last known state, if UNKNOWN for lack of updates
-	Resets      int           `json:"resets,omitempty"` // of its own deadman or watchdog, as counted for the quarantine
+	Lease       *Lease        `json:"lease,omitempty"`    // nil: not known here
+	Reason      string        `json:"reason,omitempty"`   // the last sentence about the node
+	Since       *time.Time    `json:"since,omitempty"`    // of the state
+	Was         string        `json:"was,omitempty"`      // the last known state, if UNKNOWN for lack of updates
+	Resets      int           `json:"resets,omitempty"`   // of its own deadman or watchdog, as counted for the quarantine
+	LastEnd     string        `json:"last_end,omitempty"` // how its previous boot ended
 	// Certificate is the lowest certificate number of the node that is still valid. RenewsTo is the number of the one
 	// that it is making.
 	Certificate uint64 `json:"certificate,omitempty"`

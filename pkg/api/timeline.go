@@ -11,7 +11,7 @@ const PathTimeline = "/v1/timeline"
 // CallTimeline reads where the groups ran.
 var CallTimeline = declare[Nothing, Timeline](Call{Method: http.MethodGet, Path: PathTimeline, Heavy: true, Role: RoleView,
 	Summary: "Where each group ran in the last week, and its outages",
-	Notes:   "Each node keeps a record and fills its gaps from the other nodes. A time without a span is not known."})
+	Notes:   "A time without a span is not known."})
 
 // A Timeline is the recent past of all groups.
 type Timeline struct {
@@ -26,20 +26,20 @@ type Timeline struct {
 // A Takeover is the way of a failed node's groups to other nodes.
 type Takeover struct {
 	Node   string    `json:"node"`
-	At     time.Time `json:"at"`     // its last sign of life, or its last lease if that was long before
+	At     time.Time `json:"at"`     // its last sign of life
 	Leader string    `json:"leader"` // whose clock gave the times
 	// Proof is the kind of the proof of death, as in the event node_dead, or released.
 	Proof  string   `json:"proof"`
 	Groups []string `json:"groups,omitempty"` // that came online again
 	Left   []string `json:"left,omitempty"`   // that did not
-	// Waiting are the groups that were still on their way when the leader last reported. It is empty once the takeover is over.
+	// Waiting are the groups that are still on their way. It is empty once the takeover is over.
 	Waiting []string `json:"waiting,omitempty"`
 	// Phases follow each other without a gap. They end with the proof if no group came online.
 	Phases []Phase `json:"phases"`
-	// UnsteadySeconds is how long before At the node was first missed, or stopped one of the groups. The outage may
+	// UnsteadySeconds is how long before At the node was first missed. The outage may
 	// have begun then.
 	UnsteadySeconds float64 `json:"unsteady_seconds,omitempty"`
-	// Unseen means that the leader's daemon did not see the node fall silent, so that may have been before At.
+	// Unseen means that no running daemon saw the node fall silent, so that may have been before At.
 	Unseen bool `json:"unseen,omitempty"`
 }
 
@@ -61,14 +61,14 @@ const (
 	PhaseElection PhaseName = "election" // until there was a new leader; 0 if none was needed
 	PhaseProof    PhaseName = "proof"    // until its groups were known to be stopped
 	PhaseCommit   PhaseName = "commit"   // until the log had given the first group to a node
-	PhaseStart    PhaseName = "start"    // until the last group was online
+	PhaseStart    PhaseName = "start"    // until the last group served
 )
 
 // A Span is a period during which a group was in one state.
 type Span struct {
 	From  time.Time `json:"from"`
 	To    time.Time `json:"to"`
-	State SpanState `json:"state"`           // online, outage, planned, stopped, silent or unmanaged
+	State SpanState `json:"state"`           // online, outage, planned, stopped, silent, unmanaged or unknown
 	Nodes []string  `json:"nodes,omitempty"` // where it was online, silent or unmanaged
 	Why   string    `json:"why,omitempty"`   // of an outage or a planned interruption
 }
@@ -86,4 +86,5 @@ const (
 	// group was lost.
 	SpanSilent    SpanState = "silent"
 	SpanUnmanaged SpanState = "unmanaged" // not known, because the cluster did not watch the group
+	SpanUnknown   SpanState = "unknown"   // its monitor could not tell, or its stop had failed
 )

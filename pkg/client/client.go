@@ -199,6 +199,16 @@ func (c *Client) Timeline(ctx context.Context) (api.Timeline, error) {
 	return invoke(ctx, c, api.CallTimeline, api.Nothing{})
 }
 
+// Availability returns how long groups served in a period.
+func (c *Client) Availability(ctx context.Context, q api.AvailabilityQuery) (api.Availability, error) {
+	return invoke(ctx, c, api.CallAvailability, q)
+}
+
+// Outage returns one outage of a group, with its cause and its steps.
+func (c *Client) Outage(ctx context.Context, q api.OutageQuery) (api.Outage, error) {
+	return invoke(ctx, c, api.CallOutage, q)
+}
+
 // Settings returns the attributes of a group and its resources, without secrets.
 func (c *Client) Settings(ctx context.Context, group string) (api.Settings, error) {
 	return invoke(ctx, c, api.CallSettings, api.SettingsQuery{Group: group})

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/locks"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/operate"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/record"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/evidence"
@@ -27,6 +28,7 @@ var _ apiserver.Backend = (*Agent)(nil)
 func (a *Agent) Answers() []api.Answer {
 	var (
 		board       = func(m *member) *status.Board { return m.shown }
+		recorder    = func(m *member) *record.Recorder { return m.recorder }
 		definitions = func(m *member) *define.Definitions { return m.definitions }
 		operations  = func(m *member) *operate.Operations { return m.operations }
 		remote      = func(m *member) *cspoc.Operations { return m.cspoc }
@@ -38,7 +40,9 @@ func (a *Agent) Answers() []api.Answer {
 	return append(feature.Answers(a.opt.Features, a),
 		api.CallExplain.By(by(a, func(m *member) *member { return m }, (*member).explain)),
 		api.CallSettings.By(by(a, board, (*status.Board).Settings)),
-		api.CallTimeline.By(by(a, board, (*status.Board).Timeline)),
+		api.CallTimeline.By(by(a, recorder, (*record.Recorder).Timeline)),
+		api.CallAvailability.By(by(a, recorder, (*record.Recorder).Availability)),
+		api.CallOutage.By(by(a, recorder, (*record.Recorder).Outage)),
 		api.CallLastVerification.By(by(a, inspection, (*inspect.Inspection).LastVerification)),
 		api.CallGroupLog.By(by(a, inspection, (*inspect.Inspection).GroupLog)),
 		api.CallEvidence.By(by(a, seen, (*evidence.Evidence).Ask)),
@@ -220,7 +224,9 @@ func (a *Agent) Events(since uint64, limit int) (api.EventList, error) {
 	if err != nil {
 		return api.EventList{}, err
 	}
-	return m.shown.Events(since, limit), nil
+	list := m.shown.Events(since, limit)
+	m.recorder.Weigh(list.Events)
+	return list, nil
 }
 
 // addSnapshot saves no definition that the cluster may have replaced, because a later restore would bring that back.

@@ -31,7 +31,7 @@
 //     still commit.
 //   - An empty entry, every 12 s. It shows a restored store, and a disk that reads but does not write.
 //   - The marks of the repository volume, with each such entry. They show a restored volume.
-//   - The timeline, every minute. That limits what a crash of all nodes loses of it.
+//   - A sign of life for the record, every 10 s on the leader. It says when a power cut of all nodes began.
 //
 // To notice a disk that hangs, each member reads one block of its log directly every second, and writes no bytes, which
 // waits for a frozen file system. That needs Linux with ext4, XFS or F2FS. Elsewhere a read may come from memory, so

@@ -3,7 +3,6 @@ package daemon
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/leader"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
@@ -73,5 +72,5 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 // openDecisions wires up package decisions.
 func (m *member) openDecisions() {
 	m.decisions = decisions.New(m.Member, decisions.Needs{BootID: m.opt.BootID, Metrics: m.opt.Metrics, Heartbeats: m.heartbeats,
-		Log: &m.raft, LossesOfStop: m.lookBeforePreference, TookOver: func(t api.Takeover) { m.shown.TookOver(t) }})
+		Log: &m.raft, LossesOfStop: m.lookBeforePreference})
 }

@@ -89,7 +89,6 @@ func (m *member) runLoop(ctx context.Context) {
 			continue
 		}
 		followTimings(m, view)
-		m.decisions.NoteSilences(view, now)
 		if view.DefinitionVersion != m.Shared.Defined {
 			m.putIntoEffect(view)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/locks"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/operate"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/record"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/testtool"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
@@ -131,6 +132,7 @@ type member struct {
 	cspoc       *cspoc.Operations
 	inspection  *inspect.Inspection
 	shown       *status.Board
+	recorder    *record.Recorder
 	features    *feature.Set
 	locks       *locks.Locks
 	drill       struct{ *testtool.Drill }
@@ -227,6 +229,7 @@ func (m *member) openParts(again bool) (err error) {
 	m.openDefinitions()
 	m.openCSPOC()
 	m.openInspection()
+	m.openRecorder()
 	m.openMigrations()
 	m.mirrors = mirrors.New(m.Member, m.opt.Executors)
 	m.openFeatures()
@@ -335,6 +338,7 @@ func (m *member) start(ctx context.Context) {
 		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
 	}
 	m.Go(m.inspection.KeepVerifying)
+	m.Go(m.recorder.Run)
 	m.Go(m.prober.Keep)
 	m.Go(func(ctx context.Context) { quality.WatchPaths(ctx, m.Member, m.prober, m.opt.Node.Port) })
 	m.features.Start(m.links.Peer)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/record"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
@@ -24,6 +25,12 @@ func (m *member) openBoard() (err error) {
 		Log: &m.raft, Links: &m.links, Keys: m.keys, Rings: &m.rings, Watchdog: m.watchdog,
 		Volume: &m.volume, Spares: m.volume.Spares, Recovery: m.recovery})
 	return err
+}
+
+// openRecorder wires up package record.
+func (m *member) openRecorder() {
+	m.recorder = record.New(m.Member, record.Needs{ClusterUUID: m.id.ClusterUUID, LogDir: m.opt.Node.LogDir, Board: m.shown,
+		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit})
 }
 
 // sample returns the data for a scrape of the metrics.
@@ -68,7 +75,7 @@ const deadmanRestart = 2 * time.Second
 func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubles []concern.Concern) {
 	info, _, warnings, connected := m.watchdog.Seen()
 	loc = &status.Local{Armed: m.watchdog.Armed(), Apps: map[string]status.App{}, Warnings: slices.Clone(warnings), CutOff: m.watchdog.CutOff(),
-		Timings: m.watchdog.Timings().InForce, LostNetworks: slices.Sorted(maps.Keys(m.networks.Lost()))}
+		LeaderMissed: m.heartbeats.LeaderMissed(), Timings: m.watchdog.Timings().InForce, LostNetworks: slices.Sorted(maps.Keys(m.networks.Lost()))}
 	wall := m.Wall()
 	if contact != 0 {
 		loc.Contact = wall.Add(-now.Sub(contact))
@@ -118,7 +125,7 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	apps := map[string]groups.AppStatus{}
 	m.groups.Applications(apps)
 	for name, a := range apps {
-		loc.Apps[name] = status.App{Group: a.Group, State: a.State, Reason: a.Reason, Restarts: a.Restarts}
+		loc.Apps[name] = status.App{Group: a.Group, State: a.State, Reason: a.Reason, Restarts: a.Restarts, FailedAt: a.FailedAt}
 	}
 	return loc, troubles
 }

@@ -10,7 +10,7 @@ type Deadman = arming.Deadman
 // openWatchdog wires up package arming.
 func (m *member) openWatchdog() {
 	m.watchdog = arming.New(m.Member, arming.Needs{StateDir: m.opt.Node.StateDir, Device: m.opt.Node.Deadman.Device,
-		BootID: m.opt.BootID, Connect: m.opt.ConnectDeadman, Mode: arming.ModeOf,
+		Socket: m.opt.Node.Deadman.Socket, BootID: m.opt.BootID, Connect: m.opt.ConnectDeadman, Mode: arming.ModeOf,
 		FlushLog: m.opt.FlushLog, TellSystem: m.tellSystem,
 		Requests: m.requests, Volume: &m.volume, Groups: &m.groups})
 }

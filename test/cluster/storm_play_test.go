@@ -47,6 +47,7 @@ type storm struct {
 	rowsAtRestore int            // the last row that was written before the last restore
 	manyRestored  bool           // there was more than one restore of a member
 	rowsReported  bool
+	glimpses      map[string][]glimpse
 	outages       map[string]*downtime
 	settled       bool // the last step was given time to end
 	over          bool // a finding has ended the story
@@ -103,8 +104,8 @@ func play(t *testing.T, st story) (res result) {
 		quiet := &quietTest{TB: t}
 		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
 			defects: map[int][]fact{}, rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
-			handStarts: map[string]time.Time{},
-			backups:    map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
+			handStarts: map[string]time.Time{}, glimpses: map[string][]glimpse{},
+			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
 			excused: map[string]bool{}, followed: map[string]bool{}}
 		done := make(chan struct{})
 		go func() { // a fatal error ends only this goroutine
@@ -150,6 +151,7 @@ func (s *storm) tell(st story) {
 	}
 	s.finish()
 	s.askPromises()
+	s.askRecord()
 }
 
 // prepare leaves a cluster that has moved its first group, and has been changed, since the snapshots.
@@ -289,6 +291,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.askData()
 		s.askByHand()
 		s.askServices()
+		s.glimpse()
 		if s.over {
 			runtime.Goexit()
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
-// A question is one of the seven that the storm asks of each story.
+// A question is one of the eight that the storm asks of each story.
 type question int
 
 const (
@@ -26,12 +26,13 @@ const (
 	falseForecast
 	deadEnd
 	disturbed
+	falseRecord
 )
 
 func (q question) String() string {
 	return [...]string{"the rig's own checks", "1. two holders", "2. something confirmed is gone", "3. a service that could run is down",
 		"4. a service that is down is called running", "5. a false forecast", "6. the advice does not lead out",
-		"7. a healthy service was disturbed"}[q]
+		"7. a healthy service was disturbed", "8. the record is not what clients got"}[q]
 }
 
 // A finding is a bad answer.

@@ -27,6 +27,7 @@ type trouble struct {
 const (
 	// An agent's monitor runs every 10 s, and its application is restarted three times before the group moves.
 	monitorInterval = 10 * time.Second
+	restarts        = 3                                  // each begins with a stop
 	hungActions     = 2*actionTimeout + 4*monitorTimeout // a start or stop that times out, and the clean-up after it
 	fenceCheck      = 15 * time.Second                   // between two checks of the device
 	spaceCounts     = 32 * time.Second                   // after a full disk has got it
@@ -62,7 +63,7 @@ var troubles = []*trouble{
 		begin: func(s *storm) func() { return s.fails(s.holder(), opStop) }},
 	{key: "holder-monitor-fails", words: "the holder's monitor fails", unfolds: 2 * monitorInterval,
 		begin: func(s *storm) func() { return s.fails(s.holder(), opMonitor) }},
-	{key: "holder-hangs", words: "the holder's stop and monitor hang", costs: hungActions, unfolds: 2 * monitorInterval,
+	{key: "holder-hangs", words: "the holder's stop and monitor hang", costs: hungActions + restarts*actionTimeout, unfolds: 2 * monitorInterval,
 		begin: func(s *storm) func() { return s.hangs(s.holder(), opStop, opMonitor) }},
 	{key: "application-crashes", words: "the application crashes", begin: (*storm).crashApplication},
 	{key: "standby-runs-it-too", words: "somebody starts a second instance on the standby", harmless: true, in: withAgent,

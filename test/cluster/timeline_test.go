@@ -69,6 +69,7 @@ func TestTimelineSurvivesCrashesAndEventExpiry(t *testing.T) {
 			t.Fatal("the events still have the crash")
 		}
 		time.Sleep(time.Minute)
+		crashed = time.Now()
 		for _, n := range r.names {
 			r.machines[n].crash()
 		}
@@ -77,7 +78,7 @@ func TestTimelineSurvivesCrashesAndEventExpiry(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for _, n := range r.names {
 			spans, line := r.timeline(n, "g1")
-			if !strings.Contains(line, "n1 outage n2 ? ") {
+			if s := spans[len(spans)-2]; !strings.Contains(line, "n1 outage n2 ") || strings.Contains(line, "?") || s.State != api.SpanOutage || s.From.Sub(crashed).Abs() > 1500*time.Millisecond {
 				t.Errorf("%s says after a crash of all nodes: %s: %+v", n, line, spans)
 			}
 		}
@@ -117,6 +118,67 @@ func TestTimelineOfIsolatedNodeEndsInUnknown(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		r.timelineEnds("g1", "n1 planned n2", "n3")
 	})
+}
+
+// The holder and its successor crash, so the third node has no quorum. The outage lasts until they are back.
+func TestTimeWithoutQuorumIsAnOutage(t *testing.T) {
+	inBubble(t, options{}, func(r *rig) {
+		time.Sleep(10 * time.Second)
+		r.machines["n1"].crash()
+		r.await(time.Minute, "g1 runs on n2", func() bool { return r.holder("g1") == "n2" })
+		time.Sleep(5 * time.Second)
+		r.machines["n2"].crash()
+		crashed := time.Now()
+		time.Sleep(4 * time.Minute)
+		explain := func() api.Outage {
+			o, err := ask(r.t.Context(), r.machines["n3"].agent(), api.CallOutage, operator, api.OutageQuery{Group: "g1"})
+			must(t, err)
+			return o
+		}
+		if o := explain(); o.State != api.SpanUnknown || len(o.Silent) != 2 || !strings.Contains(strings.Join(o.Causes, ";"), "n3 did not hear n1 and n2") {
+			t.Errorf("while it lasts: %+v", o)
+		}
+		r.recover(2 * time.Minute)
+		back := time.Now()
+		time.Sleep(10 * time.Second)
+		if o := explain(); o.From.Sub(crashed).Abs() > 1500*time.Millisecond || o.To.After(back.Add(2*time.Second)) || o.Seconds < 240 || !strings.Contains(strings.Join(o.Causes, ";"), "without a trace") {
+			t.Errorf("from %v until %v: %+v", crashed, back, o)
+		}
+		for _, n := range r.names {
+			report, err := ask(r.t.Context(), r.machines[n].agent(), api.CallAvailability, operator, api.AvailabilityQuery{Groups: "g1"})
+			if must(t, err); report.Groups[0].Outages != 2 || report.Groups[0].UnknownSeconds > 0 {
+				t.Errorf("%s reports %+v", n, report.Groups[0])
+			}
+		}
+	})
+}
+
+func TestWrongClockLeavesTheRecordAsItWas(t *testing.T) {
+	for _, skew := range []time.Duration{-3 * 365 * 24 * time.Hour, -time.Minute, time.Minute, 3 * 365 * 24 * time.Hour} {
+		inBubble(t, options{}, func(r *rig) {
+			time.Sleep(10 * time.Second)
+			r.machines["n1"].crash()
+			r.await(time.Minute, "g1 runs on n2", func() bool { return r.holder("g1") == "n2" })
+			r.recover(time.Minute)
+			time.Sleep(10 * time.Second)
+			report := func() api.GroupAvailability {
+				a, err := ask(r.t.Context(), r.anyAgent(), api.CallAvailability, operator, api.AvailabilityQuery{Groups: "g1", Since: time.Unix(1, 0)})
+				must(t, err)
+				return a.Groups[0]
+			}
+			before := report()
+			for _, d := range []time.Duration{skew, 0} {
+				for _, n := range r.names {
+					r.machines[n].skew.Store(int64(d))
+				}
+				time.Sleep(20 * time.Second)
+				g := report()
+				if g.UnplannedSeconds != before.UnplannedSeconds || g.UnknownSeconds < 0 || d == 0 && (!g.Since.Equal(before.Since) || g.ServedSeconds < before.ServedSeconds+35 || g.ServedSeconds > before.ServedSeconds+41) {
+					t.Errorf("after %v of %v: %+v, and before: %+v", d, skew, g, before)
+				}
+			}
+		})
+	}
 }
 
 func TestLastVerificationOutlivesItsNode(t *testing.T) {

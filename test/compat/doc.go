@@ -13,7 +13,8 @@
 //     (holdfast-store.json, image.json, signature.json), the NIM outpost's files.
 //   - What cannot be read is learned again: members.json, clients.json, accepted-differences.json, notifications.json,
 //     events.mark, events-failed.json, left-out.json, runner/, backups.json, backup-signatures.json, backup-tries.json,
-//     update.json, identity/member-keys.json, and adm/timeline.json in the log directory.
+//     update.json, identity/member-keys.json, deadman-reset, and adm/availability.* in the log directory (which takes over
+//     adm/timeline.json, and is left alone if it is newer).
 //   - An unknown key is named, with its line: cluster files, and snapshots of the definition.
 //   - No format number: holdfast_lineage in PostgreSQL's data directory, PGDATA.holdfast beside it, DRBD's own metadata,
 //     and /etc/drbd.d/holdfast.res.

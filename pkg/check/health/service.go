@@ -3,9 +3,11 @@ package health
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Service is what clients get from a group.
@@ -164,4 +166,18 @@ func (j *judge) awaitsRecovery(group string) bool {
 		}
 	}
 	return j.behindFailure[group]
+}
+
+// ShutOutBy says what keeps clients from a group whose monitors pass. tolerated means that the fault had lasted for a
+// while before it was reported.
+func ShutOutBy(st *api.Status, g *api.Group) (why string, tolerated bool) {
+	for i := range st.Concerns {
+		if p := &st.Concerns[i]; p.Group == g.Name && shutsOut(st, p) {
+			return strings.TrimSuffix(p.What+": "+p.Why, ": "), p.Code != problem.ClientsRefused.Code
+		}
+	}
+	if Unreachable(st, g) {
+		return "the network of its address was down on " + phrase.And(g.OnlineOn()), false
+	}
+	return "the route to its address was not set", false
 }

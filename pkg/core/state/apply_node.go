@@ -107,7 +107,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 		}
 	}
 	if !sameBoot {
-		w.SeenOnBy = nil
+		w.SeenOnBy, w.Ended = nil, bounded(c.Ended)
 	}
 	w.BootID, w.Life, w.Format, w.Version = c.BootID, c.Life, c.Format, c.Version
 	w.Dead, w.Lost, w.Armed, w.Arming, w.Forced, w.Resetting, w.Fencing = nil, nil, nil, "", false, "", nil
@@ -121,7 +121,7 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 		}
 	})
 	t.dropFormers()
-	t.event(EventNodeBoot, c.Node, "", "node %s has booted: incarnation %d%s", c.Node, w.Incarnation, afterReset(c.Reset))
+	t.event(EventNodeBoot, c.Node, "", "node %s has booted: incarnation %d%s", c.Node, w.Incarnation, howEnded(c))
 	if old.Dead != nil {
 		tellOfSite(t, c.Node, cluster.EventSiteUp, "is up again")
 	}
@@ -156,11 +156,14 @@ func (t *tx) startAgain(node string, loser bool) {
 	}
 }
 
-func afterReset(why string) string {
-	if why == "" {
-		return ""
+func howEnded(c *NodeBoot) string {
+	switch {
+	case c.Ended != "":
+		return "; before that, " + c.Ended
+	case c.Reset != "":
+		return ", after a reset: " + c.Reset
 	}
-	return ", after a reset: " + why
+	return ""
 }
 
 // outlive remembers the old incarnation if it still holds something because the boot did not prove its end.

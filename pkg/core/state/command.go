@@ -215,7 +215,9 @@ type NodeBoot struct {
 	// Reset says that the machine was reset by its own deadman or watchdog, as far as it knows (a note that the deadman left
 	// behind, or the device's boot status), and why. Too many such boots in a row quarantine the node; a crash or a power-off
 	// by the fence device does not count.
-	Reset   string `json:"reset,omitempty"`
+	Reset string `json:"reset,omitempty"`
+	// Ended says how the replaced incarnation ended, as far as that is known. It decides nothing.
+	Ended   string `json:"ended,omitempty"`
 	Format  int    `json:"format,omitempty"`
 	Version string `json:"version,omitempty"`
 	// Anew lets a new Life follow an armed one of the same boot, if AllStopped. The node has left that life in a history

@@ -23,13 +23,14 @@ func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
 		return v.Forgotten != nil && v.Forgotten.Booted || v.ClearGroup != nil && v.ClearGroup.Restarting ||
+			v.NodeBoot != nil && v.NodeBoot.Ended != "" ||
 			v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
 			v.Create != nil && isNew(v.Create.Definition) ||
 			v.SetDefinition != nil && (isNew(v.SetDefinition.Definition) || len(v.SetDefinition.Offline) > 0) ||
 			v.Activate != nil && len(v.Activate.Offline) > 0 || v.Stage != nil && isNew(v.Stage.Definition)
 	case *State:
 		for _, n := range v.Nodes {
-			if len(n.SeenOnBy) > 0 {
+			if len(n.SeenOnBy) > 0 || n.Ended != "" {
 				return true
 			}
 		}
@@ -40,7 +41,9 @@ func isNew(value any) bool {
 		}
 		return len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
 	case *cluster.Definition:
-		return v != nil && (slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() }) ||
+		return v != nil && (slices.ContainsFunc(v.Methods, func(m cluster.Method) bool {
+			return slices.Contains(m.Events, cluster.EventAllClear) || slices.Contains(m.Events, cluster.EventCritical)
+		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() }) ||
 			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool {
 				return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
 			}))

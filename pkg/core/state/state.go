@@ -170,6 +170,7 @@ type Node struct {
 
 	Quarantined string      `json:"quarantined,omitempty"` // the reason; empty if not quarantined
 	Resets      []time.Time `json:"resets,omitempty"`      // wall times of the latest boots after an unclean end
+	Ended       string      `json:"ended,omitempty"`       // how the boot before this one ended
 	Fencing     *Fencing    `json:"fencing,omitempty"`     // in progress, or the last result
 	// SeenOnBy lists the power switches that have reported this boot as on, sorted; see SeenOn.
 	SeenOnBy []string `json:"seen_on_by,omitempty"`

@@ -91,6 +91,15 @@ func public(answer any) (_ any, err error) {
 		for i, e := range a.Events {
 			a.Events[i] = publicEvent(e)
 		}
+	case api.Outage:
+		a.FirstSign = publicEvent(a.FirstSign)
+		for i, e := range a.Events {
+			a.Events[i] = publicEvent(e)
+		}
+		for i, r := range a.Commands {
+			a.Commands[i].What = withoutArguments(r.What)
+		}
+		return a, nil
 	case api.AuditList:
 		for i, r := range a.Records {
 			a.Records[i].What = withoutArguments(r.What)

@@ -1,13 +1,14 @@
 package apiserver
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
-// weigh adds the severity and advice to each event, as notifications do.
+// weigh adds the advice to each event, and the severity of its kind unless the backend has raised that.
 func weigh(list []api.Event) {
 	for i := range list {
 		e := &list[i]
@@ -15,7 +16,7 @@ func weigh(list []api.Event) {
 		if h == nil {
 			continue
 		}
-		e.Severity, e.Advice = api.Severity(strings.ToUpper(string(h.Severity))), h.AdviceFor(e.Node, e.Group)
+		e.Severity, e.Advice = cmp.Or(e.Severity, api.Severity(strings.ToUpper(string(h.Severity)))), h.AdviceFor(e.Node, e.Group)
 	}
 }
 

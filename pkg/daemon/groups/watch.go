@@ -239,6 +239,9 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 	g.Heard(e.event)
 	g.noteAwaited()
 	s := w.apps[e.event.App]
+	if s.State != api.AppFailed { // an outage begins with its first failure
+		s.FailedAt = e.event.FailedAt
+	}
 	s.Group, s.Reason = e.group, e.event.Detail
 	note := ""
 	switch e.event.Kind {
@@ -281,4 +284,5 @@ func (w *watch) Fill(out map[string]AppStatus) {
 type AppStatus struct {
 	Group, State, Reason string
 	Restarts             int
+	FailedAt             time.Time // see monitor.Event
 }

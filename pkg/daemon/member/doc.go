@@ -77,6 +77,7 @@
 //     needs them (waits for a timer, programs).
 //   - pkg/daemon/admin/inspect, KeepVerifying: on the leader: looks for drift, and runs the daily verification (waits for a
 //     timer, calls).
+//   - pkg/daemon/admin/record, Run: records when each group serves (waits for the status, a timer).
 //   - pkg/daemon/admin/cspoc, KeepCollections: on the leader: keeps file collections the same on all nodes (waits for a timer,
 //     calls).
 //   - pkg/daemon/feature/notifier, `follow`, and Run of the dispatcher in pkg/maintenance/notify: queue new events; on the leader, send

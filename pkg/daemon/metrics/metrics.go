@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
 
 // The phases of a transition, in order. A failover has detect, prove, elect (if the leader died), commit and acquire; a
@@ -24,6 +26,10 @@ const (
 
 // Phases lists all phases.
 var Phases = []string{PhaseDetect, PhaseProve, PhaseElect, PhaseCommit, PhaseAcquire, PhaseRelease}
+
+// executorKinds lists the kinds of resources, and the other programs that the daemon runs.
+var executorKinds = []string{"service_ip", "persistent_ip", "file_system", cluster.FileSystemsOf, "application", "volume_group", "nfs_export", "raw_disk",
+	"src_subsystem", "ocf_agent", "user_resource", "systemd_unit", "promotable_agent", "mirrored_disk", "method", "event", "fence", "notify"}
 
 // Metrics holds the instruments of one agent.
 type Metrics struct {
@@ -93,6 +99,14 @@ func New(version string) *Metrics {
 	build.Set(1)
 	for _, p := range Phases {
 		m.phases.WithLabelValues(p)
+	}
+	// Prometheus sees an increase only from an earlier sample, so a counter that an alert reads must exist before its first event.
+	for _, kind := range executorKinds {
+		m.executorRuns.WithLabelValues(kind)
+		m.executorFailures.WithLabelValues(kind)
+	}
+	for _, name := range cluster.HappeningNames() {
+		m.events.WithLabelValues(name)
 	}
 	m.registry.MustRegister(build, m.leading, m.leaderChanges, m.leaseGrants, m.leaseRefusals, m.leaseRoundTrip, m.phases,
 		m.executorRuns, m.executorFailures, m.executorTime, m.events, m.notifications, m.connectionsReset, m.connectionsKnown, m.stateRoom, m.silences, m.backupGood, m.backupOverdue, sampler{m},
@@ -215,6 +229,15 @@ func (m *Metrics) Event(name string) {
 func (m *Metrics) Notification(method, result string) {
 	if m != nil {
 		m.notifications.WithLabelValues(method, result).Inc()
+	}
+}
+
+// ExpectNotifications creates the counters of a method.
+func (m *Metrics) ExpectNotifications(method string) {
+	for _, result := range []string{"delivered", "failed", "given_up"} {
+		if m != nil {
+			m.notifications.WithLabelValues(method, result)
+		}
 	}
 }
 

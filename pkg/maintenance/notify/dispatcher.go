@@ -16,7 +16,8 @@ import (
 const (
 	saveEvery   = 500 * time.Millisecond // the queue is saved and shared at most this often
 	idlePace    = 15 * time.Second       // between passes without a wake-up; messages expire meanwhile
-	gatherLimit = time.Second            // how long a new leader waits for the queues of the others
+	judgeEvery  = time.Second
+	gatherLimit = time.Second // how long a new leader waits for the queues of the others
 )
 
 // A View is the dispatcher's view of the cluster.
@@ -36,6 +37,8 @@ type Host interface {
 	// Recover is deferred in each goroutine of the dispatcher, and decides what a panic means.
 	Recover()
 	History(after uint64) View
+	// Problems returns the warnings and errors of clmgr check, unless this node does not know the state.
+	Problems() (list []Problem, known bool)
 	Send(ctx context.Context, m *cluster.Method, contact string, msg *Message) error
 	// Count counts a result: "delivered", "failed" (one attempt) or "given_up".
 	Count(method, result string)
@@ -60,6 +63,7 @@ type Dispatcher struct {
 	ledger    Ledger // set by Run
 	wake      chan struct{}
 	wg        sync.WaitGroup
+	judged    time.Time // when Run last asked for the problems
 
 	mu        sync.Mutex
 	queue     *Queue
@@ -210,9 +214,10 @@ func (d *Dispatcher) changed() {
 // pass queues new events and sends what is due. It returns the time until the next pass.
 func (d *Dispatcher) pass(ctx context.Context) time.Duration {
 	d.mu.Lock()
-	mark := d.queue.Mark
+	mark, leads := d.queue.Mark, d.leads()
 	d.mu.Unlock()
 	view := d.host.History(mark)
+	problems, known, put := d.judge(view, leads)
 	now := d.host.Wall()
 
 	d.mu.Lock()
@@ -229,12 +234,21 @@ func (d *Dispatcher) pass(ctx context.Context) time.Duration {
 		d.Wake()
 	}
 	// If Merge has replaced the queue meanwhile, these are not the events that it lacks.
-	if d.queue.Mark == mark && d.queue.take(view.Definition, view.Events, view.Last, d.host.Name(), now) {
+	if d.queue.Mark == mark && d.queue.take(view.Definition, view.Events, view.Last, problems, d.host.Name(), now) {
 		d.changed()
 	}
 	next := idlePace
 	if d.leads() && view.Ready {
-		next = d.dispatch(ctx, view.Definition, now)
+		changed, pending := false, put
+		if known {
+			changed, pending = d.queue.review(view.Definition, problems, d.host.Name(), now)
+		}
+		if changed {
+			d.changed()
+		}
+		if next = d.dispatch(ctx, view.Definition, now); pending {
+			next = min(next, judgeEvery)
+		}
 	} else if !view.Ready && len(d.queue.Items) > 0 {
 		next = min(next, d.askLeader(ctx, now))
 	}
@@ -243,6 +257,21 @@ func (d *Dispatcher) pass(ctx context.Context) time.Duration {
 		next = min(next, wait)
 	}
 	return next
+}
+
+// judge asks for the problems if a method needs them. That takes time, so without a new alarm it may be put off.
+func (d *Dispatcher) judge(view View, leads bool) (problems []Problem, known, putOff bool) {
+	def := view.Definition
+	if def == nil || !slices.ContainsFunc(def.Methods, func(m cluster.Method) bool { return m.Type == cluster.MethodNotify }) {
+		return nil, def != nil, false
+	}
+	alarms := slices.ContainsFunc(view.Events, func(e Event) bool { return def.SeverityOf(e.Name).AtLeast(cluster.SeverityWarning) })
+	if !alarms && (!leads || time.Since(d.judged) < judgeEvery) {
+		return nil, false, true
+	}
+	d.judged = time.Now()
+	problems, known = d.host.Problems()
+	return problems, known, false
 }
 
 // askLeader fetches the leader's queue while this one has waiting messages, and returns the time until the next try. A

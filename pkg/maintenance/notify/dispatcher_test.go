@@ -83,6 +83,9 @@ func (n *node) Send(ctx context.Context, m *cluster.Method, contact string, msg 
 	return nil
 }
 
+// Problems knows nothing, so no alarm gets its all-clear; see alarms_test.go.
+func (*node) Problems() ([]Problem, bool) { return nil, false }
+
 func (n *node) Failing(list []Failure) {
 	n.w.mu.Lock()
 	defer n.w.mu.Unlock()
@@ -248,7 +251,7 @@ func TestPlannedRebootIsNoError(t *testing.T) {
 	pager := cluster.Method{Name: "pager", Type: cluster.MethodNotify, Contacts: ops.Contacts, Severity: string(cluster.SeverityError)}
 	q := &Queue{Begun: true}
 	q.take(&cluster.Definition{Methods: []cluster.Method{ops, pager}},
-		[]Event{{ID: 1, Name: "node_dead", Node: "n1", Planned: true, Sentence: strings.Repeat("silence ", 30)}}, 1, "a", time.Now())
+		[]Event{{ID: 1, Name: "node_dead", Node: "n1", Planned: true, Sentence: strings.Repeat("silence ", 30)}}, 1, nil, "a", time.Now())
 	if len(q.Items) != 1 || q.Items[0].Method != "ops" {
 		t.Fatalf("%+v", q.Items)
 	}

@@ -6,7 +6,7 @@
 // It is sent twice if the leader dies after sending it and before another member has its queue. A message keeps its id,
 // so a receiver can recognise the duplicate.
 //
-// Guarantees: nothing is sent before it is in the cluster's history, nothing in the cluster waits for a notification,
+// Guarantees: no event is sent before it is in the cluster's history, nothing in the cluster waits for a notification,
 // the queue is bounded, and each message ends as delivered or as given up, with the reason. Order is not guaranteed.
 // Delivered means that the mail server or web server has accepted the message.
 //

@@ -97,6 +97,9 @@ type Queue struct {
 	Items    []Item            `json:"items,omitempty"`
 	Records  []Record          `json:"records,omitempty"` // oldest first
 	Counts   map[string]*Count `json:"counts,omitempty"`
+	Alarms   []Alarm           `json:"alarms,omitempty"`
+	// Problems says, by key, when the leader first saw each problem of clmgr check.
+	Problems map[string]time.Time `json:"problems,omitempty"`
 }
 
 // newer reports whether the queue comes from a later leader, or is a later version from the same one.
@@ -118,7 +121,7 @@ func (q *Queue) count(method string) *Count {
 
 // take queues messages for new events, and reports whether the queue has changed. events are those after the mark,
 // oldest first, and last is the id of the newest event.
-func (q *Queue) take(def *cluster.Definition, events []Event, last uint64, by string, now time.Time) bool {
+func (q *Queue) take(def *cluster.Definition, events []Event, last uint64, problems []Problem, by string, now time.Time) bool {
 	if !q.Begun { // events from before the queue existed are not sent
 		q.Begun, q.Mark = true, last
 		return false
@@ -136,12 +139,23 @@ func (q *Queue) take(def *cluster.Definition, events []Event, last uint64, by st
 		if e.Planned { // a reboot during a maintenance must wake nobody
 			severity, e.Sentence = cluster.SeverityWarning, "cluster services are stopped on "+e.Node+", so this may be planned: "+e.Sentence
 		}
+		listed, alarm := severity, Alarm{ID: fmt.Sprint(e.ID), Event: e.Name, Node: e.Node, Group: e.Group, At: e.At, First: e.At}
+		alarms := listed.AtLeast(cluster.SeverityWarning) && e.Name != cluster.UserEventName // check knows nothing of those
+		if i := slices.IndexFunc(q.Alarms, alarm.sameSubject); i >= 0 {                      // it goes on
+			alarm.First = q.Alarms[i].First
+		}
+		if p := q.worst(&alarm, problems, now); p != nil && alarms && !e.Planned {
+			severity = p.Severity
+		}
 		for i := range def.Methods {
 			m := &def.Methods[i]
-			if !m.Tells(e.Name, e.Node, e.Group, severity) {
+			if !m.Tells(e.Name, e.Node, e.Group, severity) && !m.Tells(e.Name, e.Node, e.Group, listed) {
 				continue
 			}
 			changed = true
+			if alarm.Method, alarm.Severity = m.Name, severity; alarms && (len(m.Events) == 0 || slices.Contains(m.Events, cluster.EventAllClear)) {
+				q.raise(alarm)
+			}
 			q.enter(m, Item{ID: fmt.Sprint(e.ID), EventID: e.ID, Event: e.Name, At: e.At, Node: e.Node, Group: e.Group, Severity: severity,
 				Reason: cut(line(e.Sentence), maxReason)}, by, now)
 		}
@@ -289,7 +303,7 @@ func pause(n int) time.Duration {
 // clone copies the queue.
 func (q *Queue) clone() *Queue {
 	c := *q
-	c.Items, c.Records = slices.Clone(q.Items), slices.Clone(q.Records)
+	c.Items, c.Records, c.Alarms = slices.Clone(q.Items), slices.Clone(q.Records), slices.Clone(q.Alarms)
 	c.Counts = make(map[string]*Count, len(q.Counts))
 	for k, v := range q.Counts {
 		one := *v

@@ -36,6 +36,12 @@ func (s Severity) rank() int {
 // UserEventName is the name under which the administrator's own events appear.
 const UserEventName = "user_event"
 
+// Notifications about what clmgr check says. They are not in the history.
+const (
+	EventCritical = "check_critical" // a problem stays critical, and no event has told of it
+	EventAllClear = "all_clear"      // what an earlier notification told of is over
+)
+
 // A Happening describes a named event of the history.
 type Happening struct {
 	Name     string
@@ -140,6 +146,7 @@ var happenings = []Happening{
 	{"site_up", SeverityInfo, ""}, {"site_change", SeverityInfo, ""},
 	{"decisions_lost", SeverityError, "Repeat the decisions that you still want, then run: clmgr clear node NODE"},
 	{"site_down_complete", SeverityInfo, ""}, {"site_up_complete", SeverityInfo, ""},
+	{EventCritical, SeverityError, "clmgr check -v shows the cause and what to do."}, {EventAllClear, SeverityInfo, ""},
 	{"route_set", SeverityInfo, ""},
 	{"route_failed", SeverityError, "Clients may not reach GROUP. Check the platform's API, and the agent of ROUTED_BY on NODE."},
 }
@@ -154,8 +161,8 @@ func FindHappening(name string) *Happening {
 	return nil
 }
 
-// happeningNames lists the events that the history can have.
-func happeningNames() []string {
+// HappeningNames lists the events that the history can have.
+func HappeningNames() []string {
 	var out []string
 	for i := range happenings {
 		out = append(out, happenings[i].Name)

@@ -110,7 +110,7 @@ func (v methodRules) notifies(p string, m *Method) {
 	v.distinct(p+"events", m.Events)
 	for i, e := range m.Events {
 		if FindHappening(e) == nil {
-			all := happeningNames()
+			all := HappeningNames()
 			v.add(fmt.Sprintf("%sevents[%d]", p, i), "one of "+strings.Join(all, ", "), "unknown event %q%s", Shortened(e), DidYouMean(e, all))
 		}
 	}

@@ -111,7 +111,7 @@ func TestMailServers(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	seen := map[string]bool{}
-	for _, name := range happeningNames() {
+	for _, name := range HappeningNames() {
 		h := FindHappening(name)
 		if seen[h.Name] || !slices.Contains(Severities, string(h.Severity)) || h.Severity == SeverityError && h.Advice == "" {
 			t.Errorf("%+v", h)

@@ -55,6 +55,8 @@ type Event struct {
 	Kind    Kind
 	Action  string // Failed: ActionNotify or ActionFallover
 	Detail  string // one sentence
+	// FailedAt is when the first question of the newest failure was asked. The end of a process does not set it.
+	FailedAt time.Time
 }
 
 // A Method is an administrator's script to run.

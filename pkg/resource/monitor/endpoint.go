@@ -26,8 +26,12 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 	defer up()
 	var seen, well, alarmed, excused bool
 	failures, unasked, first := 0, 0, time.Now()
+	var failing time.Time
 	for {
 		began := time.Now()
+		if failures == 0 {
+			failing = began
+		}
 		r := askOnce(ctx, w.c, m)
 		if ctx.Err() != nil {
 			return
@@ -63,6 +67,7 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 			if r.State == portcheck.Silent {
 				kind = Hung
 			}
+			w.c.Memory.noteFailure(failing)
 			tell(kind, fmt.Sprintf("%s (%d times in a row)", r.Sentence, failuresInARow))
 			return
 		}

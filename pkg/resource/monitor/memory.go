@@ -22,6 +22,7 @@ type Memory struct {
 	untried    map[string]bool // monitors added or changed while it ran that have not yet found it healthy
 	unwatched  time.Time       // since when it may have been started unseen; zero if it was watched throughout
 	restarted  time.Time       // last restart after a failure
+	failed     time.Time       // when the first question of the newest failure was asked
 	remarks    Remarks
 	life       life
 }
@@ -97,6 +98,18 @@ func (m *Memory) noteRestart() {
 	m.restarted = time.Now()
 }
 
+func (m *Memory) noteFailure(asked time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.failed = asked
+}
+
+func (m *Memory) failedAt() time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.failed
+}
+
 func (m *Memory) expectsTwins() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -129,6 +142,7 @@ func (m *Memory) noteStart(ours bool) {
 	defer m.mu.Unlock()
 	m.started, m.hadProcess, m.well, m.blind = time.Now(), false, nil, nil
 	m.unwatched, m.remarks.PassingAlone, m.life = time.Time{}, "", life{ours: ours}
+	m.failed = time.Time{}
 }
 
 func (m *Memory) noteWell(monitor string) {

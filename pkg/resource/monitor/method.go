@@ -53,6 +53,7 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 			up()
 			tell(seenWell, detail)
 		case failed && !doubted:
+			w.c.Memory.noteFailure(began)
 			tell(kind, detail)
 			return
 		}

@@ -231,6 +231,7 @@ func (w *Watcher) watch(ctx context.Context, i int, findings chan<- finding) {
 			w.c.Memory.noteBlind(m.Name, true)
 			w.c.Judged()
 		case kind != deserted && w.c.Memory.isUntried(m.Name):
+			w.c.Memory.noteFailure(time.Time{})
 			w.c.Memory.remark(func(r *Remarks) {
 				if r.Untried == "" { // the first words stay, because each change would be written to the log
 					r.Untried, r.UntriedSays = m.Name, detail
@@ -354,5 +355,5 @@ func (w *Watcher) notify(ctx context.Context, m *cluster.ApplicationMonitor, det
 func (w *Watcher) report(monitor int, kind Kind, action, detail string) {
 	m := &w.c.Monitors[monitor]
 	w.log.Info("application monitor", "monitor", m.Name, "event", string(kind), "detail", detail)
-	w.c.Report(Event{App: w.c.App.Name, Monitor: m.Name, Kind: kind, Action: action, Detail: detail})
+	w.c.Report(Event{App: w.c.App.Name, Monitor: m.Name, Kind: kind, Action: action, Detail: detail, FailedAt: w.c.Memory.failedAt()})
 }

@@ -85,11 +85,12 @@ func actions() []grammar.Action {
 		statusAction(),
 		check.Action(),
 		{Name: "describe", Doc: "show an agent with its parameters"},
-		{Name: "explain", Doc: "why a group runs where it does", Bare: &grammar.Operation{Usage: "GROUP [NODE] | NODE", Names: grammar.NamesUpToTwo, Run: explainGroupOrCode,
+		{Name: "explain", Doc: "why a group runs where it does, or why it was down", Bare: &grammar.Operation{Usage: "GROUP [NODE] | NODE | outage GROUP [TIME]", Names: grammar.NamesAll, Run: explainAny,
 			Doc: "show why a group runs where it does. With NODE, show why it does or does not run on that node. " +
 				"With a node alone, show what it runs and what its failure would do. " +
-				"With a problem code such as group_error in place of GROUP, show its meaning and remedy"}},
-		{Name: "view", Aliases: []string{"vi", "cat"}, Doc: "show a log"},
+				"With a problem code such as group_error in place of GROUP, show its meaning and remedy. " +
+				"explain outage tells the newest outage of a group, or the one nearest to TIME: its cause, its steps, and what came before it"}},
+		{Name: "view", Aliases: []string{"vi", "cat"}, Doc: "show a log or a report"},
 		consoleAction(),
 
 		// Operate.

@@ -97,7 +97,7 @@ func runOne(ctx context.Context, env session.Env, all, one *session.Command) int
 // inherit copies the options given before -M.
 func inherit(c *session.Command, from *session.Command) {
 	if c.Form == session.FormText {
-		c.Form, c.YAML, c.Delim, c.NoHeader = from.Form, from.YAML, from.Delim, from.NoHeader
+		c.Form, c.YAML, c.CSV, c.Delim, c.NoHeader = from.Form, from.YAML, from.CSV, from.Delim, from.NoHeader
 	}
 	c.Force = c.Force || from.Force
 	c.Verbose = c.Verbose || from.Verbose

@@ -317,7 +317,7 @@ func historyCommands() commands {
 					{"CASE", "sensitive|insensitive", "for FILTER"}}},
 			{Class: "subsystem", Aliases: []string{"ssys"}, Usage: "[clstrmgrES]", Names: grammar.NamesOptional, Run: clutils.ShowSubsystem,
 				Doc: "the state of this node's daemon, in the form of lssrc -ls clstrmgrES. Scripts look for the first line, Current state: ST_STABLE"},
-			clutils.ReportView(),
+			reportView(),
 		},
 	}
 }
@@ -348,7 +348,7 @@ func accessCommands() commands {
 			{Class: "timeline", Usage: "[GROUP]", Names: grammar.NamesOptional, Run: queryTimeline,
 				Doc: "where each group ran in the last week, and how long its outages were"},
 			{Class: "takeover", Aliases: []string{"takeovers"}, Names: grammar.NamesNone, Run: queryTakeover,
-				Doc: "where the seconds went in the last takeover from a failed node. With -v, in the last 20"},
+				Doc: "where the seconds went in the last takeover from a failed node. With -v, in the last 20. clmgr explain outage GROUP tells more"},
 			{Class: "audit", Names: grammar.NamesNone, Run: queryAudit, Doc: "all changes: who made them, on which node, and with which result. " +
 				"Refused attempts are included",
 				Attrs: []grammar.Argument{{"TAIL", "n", "the last n (default 100)"}, {"USER", "name", "only changes by this user"}, {"NODE", "node", "only changes made on this " +

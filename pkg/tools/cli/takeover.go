@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/availability"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
@@ -66,20 +67,20 @@ func writeTakeover(w io.Writer, t *api.Takeover, zone *time.Location) {
 	}
 	when := t.At.In(zone).Format(time.DateTime)
 	if t.Unseen {
-		when += " or earlier. The leader did not see it happen"
+		when += " or earlier. No daemon saw it happen"
 	}
 	fmt.Fprintln(w, console.Printable(t.Node+" fell silent at "+when+"."))
 	if t.UnsteadySeconds > 0 {
-		fmt.Fprintf(w, "%.1f s before that it was already missed, or stopped a group, so the outage may have been longer.\n", t.UnsteadySeconds)
+		fmt.Fprintf(w, "%.1f s before that it was already missed, so the outage may have been longer.\n", t.UnsteadySeconds)
 	}
 	if len(t.Groups) > 0 {
 		fmt.Fprintln(w, console.Printable(fmt.Sprintf("Online again after %s%.2f s: %s", phrase.If(t.Unseen, "at least "), total, someGroups(t.Groups))))
 	}
 	if len(t.Waiting) > 0 {
-		fmt.Fprintln(w, console.Printable("Not online yet at the last report: "+someGroups(t.Waiting)+". To see the present: clmgr status"))
+		fmt.Fprintln(w, console.Printable("Not online yet: "+someGroups(t.Waiting)+". To see the present: clmgr status"))
 	}
 	if len(t.Left) > 0 {
-		fmt.Fprintln(w, console.Printable("Not taken over: "+someGroups(t.Left)+". To see why: clmgr query events GROUP="+t.Left[0]))
+		fmt.Fprintln(w, console.Printable("Not taken over: "+someGroups(t.Left)+". To see why: clmgr explain outage "+t.Left[0]))
 	}
 	fmt.Fprintln(w)
 	for _, p := range t.Phases {
@@ -109,29 +110,11 @@ func phaseEnd(t *api.Takeover, p api.Phase) string {
 		}
 		return "until " + t.Leader + " led the cluster"
 	case api.PhaseProof:
-		return "until " + proofWords(t.Proof)
+		return "until " + availability.ProofWords(t.Proof)
 	case api.PhaseCommit:
 		return "until the log had given the " + phrase.If(len(t.Groups)+len(t.Left)+len(t.Waiting) > 1, "first ") + "group to a node"
 	case api.PhaseStart:
 		return "until " + phrase.If(len(t.Groups) > 1, "the last group") + phrase.If(len(t.Groups) == 1, strings.Join(t.Groups, "")) + " was online"
 	}
 	return ""
-}
-
-func proofWords(proof string) string {
-	switch proof {
-	case "time":
-		return "its watchdog must have reset it"
-	case "fenced":
-		return "a fence device said that it was off"
-	case "disks":
-		return "its disks were taken"
-	case "operator":
-		return "an operator confirmed that it was down"
-	case "boot":
-		return "it had booted again"
-	case api.ProofReleased:
-		return "it had stopped its groups itself"
-	}
-	return "its groups were known to be stopped"
 }

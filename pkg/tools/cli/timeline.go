@@ -64,7 +64,7 @@ func queryTimeline(ctx context.Context, s *session.Session, t *grammar.Target) e
 func withGaps(spans []api.Span) (out []api.Span) {
 	for i, span := range spans {
 		if i > 0 && span.From.Sub(spans[i-1].To) >= time.Second/10 {
-			out = append(out, api.Span{From: spans[i-1].To, To: span.From, State: "unknown", Why: "no running node has a record of this time"})
+			out = append(out, api.Span{From: spans[i-1].To, To: span.From, State: api.SpanUnknown, Why: "no running node has a record of this time"})
 		}
 		out = append(out, span)
 	}

@@ -161,7 +161,7 @@ func (o *one) groupChart(name string, spans []api.Span, length time.Duration) gr
 	}
 	for _, t := range append(tracks, otherTracks...) {
 		if key := (trackKey{t.Label, t.Class}); bars[key] != nil {
-			t.Bars, t.Total = bars[key], duration(total[key])
+			t.Bars, t.Total = bars[key], phrase.Lasting(total[key])
 			out.Tracks = append(out.Tracks, t)
 		}
 	}
@@ -170,12 +170,12 @@ func (o *one) groupChart(name string, spans []api.Span, length time.Duration) gr
 	case notKnown == length:
 		out.Summary = "nothing is known"
 	case n > 0:
-		out.Summary = phrase.Count(n, "outage") + ", " + duration(total[outages])
+		out.Summary = phrase.Count(n, "outage") + ", " + phrase.Lasting(total[outages])
 	default:
 		out.Summary = "no outage"
 	}
 	if notKnown > 0 && notKnown < length {
-		out.Summary += " in the " + duration(length-notKnown) + " on record"
+		out.Summary += " in the " + phrase.Lasting(length-notKnown) + " on record"
 	}
 	slices.Reverse(out.Spans)
 	slices.Reverse(out.Interruptions)
@@ -190,7 +190,7 @@ type trackKey struct{ label, class string }
 func (o *one) spanRow(spans []api.Span, i int) row {
 	s := &spans[i]
 	mark, text, _ := describe(s)
-	length := duration(s.To.Sub(s.From))
+	length := phrase.Lasting(s.To.Sub(s.From))
 	var before, after api.Span
 	if i > 0 {
 		before = spans[i-1]
@@ -210,25 +210,4 @@ func (o *one) spanRow(spans []api.Span, i int) row {
 		f.State += ", then on " + strings.Join(after.Nodes, ", ")
 	}
 	return f
-}
-
-// duration formats d with at most two units: "4.2 s", "3 min 5 s", "6 d 23 h".
-func duration(d time.Duration) string {
-	two := func(large, small time.Duration, largeUnit, smallUnit string) string {
-		if rest := d % large / small; rest > 0 {
-			return fmt.Sprintf("%d %s %d %s", d/large, largeUnit, rest, smallUnit)
-		}
-		return fmt.Sprintf("%d %s", d/large, largeUnit)
-	}
-	switch {
-	case d < time.Second:
-		return fmt.Sprintf("%d ms", max(1, d.Milliseconds()))
-	case d < time.Minute:
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	case d < time.Hour:
-		return two(time.Minute, time.Second, "min", "s")
-	case d < 24*time.Hour:
-		return two(time.Hour, time.Minute, "h", "min")
-	}
-	return two(24*time.Hour, time.Hour, "d", "h")
 }

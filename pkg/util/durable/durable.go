@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -19,16 +20,18 @@ import (
 // Write replaces the file atomically. After a crash the file holds the complete old or new content; once Write has
 // returned, the new one. On a full disk it draws on the reserve (see Reserve).
 func Write(path string, data []byte, mode fs.FileMode) error {
-	return Retry(path, func() error { return write(path, data, mode) })
+	return Retry(path, func() error {
+		return Stream(path, mode, func(w io.Writer) error { _, err := w.Write(data); return err })
+	})
 }
 
-func write(path string, data []byte, mode fs.FileMode) error {
+// Stream is Write for content that is too large to hold. It leaves the reserve alone.
+func Stream(path string, mode fs.FileMode, content func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-*")
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err == nil {
+	if err = errors.Join(content(f), f.Chmod(mode), f.Sync(), f.Close()); err == nil {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {

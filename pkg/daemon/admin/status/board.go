@@ -1,14 +1,6 @@
 // Package status provides this node's output for others: the cluster's status, the metrics and the history. It reads
 // only the log's state and the values that the loop has published, and never queries anything else, so it answers even
 // when nothing else does.
-//
-// # The timeline
-//
-// The timeline's 4,000 changes are shared equally among the groups, and a node fills gaps from the others. A node that
-// crashes loses the last minute of its record, which matters only if no other node was running. The leader times a
-// takeover on its own clock, from the last moment at which it heard the node. A takeover shows two seconds after the
-// proof at the latest. A group counts as not taken over once it is in
-// ERROR, or once no group has been starting for 30 s.
 package status
 
 import (
@@ -43,6 +35,8 @@ type Local struct {
 	// LostNetworks is also known while the log is out of date.
 	LostNetworks []string
 
+	LeaderMissed lease.Instant // when this node last began to miss a leader
+
 	Timings lease.Params // the deadman's current timings
 	// Repeated are entries of Cluster.Warnings that repeat a concern.
 	Repeated []string
@@ -52,6 +46,7 @@ type Local struct {
 type App struct {
 	Group, State, Reason string
 	Restarts             int
+	FailedAt             time.Time // when the first question of its newest failure was asked; zero if unknown
 }
 
 // Wrong is a faulty resource of this node.
@@ -156,8 +151,6 @@ type Board struct {
 	gaps    gapCache
 	missing missingReports
 
-	recorder recorder
-
 	version atomic.Uint64
 	changed member.Signal // fires on a new version
 	local   atomic.Pointer[Local]
@@ -179,7 +172,6 @@ func New(own *member.Member, needs Needs) (*Board, error) {
 		return nil, err
 	}
 	m.counted = m.history.last
-	m.serveTimeline()
 	return m, nil
 }
 
@@ -210,7 +202,6 @@ func (bd *Board) WriteHistory(view *state.State, caughtUp bool) {
 // heard for too long. Call it only from the loop goroutine.
 func (bd *Board) Publish(view *state.State, own *Local, loose uint64, stale bool) {
 	bd.local.Store(own)
-	bd.recorder.start.Do(func() { bd.Go(bd.keepTimeline) })
 	leader, term := bd.needs.Log.Leader()
 	p := published{index: view.Index, leader: leader, term: term, loose: loose, stale: stale, stalls: bd.stallKey()}
 	if p != bd.last {

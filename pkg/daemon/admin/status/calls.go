@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
+	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
@@ -51,8 +52,13 @@ func (bd *Board) Events(since uint64, limit int) api.EventList {
 	out.Next = since
 	for i := range events {
 		e := &events[i]
-		out.Events = append(out.Events, api.Event{ID: e.ID, Time: e.At, Kind: e.Name, Node: e.Node, Group: e.Group, Sentence: e.Sentence})
+		out.Events = append(out.Events, EventOf(e))
 		out.Next = e.ID
 	}
 	return out
+}
+
+// EventOf converts an event.
+func EventOf(e *state.Event) api.Event {
+	return api.Event{ID: e.ID, Time: e.At, Kind: e.Name, Node: e.Node, Group: e.Group, Sentence: e.Sentence}
 }

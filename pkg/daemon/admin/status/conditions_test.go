@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/availability"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -22,6 +23,10 @@ func checked(c cluster.Condition) *state.State {
 	view.Nodes["n1"].Conditions["c"] = state.ConditionResult{Passing: true}
 	return view
 }
+
+var epoch = time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+
+func second(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
 
 func TestMissingReportIsAwaitedForLimitedTime(t *testing.T) {
 	view := checked(cluster.Condition{Script: "/check", Args: []string{"--password", "x"}})
@@ -65,9 +70,7 @@ func TestFirstStartIsNotAnInterruption(t *testing.T) {
 	view := checked(cluster.Condition{Processes: []string{"haproxy"}})
 	g := view.Groups["g"]
 	g.Generation, g.Instances = 1, map[string]*state.Instance{"n1": {State: state.Acquiring, Held: true, Incarnation: 1}}
-	span := interrupted(view, view.Definition.Group("g"), func() bool { return false })
-	span.From, span.To = epoch, epoch.Add(time.Second)
-	if got := describe(spans{}.add(span)); got != "0-1 stopped" {
-		t.Error(got)
+	if f := interrupted(view, view.Definition.Group("g"), false, func() bool { return false }); f.State != availability.FirstStart {
+		t.Errorf("%+v", f)
 	}
 }

@@ -157,8 +157,8 @@ func addObstacles(g *api.Group, list []scheduler.Obstacle) {
 	}
 }
 
-// unheard returns the voting nodes that this node does not hear. It needs no leader for that.
-func (bd *Board) unheard() []string {
+// Unheard returns the voting nodes that this node does not hear. It needs no leader for that.
+func (bd *Board) Unheard() []string {
 	var out []string
 	now := bd.Now()
 	for _, s := range bd.Servers() {

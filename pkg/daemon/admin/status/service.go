@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/availability"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/core/reconfig"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
@@ -18,92 +21,115 @@ import (
 var plannedCauses = []state.Cause{state.CauseOffline, state.CauseMove, state.CauseStop, state.CauseStopMove,
 	state.CauseFallback, state.CauseSameNode, state.CauseDependency, state.CauseReload, state.CauseAnew, state.CauseApart}
 
-// services returns, for each group in a view, whether it serves its clients. The spans have no times yet.
-func services(view *state.State, now time.Time) map[string]api.Span {
+// A Served says whether one group serves its clients, for the record.
+type Served struct {
+	availability.Fact
+	// Here means that this node still runs the group, and knows of nothing that keeps clients from it.
+	Here bool
+	// Tolerated means that the fault was reported only after it had lasted for a while.
+	Tolerated bool
+}
+
+// Served returns what each group's own resources give its clients. The record adds what follows from its parents.
+func (bd *Board) Served(view *state.State) map[string]Served {
+	now := bd.Wall()
+	bd.missing.of(view, now) // so that the first caller of Status does not start the wait
+	st := bd.described(view, bd.local.Load(), bd.Term() != nil, now, func(*api.Status) {})
+	if !st.Cluster.Stale() {
+		st.Concerns = problems(bd.Concerns.All(view), bd.Name())
+	}
+	return served(view, &st, bd.Name(), now)
+}
+
+func served(view *state.State, st *api.Status, self string, now time.Time) map[string]Served {
 	queued := sync.OnceValue(func() map[string]scheduler.RehearsedStart { return scheduler.Queued(view, now) })
-	out := map[string]api.Span{}
+	outlook := sync.OnceValue(func() *scheduler.Outlook { return scheduler.NewOutlook(view, now) })
+	services, parents, out := health.Services(st), map[string][]string{}, map[string]Served{}
+	for i := range view.Definition.Dependencies {
+		if d := &view.Definition.Dependencies[i]; d.Parent != "" {
+			parents[d.Child] = append(parents[d.Child], d.Parent)
+		}
+	}
 	for i := range view.Definition.ResourceGroups {
-		def := &view.Definition.ResourceGroups[i]
+		def, g := &view.Definition.ResourceGroups[i], &st.Groups[i]
 		if view.Group(def.Name) == nil {
 			continue
 		}
-		span, ok := running(view, def)
-		if !ok {
-			span = interrupted(view, def, func() bool {
+		var s Served
+		var ok bool
+		if s.Fact, ok = running(view, def); !ok {
+			awaitsParent := slices.ContainsFunc(parents[def.Name], func(parent string) bool { return services[parent].Is.Down() })
+			s.Fact = interrupted(view, def, awaitsParent, func() bool {
 				_, waits := queued()[def.Name]
 				return waits || len(unreported(view, def)) > 0 || view.Group(def.Name).SettleUntil.After(now)
 			})
+			if s.Why == "" && s.Step == api.PhaseNoNode {
+				s.Why = whyNowhere(outlook().Verdicts(def.Name))
+			}
 		}
-		out[def.Name] = span
+		own := services[def.Name]
+		if own.Parent == "" && own.Is.Down() && (s.State == api.SpanOnline || s.State == api.SpanUnknown) {
+			s.State, s.Step = api.SpanOutage, api.PhaseFailed
+			if s.Why, s.Tolerated = health.ShutOutBy(st, g); own.Is == api.ServiceStarting {
+				s.State, s.Step = availability.Starting, api.PhaseAnswer
+			}
+		}
+		s.Trust, s.Parents = availability.Led, strings.Join(parents[def.Name], ",")
+		s.Here = slices.Contains(g.OnlineOn(), self) && !own.Is.Down()
+		out[def.Name] = s
 	}
-	followParents(view.Definition, out)
 	return out
 }
 
-// followParents makes the stop of a child an outage if one of its ancestors has failed. Otherwise it is planned.
-func followParents(def *cluster.Definition, spans map[string]api.Span) {
-	decide := func(name string, is api.SpanState) bool {
-		s := spans[name]
-		if s.State != spanWithParent {
-			return false
-		}
-		s.State = is
-		spans[name] = s
-		return true
-	}
-	for changed := true; changed; { // each pass decides a child, or is the last
-		changed = false
-		for i := range def.Dependencies {
-			d := &def.Dependencies[i]
-			if is := spans[d.Parent].State; is == api.SpanOutage || is == api.SpanSilent {
-				changed = decide(d.Child, api.SpanOutage) || changed
+// bestFirst orders the states of a group's instances.
+var bestFirst = []api.SpanState{api.SpanOnline, api.SpanUnknown, api.SpanUnmanaged, api.SpanSilent, api.SpanOutage, api.SpanPlanned, availability.Starting}
+
+// running returns the fact of a group that the log has online or unmanaged somewhere. Its best instances count.
+func running(view *state.State, def *cluster.ResourceGroup) (best availability.Fact, ok bool) {
+	for _, node := range def.Nodes {
+		if i := view.Instance(def.Name, node); i.State == state.Online || i.State == state.Unmanaged {
+			f := runningOn(view, def, node, &i)
+			if f.Nodes = node; f.State == best.State {
+				best.Nodes += "," + node
+			} else if !ok || slices.Index(bestFirst, f.State) < slices.Index(bestFirst, best.State) {
+				best, ok = f, true
 			}
 		}
 	}
-	for name := range spans {
-		decide(name, api.SpanPlanned)
-	}
+	return best, ok
 }
 
-// running returns the span of a group that the log has online or unmanaged somewhere. Its best instance counts.
-func running(view *state.State, def *cluster.ResourceGroup) (span api.Span, ok bool) {
-	nodes, why := map[api.SpanState][]string{}, map[api.SpanState]string{}
-	for _, node := range def.Nodes {
-		i := view.Instance(def.Name, node)
-		is, reason := api.SpanOnline, ""
-		switch failed, unmet := failedApplication(&i), failedCondition(view, def, node, ofService); {
-		case i.State == state.Unmanaged:
-			is = api.SpanUnmanaged
-		case i.State != state.Online:
-			continue
-		case view.Group(def.Name).Suspended && view.Shown(def.Name, node).State != state.Unknown:
-			is, reason = api.SpanUnmanaged, "it was suspended" // somebody may have stopped the application by hand
-		case failed != "":
-			is, reason = api.SpanOutage, failed+" failed on "+node
-		case view.Shown(def.Name, node).State == state.Unknown:
-			is, reason = api.SpanSilent, node+" stopped answering"
-		case unmet != "":
-			is, reason = api.SpanOutage, unmet
-		case i.Restart != nil:
-			is, reason = api.SpanPlanned, "restart on "+node+", asked by "+i.Restart.By
-		case len(i.FailedApps()) > 0:
-			is, reason = api.SpanOutage, "a change failed on "+node
-		case changeInterrupts(view, def.Name, node):
-			is, reason = api.SpanPlanned, "a change of its resources on "+node
-		}
-		nodes[is], why[is] = append(nodes[is], node), reason
+func runningOn(view *state.State, def *cluster.ResourceGroup, node string, i *state.Instance) availability.Fact {
+	g := view.Group(def.Name)
+	fact := func(is api.SpanState, step api.PhaseName, why string) availability.Fact {
+		return availability.Fact{State: is, Step: step, Why: why}
 	}
-	for _, is := range []api.SpanState{api.SpanOnline, api.SpanUnmanaged, api.SpanSilent} {
-		if nodes[is] != nil {
-			return api.Span{State: is, Nodes: nodes[is], Why: why[is]}, true
-		}
+	switch failed, unmet := failedApplication(i, node), failedCondition(view, def, node, ofService); {
+	case i.State == state.Unmanaged:
+		return fact(api.SpanUnmanaged, "", "")
+	case view.Shown(def.Name, node).State == state.Unknown:
+		return Silence(node)
+	case g.Suspended:
+		return fact(api.SpanUnmanaged, "", "it was suspended") // somebody may have stopped the application by hand
+	case failed != "" && g.Service(i) == state.ServiceRestarting:
+		return fact(api.SpanOutage, api.PhaseRestart, failed)
+	case failed != "", unmet != "":
+		return fact(api.SpanOutage, api.PhaseFailed, cmp.Or(failed, unmet))
+	case i.Restart != nil:
+		return fact(api.SpanPlanned, api.PhaseRestart, "restart on "+node+", asked by "+i.Restart.By)
+	case changeInterrupts(view, def.Name, node):
+		return fact(api.SpanPlanned, api.PhaseRestart, "a change of its resources on "+node)
+	case g.Service(i) == state.ServiceStarting:
+		return fact(availability.Starting, api.PhaseAnswer, "its application was started on "+node)
+	case g.Service(i) == state.ServiceUnknown:
+		return fact(api.SpanUnknown, "", "its monitor could not tell")
 	}
-	for _, is := range []api.SpanState{api.SpanOutage, api.SpanPlanned} {
-		if nodes[is] != nil {
-			return api.Span{State: is, Why: why[is]}, true
-		}
-	}
-	return span, false
+	return fact(api.SpanOnline, "", "")
+}
+
+// Silence returns the fact of a group whose node does not answer.
+func Silence(node string) availability.Fact {
+	return availability.Fact{State: api.SpanSilent, Step: api.PhaseProof, Trust: availability.Led, Nodes: node, Why: node + " stopped answering"}
 }
 
 // changeInterrupts reports whether the node is restarting an application of the group for a change.
@@ -112,60 +138,80 @@ func changeInterrupts(view *state.State, group, node string) bool {
 	return untried && !view.Group(group).Suspended && reconfig.Pending(view, group, node).Interrupts()
 }
 
-// failedApplication returns the name of an application that does not work, or "" if all do.
-func failedApplication(i *state.Instance) string {
+// failedApplication says which application does not work, or returns "" if all do.
+func failedApplication(i *state.Instance, node string) string {
 	for _, name := range slices.Sorted(maps.Keys(i.Apps)) {
-		if i.Apps[name].Trouble != state.TroubleUnwatched {
-			return "the application " + name
+		if a := i.Apps[name]; a.Trouble != state.TroubleUnwatched {
+			return strings.TrimSuffix("the application "+name+" failed on "+node+": "+a.Sentence, ": ")
 		}
 	}
 	if i.Failed {
-		return "the application"
+		return "the application failed on " + node
 	}
 	return ""
 }
 
-// interrupted returns the span of a group that runs nowhere. startsSoon is called only if nothing is in progress.
-func interrupted(view *state.State, def *cluster.ResourceGroup, startsSoon func() bool) api.Span {
+// interrupted returns the fact of a group that runs nowhere. startsSoon is called only if nothing is in progress.
+func interrupted(view *state.State, def *cluster.ResourceGroup, awaitsParent bool, startsSoon func() bool) availability.Fact {
 	g := view.Group(def.Name)
-	if wanted(view, def, g) == api.GroupOffline {
-		return api.Span{State: api.SpanStopped}
-	}
-	if r := recovery(def, g); r != nil {
-		return api.Span{State: api.SpanOutage, Why: r.Why}
-	}
-	var cause state.Cause
+	f, cause := availability.Fact{State: api.SpanOutage, Step: api.PhaseCommit, Why: g.LastReason}, state.Cause("")
 	if g.Intent != nil {
 		cause = g.Intent.Cause
 	}
-	busy, acquiring := false, false
+	var broken string
 	for _, node := range def.Nodes {
-		switch shown := view.Shown(def.Name, node); shown.State {
-		case state.Offline:
-		case state.Acquiring, state.Releasing:
-			busy, cause = true, cmp.Or(view.Instance(def.Name, node).Cause, cause)
-			acquiring = acquiring || shown.State == state.Acquiring
+		switch shown, i := view.Shown(def.Name, node), view.Instance(def.Name, node); {
+		case shown.State == state.Offline:
+		case shown.State == state.Acquiring:
+			f.Step, f.Nodes = api.PhaseStart, node
+		case shown.State == state.Releasing:
+			f.Step, f.Nodes, cause = api.PhaseStop, node, cmp.Or(i.Cause, cause)
+		case shown.State == state.Unknown && !g.Offline:
+			return Silence(node)
+		case i.Held:
+			f.Step, f.Nodes, f.Why = api.PhaseFailed, node, "its stop failed on "+node+": "+shown.Sentence
 		default:
-			return api.Span{State: api.SpanOutage, Why: shown.Sentence}
+			broken = shown.Sentence
 		}
 	}
+	idle, r := f.Step == api.PhaseCommit, recovery(def, g)
 	switch {
-	case !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Node(node).Up() }) && !busy:
-		return api.Span{State: spanNoNode, Why: cmp.Or(g.Freed, "cluster services ran on none of its nodes")}
-	case !busy && !startsSoon():
+	case wanted(view, def, g) == api.GroupOffline, g.Phase == state.PhaseParked && r == nil:
+		f.State = api.SpanStopped
+	case f.Step == api.PhaseFailed && !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Instance(def.Name, node).Down }):
+		f.State = api.SpanUnknown // its clients may still be served
+	case f.Step == api.PhaseFailed:
+	case idle && !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Node(node).Up() }):
+		f.State, f.Step, f.Why = availability.NoNode, api.PhaseNoNode, cmp.Or(g.Freed, "cluster services ran on none of its nodes")
+	case r == nil && (cause == state.CauseParent || idle && awaitsParent):
+		if f.State = availability.WithParent; idle {
+			f.Step = api.PhaseParent
+		}
+	case idle && !startsSoon():
 		var unmet string
 		for _, node := range def.Nodes {
 			unmet = cmp.Or(unmet, failedCondition(view, def, node, isRequired))
 		}
-		return api.Span{State: api.SpanOutage, Why: cmp.Or(unmet, g.Freed, "no node could run it")}
-	case cause == "" && (g.Generation == 0 || g.Generation == 1 && acquiring):
-		return api.Span{State: spanFirstStart, Why: g.LastReason}
+		f.Step, f.Why = api.PhaseNoNode, cmp.Or(unmet, broken)
+	case r != nil:
+		f.Why = r.Why
+	case cause == "" && (g.Generation == 0 || g.Generation == 1 && f.Step == api.PhaseStart):
+		f.State = availability.FirstStart
 	case cause == "":
-		return api.Span{State: spanStarting, Why: cmp.Or(g.Freed, g.LastReason)}
-	case cause == state.CauseParent:
-		return api.Span{State: spanWithParent, Why: g.LastReason}
+		f.State, f.Why = availability.Starting, cmp.Or(g.Freed, g.LastReason)
 	case slices.Contains(plannedCauses, cause):
-		return api.Span{State: api.SpanPlanned, Why: g.LastReason}
+		f.State = api.SpanPlanned
 	}
-	return api.Span{State: api.SpanOutage, Why: g.LastReason}
+	return f
+}
+
+// whyNowhere says what keeps a group from each of its nodes.
+func whyNowhere(nodes []scheduler.NodeVerdict) string {
+	why := []string{"no node could run it"}
+	for _, n := range nodes {
+		if !n.Can {
+			why = append(why, n.Node+": "+n.Reason)
+		}
+	}
+	return strings.Join(why, "; ")
 }

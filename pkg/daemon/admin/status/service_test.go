@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/availability"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 )
@@ -19,8 +20,9 @@ func TestOnlineGroupWithFailedApplicationIsAnOutage(t *testing.T) {
 	}{
 		"failed":                {map[string]*state.Instance{"n1": app(state.TroubleFailed)}, api.SpanOutage},
 		"being restarted":       {map[string]*state.Instance{"n1": app(state.TroubleRestarting)}, api.SpanOutage},
-		"its monitor is broken": {map[string]*state.Instance{"n1": app(state.TroubleUnwatched)}, api.SpanOnline},
+		"its monitor is broken": {map[string]*state.Instance{"n1": app(state.TroubleUnwatched)}, api.SpanUnknown},
 		"another node serves":   {map[string]*state.Instance{"n1": app(state.TroubleFailed), "n2": {State: state.Online}}, api.SpanOnline},
+		"it has yet to answer":  {map[string]*state.Instance{"n1": {State: state.Online, Starting: true}}, availability.Starting},
 		"unmanaged":             {map[string]*state.Instance{"n1": {State: state.Unmanaged}}, api.SpanUnmanaged},
 	} {
 		view := &state.State{Groups: map[string]*state.Group{"g": {Instances: tc.instances}}}

@@ -29,29 +29,12 @@ func (bd *Board) Status() api.Status {
 	// Whatever vouches for the view is read first, so that it cannot vouch for an older one.
 	loc, leads := bd.local.Load(), bd.Term() != nil
 	view, now := bd.View(), bd.Wall()
-	bd.history.times.read(view)
-	s := api.Status{Version: bd.version.Load(), Instance: bd.needs.Instance, Time: now, Nodes: []api.Node{}, Groups: []api.Group{}}
-	s.Cluster = bd.clusterStatus(view, loc, leads, now)
+	s := bd.described(view, loc, leads, now, func(s *api.Status) { bd.expect(view, s.Groups, s.Cluster.Quorum.Have, now) })
 	if view.Definition == nil {
 		s.Cluster.State, s.Concerns = api.Unknown, stallProblems(bd.stalls(), bd.Name(), now)
 		putVerdict(&s)
 		return s
 	}
-	d := view.Definition
-	for i := range d.Nodes {
-		s.Nodes = append(s.Nodes, bd.nodeStatus(view, &d.Nodes[i], i+1, loc, now))
-	}
-	for i := range d.ResourceGroups {
-		s.Groups = append(s.Groups, bd.groupStatus(view, &d.ResourceGroups[i], i+1, loc))
-	}
-	bd.expect(view, s.Groups, s.Cluster.Quorum.Have, now)
-	for _, n := range d.Networks {
-		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
-	}
-	s.Conditions = conditions(view, bd.missing.of(view, now), now)
-	s.Fences, s.Dependencies, s.Sites = fencing.Status(view), dependencies(d), sites(view)
-	s.Pending = bd.pending(view)
-	bd.observed(&s, view)
 	if !s.Cluster.Stale() {
 		broken, concerns := quality.SeparatePaths(view, withoutRepeats(view, bd.Concerns.All(view), &s.Cluster.Quorum))
 		s.Concerns = problems(slices.Concat(lostDecisions(view), broken.Merged(), concerns), bd.Name())
@@ -77,6 +60,31 @@ func (bd *Board) Status() api.Status {
 		}
 	}
 	putVerdict(&s)
+	return s
+}
+
+// described returns the objects and their states, without any judgement. foretell may add to what the log says of the groups.
+func (bd *Board) described(view *state.State, loc *Local, leads bool, now time.Time, foretell func(*api.Status)) api.Status {
+	bd.history.times.read(view)
+	s := api.Status{Version: bd.version.Load(), Instance: bd.needs.Instance, Time: now, Nodes: []api.Node{}, Groups: []api.Group{}}
+	if s.Cluster = bd.clusterStatus(view, loc, leads, now); view.Definition == nil {
+		return s
+	}
+	d := view.Definition
+	for i := range d.Nodes {
+		s.Nodes = append(s.Nodes, bd.nodeStatus(view, &d.Nodes[i], i+1, loc, now))
+	}
+	for i := range d.ResourceGroups {
+		s.Groups = append(s.Groups, bd.groupStatus(view, &d.ResourceGroups[i], i+1, loc))
+	}
+	foretell(&s)
+	for _, n := range d.Networks {
+		s.Networks = append(s.Networks, api.Network{Name: n.Name, State: networkState(view, n.Name), Private: n.Private})
+	}
+	s.Conditions = conditions(view, bd.missing.of(view, now), now)
+	s.Fences, s.Dependencies, s.Sites = fencing.Status(view), dependencies(d), sites(view)
+	s.Pending = bd.pending(view)
+	bd.observed(&s, view)
 	return s
 }
 
@@ -145,7 +153,7 @@ func addWarning(c *api.Cluster, text string) {
 const noFurtherFailure = "no further failure is survived"
 
 func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
-	q := api.Quorum{Have: c.Leader != "" && !c.Stale(), Unheard: bd.unheard()}
+	q := api.Quorum{Have: c.Leader != "" && !c.Stale(), Unheard: bd.Unheard()}
 	for _, s := range bd.Servers() {
 		if !s.Voter {
 			continue
@@ -202,6 +210,7 @@ func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *L
 	out.Certificate, out.RenewsTo = view.CertFloor(def.Name), view.CertWanted(def.Name)
 	if n != nil {
 		out.Incarnation, out.Version, out.Resets = n.Incarnation, n.Version, len(n.Resets)
+		out.LastEnd = n.Ended
 		out.State, out.RawState, out.Reason = nodeState(view, n)
 		out.Since = bd.history.times.ofNode(n)
 		if out.State == api.NodeSilent && def.Name != bd.Name() && bd.needs.Volume.Sees(n) {

@@ -20,8 +20,8 @@ const (
 	maxPorts = 16
 	// Ports come and go. One that the group had from the beginning counts at once, and a later one after this time.
 	learnedAfter = 2 * time.Minute
-	// A port may be closed, or its application busy, for this long, as during a reload.
-	tolerated = 9 * time.Second
+	// Tolerated is how long a port may be closed, or its application busy, as during a reload.
+	Tolerated = 9 * time.Second
 )
 
 // A Port is where a group listens.
@@ -158,7 +158,7 @@ func (s *sight) watchPorts(d *cluster.Definition, g *cluster.ResourceGroup, h *h
 		if i >= 0 && public[number] == nil && len(g.ServiceIPs) > 0 {
 			f.text = cmp.Or(f.text, "listens at no service address")
 			f.findings = slices.DeleteFunc(f.findings, func(x finding) bool { return x.kind == problem.NoPortAtAddress })
-			f.findings = append(f.findings, finding{kind: problem.PortElsewhere, subject: subjectOf(number), patience: tolerated,
+			f.findings = append(f.findings, finding{kind: problem.PortElsewhere, subject: subjectOf(number), patience: Tolerated,
 				fault: "is open only at " + ports[i].At.Addr().String()})
 		}
 	}
@@ -209,7 +209,7 @@ func (s *sight) closed(h *holding, public map[uint16][]listener) (found []findin
 		case len(public) == 0:
 			kind = problem.AllPortsClosed
 		}
-		found = append(found, finding{kind: kind, subject: subjectOf(number), fault: "is closed", patience: tolerated})
+		found = append(found, finding{kind: kind, subject: subjectOf(number), fault: "is closed", patience: Tolerated})
 	}
 	return found
 }
@@ -240,11 +240,11 @@ func (e *Evidence) hangs(number uint16, p *port, listeners []listener) (x findin
 		p.waiting = map[tcpconn.Conn]time.Time{}
 		for _, c := range list {
 			p.waiting[c] = cmp.Or(before[c], time.Now())
-			hangs = hangs || time.Since(p.waiting[c]) >= tolerated
+			hangs = hangs || time.Since(p.waiting[c]) >= Tolerated
 		}
 	}
 	if p.queued, x.fault = queued, "has connections that the application does not accept"; stopped && !running {
-		x.fault, x.patience, hangs = "belongs to processes that a signal or a debugger has stopped", tolerated, true
+		x.fault, x.patience, hangs = "belongs to processes that a signal or a debugger has stopped", Tolerated, true
 	}
 	return x, hangs
 }

@@ -46,7 +46,7 @@ func (e *Evidence) serviceFaults(h *holding) (found []finding) {
 		a := &h.uses.Applications[i]
 		s := e.holder.services[a.Running.Oldest]
 		if s.ReloadFailed {
-			found = append(found, finding{kind: problem.ReloadFailed, subject: s.Name, fault: "could not be reloaded", patience: tolerated})
+			found = append(found, finding{kind: problem.ReloadFailed, subject: s.Name, fault: "could not be reloaded", patience: Tolerated})
 		}
 		// The process of a condition may be an application that the cluster starts.
 		if s.NotAtBoot && len(a.Standing) > 0 && !a.Inferred && !e.startsUnit(s.Name) {

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/detector"
 	"github.com/holdfast-ha/holdfast/pkg/core/leader"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
@@ -21,9 +20,7 @@ import (
 // Decisions makes the cluster's decisions while this node is the leader.
 type Decisions struct {
 	*member.Member
-	needs    Needs
-	silences map[string]*silence // by node; only the loop goroutine uses them
-
+	needs      Needs
 	waitsSince lease.Instant // see leaveToSuccessor; only the loop uses it
 }
 
@@ -35,8 +32,6 @@ type Needs struct {
 	Log        Servers
 	// LossesOfStop has the nodes look whether a stop of their groups would lose data or clients. It may be nil.
 	LossesOfStop func(ctx context.Context, groups map[string][]string) concern.Board
-	// TookOver gets the times of each takeover. It must not wait.
-	TookOver func(api.Takeover)
 }
 
 // Heartbeats provides the failure detector's verdicts. Its methods are called only from the loop.
@@ -45,8 +40,6 @@ type Heartbeats interface {
 	Why() map[string]string
 	// Isolated returns the time at which each isolated node became isolated.
 	Isolated() map[string]lease.Instant
-	// LeaderMissed returns when this node last began to miss a leader.
-	LeaderMissed() lease.Instant
 }
 
 // A Lead holds the decision state of one term.
@@ -58,7 +51,6 @@ type Lead struct {
 	proposing bool                         // a batch of proposals is in flight
 	noted     map[string]bool              // messages already logged in this term
 	timing    map[lease.Subject]*phaseTime // for the metrics
-	takeovers map[string]*takeover         // those under way, by node
 	addresses map[string]*addressWatch     // by node
 	alarm     *time.Timer                  // wakes the loop when time will change the plan
 	look      *lossLook                    // nil unless one is under way or recent
@@ -69,25 +61,23 @@ type phaseTime struct{ lost, proven lease.Instant }
 
 // New returns a Decisions. Nothing is decided before the first Pass.
 func New(own *member.Member, needs Needs) *Decisions {
-	return &Decisions{Member: own, needs: needs, silences: map[string]*silence{}}
+	return &Decisions{Member: own, needs: needs}
 }
 
 // NewLead returns the decision state for a term that starts on this node.
 func (ds *Decisions) NewLead(t *member.Term) *Lead {
 	return &Lead{Term: t, Duties: leader.New(ds.Name(), t.Grants), noted: map[string]bool{}, timing: map[lease.Subject]*phaseTime{},
-		addresses: map[string]*addressWatch{}, takeovers: map[string]*takeover{}}
+		addresses: map[string]*addressWatch{}}
 }
 
 // Pass proposes the findings of package leader (facts, then proofs), and then the plan. It never waits. Nothing is
 // planned while a batch is in flight, because the state is about to change. Pass calls fence for each node that must be
 // switched off. Call it only from the loop goroutine.
 func (ds *Decisions) Pass(led *Lead, view *state.State, now lease.Instant, fence func(leader.Shot)) {
-	ds.followTakeovers(led, view, now)
 	if led.proposing || view.Definition == nil {
 		return
 	}
 	batch, shots := ds.findings(led, view, now)
-	ds.beginTakeovers(led, view, batch, now)
 	for _, s := range shots {
 		fence(s)
 	}

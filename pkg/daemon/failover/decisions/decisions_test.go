@@ -90,8 +90,6 @@ type silentNodes map[string]string
 func (s silentNodes) Why() map[string]string           { return s }
 func (silentNodes) Isolated() map[string]lease.Instant { return nil }
 
-func (silentNodes) LeaderMissed() lease.Instant { return 0 }
-
 func TestTakeoverSaysWhetherTheLeaderSawItBegin(t *testing.T) {
 	c := membertest.New(t, "n1", "n2", "n3")
 	c.Found(membertest.Definition("n1", "n2", "n3"))

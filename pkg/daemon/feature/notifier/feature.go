@@ -27,5 +27,5 @@ func (Feature) Describe() feature.Description {
 // Open implements feature.Feature.
 func (Feature) Open(env feature.Env) (feature.Instance, error) {
 	return New(env.Member, Needs{Runner: env.Runner, ClusterID: env.Identity.ClusterUUID, StateDir: env.Node.StateDir,
-		Metrics: env.Metrics}), nil
+		Metrics: env.Metrics, Status: func() api.Status { return env.Operator.Status() }}), nil
 }

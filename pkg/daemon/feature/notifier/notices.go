@@ -49,6 +49,7 @@ type Needs struct {
 	ClusterID string
 	StateDir  string
 	Metrics   *metrics.Metrics
+	Status    func() api.Status
 }
 
 // New reads the queue that this node has saved.
@@ -89,10 +90,13 @@ func (n *Notices) follow(ctx context.Context) {
 func (n *Notices) History(after uint64) notify.View {
 	view, led := n.View(), n.Term()
 	v := notify.View{Definition: view.Definition, Last: view.LastEvent(), Ready: led != nil && led.Ready()}
-	if v.Last == after || v.Definition == nil {
+	if v.Definition == nil {
 		return v
 	}
 	screen := n.screenOf(v.Definition)
+	if v.Last == after {
+		return v
+	}
 	for _, e := range view.Events(after + 1) {
 		v.Events = append(v.Events, notify.Event{ID: e.ID, At: e.At, Name: e.Name, Node: e.Node, Group: e.Group,
 			Sentence: screen.Message(e.Sentence), Planned: planned(view, e.Name, e.Node)})
@@ -112,6 +116,11 @@ func (n *Notices) screenOf(d *cluster.Definition) redact.Screen {
 	if s == nil || s.of != d {
 		s = &definedScreen{d, redact.NewScreen(d.PrivateValues())}
 		n.screen.Store(s)
+		for i := range d.Methods {
+			if d.Methods[i].Type == cluster.MethodNotify {
+				n.needs.Metrics.ExpectNotifications(d.Methods[i].Name)
+			}
+		}
 	}
 	return s.Screen
 }

@@ -11,21 +11,22 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/fencing/deadman/lastword"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
 )
 
 // How a boot knows that the one before was ended by its own deadman or watchdog, for the restraint of nodes that reset again and
-// again (state.NodeBoot.Reset). Two witnesses are asked, and without either the end counts as a crash or a loss of power:
+// again (state.NodeBoot.Reset). Three witnesses are asked, and without any the end counts as a crash or a loss of power:
 //
 //   - a note on this node's disk. It is written when the lease has run out at L_soft, which is before the deadman may reset the node
 //     at L_hard, and before this daemon asks the deadman for a reset; it is taken away when the node is granted or disarmed again.
-//     The deadman itself touches no disk.
+//   - the deadman's last word, which a second process writes shortly before L_hard (package lastword). It covers a daemon that is
+//     dead or hung.
 //   - the boot status of the watchdog device: it has fired. It covers what left no time for a note: a stopped or starved deadman, a
 //     hung kernel. Not every driver tells.
 //
-// What neither sees: a deadman that resets a node at L_hard whose daemon is dead or hung, where the device does not tell. Nothing of
-// this is asked for safety; it is only restraint.
+// Nothing of this is asked for safety; it is only restraint.
 
 // resetNote says that the boot is about to be reset.
 type resetNote struct {
@@ -41,6 +42,7 @@ type notes struct {
 	*member.Member
 	dir, bootID string
 	former      resetNote // from an older boot, as found at startup
+	ranUntil    time.Time // when that boot's deadman spoke for its daemon
 
 	mu sync.Mutex // guards the file
 
@@ -66,6 +68,20 @@ func openNotes(own *member.Member, dir, bootID string) *notes {
 	}
 	return m
 }
+
+// takeLastWord lets the deadman speak for an older boot whose daemon could not, and tells it where to write.
+func (n *notes) takeLastWord(socket string) {
+	path := filepath.Join(n.dir, "deadman-reset")
+	if w, err := lastword.Read(path); err == nil && w.BootID != n.bootID && n.former.BootID == "" {
+		n.former, n.ranUntil = resetNote{BootID: w.BootID, Why: w.Why}, w.At
+	}
+	if err := lastword.Direct(socket, path, n.bootID); err != nil {
+		n.Log().Warn("the deadman will not be able to leave the reason of a reset", "error", err)
+	}
+}
+
+// RanUntil returns when the deadman was about to end an earlier boot whose daemon hung or had ended, or zero.
+func (wd *Watchdog) RanUntil() time.Time { return wd.notes.ranUntil }
 
 func (n *notes) file() string { return filepath.Join(n.dir, "reset.json") }
 

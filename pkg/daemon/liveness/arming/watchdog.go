@@ -69,6 +69,7 @@ type Watchdog struct {
 type Needs struct {
 	StateDir string
 	Device   string // the watchdog device, from the node file
+	Socket   string // of the deadman; empty if it has none
 	BootID   string
 	Connect  func(ctx context.Context, s deadman.Settings) (Deadman, error)
 	// Mode is ModeOf, except in tests.
@@ -122,6 +123,9 @@ type shown struct {
 // New returns a Watchdog, reading an earlier daemon's notes. It does not connect yet.
 func New(own *member.Member, needs Needs) *Watchdog {
 	m := &Watchdog{Member: own, needs: needs, notes: openNotes(own, needs.StateDir, needs.BootID)}
+	if needs.Socket != "" {
+		m.notes.takeLastWord(needs.Socket)
+	}
 	m.guard = &guard{m: own, device: needs.Device, wake: make(chan struct{}, 1)}
 	return m
 }

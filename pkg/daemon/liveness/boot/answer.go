@@ -105,9 +105,13 @@ func (i *Introduction) boot(ctx context.Context, from string, req bootRequest) b
 	// A boot message is as good a sign of life as a lease request: the new incarnation must not inherit the old one's
 	// silence.
 	i.Heard(from, detector.PathLease)
-	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life, Anew: req.Anew,
-		Replaces: req.Replaces, AllStopped: req.AllStopped, Reset: countedReset(i.View().Node(from), req), Format: req.Format,
-		Version: req.Version}})
+	view := i.View()
+	boot := &state.NodeBoot{Node: from, BootID: req.BootID, Life: req.Life, Anew: req.Anew, Replaces: req.Replaces, AllStopped: req.AllStopped,
+		Reset: countedReset(view.Node(from), req), Format: req.Format, Version: req.Version}
+	if view.Upgraded() && req.Format >= state.Format {
+		boot.Ended = ended(view.Node(from), req)
+	}
+	r, err := i.Commit(ctx, &state.Command{Term: led.Number, By: from, NodeBoot: boot})
 	switch {
 	case err != nil:
 		return bootReply{Leader: "?"}
@@ -132,4 +136,32 @@ func countedReset(n *state.Node, req bootRequest) string {
 		return "its watchdog device says that it has fired"
 	}
 	return ""
+}
+
+// ended says how a node's previous incarnation ended. n is the log's record of the node before the new one.
+func ended(n *state.Node, req bootRequest) string {
+	if n == nil || n.Incarnation == 0 {
+		return ""
+	}
+	proof, noted := state.ProofKind(""), req.Note != nil && req.Note.BootID == n.BootID
+	if n.Dead != nil {
+		proof = n.Dead.Kind
+	}
+	switch {
+	case proof == state.ProofCleanStop && !noted:
+		return "it was stopped in order"
+	case n.BootID == req.BootID:
+		return "its machine kept running, so it was cut off from the others, or stood still"
+	case n.Resetting != "" && proof != state.ProofDisks:
+		return "the cluster had it reset: " + n.Resetting
+	case proof == state.ProofFenced && noted:
+		return "a fence device switched it off, when " + req.Note.Why
+	case proof == state.ProofFenced:
+		return "it fell silent, and a fence device made sure that it was off: " + n.Dead.Sentence
+	case noted:
+		return "its deadman reset it: " + req.Note.Why
+	case req.Fired:
+		return "its watchdog device reset it, as it does when the system hangs"
+	}
+	return "it ended without a trace, as after a loss of power or a crash of the system"
 }

@@ -120,3 +120,27 @@ func TestCountedReset(t *testing.T) {
 		t.Errorf("over the wire: %s, %+v, %v", b, back, err)
 	}
 }
+
+func TestBootTellsHowTheLastOneEnded(t *testing.T) {
+	note := FormerEnd{Note: &ResetNote{BootID: "b1", Why: "its daemon hung"}}
+	dead := func(kind state.ProofKind) state.Node {
+		return state.Node{Dead: &state.Death{Kind: kind, Sentence: "ipmi1 says off"}}
+	}
+	for _, c := range []struct {
+		n    state.Node
+		end  FormerEnd
+		want string
+	}{
+		{dead(state.ProofTime), note, "its deadman reset it: its daemon hung"},
+		{dead(state.ProofFenced), FormerEnd{}, "a fence device made sure that it was off: ipmi1 says off"},
+		{state.Node{Resetting: "db could not be stopped"}, note, "the cluster had it reset: db could not be stopped"},
+		{dead(state.ProofTime), FormerEnd{Fired: true}, "its watchdog device reset it"},
+		{dead(state.ProofCleanStop), FormerEnd{}, "in order"},
+		{dead(state.ProofTime), FormerEnd{Note: &ResetNote{BootID: "b0", Why: "long ago"}}, "without a trace"},
+	} {
+		c.n.Incarnation, c.n.BootID = 1, "b1"
+		if got := ended(&c.n, bootRequest{BootID: "b2", FormerEnd: c.end}); !strings.Contains(got, c.want) {
+			t.Errorf("%q, want %q", got, c.want)
+		}
+	}
+}

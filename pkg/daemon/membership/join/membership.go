@@ -203,8 +203,8 @@ func (m *Membership) withdraw() {
 // forget removes everything that ties this node to a cluster.
 func (m *Membership) forget() {
 	for _, name := range []string{"identity", "raft", "members.json", "life.json", "deadman.json", "timings.json", "reset.json", "tombstones", "repository",
-		"volume.json", "last-known.json", "epoch.json", "outdated.json", "lost.json", "lost-repository.json", "clients.json", "timeline.json",
-		"events-failed.json", witnessFile} {
+		"volume.json", "last-known.json", "epoch.json", "outdated.json", "lost.json", "lost-repository.json", "clients.json",
+		"deadman-reset", "events-failed.json", witnessFile} {
 		if err := os.RemoveAll(filepath.Join(m.needs.Node.StateDir, name)); err != nil {
 			m.log.Error("cannot remove a file of the former cluster; remove it by hand", "file", filepath.Join(m.needs.Node.StateDir, name), "error", err)
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
-	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
@@ -23,26 +22,24 @@ var Reports = []struct{ Name, Tool, doc string }{
 	{"fsinfo", "cllsfs", "the file systems of groups"},
 }
 
-// ReportView returns the clmgr view report operation.
-func ReportView() grammar.Operation {
-	return grammar.Operation{Class: "report", Aliases: []string{"re"}, Usage: "[NAME]", Names: grammar.NamesOptional, Run: viewReport,
-		Doc: "show a report, for example status; without a name, list the reports"}
-}
+// Availability is the one report that is not the output of a tool.
+const Availability = "availability"
 
-// viewReport is `clmgr view report [NAME]`.
-func viewReport(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	if t.Name() == "" {
+// ViewReport shows the report of a tool or, without a name, lists all reports.
+func ViewReport(ctx context.Context, s *session.Session, name string) error {
+	if name == "" {
 		for _, r := range Reports {
-			console.TwoColumns(s.Out, r.Name, r.doc+" ("+r.Tool+")", 12)
+			console.TwoColumns(s.Out, r.Name, r.doc+" ("+r.Tool+")", 14)
 		}
+		console.TwoColumns(s.Out, Availability, "how long each group served its clients", 14)
 		return nil
 	}
 	if s.Form == session.FormJSON {
-		return exit.Fail(exit.Incorrect, "a report is always text. For programs, use clmgr -o json query CLASS or clmgr -o json query status")
+		return exit.Fail(exit.Incorrect, "this report is always text. For programs, use clmgr -o json query CLASS or clmgr -o json query status")
 	}
-	var names []string
+	names := []string{Availability}
 	for _, r := range Reports {
-		if !strings.EqualFold(r.Name, t.Name()) {
+		if !strings.EqualFold(r.Name, name) {
 			names = append(names, r.Name)
 			continue
 		}
@@ -60,5 +57,5 @@ func viewReport(ctx context.Context, s *session.Session, t *grammar.Target) erro
 		call.take(&st)
 		return x.Run(ctx, call)
 	}
-	return exit.Fail(exit.NotFound, "there is no report %q%s; the reports are: %s", t.Name(), cluster.DidYouMean(t.Name(), names), strings.Join(names, ", "))
+	return exit.Fail(exit.NotFound, "there is no report %q%s; the reports are: %s", name, cluster.DidYouMean(name, names), strings.Join(names, ", "))
 }

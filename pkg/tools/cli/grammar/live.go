@@ -36,6 +36,7 @@ var Appended = map[string][]string{
 		"SECONDARYNODES", "SITE_POLICY_FAILURE_ACTION", "WRITES_REACH", "PROBE_PORT", "NFS_STATE"},
 	"service_ip":    {"IPADDR", "SITE", "ROUTED_BY", "PARAMS", "ROUTED"},
 	"persistent_ip": {"IPADDR"},
+	"node":          {"LAST_END"},
 	"volume_group":  {"RESOURCE_GROUP", "NODES", "PPART_SIZE", "LOGICAL_VOLUMES"},
 	"file_system":   {"RESOURCE_GROUP", "VOLUME_GROUP", "LOGICAL_VOLUME"},
 }
@@ -101,6 +102,8 @@ var LiveAttributes = map[string][]liveAttribute{
 		{"INCARNATION", "counts the boots of the node", ofNode(func(n *api.Node) string { return strconv.FormatUint(n.Incarnation, 10) })},
 		{"RESETS", "boots after a reset by its deadman, counted for the quarantine",
 			ofNode(func(n *api.Node) string { return strconv.Itoa(n.Resets) })},
+		{"LAST_END", "how its previous boot ended: by its deadman, a fence device, a failed stop, in order, or without a trace",
+			ofNode(func(n *api.Node) string { return n.LastEnd })},
 		{"VERSION", "the version of the node's daemon", ofNode(func(n *api.Node) string { return n.Version })},
 		{"LEASE_AGE", "seconds since the node requested its newest lease", ofLease(func(l *api.Lease) string { return optional(l.AgeSeconds) })},
 		{"LEASE_MARGIN", "seconds until the node would release its groups without a new lease", ofLease(func(l *api.Lease) string { return optional(l.MarginSeconds) })},

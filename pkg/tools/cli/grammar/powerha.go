@@ -220,10 +220,12 @@ func (t *Target) knows(attr string) bool {
 // idleOptions reports options that have no effect here: PowerHA's output formats apply only to queries.
 func idleOptions(s *session.Session, t *Target) {
 	lists := t.Action.Name == "query" && t.Operation.Class != "status" || t.Action.Name == "view" && t.Operation.Class == "log" && t.Name() == ""
-	lists = lists || t.Action.Name == "describe"
+	lists = lists || t.Action.Name == "describe" || t.Operation.Class == "report" && strings.EqualFold(t.Name(), "availability")
 	idle := func(option, why string) { s.Notice("%s: %s has no effect: %s", t.What(), option, why) }
 	const forms = "it works only with queries; -o json and -o yaml work everywhere"
 	switch {
+	case !lists && s.CSV:
+		idle("-o csv", forms)
 	case !lists && s.Form == session.FormColon:
 		idle("-c (or -d)", forms)
 	case !lists && s.Form == session.FormXML:

@@ -54,6 +54,8 @@ var outputs = []struct {
 	{"describe agent, describe fence_agent", discover.Description{}, false},
 	{"import pacemaker, import keepalived", importer.Result{}, false},
 	{"explain", api.Explanation{}, false},
+	{"explain outage", api.Outage{}, false},
+	{"view report availability", api.Availability{}, false},
 	{"explain with a problem code", problem.Entry{}, false},
 	{"check", check.Checked{}, false},
 	{"simulate", simulate.Report{}, false},
@@ -80,7 +82,7 @@ func OutputReference() string {
 		"answering in another. `-o json` is the newest.")
 	m.text("A key marked with ? is left out when it is empty, zero or not known. Times are RFC 3339, with fractions of a second. What is not known is UNKNOWN, or null " +
 		"where a number would stand. Attributes of `query CLASS` are those of `clmgr.md`; `-a` chooses some. `-c`, `-d X` and `-x` are PowerHA's forms: in `-c` a colon " +
-		"within a value is marked by a backslash.")
+		"within a value is marked by a backslash. `-o csv` has the fields of `-c`; a text that begins with =, +, - or @ gets an apostrophe, so that no spreadsheet runs it.")
 	m.heading("Output of each command")
 	var rows [][]string
 	var order []reflect.Type

@@ -27,6 +27,7 @@ type Command struct {
 	Form     form
 	Delim    string
 	NoHeader bool
+	CSV      bool // the fields of FormColon are written as CSV
 	YAML     bool // output is built as JSON and converted to YAML at the end
 	Verbose  bool
 	Thorough bool // -v was given twice
@@ -260,6 +261,8 @@ func (c *Command) setOutput(v string) error {
 		c.Form, c.YAML = FormJSON, false
 	case "yaml", "yaml/1":
 		c.Form, c.YAML = FormJSON, true
+	case "csv":
+		c.Form, c.CSV = FormColon, true
 	case "text":
 		c.Form = FormText
 	case "xml":
@@ -276,7 +279,7 @@ func (c *Command) setOutput(v string) error {
 }
 
 // OutputForms lists the output formats that -o accepts in every action.
-var OutputForms = []string{"json", "yaml", "text", "xml"}
+var OutputForms = []string{"json", "yaml", "text", "xml", "csv"}
 
 // Levels lists the values of -l. See Record for their effects.
 var Levels = []string{"error", "standard", "low", "med", "high", "max"}

@@ -1,9 +1,11 @@
 package session
 
 import (
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -40,6 +42,9 @@ func (s *Session) PrintRecords(class string, list []Record) error {
 	case FormJSON:
 		return s.printJSON(list)
 	case FormColon:
+		if s.CSV {
+			return s.printCSV(list)
+		}
 		return s.printColon(list)
 	case FormXML:
 		return s.printXML(class, list)
@@ -92,6 +97,26 @@ func (s *Session) printColon(list []Record) error {
 		fmt.Fprintln(s.Out, strings.Join(values, s.Delim))
 	}
 	return nil
+}
+
+// printCSV prints one line for each object. A spreadsheet would take some texts for formulas, so these get an apostrophe.
+func (s *Session) printCSV(list []Record) error {
+	var rows [][]string
+	for i, r := range list {
+		var names, values []string
+		for _, a := range r {
+			value := console.Printable(a.Value)
+			if _, err := strconv.ParseFloat(value, 64); err != nil && strings.IndexAny(strings.TrimSpace(value), "=+-@") == 0 {
+				value = "'" + value
+			}
+			names, values = append(names, a.Name), append(values, value)
+		}
+		if i == 0 && !s.NoHeader {
+			rows = append(rows, names)
+		}
+		rows = append(rows, values)
+	}
+	return csv.NewWriter(s.Out).WriteAll(rows)
 }
 
 var xmlText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "\"", "&quot;")
