@@ -237,3 +237,14 @@ func TestOutageBeginsWithTheFirstFailedQuestion(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeoverTellsWhatIsLeftAndWhatNobodySaw(t *testing.T) {
+	r := &Record{}
+	play(r, "web", "", "1_?!^2")
+	play(r, "late", "", "1_?!!!")
+	play(r, "db", "", "1_?!0"+strings.Repeat("0", 40)+"^2") // repaired by hand
+	list := read(r, 50).Takeovers()
+	if len(list) != 1 || fmt.Sprint(list[0].Groups, list[0].Left, list[0].Waiting, list[0].Unseen, list[0].Phases[4].Seconds) != "[web] [db] [late] true 1" {
+		t.Errorf("%+v", list)
+	}
+}

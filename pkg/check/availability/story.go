@@ -92,7 +92,10 @@ func (s *Story) follow(rd *Reading, group string, list []period, from, to Moment
 		switch {
 		case p.fact.State == api.SpanSilent:
 			s.lost = append(s.lost, names(p.fact.Nodes)...)
-		case p.fact.State == Gap && i > 0 && list[i-1].fact.State == api.SpanOnline:
+		case p.fact.State != Gap || i == 0 || list[i-1].fact.State != api.SpanOnline:
+		case list[i-1].fact.Trust == Alone && p.fact.Step == api.PhaseNoQuorum:
+			defer s.cause(list[i-1].fact.Nodes + " had to stop " + group + ", because nobody could renew its lease")
+		default:
 			s.lost = append(s.lost, names(list[i-1].fact.Nodes)...)
 		}
 		booting := step.Name == api.PhaseNoQuorum && s.hasStep(api.PhaseOff) && p.to.Sub(p.from) < givenUp
@@ -152,6 +155,8 @@ func (s *Story) Tell(events []api.Event) api.Outage {
 			if at >= 0 && !e.Time.Before(o.From) {
 				s.cause(e.Sentence)
 				lost = slices.Delete(lost, at, at+1)
+			} else if s.hasStep(api.PhaseNoQuorum) && !s.hasStep(api.PhaseOff) && e.Time.After(o.From) && !e.Time.After(o.To.Add(signsBefore)) {
+				s.cause(e.Sentence)
 			}
 		case e.Time.Before(o.From.Add(-ChangesBefore)) || e.Time.After(o.To.Add(eventsAfter)):
 		case slices.Contains(changes, e.Kind):

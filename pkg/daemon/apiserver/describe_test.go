@@ -282,6 +282,8 @@ func paramSchema(p api.Param) object {
 		return object{"type": "number", "minimum": 0}
 	case reflect.TypeFor[uint64]():
 		return object{"type": "integer", "minimum": 0}
+	case reflect.TypeFor[time.Time]():
+		return object{"type": "string", "format": "date-time"}
 	}
 	return object{"type": "string"}
 }

@@ -224,6 +224,8 @@ func exchange(t *testing.T, doc *openapi3.T, base string, f filler, c *api.Call,
 			v = "0.01"
 		case p.Value.Schema.Value.Type.Is("integer"):
 			v = "0"
+		case p.Value.Schema.Value.Format == "date-time":
+			v = "2027-01-31T14:30:00Z"
 		case p.Value.Name == "id":
 			v = strings.Repeat("a", 16)
 		case p.Value.Name == "lines":

@@ -26,7 +26,7 @@ import (
 const zonedTime = time.DateTime + " MST"
 
 func reportView() grammar.Operation {
-	return grammar.Operation{Class: "report", Aliases: []string{"re"}, Usage: "[NAME] | availability [GROUP[,GROUP]] [SINCE=time] [UNTIL=time]", Names: grammar.NamesUpToTwo, Run: viewReport,
+	return grammar.Operation{Class: "report", Aliases: []string{"re"}, Usage: "[NAME] | availability [GROUP[,GROUP]] [SINCE=time] [UNTIL=time]", Names: grammar.NamesAll, Run: viewReport,
 		Doc: "show a report, for example status; without a name, list the reports. The report availability says for each group how long it served its clients, " +
 			"and takes the attributes below",
 		Attrs: []grammar.Argument{{"SINCE", "7d|14:30|date|month", "where the period begins (default: 30 days before its end)"},

@@ -18,7 +18,7 @@ func TestReports(t *testing.T) {
 			t.Errorf("%s: %+v", r.Name, got)
 		}
 	}
-	if got := l.call(t.Context(), session.Env{Name: "clmgr"}, "view", "report"); got.status != 0 || strings.Count(got.out, "\n") != len(clutils.Reports) {
+	if got := l.call(t.Context(), session.Env{Name: "clmgr"}, "view", "report"); got.status != 0 || strings.Count(got.out, "\n") != len(clutils.Reports)+1 { // and availability
 		t.Errorf("%+v", got)
 	}
 	if got := l.call(t.Context(), session.Env{Name: "clmgr"}, "view", "report", "statsu"); got.status != exit.NotFound || !strings.Contains(got.errors, "status") {

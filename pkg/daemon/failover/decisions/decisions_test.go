@@ -1,7 +1,6 @@
 package decisions
 
 import (
-	"fmt"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -13,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member/membertest"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/metrics"
-	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
@@ -89,32 +87,3 @@ type silentNodes map[string]string
 
 func (s silentNodes) Why() map[string]string           { return s }
 func (silentNodes) Isolated() map[string]lease.Instant { return nil }
-
-func TestTakeoverSaysWhetherTheLeaderSawItBegin(t *testing.T) {
-	c := membertest.New(t, "n1", "n2", "n3")
-	c.Found(membertest.Definition("n1", "n2", "n3"))
-	own := c.Member("n1")
-	m := New(own, Needs{Heartbeats: silentNodes{}})
-	own.Detector(func(d *detector.Detector) { d.Observe("n2", detector.PathLease, own.Now()) })
-	for node, unseen := range map[string]bool{"n1": true, "n2": false, "n3": true} {
-		view := *own.View()
-		view.Definition = &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "db"}}}
-		view.Groups = map[string]*state.Group{"db": {Instances: map[string]*state.Instance{node: {Held: true, Incarnation: 1}}}}
-		if x := m.newTakeover(m.NewLead(own.Term()), &view, node, own.Now()); x == nil || x.report("n1").Unseen != unseen {
-			t.Errorf("%s: %+v", node, x)
-		}
-	}
-}
-
-func TestGroupThatNoNodeCanStartEndsItsTakeover(t *testing.T) {
-	online := map[string]*state.Instance{"n2": {Held: true, State: state.Online}}
-	view := &state.State{Groups: map[string]*state.Group{"web": {Instances: online}, "db": {Phase: state.PhaseError}, "late": {}}}
-	x := &takeover{node: "n1", waiting: []string{"db", "late", "web"}}
-	x.follow(view, 1)
-	view.Groups["db"] = &state.Group{Instances: online} // repaired by hand
-	x.follow(view, lease.Instant(time.Minute))
-	got := x.report("n2")
-	if fmt.Sprint(got.Groups, got.Left, got.Waiting) != "[web] [db] [late]" || got.Phases[4].Seconds != 0 {
-		t.Errorf("%+v", got)
-	}
-}

@@ -31,7 +31,7 @@ func (c counter) Run(context.Context, executor.Command) executor.Outcome {
 func TestNotificationsHaveNoOutputAndNoArguments(t *testing.T) {
 	c, d := membertest.New(t, "n1"), membertest.Definition("n1")
 	d.ApplicationControllers = []cluster.ApplicationController{{Name: "db", StartScript: "/start", StartArgs: []string{"Lion-4711"}, StopScript: "/stop"}}
-	n := New(c.Member("n1"), Needs{ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"), Runner: counter{}})
+	n := New(c.Member("n1"), Needs{Status: unknown, ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"), Runner: counter{}})
 	c.Found(d)
 	last := n.View().LastEvent()
 	c.Commit(&state.Command{Note: &state.Note{Event: state.EventNotify, Sentence: `/start Lion-4711 has failed: exit status 1: "Tiger-0815"`}})
@@ -49,7 +49,7 @@ func TestOnlyLeaderSendsAndFollowerKeepsCopy(t *testing.T) {
 		told := map[string]int{}
 		nodes := map[string]*Notices{}
 		for _, name := range []string{"n1", "n2"} {
-			n := New(c.Member(name), Needs{ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"),
+			n := New(c.Member(name), Needs{Status: unknown, ClusterID: "c", StateDir: t.TempDir(), Metrics: metrics.New("0"),
 				Runner: counter{told, name}})
 			n.Start()
 			nodes[name] = n
@@ -75,3 +75,6 @@ func TestOnlyLeaderSendsAndFollowerKeepsCopy(t *testing.T) {
 		}
 	})
 }
+
+// unknown is a status that gives no alarm its all-clear.
+func unknown() api.Status { return api.Status{Severity: api.SeverityUnknown} }

@@ -209,7 +209,7 @@ func (c *Completion) names(t *grammar.Target, cur string) []string {
 	case t.Action.Name == "completion":
 		return slices.Sorted(maps.Keys(CompletionScripts))
 	case t.Action.Name == "explain":
-		return append(c.objects("resource_group"), c.objects("node")...)
+		return slices.Concat(c.objects("resource_group"), c.objects("node"), []string{"outage"})
 	case t.Action.Name == "describe":
 		return c.agentNames(t.Operation.Class, cur)
 	case t.Action.Name == "simulate" || t.Action.Name == "import":
