@@ -50,7 +50,7 @@ type GroupAvailability struct {
 	LongestSeconds        float64  `json:"longest_seconds"`
 	// LongestAt is when the longest outage began.
 	LongestAt *time.Time `json:"longest_at,omitempty"`
-	// MeanRecoverySeconds is the mean of the whole lengths of the outages that have ended.
+	// MeanRecoverySeconds is the mean of the outages that have ended. Like the longest, it counts only their time in the period.
 	MeanRecoverySeconds float64 `json:"mean_recovery_seconds"`
 	Deleted             bool    `json:"deleted,omitempty"`
 }
@@ -71,9 +71,11 @@ type Outage struct {
 	Seconds float64   `json:"seconds"`
 	Ongoing bool      `json:"ongoing,omitempty"`
 	// Before and After are the nodes on which it served before and afterwards.
-	Before    []string `json:"before,omitempty"`
-	After     []string `json:"after,omitempty"`
-	FirstSign Event    `json:"first_sign"`
+	Before []string `json:"before,omitempty"`
+	After  []string `json:"after,omitempty"`
+	// Later is the newest time after it in which the group was not known to serve.
+	Later     *Span `json:"later,omitempty"`
+	FirstSign Event `json:"first_sign"`
 	// Causes has what is known of the cause, the most direct first.
 	Causes []string `json:"causes"`
 	// Events are the other warnings and errors about the group and its nodes at that time.

@@ -125,7 +125,7 @@ func (m *member) localNow(now, contact lease.Instant) (loc *status.Local, troubl
 	apps := map[string]groups.AppStatus{}
 	m.groups.Applications(apps)
 	for name, a := range apps {
-		loc.Apps[name] = status.App{Group: a.Group, State: a.State, Reason: a.Reason, Restarts: a.Restarts, FailedAt: a.FailedAt}
+		loc.Apps[name] = status.App{Group: a.Group, State: a.State, Reason: a.Reason, Restarts: a.Restarts, FailedAt: a.FailedAt, WellAt: a.WellAt}
 	}
 	return loc, troubles
 }

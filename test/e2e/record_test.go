@@ -75,6 +75,9 @@ var recordFaultKinds = []recordFault{
 	{"all nodes lose their power", "db", "no node was running", func(w *world, _ string, _ []string) { crashAndBoot(w, 6*time.Second, w.nodes...) }},
 	{"the application hangs", "web", "monitor web_url", signalTier("STOP", "web")},
 	{"the parent's application crashes", "web", "its parent db", signalTier("KILL", "db")},
+	{"the application stands still for a moment", "web", "recovered before", func(w *world, _ string, _ []string) {
+		w.must(w.online("web"), "sh", "-c", "pid=$(cat /run/tier."+recordTiers["web"]+"); kill -STOP $pid; sleep 4.5; kill -CONT $pid")
+	}},
 	{"a planned move", "db", "as planned", func(w *world, holder string, others []string) {
 		w.clmgr(holder, "move", "resource_group", "db", "NODE="+others[0], "CHILDREN=restart")
 	}},
@@ -82,10 +85,12 @@ var recordFaultKinds = []recordFault{
 		boots := w.boots(holder)
 		check(w.t, w.Pause(w.ctx(), holder, "agent"))
 		w.reset(holder, boots)
-		w.checkEnds(0)
-		if said := w.clmgr(others[0], "-a", "LAST_END,RESETS", "query", "node", holder); !strings.Contains(said, "its deadman reset it") || strings.Contains(said, `RESETS="0"`) {
-			w.t.Errorf("query node says %s", said)
-		}
+		w.await("query node names the reset", func() string {
+			if said := w.clmgr(others[0], "-a", "LAST_END,RESETS", "query", "node", holder); !strings.Contains(said, "its deadman reset it") || strings.Contains(said, `RESETS="0"`) {
+				return said
+			}
+			return ""
+		})
 	}},
 	{"the holder is cut off", "db", "cut off", func(w *world, holder string, _ []string) {
 		check(w.t, w.Cut(w.ctx(), holder, "", ""))
@@ -95,6 +100,10 @@ var recordFaultKinds = []recordFault{
 	{"all daemons are killed", "", "", func(w *world, _ string, _ []string) {
 		for _, n := range w.nodes {
 			check(w.t, w.Kill(w.ctx(), n, "agent"))
+		}
+		w.checkEnds(0)
+		if told := w.clmgr("node1", "query", "events"); strings.Contains(told, "failed while the daemon") {
+			w.t.Error(told)
 		}
 	}},
 }

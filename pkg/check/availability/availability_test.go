@@ -21,6 +21,7 @@ var facts = map[rune]Fact{
 	'p': {State: api.SpanPlanned, Step: api.PhaseStop}, '-': {State: api.SpanStopped}, 'u': {State: api.SpanUnmanaged, Nodes: "n1"},
 	'^': {State: Starting, Step: api.PhaseStart, Nodes: "n2"}, 'w': {State: WithParent, Step: api.PhaseParent}, '0': {State: NoNode, Step: api.PhaseNoNode},
 	'?': {State: api.SpanSilent, Step: api.PhaseProof, Nodes: "n1", Why: "n1 stopped answering"},
+	'a': {State: Starting, Step: api.PhaseAnswer, Nodes: "n1"}, 'l': {State: api.SpanOutage, Step: api.PhaseFailed, Late: true},
 	'!': {State: api.SpanOutage, Step: api.PhaseCommit, Proof: "time"}, 'd': {State: Deleted},
 }
 
@@ -66,6 +67,8 @@ func TestPointsGetTheirMeaningFromTheirNeighbours(t *testing.T) {
 		{"a node that boots at once", "11??'11", "0-2 online n1, 2-4 outage, 4-6 online n1"},
 		{"a move", "11pp^22", "0-2 online n1, 2-5 planned, 5-7 online n2"},
 		{"a move that fails", "11pxp11", "0-2 online n1, 2-5 outage, 5-7 online n1"},
+		{"an application that is restarted by hand", "11aaa11", "0-2 online n1, 2-5 planned, 5-7 online n1"},
+		{"a finding that outlasts the restart", "11lxl11", "0-2 online n1, 2-4 outage, 4-7 online n1"},
 		{"a stop without a plan", "11^22", "0-2 online n1, 2-3 outage, 3-5 online n2"},
 		{"nodes are switched off after a stop", "11--0__^22", "0-2 online n1, 2-8 stopped, 8-10 online n2"},
 		{"the last node fails", "11000", "0-2 online n1, 2-5 outage"},
@@ -106,7 +109,7 @@ func TestReportAddsUpEachKindOfTime(t *testing.T) {
 	if want := "12 7 2 4 3 4 2.333 48 true"; got != want || !g.Since.Equal(second(2).Time()) {
 		t.Errorf("got %s since %v, want %s", got, g.Since, want)
 	}
-	if g := r.Read(second(19), second(21), second(len(script))).Report([]string{"g"})[0]; g.UnplannedSeconds != 2 || *g.Percent != 0 || g.MeanRecoverySeconds != 4 {
+	if g := r.Read(second(19), second(21), second(len(script))).Report([]string{"g"})[0]; g.UnplannedSeconds != 2 || *g.Percent != 0 || g.MeanRecoverySeconds != 2 {
 		t.Errorf("a part of an outage: %+v", g)
 	}
 }
@@ -246,5 +249,16 @@ func TestTakeoverTellsWhatIsLeftAndWhatNobodySaw(t *testing.T) {
 	list := read(r, 50).Takeovers()
 	if len(list) != 1 || fmt.Sprint(list[0].Groups, list[0].Left, list[0].Waiting, list[0].Unseen, list[0].Phases[4].Seconds) != "[web] [db] [late] true 1" {
 		t.Errorf("%+v", list)
+	}
+}
+
+// A node reports the end of a restart, and only then that the application does not answer. One observer may miss that moment.
+func TestMomentBetweenTwoReportsIsNoService(t *testing.T) {
+	r := play(&Record{}, "g", "", "1")
+	for ms, f := range []Fact{{State: api.SpanPlanned, Step: api.PhaseRestart}, facts['1'], facts['x']} {
+		r.Set("g", Point{At: second(1+2*min(ms, 1)) + Moment(ms), Generation: 1, Fact: f})
+	}
+	if got := describe(read(r, 5).Spans("g")); got != "0-1 online n1, 1-5 outage" {
+		t.Error(got)
 	}
 }

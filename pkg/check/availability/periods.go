@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 )
@@ -67,6 +68,10 @@ func (j *judge) add(p period, rest []point) {
 	if n := len(j.out); n > 0 && j.out[n-1].parent != "" && down(j.out[n-1].state) {
 		was = j.out[n-1].state
 	}
+	if p.fact = j.withoutBlip(rest); p.fact == nil {
+		j.out[len(j.out)-1].to = p.to
+		return
+	}
 	switch p.state = p.fact.State; p.state {
 	case Gap:
 		j.gap(p, rest)
@@ -98,6 +103,35 @@ func (j *judge) add(p period, rest []point) {
 	if p.fact.State == WithParent {
 		j.own = j.out[len(j.out)-1].state
 	}
+}
+
+const (
+	// blip is how long two reports of one node may be apart although they tell of one change.
+	blip = time.Second
+	// lateBy is how long the finding of a fault may outlast the restart that has ended it.
+	lateBy = 15 * time.Second
+)
+
+// withoutBlip returns the fact of the first point, or another that is truer. With nil, the period before it goes on.
+func (j *judge) withoutBlip(rest []point) *Fact {
+	facts, next := j.record.facts, 1
+	f := &facts[rest[0].fact]
+	for next < len(rest) && facts[rest[next].fact].State == f.State {
+		next++
+	}
+	if next == len(rest) || j.seen == nil || rest[0].generation != j.generation || rest[next].generation != j.generation {
+		return f
+	}
+	after, length := &facts[rest[next].fact], rest[next].at.Sub(rest[0].at)
+	switch {
+	case f.State == api.SpanOnline && length < blip && down(j.own) && j.seen.Step == api.PhaseRestart && after.State != api.SpanSilent && after.State != Gap:
+		return nil
+	case after.State != api.SpanOnline:
+	case f.State == Starting && length < blip && j.own == api.SpanOnline, // a new daemon asks its monitors again
+		f.Late && length < lateBy && (j.seen.Step == api.PhaseRestart || j.seen.Step == api.PhaseAnswer):
+		return after
+	}
+	return f
 }
 
 func down(s api.SpanState) bool { return s == api.SpanOutage || s == api.SpanPlanned }
@@ -150,7 +184,8 @@ func (j *judge) gap(p period, rest []point) {
 
 // withParents adds a period, and divides it where a parent makes it worse.
 func (j *judge) withParents(p period, parents string) {
-	if parents == "" || p.state != api.SpanOnline && p.fact.State != WithParent || p.from == p.to {
+	fails := p.fact.State == api.SpanOutage && slices.Contains([]api.PhaseName{api.PhaseNoticing, api.PhaseFailed, api.PhaseRestart}, p.fact.Step)
+	if parents == "" || p.state != api.SpanOnline && p.fact.State != WithParent && !fails || p.from == p.to {
 		j.out = append(j.out, p)
 		return
 	}
@@ -242,7 +277,8 @@ func (rd *Reading) Spans(group string) []api.Span {
 		span := api.Span{From: p.from.Time(), To: p.to.Time(), State: p.state, Why: p.why()}
 		if !down(p.state) && p.state != api.SpanStopped {
 			span.Nodes = names(p.fact.Nodes)
-		} else if p.state == api.SpanStopped {
+		}
+		if p.state == api.SpanStopped || p.fact.State == Starting && !down(p.state) {
 			span.Why = ""
 		}
 		n := len(out) - 1
@@ -250,7 +286,7 @@ func (rd *Reading) Spans(group string) []api.Span {
 			out, last = append(out, span), p.fact.State
 			continue
 		}
-		if out[n].To = span.To; last == api.SpanPlanned && p.fact.State == api.SpanOutage || out[n].Why == "" {
+		if out[n].To = span.To; (last == api.SpanPlanned || last == Starting) && p.fact.State == api.SpanOutage || out[n].Why == "" {
 			out[n].Why, last = span.Why, p.fact.State
 		}
 	}

@@ -43,7 +43,8 @@ const (
 	NoQuorum  Trust = 2 // a gap in which no node led
 	Alone     Trust = 3 // the holder saw the group while it heard no leader
 	Led       Trust = 4 // the log said so
-	Witnessed Trust = 5 // the holder knew sooner or longer than the log
+	Leading   Trust = 5 // the log said so on the leader. All nodes take that, so that their records become the same
+	Witnessed Trust = 6 // the holder knew sooner or longer than the log
 )
 
 // A Fact is what a point says. Many points share one.
@@ -56,6 +57,8 @@ type Fact struct {
 	Why     string        `json:"why,omitempty"`
 	// Proof is set on the first point after a lost node's silence; see api.Takeover.
 	Proof string `json:"proof,omitempty"`
+	// Late says of a fault that both its beginning and its end are noticed only after some seconds.
+	Late bool `json:"late,omitempty"`
 	// InOrder says of a gap that the daemon was asked to end.
 	InOrder bool `json:"in_order,omitempty"`
 }
@@ -116,6 +119,16 @@ func (r *Record) At(group string, at Moment) (p Point, ok bool) {
 	return p, false
 }
 
+// Since returns when a group's present state began, whoever has seen it.
+func (r *Record) Since(group string) Moment {
+	track := r.tracks[group]
+	n := len(track) - 1
+	for n > 0 && r.facts[track[n-1].fact].State == r.facts[track[n].fact].State && track[n-1].generation == track[n].generation {
+		n--
+	}
+	return track[n].at
+}
+
 // End returns the time of the newest point.
 func (r *Record) End() (end Moment) {
 	for _, track := range r.tracks {
@@ -164,9 +177,13 @@ func (r *Record) Merge(group string, points []Point, until Moment) {
 		for len(points) > 1 && points[1].At <= at {
 			points = points[1:]
 		}
-		best := points[0]
+		best, other := points[0], mine
 		if known && mine.Trust >= best.Trust {
-			best = mine
+			best, other = mine, best
+		}
+		if best.Trust == Off && other.Step == api.PhaseNoQuorum { // one knows that nobody led, and the other that it ran
+			best = other
+			best.Trust = NoQuorum
 		}
 		best.At, at = at, until
 		out = append(out, r.pack(best))
@@ -188,8 +205,9 @@ func (r *Record) Advance(group string, p Point) bool {
 	if n == 0 || r.facts[track[n-1].fact].State != api.SpanOnline {
 		return true
 	}
-	if p.Generation = track[n-1].generation; n < len(track) && r.facts[track[n].fact].State == Starting {
-		n++ // the report of the restart has overtaken that of the failure
+	p.Generation = track[n-1].generation
+	for n < len(track) && slices.Contains([]api.SpanState{api.SpanOnline, Starting}, r.facts[track[n].fact].State) {
+		n++ // the report of the restart may overtake that of the failure
 	}
 	if n < len(track) && r.facts[track[n].fact].State == api.SpanOutage {
 		r.Merge(group, []Point{p}, track[n].at)

@@ -41,7 +41,7 @@ func (rd *Reading) sum(group string, list []period) api.GroupAvailability {
 				longest, g.LongestAt = length, new(from.Time())
 			}
 			if end < len(list) {
-				recovered, ended = recovered+list[end-1].to.Sub(list[first].from), ended+1
+				recovered, ended = recovered+length, ended+1
 			}
 		default:
 			unknown += length

@@ -59,7 +59,15 @@ func (rd *Reading) Story(group string, at Moment) (s Story, ok bool) {
 	from, to := list[first].from, list[end-1].to
 	s.Outage = api.Outage{Group: group, State: cmp.Or(list[end-1].state, api.SpanUnknown), From: from.Time(), To: to.Time(), Seconds: seconds(to.Sub(from)), Ongoing: end == len(list)}
 	if first > 0 && list[first-1].fact.State == api.SpanOnline {
-		s.Before, s.calm = names(list[first-1].fact.Nodes), list[first-1].from.Time()
+		s.Before = names(list[first-1].fact.Nodes)
+	}
+	for i := first - 1; i >= 0 && list[i].state == api.SpanOnline; i-- {
+		s.calm = list[i].from.Time()
+	}
+	for _, span := range rd.record.Read(to, rd.now, rd.now).Spans(group) {
+		if span.State != api.SpanOnline {
+			s.Later = &span
+		}
 	}
 	if !s.Ongoing && list[end].state == api.SpanOnline {
 		s.After = names(list[end].fact.Nodes)
@@ -86,6 +94,10 @@ func (s *Story) follow(rd *Reading, group string, list []period, from, to Moment
 		step := api.OutageStep{Name: cmp.Or(p.fact.Step, api.PhaseParent), Group: group, Node: p.fact.Nodes, From: p.from.Time(), Seconds: seconds(p.to.Sub(p.from))}
 		if step.Name == api.PhaseProof && i+1 < len(list) {
 			step.What = list[i+1].fact.Proof
+		}
+		if next := slices.IndexFunc(list[i:], func(q period) bool { return q.fact.Step != api.PhaseFailed }); step.Name == api.PhaseFailed && next > 0 &&
+			(list[i+next].fact.Step == api.PhaseRestart || list[i+next].fact.Step == api.PhaseAnswer) && p.fact.Late {
+			step.Name = api.PhaseNoticing // by its monitor
 		}
 		step.What = stepWords(&step, p.fact)
 		s.nodes = append(s.nodes, names(p.fact.Nodes)...)
@@ -155,7 +167,7 @@ func (s *Story) Tell(events []api.Event) api.Outage {
 			if at >= 0 && !e.Time.Before(o.From) {
 				s.cause(e.Sentence)
 				lost = slices.Delete(lost, at, at+1)
-			} else if s.hasStep(api.PhaseNoQuorum) && !s.hasStep(api.PhaseOff) && e.Time.After(o.From) && !e.Time.After(o.To.Add(signsBefore)) {
+			} else if len(s.lost) == 0 && s.hasStep(api.PhaseNoQuorum, api.PhaseOff) && e.Time.After(o.From) && !e.Time.After(o.To.Add(signsBefore)) {
 				s.cause(e.Sentence)
 			}
 		case e.Time.Before(o.From.Add(-ChangesBefore)) || e.Time.After(o.To.Add(eventsAfter)):

@@ -26,7 +26,7 @@ var steps = map[api.PhaseName]struct{ what, shorter string }{
 	api.PhaseNoNode:   {"no node could run it", "GROUP needed a standby that could take it. While there is none, this warns: clmgr check -v"},
 	api.PhaseParent:   {"it waited for its parent", ""},
 	api.PhaseNoQuorum: {"the cluster had no quorum", "More than half of the votes were missing. Give them separate power and networks, or add a vote: clmgr query cluster"},
-	api.PhaseOff:      {"no daemon was running", "All nodes were away at once. Give them separate power, and let them start by themselves (START_ON_BOOT)."},
+	api.PhaseOff:      {"no daemon was running", "All nodes were away at once. Give them separate power, or put them into separate rooms."},
 }
 
 func fill(text string, step *api.OutageStep) string {

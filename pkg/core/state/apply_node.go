@@ -121,7 +121,11 @@ func (t *tx) newIncarnation(c *NodeBoot) {
 		}
 	})
 	t.dropFormers()
-	t.event(EventNodeBoot, c.Node, "", "node %s has booted: incarnation %d%s", c.Node, w.Incarnation, howEnded(c))
+	did := "has booted"
+	if sameBoot && c.Ended != "" {
+		did = "has joined again"
+	}
+	t.event(EventNodeBoot, c.Node, "", "node %s %s: incarnation %d%s", c.Node, did, w.Incarnation, howEnded(c))
 	if old.Dead != nil {
 		tellOfSite(t, c.Node, cluster.EventSiteUp, "is up again")
 	}

@@ -236,11 +236,16 @@ func (gs *Groups) gotAppEvent(e appEvent) {
 		return
 	}
 	gs.Shared.StatusChanged()
+	s := w.apps[e.event.App]
+	if e.event.Kind == monitor.Lapsed {
+		s.Group, s.FailedAt, s.WellAt = e.group, e.event.FailedAt, time.Now()
+		w.apps[e.event.App] = s
+		return
+	}
 	g.Heard(e.event)
 	g.noteAwaited()
-	s := w.apps[e.event.App]
 	if s.State != api.AppFailed { // an outage begins with its first failure
-		s.FailedAt = e.event.FailedAt
+		s.FailedAt, s.WellAt = e.event.FailedAt, time.Time{}
 	}
 	s.Group, s.Reason = e.group, e.event.Detail
 	note := ""
@@ -285,4 +290,5 @@ type AppStatus struct {
 	Group, State, Reason string
 	Restarts             int
 	FailedAt             time.Time // see monitor.Event
+	WellAt               time.Time // when that failure ended by itself, before it counted
 }

@@ -60,7 +60,7 @@ func (q *Queue) belongs(p *Problem, a *Alarm, now time.Time) bool {
 // worst returns the most severe problem that belongs to an alarm, or nil.
 func (q *Queue) worst(a *Alarm, problems []Problem, now time.Time) (found *Problem) {
 	for i := range problems {
-		if p := &problems[i]; q.belongs(p, a, now) && (found == nil || !found.Severity.AtLeast(p.Severity)) {
+		if p := &problems[i]; q.belongs(p, a, now) && (found == nil || !found.Severity.AtLeast(p.Severity) || found.Awaited && p.Severity.AtLeast(found.Severity)) {
 			found = p
 		}
 	}
@@ -99,7 +99,9 @@ func (q *Queue) review(def *cluster.Definition, problems []Problem, by string, n
 	q.Alarms = open
 	for i := range problems {
 		if p := &problems[i]; p.Severity == cluster.SeverityError && !p.Awaited {
-			if young := now.Sub(began[p.Key]) < untoldFor; young {
+			// A warning may have come a moment before check knew how bad it is.
+			warned := slices.ContainsFunc(q.Alarms, func(a Alarm) bool { return began[p.Key].Sub(a.At).Abs() <= judgeEvery*3 })
+			if young := now.Sub(began[p.Key]) < untoldFor; young && !warned {
 				pending = true
 			} else {
 				q.tellCritical(def, p, by, now)

@@ -80,3 +80,10 @@ func TestAlarmStaysWhileAProblemOfItsTimeDoes(t *testing.T) {
 	n.pass(Event{Name: cluster.UserEventName, Node: "n2"}, "ops user_event warning", backup)
 	n.pass(Event{}, "ops all_clear info, pager all_clear info")
 }
+
+func TestWarningThatTurnsOutCriticalPagesAtOnce(t *testing.T) {
+	n := newNight(t)
+	n.q.take(&n.def, []Event{{ID: 1, Name: "quorum_interrupted", Node: "n1", At: n.now}}, 1, nil, "a", n.now)
+	n.q.review(&n.def, []Problem{groupDown}, "a", n.now.Add(time.Second))
+	n.pass(Event{}, "ops quorum_interrupted warning, ops check_critical error, pager check_critical error, ops all_clear info, ops all_clear info, pager all_clear info")
+}

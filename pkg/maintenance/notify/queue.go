@@ -144,7 +144,7 @@ func (q *Queue) take(def *cluster.Definition, events []Event, last uint64, probl
 		if i := slices.IndexFunc(q.Alarms, alarm.sameSubject); i >= 0 {                      // it goes on
 			alarm.First = q.Alarms[i].First
 		}
-		if p := q.worst(&alarm, problems, now); p != nil && alarms && !e.Planned {
+		if p := q.worst(&alarm, problems, now); p != nil && alarms && !e.Planned && !p.Awaited {
 			severity = p.Severity
 		}
 		for i := range def.Methods {

@@ -46,6 +46,7 @@ const (
 	Recovered  Kind = "recovered"  // the monitor found it healthy after a restart
 	Failed     Kind = "failed"     // restarts are used up; Action says what the monitor wants
 	Blind      Kind = "blind"      // the monitor cannot tell whether it is well; the watch goes on
+	Lapsed     Kind = "lapsed"     // it answers again, after too few failed questions for a restart
 )
 
 // An Event reports a monitor's observation, or the action taken on it.

@@ -45,6 +45,8 @@ func (w *Watcher) watchEndpoint(ctx context.Context, m *cluster.ApplicationMonit
 		case r.State == portcheck.Well:
 			if !well {
 				tell(seenWell, r.Sentence)
+			} else if failures > 0 {
+				w.c.Report(Event{App: w.c.App.Name, Monitor: m.Name, Kind: Lapsed, FailedAt: failing})
 			}
 			seen, well, alarmed, excused, failures, unasked = true, true, false, false, 0, 0
 			next = began.Add(interval(m))

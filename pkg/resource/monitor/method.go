@@ -209,18 +209,23 @@ func Look(ctx context.Context, c Config) (State, string) {
 	}
 	count := map[State]int{}
 	var says []string
+	silent := 0
 	for i := range c.Monitors {
+		if c.Monitors[i].WatchesStart() { // the caller knows those processes itself
+			silent++
+			continue
+		}
 		state, detail := probeOnce(ctx, c, &c.Monitors[i])
 		count[state]++
 		says = append(says, detail)
 	}
 	text := strings.Join(says, "; ")
-	switch len(c.Monitors) - count[stateUnproven] {
-	case 0:
+	switch asked := len(c.Monitors) - silent - count[stateUnproven]; {
+	case asked == 0:
 		return StateUnknown, text
-	case count[StateRunning]:
+	case asked == count[StateRunning]:
 		return StateRunning, text
-	case count[StateStopped]:
+	case asked == count[StateStopped] && silent == 0:
 		return StateStopped, text
 	}
 	if count[StateRunning]+count[StateDegraded] > 0 {

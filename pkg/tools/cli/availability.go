@@ -8,6 +8,7 @@ import (
 	"html"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,7 +32,7 @@ func reportView() grammar.Operation {
 			"and takes the attributes below",
 		Attrs: []grammar.Argument{{"SINCE", "7d|14:30|date|month", "where the period begins (default: 30 days before its end)"},
 			{"UNTIL", "7d|14:30|date|month", "where it ends (default: now). A date or a month is included"},
-			{"TYPE", "text|csv|html", "the form; -o csv and -o json work too"}, {"FILE", "path", "write the report into this new file"},
+			{"TYPE", "text|csv|html", "the form; -o csv and -o json work too"}, {"FILE", "path", "write the report into this new file; the endings .csv and .html choose the form"},
 			{"BEGIN_TIME", "YYYY:MM:DD", "PowerHA's name for SINCE"}, {"END_TIME", "YYYY:MM:DD", "PowerHA's name for UNTIL"},
 			{"TARGETS", "name,...", "as in PowerHA: the groups of these application controllers"}}}
 }
@@ -58,6 +59,10 @@ func viewAvailability(ctx context.Context, s *session.Session, groups string) (e
 		return err
 	}
 	form, _ := s.Take("TYPE")
+	path, toFile := s.Take("FILE")
+	if ending := strings.ToLower(filepath.Ext(path)); form == "" && s.Form == session.FormText && (ending == ".csv" || ending == ".html") {
+		form = ending[1:]
+	}
 	if form = strings.ToLower(form); !slices.Contains([]string{"", "text", "csv", "html"}, form) {
 		return exit.Fail(exit.Incorrect, "TYPE=%s: use text, csv or html", console.Printable(form))
 	} else if form == "csv" {
@@ -72,7 +77,6 @@ func viewAvailability(ctx context.Context, s *session.Session, groups string) (e
 	if err != nil {
 		return err
 	}
-	path, toFile := s.Take("FILE")
 	if !toFile {
 		return writeAvailability(s, &report, form == "html")
 	}

@@ -62,6 +62,9 @@ func explainOutage(ctx context.Context, s *session.Session, group, when string) 
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, o)
 	}
+	if !q.At.IsZero() && (q.At.Before(o.From.Add(-time.Minute)) || q.At.After(o.To.Add(time.Minute))) {
+		fmt.Fprintf(s.Out, "No interruption is recorded at %s. This is the nearest.\n", q.At.In(s.Env.Location).Format(zonedTime))
+	}
 	writeOutage(s.Out, &o, s.Env.Location, s.Verbose)
 	return nil
 }
@@ -83,7 +86,15 @@ func writeOutage(w io.Writer, o *api.Outage, zone *time.Location, whole bool) {
 			fmt.Fprintln(w, "  "+console.Printable(line))
 		}
 	}
-	fmt.Fprintln(w, console.Printable(outageHeadline(o, zone))+"\n")
+	fmt.Fprintln(w, console.Printable(outageHeadline(o, zone)))
+	switch ago := phrase.Lasting(max(time.Since(o.To), time.Second).Round(time.Second)); {
+	case o.Ongoing:
+	case o.Later != nil:
+		fmt.Fprintf(w, "That ended %s ago. Its newest interruption (%s) began at %s.\n", ago, o.Later.State, o.Later.From.In(zone).Format(time.DateTime))
+	default:
+		fmt.Fprintf(w, "That ended %s ago. Its monitors have seen no interruption since.\n", ago)
+	}
+	fmt.Fprintln(w)
 	section("Cause", 5, o.Causes...)
 	if o.FirstSign.Kind != "" {
 		section("First sign", 1, clock(o.FirstSign.Time)+"  "+o.FirstSign.Sentence)

@@ -109,7 +109,7 @@ func (r *Recorder) availability(ctx context.Context, _ string, q api.Availabilit
 		since = max(since, 0)
 		defined, groups := r.View().GroupNames(), r.groups()
 		if q.Groups != "" {
-			groups = strings.Split(q.Groups, ",")
+			groups = slices.Compact(slices.Sorted(strings.SplitSeq(q.Groups, ",")))
 		}
 		if err := r.knows(groups...); err != nil {
 			return err

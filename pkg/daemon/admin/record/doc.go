@@ -2,8 +2,8 @@
 // the calls that read it. It decides nothing, and nothing waits for it.
 //
 // Each node writes down what the log shows while it hears a leader, and what its own groups do while it does not. It
-// fills its gaps from the other nodes after each of its own absences and theirs, and before it answers. The leader
-// answers if there is one, so that all nodes give the same figures.
+// takes the leader's points after each change, and fills its gaps from all nodes after each absence, and before it
+// answers. The leader answers if there is one, so that all nodes give the same figures.
 //
 // # Files
 //

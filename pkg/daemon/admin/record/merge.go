@@ -27,12 +27,14 @@ type part struct {
 	Until  availability.Moment    `json:"until"`
 	More   bool                   `json:"more,omitempty"`
 	Now    availability.Moment    `json:"now"`
+	// Known is when that node last heard a leader. What follows may get another meaning once it hears one again.
+	Known availability.Moment `json:"known"`
 }
 
 func (r *Recorder) part(from availability.Moment) part {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p, until := part{Now: r.now()}, r.signOfLife()
+	p, until := part{Now: r.now(), Known: r.watch.known}, r.signOfLife()
 	if w := &r.watch; w.recording && p.Now.Sub(w.resumed) < r.Params().Silence+slack { // see fellSilent
 		until = w.resumed
 	}
@@ -86,7 +88,7 @@ func (r *Recorder) take(node string, p *part) bool {
 		}
 		r.record.Merge(p.Tracks[i].Group, points, min(p.Until.Add(offset), now))
 	}
-	r.merged[node], r.unsaved.merged = p.Until, true
+	r.merged[node], r.unsaved.merged = min(p.Until, p.Known), true
 	return true
 }
 

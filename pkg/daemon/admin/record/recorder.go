@@ -137,7 +137,7 @@ func (r *Recorder) move(from availability.Moment, by time.Duration) {
 	}
 	r.record.Move(from, by)
 	w := &r.watch
-	for _, at := range []*availability.Moment{&r.clock.last, &r.clock.gapEnd, &w.looked, &w.known, &w.connected, &w.current, &w.resumed, &w.jumped, &w.leaderLost, &w.leaderFound, &w.mergeAt} {
+	for _, at := range []*availability.Moment{&r.clock.last, &r.clock.gapEnd, &w.looked, &w.known, &w.connected, &w.current, &w.resumed, &w.jumped, &w.leaderLost, &w.leaderFound, &w.mergeAt, &w.followAt, &w.firstLeader} {
 		if *at >= from && *at != 0 {
 			*at = at.Add(by)
 		}

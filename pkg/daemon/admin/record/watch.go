@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -34,7 +35,10 @@ type watch struct {
 	// The newest time without a leader. leaderFound is 0 while it lasts.
 	leader                  string
 	leaderLost, leaderFound availability.Moment
-	mergeAt                 availability.Moment // 0 if nothing is due
+	firstLeader             availability.Moment // when one was heard again after a gap
+	trust                   availability.Trust  // of what the log says on this node
+	// When all other nodes, and when the leader, are asked for their records; 0 if that is not due.
+	mergeAt, followAt availability.Moment
 
 	version, index, event uint64                   // of the last sample
 	groups                map[string]status.Served // likewise
@@ -54,13 +58,16 @@ func (r *Recorder) look() {
 	if view.Definition == nil {
 		return
 	}
-	age := r.Wall().Sub(local.Contact)
+	age, trust := r.Wall().Sub(local.Contact), availability.Led
 	if led != nil && led.Ready() {
-		age = 0
+		age, trust = 0, availability.Leading
 	}
 	current := age <= r.StaleAfter() && r.Incarnation(view) != 0
+	r.mu.Lock()
+	news := version != w.version || view.Index != w.index || current != w.recording || trust != w.trust
+	r.mu.Unlock()
 	var groups map[string]status.Served
-	if version != w.version || view.Index != w.index || current != w.recording || !current && age < 2*r.StaleAfter()+slack { // only this goroutine changes these
+	if news || !current && age < 2*r.StaleAfter()+slack { // this node's own groups are about to stop
 		groups = r.needs.Board.Served(view)
 	}
 
@@ -71,7 +78,7 @@ func (r *Recorder) look() {
 	if w.looked != 0 && now.Sub(w.looked) > r.StaleAfter()+lookEvery {
 		r.breakOff(r.signOfLife()+1, availability.Fact{Step: api.PhaseOff, Why: "the daemons stood still"})
 	}
-	w.looked = now
+	w.looked, w.trust = now, trust
 	r.followNodes(view, local, now)
 	if len(local.LostNetworks) == 0 {
 		w.connected = now
@@ -81,11 +88,11 @@ func (r *Recorder) look() {
 		w.version, w.index = version, view.Index
 		return
 	}
-	if w.known = max(w.known, now.Add(-max(age, 0))); view.Index != w.index {
-		w.known = now
-	}
 	if w.current = cmp.Or(w.current, now); !w.recording && (groups == nil || now.Sub(w.current) < catchUp) {
 		return
+	}
+	if w.known = max(w.known, now.Add(-max(age, 0))); view.Index != w.index || !w.recording {
+		w.known = now
 	}
 	if !w.recording {
 		r.resume(view, now)
@@ -98,6 +105,11 @@ func (r *Recorder) look() {
 	if w.mergeAt != 0 && now >= w.mergeAt {
 		w.mergeAt = 0
 		r.Go(r.merge)
+	}
+	if leader := w.leader; w.followAt != 0 && now >= w.followAt {
+		if w.followAt = 0; leader != r.Name() {
+			r.Go(func(ctx context.Context) { r.mergeFrom(ctx, leader) })
+		}
 	}
 }
 
@@ -112,7 +124,7 @@ func (r *Recorder) signOfLife() availability.Moment {
 // breakOff begins a gap.
 func (r *Recorder) breakOff(at availability.Moment, why availability.Fact) {
 	for _, group := range r.record.Groups() {
-		if p, _ := r.record.At(group, availability.Forever); p.State != availability.Deleted {
+		if p, _ := r.record.At(group, availability.Forever); p.State != availability.Deleted && !p.InOrder {
 			r.record.Set(group, availability.Point{At: max(at, p.At+1), Fact: why})
 		}
 	}
@@ -139,7 +151,7 @@ func (r *Recorder) alone(groups map[string]status.Served, now availability.Momen
 			}
 		}
 		switch {
-		case !ok, p.InOrder, own && s.Here:
+		case !ok, own && s.Here:
 		case p.Step != api.PhaseNoQuorum:
 			r.record.Set(group, availability.Point{At: max(from, p.At+1), Fact: gap})
 		case p.Trust == availability.Unseen && len(gap.Why) > len(p.Why): // more nodes are missed by now
@@ -155,7 +167,7 @@ func (r *Recorder) resume(view *state.State, now availability.Moment) {
 	since, events := w.jumped, view.Events(0)
 	for i, e := range events {
 		at := availability.MomentOf(e.At)
-		if missed := e.ID > w.event && at < cmp.Or(w.leaderFound, now).Add(-slack); missed || i == 0 && e.ID > w.event+1 {
+		if missed := e.ID > w.event && at < cmp.Or(w.firstLeader, now).Add(-slack); missed || i == 0 && e.ID > w.event+1 {
 			since = max(since, at.Add(-slack))
 		}
 	}
@@ -174,6 +186,11 @@ func (r *Recorder) followNodes(view *state.State, local *status.Local, now avail
 			w.leaderFound = 0
 		}
 	}
+	if w.recording || w.leader == "" && now.Sub(w.leaderLost) > r.StaleAfter() {
+		w.firstLeader = 0
+	} else if w.leader != "" {
+		w.firstLeader = cmp.Or(w.firstLeader, now)
+	}
 	if w.quiet == nil {
 		w.quiet = map[string]quiet{}
 	}
@@ -190,11 +207,19 @@ func (r *Recorder) followNodes(view *state.State, local *status.Local, now avail
 func (r *Recorder) sample(view *state.State, groups map[string]status.Served, now availability.Moment) {
 	w := &r.watch
 	for group, s := range groups {
+		s.Trust = w.trust
+		groups[group] = s
 		before, watched := w.groups[group]
 		last, _ := r.record.At(group, availability.Forever)
 		p := availability.Point{At: max(now, last.At), Generation: uint32(view.Group(group).Generation), Fact: s.Fact} //nolint:gosec // the low bits are enough
 		if watched && before.Fact == s.Fact && last.Generation == p.Generation {
 			continue
+		}
+		if w.trust != availability.Leading {
+			w.followAt = cmp.Or(w.followAt, now.Add(mergeAfter))
+		}
+		if before.State == api.SpanOnline && last.State == api.SpanOnline {
+			last.At = r.record.Since(group)
 		}
 		holder, _, _ := strings.Cut(before.Nodes, ",")
 		i, n := view.Instance(group, holder), view.Node(holder)
@@ -217,8 +242,8 @@ func (r *Recorder) sample(view *state.State, groups map[string]status.Served, no
 		} else if last.At == p.At {
 			p.Proof = last.Proof
 		}
-		if before.State == api.SpanOnline && s.Tolerated {
-			r.record.Set(group, noticing(max(now.Add(-evidence.Tolerated), last.At+1), last, s.Why, availability.Led))
+		if before.State == api.SpanOnline && s.Late {
+			r.record.Set(group, noticing(max(now.Add(-evidence.Tolerated), last.At+1), last, s.Why, w.trust))
 			p.At = max(p.At, last.At+2)
 		}
 		r.record.Set(group, p)
@@ -278,7 +303,7 @@ func (r *Recorder) fellSilent(group, node string, online availability.Point, now
 		step api.PhaseName
 		end  availability.Moment
 	}{{api.PhaseNoticing, noticed}, {api.PhaseElection, elected}, {api.PhaseProof, now}} {
-		p.Step = next.step
+		p.Step, p.Trust = next.step, w.trust
 		r.record.Set(group, p)
 		p.At = max(p.At, next.end)
 	}
@@ -293,7 +318,12 @@ func (r *Recorder) noteFailures(local *status.Local, now availability.Moment) {
 		}
 		at := now.Add(-time.Since(app.FailedAt))
 		online, _ := r.record.At(app.Group, at)
-		if r.record.Advance(app.Group, noticing(at, online, "", availability.Witnessed)) || app.State != api.AppFailed {
+		p, lapsed := noticing(at, online, "", availability.Witnessed), !app.WellAt.IsZero()
+		if lapsed && online.State == api.SpanOnline && r.record.Since(app.Group) <= at {
+			p.Why = "the application " + name + " did not answer its monitor on " + r.Name() + ", and recovered before that counted as a failure"
+			r.record.Merge(app.Group, []availability.Point{p}, now.Add(-time.Since(app.WellAt)))
+		}
+		if lapsed || r.record.Advance(app.Group, p) || app.State != api.AppFailed {
 			if w.failed == nil {
 				w.failed = map[string]time.Time{}
 			}

@@ -47,6 +47,7 @@ type App struct {
 	Group, State, Reason string
 	Restarts             int
 	FailedAt             time.Time // when the first question of its newest failure was asked; zero if unknown
+	WellAt               time.Time // when that failure ended by itself, before it counted
 }
 
 // Wrong is a faulty resource of this node.

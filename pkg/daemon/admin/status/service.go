@@ -26,8 +26,6 @@ type Served struct {
 	availability.Fact
 	// Here means that this node still runs the group, and knows of nothing that keeps clients from it.
 	Here bool
-	// Tolerated means that the fault was reported only after it had lasted for a while.
-	Tolerated bool
 }
 
 // Served returns what each group's own resources give its clients. The record adds what follows from its parents.
@@ -70,7 +68,7 @@ func served(view *state.State, st *api.Status, self string, now time.Time) map[s
 		own := services[def.Name]
 		if own.Parent == "" && own.Is.Down() && (s.State == api.SpanOnline || s.State == api.SpanUnknown) {
 			s.State, s.Step = api.SpanOutage, api.PhaseFailed
-			if s.Why, s.Tolerated = health.ShutOutBy(st, g); own.Is == api.ServiceStarting {
+			if s.Why, s.Late = health.ShutOutBy(st, g); own.Is == api.ServiceStarting {
 				s.State, s.Step = availability.Starting, api.PhaseAnswer
 			}
 		}
