@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,7 +31,9 @@ func (m *member) openBoard() (err error) {
 // openRecorder wires up package record.
 func (m *member) openRecorder() {
 	m.recorder = record.New(m.Member, record.Needs{ClusterUUID: m.id.ClusterUUID, LogDir: m.opt.Node.LogDir, Board: m.shown,
-		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit})
+		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit, Reached: func(ctx context.Context) bool {
+			return slices.Contains(slices.Collect(maps.Values(m.nics.CheckTargets(ctx))), "")
+		}})
 }
 
 // sample returns the data for a scrape of the metrics.

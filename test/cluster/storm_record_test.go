@@ -12,7 +12,8 @@ import (
 type glimpse struct {
 	at     time.Time
 	served bool
-	// unsure means that a monitor fails although its application runs. Nothing but the monitor could tell the cluster.
+	// unsure means that a monitor fails although its application runs. Nothing but the monitor could tell the cluster. Or
+	// nobody leads and the gateway is silent, so that the holder cannot tell whether it is cut off.
 	unsure bool
 	late   time.Duration // how long the cluster may take to notice a change
 }
@@ -21,6 +22,7 @@ type glimpse struct {
 func (s *storm) glimpse() {
 	first := s.server(s.setup.groups()[0])
 	unsure := slices.ContainsFunc(s.names, func(n string) bool { return s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) > 0 })
+	unsure = unsure || s.facts.has("", gatewaySilent) && !slices.ContainsFunc(s.names, s.decides)
 	late := monitorInterval + time.Second
 	if s.facts.anywhere(leaseWasRaised) {
 		late = raisedTolerance + longLease

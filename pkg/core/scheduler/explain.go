@@ -201,6 +201,21 @@ func missingFirst(m *model, g *group) string {
 	return ""
 }
 
+// restartingParent names a parent, or one of theirs, whose application has failed and is being restarted. That may fail again.
+func (m *model) restartingParent(g *group, seen map[int]bool) string {
+	for _, i := range g.parents {
+		if p := &m.groups[i]; !seen[i] {
+			if seen[i] = true; m.stays(p, func(s state.Service) bool { return s == state.ServiceRestarting }) {
+				return p.def.Name
+			}
+			if name := m.restartingParent(p, seen); name != "" {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
 // wouldMove says what would take the group elsewhere.
 func (m *model) wouldMove(g *group, unfit Unfit) string {
 	if g.status != online || g.def.Concurrent() || g.st.Suspended {
@@ -226,6 +241,9 @@ func (m *model) wouldMove(g *group, unfit Unfit) string {
 		out = append(out, "if "+here+" fails, the cluster tries "+to+" first, but "+unfit.doomed(g, to))
 	} else if to != "" {
 		s := "if " + here + " fails, it moves to " + to
+		if parent := m.restartingParent(g, map[int]bool{}); parent != "" {
+			s = "if " + here + " fails, it waits until " + parent + " serves again, and then moves to " + to
+		}
 		v := NodeVerdict{Can: true}
 		if m.checks.judge(g, m.nodeIdx[to], &v); !v.Can {
 			s += " as a last resort"

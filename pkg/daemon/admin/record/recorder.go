@@ -39,6 +39,8 @@ type Needs struct {
 	Board               Board
 	// RanUntil is when the deadman was about to end the last boot because its daemon hung; zero if it was not.
 	RanUntil time.Time
+	// Reached reports whether a gateway or a probe target answers this node now.
+	Reached func(context.Context) bool
 	// Audit returns the newest audit records of all nodes.
 	Audit func(ctx context.Context, limit int) (api.AuditList, error)
 }
@@ -74,14 +76,14 @@ func (r *Recorder) Run(ctx context.Context) {
 	r.load()
 	for {
 		changes, began := r.needs.Board.Changes(), time.Now()
-		r.look()
+		r.look(ctx)
 		// While hundreds of groups start, a look after each entry would take the processor from them.
 		_ = sleep.For(ctx, min(restFactor*time.Since(began), lookEvery))
 		select {
 		case <-changes:
 		case <-sleep.Tick(lookEvery):
 		case <-ctx.Done():
-			r.look()
+			r.look(ctx)
 			r.mu.Lock()
 			r.breakOff(r.signOfLife(), availability.Fact{Step: api.PhaseOff, Why: "the daemons were stopped", InOrder: true})
 			r.mu.Unlock()
@@ -137,7 +139,7 @@ func (r *Recorder) move(from availability.Moment, by time.Duration) {
 	}
 	r.record.Move(from, by)
 	w := &r.watch
-	for _, at := range []*availability.Moment{&r.clock.last, &r.clock.gapEnd, &w.looked, &w.known, &w.connected, &w.current, &w.resumed, &w.jumped, &w.leaderLost, &w.leaderFound, &w.mergeAt, &w.followAt, &w.firstLeader} {
+	for _, at := range []*availability.Moment{&r.clock.last, &r.clock.gapEnd, &w.looked, &w.known, &w.current, &w.resumed, &w.jumped, &w.leaderLost, &w.leaderFound, &w.mergeAt, &w.followAt, &w.firstLeader} {
 		if *at >= from && *at != 0 {
 			*at = at.Add(by)
 		}

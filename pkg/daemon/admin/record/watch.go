@@ -29,7 +29,6 @@ const (
 type watch struct {
 	// When it last looked, last knew its view to be current, began to record after a gap, and saw the clock jump.
 	looked, known, resumed, jumped availability.Moment
-	connected                      availability.Moment // when this node last had all its networks
 	current                        availability.Moment // since when the view is current; 0 if it is not
 	recording                      bool
 	// The newest time without a leader. leaderFound is 0 while it lasts.
@@ -51,7 +50,7 @@ type watch struct {
 type quiet struct{ from, to availability.Moment }
 
 // look adds the present to the record.
-func (r *Recorder) look() {
+func (r *Recorder) look(ctx context.Context) {
 	// Whatever vouches for the view is read first, so that it cannot vouch for an older one.
 	version, local, led := r.needs.Board.Version(), r.needs.Board.Local(), r.Term()
 	view, w := r.View(), &r.watch
@@ -64,12 +63,15 @@ func (r *Recorder) look() {
 	}
 	current := age <= r.StaleAfter() && r.Incarnation(view) != 0
 	r.mu.Lock()
+	breaks := w.recording && !current
 	news := version != w.version || view.Index != w.index || current != w.recording || trust != w.trust
 	r.mu.Unlock()
 	var groups map[string]status.Served
 	if news || !current && age < 2*r.StaleAfter()+slack { // this node's own groups are about to stop
 		groups = r.needs.Board.Served(view)
 	}
+	stale := time.Now()
+	reached := breaks && len(local.LostNetworks) == 0 && r.needs.Reached(ctx)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -80,11 +82,8 @@ func (r *Recorder) look() {
 	}
 	w.looked, w.trust = now, trust
 	r.followNodes(view, local, now)
-	if len(local.LostNetworks) == 0 {
-		w.connected = now
-	}
 	if !current {
-		r.alone(groups, now)
+		r.alone(groups, now.Add(-time.Since(stale)), reached)
 		w.version, w.index = version, view.Index
 		return
 	}
@@ -131,8 +130,9 @@ func (r *Recorder) breakOff(at availability.Moment, why availability.Fact) {
 	r.watch.recording, r.watch.current, r.watch.groups = false, 0, nil
 }
 
-// alone records a time without news from a leader. This node knows only which groups it still runs.
-func (r *Recorder) alone(groups map[string]status.Served, now availability.Moment) {
+// alone records a time without news from a leader. This node knows only which groups it still runs, and whether its
+// network answers. If that does not, it is probably the one that is cut off, also from the clients.
+func (r *Recorder) alone(groups map[string]status.Served, now availability.Moment, reached bool) {
 	w := &r.watch
 	if w.current = 0; groups == nil {
 		return
@@ -145,8 +145,8 @@ func (r *Recorder) alone(groups map[string]status.Served, now availability.Momen
 		p, ok := r.record.At(group, availability.Forever)
 		from, own := now, p.State == api.SpanOnline && slices.Contains(strings.Split(p.Nodes, ","), r.Name())
 		if w.recording {
-			if from = max(w.known, p.At+1); own {
-				p.At, p.Trust, p.Nodes, from = from, availability.Alone, r.Name(), max(w.connected, from+1)
+			if from, own = max(w.known, p.At+1), own && reached; own {
+				p.At, p.Trust, p.Nodes, from = from, availability.Alone, r.Name(), max(now, from+1)
 				r.record.Set(group, p)
 			}
 		}
