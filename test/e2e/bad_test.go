@@ -177,7 +177,7 @@ func TestBadScripts(t *testing.T) {
 			}
 		})
 	}
-	w.clmgr("node1", "modify", "application_controller", "app", "STARTSCRIPT=/holdfast/bin/cllab")
+	w.clmgr("node1", "modify", "application_controller", "app", "STARTSCRIPT=/holdfast/bin/cllab app start --data /app/data --listen "+target)
 	w.clmgr("node1", "clear", "resource_group", group)
 	w.online(group)
 }

@@ -102,7 +102,7 @@ resource_groups:
 			return ""
 		})
 	}
-	change := []string{"modify", "file_system", "data", "DEVICE=/shared/new.img"}
+	change := []string{"--yes", "modify", "file_system", "data", "DEVICE=/shared/new.img"}
 	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)
 	w.must("node1", "truncate", "-s", "32M", "/shared/new.img") // it exists, but has no file system
 	w.refused("node2", 1, []string{"nothing was changed or stopped", "/shared/new.img"}, change...)

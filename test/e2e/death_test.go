@@ -10,11 +10,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
 )
 
-// killDeadmen kills the deadman of a node and the holder of its watchdog's descriptor at once, as killall -9 cldeadman does.
+// killDeadmen kills the deadman of a node, its scribe and the holder of its watchdog's descriptor at once, as killall -9 cldeadman does.
 func (w *world) killDeadmen(node string) {
 	w.t.Helper()
 	pids := strings.Fields(w.must(node, "sh", "-c", `cd /proc && for p in [0-9]*; do [ "$(cat $p/comm 2>/dev/null)" = cldeadman ] && echo $p; done; true`))
-	if len(pids) != 2 {
+	if len(pids) != 3 {
 		w.t.Fatalf("on %s there are %d processes called cldeadman: %v", node, len(pids), pids)
 	}
 	w.must(node, append([]string{"kill", "-9"}, pids...)...)

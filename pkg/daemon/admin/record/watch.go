@@ -59,7 +59,9 @@ func (r *Recorder) look(ctx context.Context) {
 	}
 	age, trust := r.Wall().Sub(local.Contact), availability.Led
 	if led != nil && led.Ready() {
-		age, trust = 0, availability.Leading
+		if trust = availability.Leading; age > r.StaleAfter() { // without a deadman it gets no grants
+			age = 0
+		}
 	}
 	current := age <= r.StaleAfter() && r.Incarnation(view) != 0
 	r.mu.Lock()
