@@ -54,6 +54,7 @@ func TestPackages(t *testing.T) {
 	u.install(n1)
 	u.end()
 	phase("all have the new packages")
+	n1.must("clmgr", "modify", "application_monitor", "shop_mon", "FAILUREACTION=fallover") // it has kept the last release's default
 	readGuide(t, "docs/guides/getting-started.md").printed("node1", "clRGinfo", "", n1.terminal("clRGinfo", ""))
 	n1.must("clmgr", "add", "application_controller", "demo", "AGENT=systemd:demo.service")
 	n1.must("clmgr", "add", "resource_group", "demo_rg", "NODES=node2,node3", "APPLICATIONS=demo")

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -162,10 +163,10 @@ func (t *tx) startAgain(node string, loser bool) {
 
 func howEnded(c *NodeBoot) string {
 	switch {
+	case c.Reset != "":
+		return ", after a reset: " + cmp.Or(c.Ended, c.Reset)
 	case c.Ended != "":
 		return "; before that, " + c.Ended
-	case c.Reset != "":
-		return ", after a reset: " + c.Reset
 	}
 	return ""
 }

@@ -84,17 +84,35 @@ func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 	if rec.Began < executor.TicksAgo(settlesWithin) {
 		p.Settled = start
 	}
+	if len(now) > 0 && p.Settled != start {
+		now = append(now, x.earlier(r, p, now)...)
+	}
 	if len(now) > 0 || p.Settled == start && !rec.Processes { // an application that has died still looks as it did
 		p.Likenesses = now
 	}
 	return x.savePortrait(r, p)
 }
 
+// maxEarlier bounds the likenesses that are kept from earlier starts.
+const maxEarlier = 16
+
+// earlier returns the likenesses of earlier starts that a young one lacks. Its server may not have begun to run yet.
+func (x *Applications) earlier(r executor.Resource, p portrait, now []executor.Likeness) []executor.Likeness {
+	if edited, unseen := x.unseenSince(r, scriptsOf(r)); unseen && !edited.IsZero() {
+		return nil
+	}
+	kept := slices.DeleteFunc(slices.Clone(p.Likenesses), func(old executor.Likeness) bool {
+		return now[0].Began.Sub(old.Began) <= 2*timeStep || slices.ContainsFunc(now, func(l executor.Likeness) bool { return l.Line == old.Line })
+	})
+	return kept[max(0, len(kept)-maxEarlier):]
+}
+
+const timeStep = 100 * time.Millisecond
+
 // timeOf rounds up, so that a script that was written just before a start does not count as edited after it.
 func timeOf(ticks uint64) time.Time {
-	const step = 100 * time.Millisecond
 	age := time.Duration(executor.Ticks()-ticks) * 10 * time.Millisecond //nolint:gosec // at most the time since the boot
-	return time.Now().Add(step - age).Round(step).UTC()
+	return time.Now().Add(timeStep - age).Round(timeStep).UTC()
 }
 
 // Likenesses implements executor.Seeker.

@@ -262,3 +262,18 @@ func TestLogThatIsNamedAfterTheTimeHidesNoInstance(t *testing.T) {
 		endedBy(cmd)
 	}
 }
+
+// On a busy machine, the look after a start may come before the server's own program runs.
+func TestEarlyLookAtAStartForgetsNoServer(t *testing.T) {
+	w := newWorld(t, "", nil)
+	r, program := w.shop(t, "if [ -e "+w.dir+"/slow ]; then sleep 600 >/dev/null 2>&1 & echo $! >"+w.dir+"/pid; exit; fi")
+	must(t, os.WriteFile(w.dir+"/slow", nil, 0o600))
+	must(t, sleep.For(t.Context(), time.Second/2)) // starts are told apart by their times
+	expect(t, w.x.Start(t.Context(), r), executor.Running, "")
+	must(t, w.x.Remember(r, nil))
+	expect(t, w.x.Stop(t.Context(), r), executor.Stopped, "")
+	cmd := w.byHand(t, "STORE=/srv/shop", program, "run", "--workers", "4")
+	if got := kinshipOf(w.x.Seek(r, executor.Clues{}), cmd); got != executor.Same {
+		t.Errorf("a server that is started by hand has the kinship %v", got)
+	}
+}

@@ -159,9 +159,9 @@ func ended(n *state.Node, req bootRequest) string {
 	case proof == state.ProofFenced:
 		return "it fell silent, and a fence device made sure that it was off: " + n.Dead.Sentence
 	case noted:
-		return "its deadman reset it: " + req.Note.Why
+		return req.Note.Why + ", so its deadman reset it"
 	case req.Fired:
-		return "its watchdog device reset it, as it does when the system hangs"
+		return "its watchdog device says that it has fired, as it does when the system hangs"
 	}
 	return "it ended without a trace, as after a loss of power or a crash of the system"
 }

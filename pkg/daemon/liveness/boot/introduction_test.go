@@ -131,10 +131,10 @@ func TestBootTellsHowTheLastOneEnded(t *testing.T) {
 		end  FormerEnd
 		want string
 	}{
-		{dead(state.ProofTime), note, "its deadman reset it: its daemon hung"},
+		{dead(state.ProofTime), note, "its daemon hung, so its deadman reset it"},
 		{dead(state.ProofFenced), FormerEnd{}, "a fence device made sure that it was off: ipmi1 says off"},
 		{state.Node{Resetting: "db could not be stopped"}, note, "the cluster had it reset: db could not be stopped"},
-		{dead(state.ProofTime), FormerEnd{Fired: true}, "its watchdog device reset it"},
+		{dead(state.ProofTime), FormerEnd{Fired: true}, "its watchdog device says that it has fired"},
 		{dead(state.ProofCleanStop), FormerEnd{}, "in order"},
 		{dead(state.ProofTime), FormerEnd{Note: &ResetNote{BootID: "b0", Why: "long ago"}}, "without a trace"},
 	} {
