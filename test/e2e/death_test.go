@@ -17,7 +17,8 @@ func (w *world) killDeadmen(node string) {
 	if len(pids) != 3 {
 		w.t.Fatalf("on %s there are %d processes called cldeadman: %v", node, len(pids), pids)
 	}
-	w.must(node, append([]string{"kill", "-9"}, pids...)...)
+	// The scribe ends by itself when the deadman does, perhaps before its own signal.
+	w.must(node, "sh", "-c", `for p; do kill -9 $p || [ ! -e /proc/$p ] || exit 1; done`, "sh", pids[0], pids[1], pids[2])
 }
 
 // A2: the deadman dies together with the process that holds its watchdog's descriptor. A serving node that is still

@@ -214,12 +214,13 @@ func TestNotifications(t *testing.T) {
 		if letter == nil || post == nil || moved == nil {
 			return fmt.Sprintf("letter %v, post %v, moved %v\n%s", letter != nil, post != nil, moved != nil, w.run(w.other(teller), program("clmgr"), "query", "notification").Stdout)
 		}
-		for _, want := range []string{"is dead: proof ", "clRGinfo shows where", "Note:      call 112", "From: <cluster@example.com>", "Importance: high"} {
+		// The teller held no group, so its death is no error.
+		for _, want := range []string{"is dead: proof ", "clRGinfo shows where", "Note:      call 112", "From: <cluster@example.com>", "Severity:  warning"} {
 			if !strings.Contains(strings.ReplaceAll(letter.Data, "=\r\n", ""), want) {
 				t.Errorf("%q is missing in\n%s", want, letter.Data)
 			}
 		}
-		if !letter.TLS || letter.User != "cluster" || post.By == teller || post.Severity != "error" || !strings.Contains(post.Reason, "is dead: proof ") {
+		if !letter.TLS || letter.User != "cluster" || post.By == teller || post.Severity != "warning" || !strings.Contains(post.Reason, "is dead: proof ") {
 			t.Errorf("%+v %+v", letter, post)
 		}
 		return ""

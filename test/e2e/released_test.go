@@ -68,7 +68,7 @@ func openSampleWithWitness(t *testing.T, r compat.Release) {
 	lab := backupSampleLab
 	lab.witness = true
 	w, dir := bootSample(t, r, storedCluster{"witness", 2}, lab)
-	w.backupsAreThere(dir)
+	w.backupsAreThere(r, dir)
 	w.onlineAnywhere("front")
 	w.stillSays(dir, "conditions.json", "condition -v")
 	w.clmgr("node1", "verify", "image", "zoned/node1/1")
@@ -89,7 +89,7 @@ func openSamplesWithBackups(t *testing.T, r compat.Release) {
 
 func openSampleWithBackups(t *testing.T, r compat.Release, s storedCluster) {
 	w, dir := bootSample(t, r, s, backupSampleLab)
-	w.backupsAreThere(dir)
+	w.backupsAreThere(r, dir)
 	w.stillSays(dir, "update.json", "update", "node")
 	w.definitionIsThere(dir)
 }
@@ -177,7 +177,11 @@ const backedUpFiles = `mkdir -p /run/conf/sub && cd /run/conf && echo this is $(
 
 // backupsAreThere gives the nodes their stores back, and uses the old images: one in a directory (zstd), and one that
 // another node keeps (gzip).
-func (w *world) backupsAreThere(dir string) {
+func (w *world) backupsAreThere(r compat.Release, dir string) {
+	var trust []string
+	if r == compat.Second { // that release did not sign its images
+		trust = []string{"UNSIGNED=yes"}
+	}
 	for _, n := range w.serving() {
 		text, err := os.ReadFile(filepath.Join(dir, "nodes", n, "stores.tar"))
 		check(w.t, err)
@@ -187,12 +191,12 @@ func (w *world) backupsAreThere(dir string) {
 	w.stillSays(dir, "images.json", "image")
 	// The jobs own and zoned have schedules, so they may have run since.
 	w.stillSays(dir, "backups.json", "backup", "node", `subjects[job=own]`, `subjects[job=zoned]`)
-	w.clmgr("node1", "restore", "image", "conf/node1/1", "TO=/run/old")
+	w.clmgr("node1", append([]string{"restore", "image", "conf/node1/1", "TO=/run/old"}, trust...)...)
 	describe := `cd "$1" && find . ! -type d -printf '%p %y %m %U:%G %n %s %l\n' | sort && cat name sub/*`
 	if got, want := w.must("node1", "sh", "-c", describe, "sh", "/run/old/run/conf"), w.must("node1", "sh", "-c", describe, "sh", "/run/conf"); got != want {
 		w.t.Errorf("restored were\n%s\nwant\n%s", got, want)
 	}
-	w.clmgr("node1", "test", "image", "kept/node2/2", "TO=/run")
+	w.clmgr("node1", append([]string{"test", "image", "kept/node2/2", "TO=/run"}, trust...)...)
 	w.clmgr("node1", "start", "backup", "conf")
 	if out := w.clmgr("node1", "query", "image", "conf"); !strings.Contains(out, "conf/node1/3") {
 		w.t.Errorf("the next image does not have the next number: %s", out)

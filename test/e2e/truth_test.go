@@ -15,7 +15,7 @@ const licensed = `service_ips:
 application_controllers:
   - {name: db, start_script: /bin/sh, start_args: [/shared/db.sh, start], stop_script: /bin/sh, stop_args: [/shared/db.sh, stop], monitors: [db_mon]}
 application_monitors:
-  - {name: db_mon, type: process, pid_file: /run/db.pid, restart_count: 1, stabilization: 1s}
+  - {name: db_mon, type: process, pid_file: /run/db.pid, restart_count: 1, failure_action: notify, stabilization: 1s}
 resource_groups:
   - {name: db_rg, nodes: [node1, node2], startup: OHN, fallover: FNPN, fallback: NFB, service_ips: [db_svc], applications: [db]}
 `

@@ -80,7 +80,7 @@ func TestMail(t *testing.T) {
 	}
 	for _, want := range []string{"Message-ID: <c1.7@example.com>", "Subject: [demo] ERROR rg_error app_rg: no node can Bcc: x@evil take it", "X-Holdfast-Event: rg_error",
 		"Auto-Submitted: auto-generated", "Why:       no node can Bcc: x@evil take it", "To do:     clmgr explain app_rg", "Note:      call 112",
-		"clmgr query events SINCE=3D6", "Sent by node"} {
+		"clmgr query events SINCE=3D6", "Sent by node", "Importance: high"} {
 		if !strings.Contains(l[0].Data, want) {
 			t.Errorf("%q is missing in\n%s", want, l[0].Data)
 		}
