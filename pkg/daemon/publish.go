@@ -33,7 +33,7 @@ func (m *member) openRecorder() {
 	m.recorder = record.New(m.Member, record.Needs{ClusterUUID: m.id.ClusterUUID, LogDir: m.opt.Node.LogDir, Board: m.shown,
 		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit, Reached: func(ctx context.Context) bool {
 			return slices.Contains(slices.Collect(maps.Values(m.nics.CheckTargets(ctx))), "")
-		}})
+		}, Forsaken: func(view *state.State) lease.Instant { return m.nics.Forsaken(view) }})
 }
 
 // sample returns the data for a scrape of the metrics.

@@ -48,6 +48,7 @@ type storm struct {
 	manyRestored  bool           // there was more than one restore of a member
 	rowsReported  bool
 	glimpses      map[string][]glimpse
+	hearings      map[string]hearing
 	outages       map[string]*downtime
 	settled       bool // the last step was given time to end
 	over          bool // a finding has ended the story
@@ -104,7 +105,7 @@ func play(t *testing.T, st story) (res result) {
 		quiet := &quietTest{TB: t}
 		s := &storm{rig: newRig(quiet, st.setup.options(st.seed)), setup: st.setup, facts: facts{}, repairs: map[int]func(){}, ends: map[fact]func(){},
 			defects: map[int][]fact{}, rowsGone: map[string]int{}, suspects: map[string]bool{}, sickSince: map[string]time.Time{},
-			handStarts: map[string]time.Time{}, glimpses: map[string][]glimpse{},
+			handStarts: map[string]time.Time{}, glimpses: map[string][]glimpse{}, hearings: map[string]hearing{},
 			backups: map[string]machineImage{}, rowLosses: make(chan rowLoss, 100), outages: map[string]*downtime{},
 			excused: map[string]bool{}, followed: map[string]bool{}}
 		done := make(chan struct{})

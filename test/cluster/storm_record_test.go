@@ -13,7 +13,7 @@ type glimpse struct {
 	at     time.Time
 	served bool
 	// unsure means that a monitor fails although its application runs. Nothing but the monitor could tell the cluster. Or
-	// nobody leads and the gateway is silent, so that the holder cannot tell whether it is cut off.
+	// the holder cannot tell whether it is cut off, because the gateway is silent or has never answered its daemon.
 	unsure bool
 	late   time.Duration // how long the cluster may take to notice a change
 }
@@ -22,7 +22,10 @@ type glimpse struct {
 func (s *storm) glimpse() {
 	first := s.server(s.setup.groups()[0])
 	unsure := slices.ContainsFunc(s.names, func(n string) bool { return s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) > 0 })
-	unsure = unsure || s.facts.has("", gatewaySilent) && !slices.ContainsFunc(s.names, s.decides)
+	unsure = unsure || s.facts.has("", gatewaySilent) && (s.facts.anywhere(cutOff) || !slices.ContainsFunc(s.names, s.decides))
+	for _, n := range s.names {
+		unsure = s.neverAnswered(n) && len(s.ledger.holding(n)) > 0 || unsure
+	}
 	late := monitorInterval + time.Second
 	if s.facts.anywhere(leaseWasRaised) {
 		late = raisedTolerance + longLease
@@ -64,4 +67,28 @@ func (s *storm) askRecord() {
 			}
 		}
 	}
+}
+
+// A hearing says since when the gateway could answer a daemon, and until when.
+type hearing struct {
+	daemon      *process
+	from, until time.Time
+}
+
+// neverAnswered reports whether the node is cut off, and its daemon may not have had an answer from the gateway before.
+func (s *storm) neverAnswered(node string) bool {
+	m, h := s.machines[node], s.hearings[node]
+	m.mu.Lock()
+	if h.daemon != m.proc {
+		h = hearing{daemon: m.proc}
+	}
+	m.mu.Unlock()
+	cut := s.facts.has(node, cutOff)
+	if !cut && !s.facts.has("", gatewaySilent) {
+		if h.until = time.Now(); h.from.IsZero() {
+			h.from = h.until
+		}
+	}
+	s.hearings[node] = h
+	return cut && h.until.Sub(h.from) < 3*time.Second // the gateway is asked every 2 s
 }

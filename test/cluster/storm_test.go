@@ -26,6 +26,7 @@ var (
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
 	"disk:390:holder-hangs,standby-disk-hangs",
+	"disk:917:holder-cut-standby-boots,holder-off",
 	"fence:3:holder-deaf+220ms,leader-cut,repair",
 	"cloud:1799480336:holder-monitor-fails+1.4s,move,standby-disk-hangs+5.23s,repair",
 	"disk:703:repository-silent,holder-paused",

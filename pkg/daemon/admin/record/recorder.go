@@ -2,6 +2,7 @@ package record
 
 import (
 	"context"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"path/filepath"
 	"sync"
 	"time"
@@ -41,6 +42,8 @@ type Needs struct {
 	RanUntil time.Time
 	// Reached reports whether a gateway or a probe target answers this node now.
 	Reached func(context.Context) bool
+	// Forsaken returns since when neither those nor another node have been there, or 0.
+	Forsaken func(*state.State) lease.Instant
 	// Audit returns the newest audit records of all nodes.
 	Audit func(ctx context.Context, limit int) (api.AuditList, error)
 }

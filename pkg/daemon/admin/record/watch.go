@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"context"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +37,7 @@ type watch struct {
 	leaderLost, leaderFound availability.Moment
 	firstLeader             availability.Moment // when one was heard again after a gap
 	trust                   availability.Trust  // of what the log says on this node
+	forsaken                lease.Instant       // see Needs
 	// When all other nodes, and when the leader, are asked for their records; 0 if that is not due.
 	mergeAt, followAt availability.Moment
 
@@ -64,9 +66,10 @@ func (r *Recorder) look(ctx context.Context) {
 		}
 	}
 	current := age <= r.StaleAfter() && r.Incarnation(view) != 0
+	forsaken := r.needs.Forsaken(view)
 	r.mu.Lock()
 	breaks := w.recording && !current
-	news := version != w.version || view.Index != w.index || current != w.recording || trust != w.trust
+	news := version != w.version || view.Index != w.index || current != w.recording || trust != w.trust || forsaken != w.forsaken
 	r.mu.Unlock()
 	var groups map[string]status.Served
 	if news || !current && age < 2*r.StaleAfter()+slack { // this node's own groups are about to stop
@@ -82,7 +85,7 @@ func (r *Recorder) look(ctx context.Context) {
 	if w.looked != 0 && now.Sub(w.looked) > r.StaleAfter()+lookEvery {
 		r.breakOff(r.signOfLife()+1, availability.Fact{Step: api.PhaseOff, Why: "the daemons stood still"})
 	}
-	w.looked, w.trust = now, trust
+	w.looked, w.trust, w.forsaken = now, trust, forsaken
 	r.followNodes(view, local, now)
 	if !current {
 		r.alone(groups, now.Add(-time.Since(stale)), reached)
@@ -209,7 +212,10 @@ func (r *Recorder) followNodes(view *state.State, local *status.Local, now avail
 func (r *Recorder) sample(view *state.State, groups map[string]status.Served, now availability.Moment) {
 	w := &r.watch
 	for group, s := range groups {
-		s.Trust = w.trust
+		unseen := w.forsaken != 0 && s.State == api.SpanOnline
+		if s.Trust = w.trust; unseen {
+			s.State, s.Why = api.SpanUnknown, "no other node ran, and the gateway or probe target did not answer"
+		}
 		groups[group] = s
 		before, watched := w.groups[group]
 		last, _ := r.record.At(group, availability.Forever)
@@ -221,7 +227,9 @@ func (r *Recorder) sample(view *state.State, groups map[string]status.Served, no
 			w.followAt = cmp.Or(w.followAt, now.Add(mergeAfter))
 		}
 		if before.State == api.SpanOnline && last.State == api.SpanOnline {
-			last.At = r.record.Since(group)
+			if last.At = r.record.Since(group); unseen {
+				p.At = max(now.Add(-r.Now().Sub(w.forsaken)), last.At+1)
+			}
 		}
 		holder, _, _ := strings.Cut(before.Nodes, ",")
 		i, n := view.Instance(group, holder), view.Node(holder)

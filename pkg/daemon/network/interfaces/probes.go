@@ -84,6 +84,24 @@ func (ni *NICs) Unanswered() (networks []string) {
 	return networks
 }
 
+// Forsaken returns when a target last answered, if no other node runs and the targets of all networks have fallen silent.
+// Then nobody can tell whether clients reach this node. Otherwise it returns 0.
+func (ni *NICs) Forsaken(view *state.State) (since lease.Instant) {
+	if othersLive(view, ni.Name()) {
+		return 0
+	}
+	p := &ni.probes
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, r := range p.networks {
+		if r.answered != 0 && r.misses < missLimit {
+			return 0
+		}
+		since = max(since, r.answered)
+	}
+	return since
+}
+
 // lostBy returns why the probes consider a network lost.
 func (p *probes) lostBy(network string) outage {
 	p.mu.Lock()
