@@ -65,7 +65,7 @@ type OutageQuery struct {
 type Outage struct {
 	Group string `json:"group"`
 	// State is outage, planned or stopped. It is unknown while the answering node hears no leader.
-	State   SpanState `json:"state"`
+	State   SpanState `json:"state,omitempty"`
 	From    time.Time `json:"from"`
 	To      time.Time `json:"to"`
 	Seconds float64   `json:"seconds"`

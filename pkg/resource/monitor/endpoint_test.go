@@ -37,8 +37,8 @@ func TestPortMonitor(t *testing.T) {
 		want     []string
 	}{
 		"a slow start":     {portcheck.Closed, 0, 19 * s, nil},
-		"a reload":         {portcheck.Closed, 30 * s, 33 * s, nil},
-		"two slow answers": {portcheck.Silent, 30 * s, 50 * s, nil},
+		"a reload":         {portcheck.Closed, 30 * s, 33 * s, []string{"34s lapsed"}},
+		"two slow answers": {portcheck.Silent, 30 * s, 50 * s, []string{"54s lapsed"}},
 		"a closed port":    {portcheck.Closed, 25 * s, 40 * s, []string{"34s unhealthy", "34s restarting", "40.24s recovered"}},
 		"a hang":           {portcheck.Silent, 25 * s, 60 * s, []string{"1m4s hung", "1m4s restarting", "1m4s recovered"}},
 		"errors for ever": {portcheck.Wrong, 25 * s, time.Hour,

@@ -29,9 +29,9 @@ const Availability = "availability"
 func ViewReport(ctx context.Context, s *session.Session, name string) error {
 	if name == "" {
 		for _, r := range Reports {
-			console.TwoColumns(s.Out, r.Name, r.doc+" ("+r.Tool+")", 14)
+			console.TwoColumns(s.Out, r.Name, r.doc+" ("+r.Tool+")", 16)
 		}
-		console.TwoColumns(s.Out, Availability, "how long each group served its clients", 14)
+		console.TwoColumns(s.Out, Availability, "how long each group served its clients", 16)
 		return nil
 	}
 	if s.Form == session.FormJSON {
