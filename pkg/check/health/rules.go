@@ -263,13 +263,15 @@ func applicationFailed(j *judge) {
 			if a.State != api.AppFailed || j.reported(aApp, a.Name) {
 				continue
 			}
-			kind := problem.ApplicationFailed
+			kind, to := problem.ApplicationFailed, ""
 			if a.Restarting && j.overdue(a.Since, usualRecovery) {
 				kind = problem.RestartDrags
 			} else if a.Restarting {
 				kind = problem.ApplicationRestarting
+			} else if ready := Standbys(j.st, g); len(ready) > 0 && len(g.OnlineOn()) == 1 && !g.Suspended {
+				kind, to = problem.ApplicationFailedBesideStandby, ready[0]
 			}
-			j.add(kind.About(a.Name).In(g.Name).On(a.Node).Because(a.Reason)).Since = a.Since
+			j.add(kind.About(a.Name).In(g.Name).On(a.Node).Because(a.Reason).With("to", to)).Since = a.Since
 		}
 	}
 }

@@ -10,6 +10,10 @@ var (
 		What:    "the application {object} of {group} has failed on {node}",
 		Advice:  "Repair the application, then restart it", Command: "clmgr restart resource_group {group}"})
 
+	ApplicationFailedBesideStandby = ApplicationFailed.variant(Kind{
+		Advice:  "To run it on its standby, use clmgr move resource_group {group} NODE={to}. Or repair the application, then restart it",
+		Command: ApplicationFailed.Command})
+
 	ApplicationStopping = ApplicationFailed.variant(Kind{What: "the application {object} of {group} has failed on {node} and is being stopped",
 		Advice: "Wait until it has stopped. To see how far it is", Command: "clmgr explain {group}"})
 

@@ -279,6 +279,11 @@ func TestHangIsShownUntilTheServiceAnswersOrLeaves(t *testing.T) {
 			r.cluster.Show(&view)
 			r.after(2*time.Minute, "n1 service_silent critical")
 		}
+		r.change(func() { n1.dead = true })
+		r.after(10*time.Second, "n1 service_silent critical")
+		if own := r.cluster.Member("n1"); !strings.Contains(own.Concerns.All(own.View())[0].Sentence(), "have ended since") {
+			t.Error("the cause still names the processes that hung")
+		}
 		r.runOn("n2")
 		r.after(10 * time.Second)
 	})

@@ -48,6 +48,7 @@ type finding struct {
 	subject, fault string
 	program        string // that must be reloaded
 	former         string // the node that ran the group with the other file
+	hung           []int  // the processes that do not answer
 	// aspect tells it from other findings about the subject, and id from those about other contents. Both may be empty.
 	aspect, id string
 	// mark lets a waiver accept this finding, and not all later ones about the subject. Without one, its code and aspect do so.

@@ -95,6 +95,7 @@ type holding struct {
 func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
 	held := e.holdings(view)
 	e.keepOnly(api.FactAnswers, func(group string) bool { return held[group] != nil || e.stillDown(view, group) })
+	e.noteEnded(held)
 	if pause = holderEvery; len(held) == 0 {
 		return pause, false
 	}
@@ -137,6 +138,29 @@ func (e *Evidence) stillDown(view *state.State, group string) bool {
 		return false
 	}
 	return slices.ContainsFunc(f.findings, func(x finding) bool { return x.alarms() && x.lasted && x.kind.Severity == problem.Error })
+}
+
+// noteEnded corrects the cause in the facts that stillDown has kept, once the processes that hung are gone.
+func (e *Evidence) noteEnded(held map[string]*holding) {
+	lives := func(pid int) bool {
+		alive, _ := e.needs.Processes.State(pid)
+		return alive
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for k, old := range e.facts {
+		if k.kind != api.FactAnswers || held[k.group] != nil {
+			continue
+		}
+		f := *old
+		f.findings = slices.Clone(f.findings)
+		for i := range f.findings {
+			if x := &f.findings[i]; len(x.hung) > 0 && !slices.ContainsFunc(x.hung, lives) {
+				x.fault, x.hung = "did not answer, and its processes have ended since", nil
+			}
+		}
+		e.facts[k] = &f
+	}
 }
 
 // holdings brings the list of this node's groups up to date.

@@ -226,7 +226,7 @@ func (e *Evidence) hangs(number uint16, p *port, listeners []listener) (x findin
 	x = finding{kind: problem.ServiceSilent, subject: subjectOf(number)}
 	queued, stopped, running := false, false, false
 	for _, l := range listeners {
-		queued = queued || l.Queued > 0
+		queued, x.hung = queued || l.Queued > 0, append(x.hung, l.holders...)
 		for _, pid := range l.holders {
 			if !running {
 				alive, isStopped := e.needs.Processes.State(pid)
