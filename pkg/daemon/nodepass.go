@@ -141,11 +141,15 @@ func (m *member) account(view *state.State, grant *lease.Grant, local nodeplan.L
 // introduce makes this boot and this daemon's version known to the log.
 func (m *member) introduce(view *state.State, now lease.Instant) {
 	n := &m.loop.node
-	if inc := m.Incarnation(view); inc != 0 {
+	switch inc := m.Incarnation(view); {
+	case inc != 0:
 		m.Shared.Incarnation = inc
 		m.introduction.TellVersion()
-	} else if (m.Shared.Incarnation == 0 || n.unknown) && !m.recovery.HasParted() && (len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop) {
+	case m.Shared.Incarnation != 0 && !n.unknown, m.recovery.HasParted():
+	case len(m.groups.Working()) == 0 || now.Sub(n.started) > groups.BootStop:
 		m.introduction.Begin()
+	case view.Node(m.Name()).Alive() && view.Node(m.Name()).BootID != m.opt.BootID:
+		m.groups.ShowDelayedBoot(view, now.Sub(n.started))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/config"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
 // changeSettling makes a new version of the definition, and returns it.
@@ -151,5 +152,29 @@ func TestBootedWitnessIsUnknownUntilItJoins(t *testing.T) {
 		if got := ownState(); got != api.NodeNormal {
 			r.fatal("a witness that has joined calls itself %s", got)
 		}
+	})
+}
+
+// A holder that boots without a leader asks its monitors at once, and its introduction waits for their answer.
+func TestHolderThatBootedAloneIsNotShownAsServing(t *testing.T) {
+	inBubble(t, options{nodes: 3}, func(r *rig) {
+		r.changeSettling() // for a snapshot that has the holder
+		time.Sleep(30 * time.Second)
+		holder := r.holder("g1")
+		other := r.others(holder)[0]
+		for _, name := range r.names {
+			r.machines[name].crash()
+		}
+		repair := r.snag(&snag{node: holder, op: opMonitor, delay: monitorTimeout, err: executor.ErrTimeout}, 0)
+		r.boot(holder)
+		time.Sleep(time.Second)
+		r.boot(other)
+		r.awaitLeader(time.Minute)
+		time.Sleep(time.Second)
+		if st := r.machines[other].agent().Status(); st.Cluster.Stale() || st.Group("g1").Service == api.ServiceServing {
+			r.fatal("%s shows: %s", other, summary(&st))
+		}
+		repair()
+		r.recover(2 * time.Minute)
 	})
 }

@@ -55,9 +55,13 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 	all.Store(len(busy) == 0)
 	var wg sync.WaitGroup
 	doubts := &bootDoubts{concerns: gs.Concerns, by: map[string]concern.Concern{}}
-	slow := time.AfterFunc(bootCheckShows, func() { doubts.addChecks(gs.View(), gs.Name(), h.Outside) })
+	slow := time.AfterFunc(bootCheckShows, func() {
+		for _, c := range checksAtBoot(gs.View(), gs.Name(), h.Outside) {
+			doubts.add(c)
+		}
+	})
 	defer slow.Stop()
-	hung := time.AfterFunc(bootCheckHangs, func() { doubts.addQuietly(problem.StandbyBoots.About(gs.Name()).On(gs.Name())) })
+	hung := time.AfterFunc(bootCheckHangs, func() { doubts.add(quiet(problem.StandbyBoots.About(gs.Name()).On(gs.Name()))) })
 	defer hung.Stop()
 	slots := make(chan struct{}, resources.MaxAtOnce)
 	for i := range h.Definition.ResourceGroups {
@@ -75,6 +79,19 @@ func (gs *Groups) StopEverything(ctx context.Context, h *Boot, busy []string) bo
 	}
 	wg.Wait()
 	return all.Load()
+}
+
+// ShowDelayedBoot tells the other nodes of a boot whose introduction still waits for a check that began before it. Call
+// it only from the loop goroutine.
+func (gs *Groups) ShowDelayedBoot(view *state.State, waited time.Duration) {
+	var list []concern.Concern
+	if waited >= bootCheckShows {
+		list = checksAtBoot(view, gs.Name(), nil)
+	}
+	if waited >= bootCheckHangs {
+		list = append(list, quiet(problem.StandbyBoots.About(gs.Name()).On(gs.Name())))
+	}
+	gs.Concerns.Raise(concern.BootSource, concern.Tidy(list))
 }
 
 // stopAtBoot does the work of StopEverything for one group.
@@ -104,20 +121,21 @@ type bootDoubts struct {
 	by       map[string]concern.Concern
 }
 
-// addChecks names all groups that the log still gives the node, because one slow check holds up the word on each.
-func (d *bootDoubts) addChecks(view *state.State, node string, outside []string) {
+// checksAtBoot names all groups that the log still gives the node, because one slow check holds up the word on each.
+func checksAtBoot(view *state.State, node string, outside []string) (list []concern.Concern) {
 	for _, group := range view.GroupNames() {
 		if view.Instance(group, node).Held && !slices.Contains(outside, group) {
-			d.addQuietly(problem.CheckedAtBoot.About(group).In(group).On(node))
+			list = append(list, quiet(problem.CheckedAtBoot.About(group).In(group).On(node)))
 		}
 	}
+	return list
 }
 
-// addQuietly writes no event, because a slow monitor is no reason to notify anybody.
-func (d *bootDoubts) addQuietly(why problem.Cause) {
+// quiet returns a concern that writes no event, because a slow monitor is no reason to notify anybody.
+func quiet(why problem.Cause) concern.Concern {
 	c := concern.Of(why)
 	c.Quiet = true
-	d.add(c)
+	return c
 }
 
 // add keeps a failure that is known already.
