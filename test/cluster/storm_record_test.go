@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"path"
 	"slices"
 	"time"
 
@@ -39,14 +38,6 @@ func (s *storm) glimpse() {
 	}
 }
 
-// recordIsWrongIn lists the lessons in which the record is known to call an outage online: after a holder has gone deaf or
-// lost its quorum, and after a restore from snapshots. These are faults of the product. Question 8 passes over them.
-var recordIsWrongIn = []string{
-	"fence:3:holder-deaf+220ms,leader-cut,repair",
-	"cloud:1799428565:holder-off+3.26s,holder-disk-swapped,third-off,holder-monitor-fails",
-	"fence:3131:standby-off,others-reverted-off",
-}
-
 // askRecord is question 8. It is asked when all members are back. Time that the record calls unknown is no mistake.
 func (s *storm) askRecord() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -70,8 +61,8 @@ func (s *storm) askRecord() {
 			if x.unsure || !(x.served && said == api.SpanOutage || !x.served && said == api.SpanOnline) {
 				agreed = x.at
 			} else if x.at.Sub(agreed) > x.late {
-				if slices.Contains(recordIsWrongIn, path.Base(s.t.Name())) {
-					break
+				for _, span := range line.Groups[g] {
+					s.ledger.say("the record: %.3f to %.3f %s %v %s", span.From.Sub(s.ledger.began).Seconds(), span.To.Sub(s.ledger.began).Seconds(), span.State, span.Nodes, span.Why)
 				}
 				s.find(falseRecord, g, "from %.1f s on, %s was served: %v, but the record says %s until %.1f s: %s", agreed.Sub(s.ledger.began).Seconds(), g, x.served,
 					said, spans[0].To.Sub(s.ledger.began).Seconds(), spans[0].Why)

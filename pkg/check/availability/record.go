@@ -66,8 +66,14 @@ type Fact struct {
 // A Point is the beginning of a fact.
 type Point struct {
 	At         Moment
-	Generation uint32 // the low bits of the group's
+	Generation uint32 // of the group; see Generation
 	Fact
+}
+
+// Generation shortens a group's generation to the low bits of its epoch and of its count. A forced configuration begins
+// a new epoch, which counts anew.
+func Generation(of uint64) uint32 {
+	return uint32(of>>40<<24 | of&(1<<24-1)) //nolint:gosec // only neighbours are compared
 }
 
 // point is a Point in 16 bytes.

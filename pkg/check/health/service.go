@@ -25,14 +25,17 @@ func worse(a, b api.Service) bool { return slices.Index(bestFirst, a) > slices.I
 // clients from it, and its parents serve.
 func Services(st *api.Status) map[string]Service {
 	out, parents, cutOff := make(map[string]Service, len(st.Groups)), map[string][]string{}, map[string]bool{}
+	unseenOn := map[string][]string{}
 	for i := range st.Concerns {
 		if p := &st.Concerns[i]; shutsOut(st, p) {
 			cutOff[p.Group] = true
+		} else if p.Code == problem.GroupUnseen.Code {
+			unseenOn[p.Group] = append(unseenOn[p.Group], p.Node)
 		}
 	}
 	for i := range st.Groups {
 		g := &st.Groups[i]
-		is := ownService(g)
+		is := ownService(g, unseenOn[g.Name])
 		switch {
 		case is.Down():
 		case cutOff[g.Name], Unreachable(st, g), g.Route != nil && g.Route.State == api.RouteFailed && !g.Suspended:
@@ -68,14 +71,14 @@ func Services(st *api.Status) map[string]Service {
 	return out
 }
 
-// ownService returns the service of a group's best instance.
-func ownService(g *api.Group) api.Service {
+// ownService returns the service of a group's best instance. The nodes in unseenOn cannot tell whether it runs there.
+func ownService(g *api.Group, unseenOn []string) api.Service {
 	best := api.ServiceStopped
 	for k := range g.Instances {
 		i, is := &g.Instances[k], api.ServiceStopped
 		switch {
 		case i.Observed == api.GroupOffline:
-		case i.State == api.Unknown, i.State == api.GroupUnmanaged, i.State == api.GroupOnline && g.Suspended:
+		case i.State == api.Unknown, i.State == api.GroupUnmanaged, i.State == api.GroupOnline && (g.Suspended || slices.Contains(unseenOn, i.Node)):
 			is = api.ServiceUnknown
 		case i.State == api.GroupOnline:
 			is = cmp.Or(i.Service, api.ServiceServing)

@@ -2,7 +2,6 @@ package record
 
 import (
 	"context"
-	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"path/filepath"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 

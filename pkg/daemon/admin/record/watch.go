@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"context"
-	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/evidence"
+	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
@@ -60,7 +60,7 @@ func (r *Recorder) look(ctx context.Context) {
 		return
 	}
 	age, trust := r.Wall().Sub(local.Contact), availability.Led
-	if led != nil && led.Ready() {
+	if led != nil && led.Ready() && r.Leader() != "" { // a term outlasts the silence of its majority
 		if trust = availability.Leading; age > r.StaleAfter() { // without a deadman it gets no grants
 			age = 0
 		}
@@ -155,8 +155,14 @@ func (r *Recorder) alone(groups map[string]status.Served, now availability.Momen
 				r.record.Set(group, p)
 			}
 		}
-		switch {
+		switch before, _ := r.record.At(group, p.At-1); {
 		case !ok, own && s.Here:
+		case s.Left && (before.State != api.SpanOutage || before.Trust != availability.Alone):
+			// The log may never tell of this stop, and then the gap would seem to have interrupted nothing.
+			stop := availability.Point{At: max(from, p.At+1), Fact: gap}
+			stop.State, stop.Trust = api.SpanOutage, availability.Alone
+			r.record.Set(group, stop)
+			r.record.Set(group, availability.Point{At: stop.At + 1, Fact: gap})
 		case p.Step != api.PhaseNoQuorum:
 			r.record.Set(group, availability.Point{At: max(from, p.At+1), Fact: gap})
 		case p.Trust == availability.Unseen && len(gap.Why) > len(p.Why): // more nodes are missed by now
@@ -219,7 +225,7 @@ func (r *Recorder) sample(view *state.State, groups map[string]status.Served, no
 		groups[group] = s
 		before, watched := w.groups[group]
 		last, _ := r.record.At(group, availability.Forever)
-		p := availability.Point{At: max(now, last.At), Generation: uint32(view.Group(group).Generation), Fact: s.Fact} //nolint:gosec // the low bits are enough
+		p := availability.Point{At: max(now, last.At), Generation: availability.Generation(view.Group(group).Generation), Fact: s.Fact}
 		if watched && before.Fact == s.Fact && last.Generation == p.Generation {
 			continue
 		}
@@ -233,7 +239,7 @@ func (r *Recorder) sample(view *state.State, groups map[string]status.Served, no
 		}
 		holder, _, _ := strings.Cut(before.Nodes, ",")
 		i, n := view.Instance(group, holder), view.Node(holder)
-		gone := n != nil && (!i.Held || uint32(i.Generation) != last.Generation) //nolint:gosec // likewise
+		gone := n != nil && (!i.Held || availability.Generation(i.Generation) != last.Generation)
 		died := gone && s.State != api.SpanOnline && w.living[holder] != 0 && (n.Incarnation != w.living[holder] || n.Dead != nil && n.Dead.Kind != state.ProofCleanStop)
 		if before.State == api.SpanOnline && (died || s.State == api.SpanSilent) {
 			r.fellSilent(group, holder, last, now)

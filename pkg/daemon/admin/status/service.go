@@ -26,6 +26,8 @@ type Served struct {
 	availability.Fact
 	// Here means that this node still runs the group, and knows of nothing that keeps clients from it.
 	Here bool
+	// Left means that this node has stopped the group without a leader, so that the log still has it online here.
+	Left bool
 }
 
 // Served returns what each group's own resources give its clients. The record adds what follows from its parents.
@@ -71,6 +73,12 @@ func served(view *state.State, st *api.Status, self string, now time.Time) map[s
 			if s.Why, s.Late = health.ShutOutBy(st, g); own.Is == api.ServiceStarting {
 				s.State, s.Step = availability.Starting, api.PhaseAnswer
 			}
+		}
+		if own == (health.Service{Is: api.ServiceUnknown}) && s.State == api.SpanOnline && !st.Cluster.Stale() {
+			s.State, s.Why = api.SpanUnknown, "its node could not tell whether it ran"
+		}
+		if i := g.On(self); i != nil && i.Was == api.GroupOnline && !def.Concurrent() {
+			s.Left = i.State == api.GroupReleasing || i.State == api.GroupOffline
 		}
 		s.Trust, s.Parents = availability.Led, strings.Join(parents[def.Name], ",")
 		s.Here = slices.Contains(g.OnlineOn(), self) && !own.Is.Down()
