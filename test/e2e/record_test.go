@@ -123,6 +123,24 @@ func (w *world) checkEnds(code int) {
 	})
 }
 
+// awaitClients waits until each client has had an answer to a question that it asked after a moment.
+func (w *world) awaitClients(after time.Time) {
+	w.t.Helper()
+	for group := range recordTiers {
+		w.await("the client of "+group+" is served", func() string {
+			text, err := os.ReadFile(w.SharedPath(group + ".log"))
+			check(w.t, err)
+			for line := range strings.Lines(string(text)) {
+				var seconds float64
+				if _, err := fmt.Sscan(line, &seconds); err == nil && strings.HasSuffix(line, " 1\n") && int64(seconds*1000) > after.UnixMilli() {
+					return ""
+				}
+			}
+			return "it has no such answer"
+		})
+	}
+}
+
 // An interruption is a time without service.
 type interruption struct{ from, to time.Time }
 
@@ -180,7 +198,7 @@ func TestRecordAgreesWithAClient(t *testing.T) {
 		began := time.Now()
 		fault.do(w, holder, slices.DeleteFunc(slices.Clone(w.nodes), func(n string) bool { return n == holder }))
 		w.checkEnds(0)
-		time.Sleep(2 * time.Second) // for the client's last questions
+		w.awaitClients(time.Now().Add(2 * time.Second)) // by then, each earlier question has its answer or has timed out
 		var line api.Timeline
 		check(t, json.Unmarshal([]byte(w.clmgr(w.nodes[round%len(w.nodes)], "-o", "json", "query", "timeline")), &line))
 		for _, group := range []string{"db", "web"} {
