@@ -23,6 +23,7 @@ func (s *storm) glimpse() {
 	first := s.server(s.setup.groups()[0])
 	unsure := slices.ContainsFunc(s.names, func(n string) bool { return s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) > 0 })
 	unsure = unsure || s.facts.has("", gatewaySilent) && (s.facts.anywhere(cutOff) || !slices.ContainsFunc(s.names, s.decides))
+	unsure = unsure || s.facts.has("", routeWasStolen) && s.facts.has("", apiAway) // see route-changed-unseen
 	for _, n := range s.names {
 		unsure = s.neverAnswered(n) && len(s.ledger.holding(n)) > 0 || unsure
 	}

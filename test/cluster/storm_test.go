@@ -25,6 +25,9 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"disk:1799510982:holder-stop-fails+6.94s,holder-paused,holder-mute+6.96s,repair,standby-off",
+	"disk:878:holder-cut,repository-reverted",
+	"fence:1799510697:holder-flaps,repair,holder-monitor-fails,holder-disk-hangs,application-crashes",
 	"disk:390:holder-hangs,standby-disk-hangs",
 	"disk:917:holder-cut-standby-boots,holder-off",
 	"fence:3:holder-deaf+220ms,leader-cut,repair",

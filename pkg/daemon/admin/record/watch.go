@@ -218,9 +218,9 @@ func (r *Recorder) followNodes(view *state.State, local *status.Local, now avail
 func (r *Recorder) sample(view *state.State, groups map[string]status.Served, now availability.Moment) {
 	w := &r.watch
 	for group, s := range groups {
-		unseen := w.forsaken != 0 && s.State == api.SpanOnline
+		unseen := w.forsaken != 0 && s.State == api.SpanOnline && s.Nodes == r.Name()
 		if s.Trust = w.trust; unseen {
-			s.State, s.Why = api.SpanUnknown, "no other node ran, and the gateway or probe target did not answer"
+			s.State, s.Trust, s.Why = api.SpanUnknown, availability.Witnessed, "neither another node nor the gateway or probe target answered "+r.Name()
 		}
 		groups[group] = s
 		before, watched := w.groups[group]
@@ -298,10 +298,13 @@ func (r *Recorder) fellSilent(group, node string, online availability.Point, now
 		r.record.Set(group, before)
 		return
 	}
-	noticed, elected, heard := now, now, w.resumed
+	noticed, elected, heard, watched := now, now, w.resumed, now
 	r.Detector(func(d *detector.Detector) {
 		if silent, ok := d.Silent(node, r.Now()); ok {
 			heard = now.Add(-silent)
+		}
+		if d.Leading() {
+			watched = now.Add(-d.WithoutRequest(node, r.Now()))
 		}
 	})
 	if w.leaderLost != 0 && now.Sub(w.leaderFound) < limit+slack && w.leaderFound >= heard {
@@ -313,6 +316,10 @@ func (r *Recorder) fellSilent(group, node string, online availability.Point, now
 	}
 	if heard = max(heard, earliest, online.At+1); heard.Sub(w.resumed) < slack && online.At <= w.resumed { // the log was not up to date yet
 		heard = w.resumed
+	}
+	if watched = max(watched, online.At+1); heard.Sub(watched) > 2*slack { // its machine answered, so the leader has waited
+		r.record.Set(group, availability.Point{At: watched, Generation: online.Generation,
+			State: api.SpanUnknown, Trust: w.trust, Nodes: node, Why: "the daemon of " + node + " did not watch it"})
 	}
 	p := availability.Point{At: heard, Generation: online.Generation, Fact: status.Silence(node)}
 	for _, next := range []struct {

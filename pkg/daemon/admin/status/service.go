@@ -68,7 +68,7 @@ func served(view *state.State, st *api.Status, self string, now time.Time) map[s
 			}
 		}
 		own := services[def.Name]
-		if own.Parent == "" && own.Is.Down() && (s.State == api.SpanOnline || s.State == api.SpanUnknown) {
+		if own.Parent == "" && own.Is.Down() && (s.State == api.SpanOnline || s.State == api.SpanUnknown && s.Step != api.PhaseFailed) {
 			s.State, s.Step = api.SpanOutage, api.PhaseFailed
 			if s.Why, s.Late = health.ShutOutBy(st, g); own.Is == api.ServiceStarting {
 				s.State, s.Step = availability.Starting, api.PhaseAnswer

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/detector"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/network/prober"
@@ -84,10 +85,17 @@ func (ni *NICs) Unanswered() (networks []string) {
 	return networks
 }
 
-// Forsaken returns when a target last answered, if no other node runs and the targets of all networks have fallen silent.
-// Then nobody can tell whether clients reach this node. Otherwise it returns 0.
+// Forsaken returns when a target last answered, if no network brings a sign of another node, and the targets of all
+// networks have fallen silent. Then nobody can tell whether clients reach this node. Otherwise it returns 0.
 func (ni *NICs) Forsaken(view *state.State) (since lease.Instant) {
-	if othersLive(view, ni.Name()) {
+	hears := false
+	ni.Detector(func(d *detector.Detector) {
+		for name := range view.Nodes {
+			silent, ok := d.Silent(name, ni.Now())
+			hears = hears || name != ni.Name() && ok && silent < ni.Params().Silence
+		}
+	})
+	if hears && othersLive(view, ni.Name()) {
 		return 0
 	}
 	p := &ni.probes
