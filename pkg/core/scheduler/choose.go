@@ -18,7 +18,8 @@ type choice struct {
 	node    int
 	why     string
 	members []int
-	dynamic bool // by dynamic node priority
+	dynamic bool      // by dynamic node priority
+	yield   []yielder // must leave the node for lack of room
 }
 
 // purpose returns the intent and policy with which a free unit is placed.
@@ -123,6 +124,16 @@ func (in *intent) wasDynamic() bool {
 
 // choose finds one node for all the members. leaving is a node that they must not use, or -1.
 func (m *model) choose(members []int, in intent, leaving int) choice {
+	c := m.chooseWithRoom(members, in, leaving)
+	if c.node < 0 && in.displace && !in.calm && !in.optional && !in.healthy {
+		if crowded := m.crowdIn(members, func() choice { return m.chooseWithRoom(members, in, leaving) }); crowded.node >= 0 {
+			return crowded
+		}
+	}
+	return c
+}
+
+func (m *model) chooseWithRoom(members []int, in intent, leaving int) choice {
 	s := situation{leaving: leaving, displace: in.displace, retry: in.retry, among: in.among, clean: in.clean, healthy: in.calm || in.optional || in.healthy}.betterThan(in.than)
 	for _, tolerates := range m.checks.levels(members, in.lead.list) {
 		if s.picky && tolerates >= s.tolerates {

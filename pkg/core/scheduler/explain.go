@@ -145,7 +145,7 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		return v
 	}
 	members := []int{g.index}
-	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true})
+	o, of, crowds := m.obstacleOrCrowded(members, k, situation{leaving: -1, displace: true})
 	if o.bar == barNone && m.marked(members, k, true) == marked {
 		o, of = obstacle{bar: barMarked}, g
 	}
@@ -172,6 +172,8 @@ func (m *model) verdict(g *group, r int) NodeVerdict {
 		v.Reason = "only if an operator moves it there, because its failover policy is BO"
 	case bySite.bar == barSite:
 		v.Reason = bySite.other
+	case crowds:
+		v.Reason = "only if no other node has room, because it would displace groups of a lower priority there"
 	case m.displacedTier(members, k) >= 0:
 		v.Reason = "it would displace a group of a lower tier there"
 	case m.marked(members, k, true) != unmarked:

@@ -169,7 +169,6 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 	if o, g := copyObstacle(m, first, k); o.bar != barNone && !contains(first.st.Tried, n.name) { // a failed start says more
 		return o, g
 	}
-	weight := 0
 	for _, i := range members {
 		g := &m.groups[i]
 		for _, net := range g.nets {
@@ -183,17 +182,11 @@ func (m *model) obstacle(members []int, k int, s situation) (obstacle, *group) {
 		if o := diskObstacle(m, g, k); o.bar != barNone {
 			return o, g
 		}
-		weight += g.def.Weight
 		if by := m.excludedBy(g, n, s.displace); by >= 0 {
 			return obstacle{bar: barExclusion, other: m.groups[by].def.Name}, g
 		}
-		for _, mb := range g.member { // displaced groups make room
-			if o := n.inSet[mb.set]; o >= 0 && o != i && m.plannedOn(&m.groups[o], k) {
-				weight -= m.groups[o].def.Weight
-			}
-		}
 	}
-	if n.def.Capacity > 0 && weight > 0 && n.load+weight > n.def.Capacity {
+	if m.overload(members, k) > 0 {
 		return obstacle{bar: barCapacity}, first
 	}
 	if s.startup && first.def.Startup == cluster.OnlineUsingDistribution && n.spread > 0 {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler/replicas"
@@ -198,7 +199,7 @@ func (m *model) placeFree(wanted []int) []int {
 	if wait := m.checks.awaited(wanted, in, c.node); wait != "" {
 		for _, i := range wanted {
 			m.groups[i].awaits, m.groups[i].wait = true, wait
-			if _, soon := m.checks.coming(wanted, c.node); soon && m.displacedTier(wanted, c.node) < 0 {
+			if _, soon := m.checks.coming(wanted, c.node); soon && m.displacedTier(wanted, c.node) < 0 && c.yield == nil {
 				m.reserve(&m.groups[i], c.node)
 			}
 		}
@@ -207,16 +208,23 @@ func (m *model) placeFree(wanted []int) []int {
 	if m.waitsToDisplace(wanted, c) {
 		return nil
 	}
+	// If one member of a set started in the room that is free, the others would only follow it, and displace nobody.
+	crowded := slices.ContainsFunc(c.yield, func(y yielder) bool { return m.groups[y.group].holder == c.node })
 	for _, i := range wanted {
-		m.settle(&m.groups[i], c.node, c.why)
-		m.groups[i].dynamic = c.dynamic
+		if g := &m.groups[i]; crowded {
+			m.reserve(g, c.node)
+			g.awaits, g.wait = true, "it starts on "+m.nodes[c.node].name+" when groups of a lower priority have made room"
+		} else {
+			m.settle(g, c.node, c.why)
+			g.dynamic = c.dynamic
+		}
 	}
 	return m.displace(c)
 }
 
 // waitsToDisplace postpones a placement that would stop a running group while the members cannot start yet.
 func (m *model) waitsToDisplace(wanted []int, c choice) bool {
-	runs := false
+	runs := c.yield != nil
 	for _, i := range c.members {
 		for _, mb := range m.groups[i].member {
 			if o := m.nodes[c.node].inSet[mb.set]; o >= 0 && o != i && m.groups[o].status != free {
@@ -320,9 +328,13 @@ func (m *model) occupy() {
 	}
 }
 
-// displace evicts the groups of lower tiers from the chosen node, and returns their units.
+// displace evicts the groups of lower tiers or priorities from the chosen node, and returns their units.
 func (m *model) displace(c choice) []int {
 	var units []int
+	for _, y := range c.yield {
+		m.evict(&m.groups[y.group], c.node, m.groups[c.members[0]].def.Name+" has the higher priority, and needs its room on ")
+		units = append(units, m.groups[y.group].unit)
+	}
 	for _, i := range c.members {
 		g := &m.groups[i]
 		for _, mb := range g.member {
@@ -331,7 +343,7 @@ func (m *model) displace(c choice) []int {
 				if o == i || m.rankIn(low, mb.set) >= mb.tier || !m.plannedOn(low, c.node) {
 					continue
 				}
-				m.evict(low, c.node, g)
+				m.evict(low, c.node, g.def.Name+" has the higher tier in their different-nodes set, and needs ")
 				units = append(units, low.unit)
 			}
 			m.nodes[c.node].inSet[mb.set] = i
@@ -344,8 +356,8 @@ func (m *model) plannedOn(g *group, k int) bool {
 	return g.target == k || g.target < 0 && g.holder == k && (g.status == online || g.status == acquiring) && g.leave.cause == ""
 }
 
-// evict takes a group off a node to make room for another.
-func (m *model) evict(low *group, k int, high *group) {
+// evict takes a group off a node to make room for another. The node's name completes why.
+func (m *model) evict(low *group, k int, why string) {
 	for _, i := range m.units[low.unit].groups {
 		o := &m.groups[i]
 		if !m.plannedOn(o, k) {
@@ -354,8 +366,7 @@ func (m *model) evict(low *group, k int, high *group) {
 		m.unreserve(o, k)
 		o.target = -1
 		if o.holder == k {
-			o.leave = leaving{cause: state.CauseDisplaced, to: -1, dueTo: state.DueToFallover,
-				why: high.def.Name + " has the higher tier in their different-nodes set, and needs " + m.nodes[k].name}
+			o.leave = leaving{cause: state.CauseDisplaced, to: -1, dueTo: state.DueToFallover, why: why + m.nodes[k].name}
 		}
 	}
 }

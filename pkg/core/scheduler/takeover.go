@@ -191,7 +191,7 @@ func (f *gapFinder) waits(m *model, g *group, crashed []*state.Node) Gap {
 // obstacle says why a node would not take the group. barTried stands for a node that is unfit.
 func (f *gapFinder) obstacle(m *model, g *group, k int) (obstacle, string) {
 	n, members := &m.nodes[k], []int{g.index}
-	o, of := m.obstacle(members, k, situation{leaving: -1, displace: true, unasked: true})
+	o, of, _ := m.obstacleOrCrowded(members, k, situation{leaving: -1, displace: true, unasked: true})
 	if why := f.unfit.doomed(g, n.name); why != "" && o.bar == barTried {
 		if f.unfit(g.def.Name, n.name) == "" {
 			return obstacle{bar: barMarked}, why
