@@ -9,6 +9,11 @@ type AuditRecord struct {
 	User string    `json:"user"` // with "via NODE" if another node forwarded the call
 	UID  int       `json:"uid"`
 	Role Role      `json:"role"`
+	// Person is who had logged in and then become User, as with sudo.
+	Person string `json:"person,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	Ticket string `json:"ticket,omitempty"` // the id of clmgr -T
+	Order  uint64 `json:"order,omitempty"`  // the order for later that has made the call
 	// Certificate is the subject of a network client's certificate, and From its address.
 	Certificate string `json:"certificate,omitempty"`
 	From        string `json:"from,omitempty"`
@@ -21,6 +26,11 @@ type AuditRecord struct {
 	// LeftOut is how many refused calls of the same caller this record stands for, because they have no records of
 	// their own.
 	LeftOut int `json:"left_out,omitempty"`
+}
+
+// Signature says who has made the call, and why.
+func (r *AuditRecord) Signature() string {
+	return Caller{User: r.User, Person: r.Person, Purpose: Purpose{r.Reason, r.Ticket}, Order: r.Order}.Signature()
 }
 
 // An AuditList is the newest records of all nodes, oldest first.

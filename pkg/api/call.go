@@ -31,6 +31,8 @@ type Call struct {
 	// Heavy calls decode a definition or ask all nodes. Except for administrators, only a few may run at once
 	// (CodeBusy).
 	Heavy bool
+	// ForGroups calls are also open to an operator of some groups.
+	ForGroups bool
 	// Confirmable reads may be asked with confirmed=yes.
 	Confirmable bool
 

@@ -73,10 +73,11 @@ var (
 
 // Commands, and membership of the cluster.
 var (
-	CallRequest = declare[Request, Reply](Call{Method: http.MethodPost, Path: PathRequests, Role: RoleOperate, MaxBody: MaxBody, Audited: true,
+	CallRequest = declare[Request, Reply](Call{Method: http.MethodPost, Path: PathRequests, Role: RoleOperate, ForGroups: true, MaxBody: MaxBody, Audited: true,
 		Summary: "Run an operator's command",
-		Notes:   "The daemon answers when the command is committed and applied on this node. To see its effect, watch the status."})
-	CallPreview = declare[PreviewRequest, Preview](Call{Method: http.MethodPost, Path: PathPreview, Heavy: true, Role: RoleOperate, MaxBody: MaxBody,
+		Notes: "The daemon answers when the command is committed and applied on this node. To see its effect, watch the status. " +
+			"Like every call that is audited, it takes the headers " + ReasonHeader + " and " + TicketHeader + "."})
+	CallPreview = declare[PreviewRequest, Preview](Call{Method: http.MethodPost, Path: PathPreview, Heavy: true, Role: RoleOperate, ForGroups: true, MaxBody: MaxBody,
 		Summary: "What an operator's command would do now, without doing it",
 		Notes:   "The planner's own answer, from the newest state of the cluster. Without a leader there is none."})
 	CallFormatMirror = declare[FormatMirror, MirrorFormatting](Call{Method: http.MethodPost, Path: PathFormatMirror, Role: RoleAdmin, MaxBody: MaxBody,

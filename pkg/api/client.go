@@ -23,6 +23,8 @@ type NewClient struct {
 	CSR  []byte  `json:"csr"`                   // DER; only its key is used. The private key stays with the caller
 	// URL is where browsers reach a client with the role console: https://host[:port].
 	URL string `json:"url,omitempty"`
+	// Groups limits the role operate to these resource groups.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // ClientAccess holds everything a client needs besides its key. None of it is secret.
@@ -79,6 +81,8 @@ type Client struct {
 	URL string `json:"url,omitempty"`
 	// Login is set for a login at a console: "link" until its link is used, then "used".
 	Login string `json:"login,omitempty"`
+	// Groups are the only resource groups that it may operate. It is empty without such a limit.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // A ClientList holds all clients, sorted by name.

@@ -11,7 +11,6 @@
 package api
 
 import (
-	"cmp"
 	"time"
 )
 
@@ -125,36 +124,4 @@ func rank(r Role) int {
 		return 3
 	}
 	return 0
-}
-
-// A Caller is who asks, as the server found out from the connection; nothing in it is taken from the caller's own
-// words.
-type Caller struct {
-	User string `json:"user"` // the name, or the numeric id if it has none; client:NAME for a client with a certificate
-	UID  int    `json:"uid"`  // -1 where there is none
-	Role Role   `json:"role"`
-	// Command says that the caller may run commands of its choice on the nodes, where the definition allows any
-	// (FREE_COMMANDS). No role includes it.
-	Command bool `json:"command,omitempty"`
-	// Certificate is the subject of the client's certificate, and From its address; empty for a caller on this node.
-	Certificate string `json:"certificate,omitempty"`
-	From        string `json:"from,omitempty"`
-	// Node is the member that passed the command on; empty for a command given on this node. A backend never forwards a
-	// command that already came from a member.
-	Node string `json:"node,omitempty"`
-}
-
-// Remote reports whether the caller is on no node: what is about one node's own machine is not for it.
-func (c Caller) Remote() bool { return c.Certificate != "" }
-
-// Same reports whether two callers are one: what one has begun is the other's.
-func (c Caller) Same(o Caller) bool { return c.UID == o.UID && (c.UID >= 0 || c.User == o.User) }
-
-// String is the caller as the audit line shows it.
-func (c Caller) String() string {
-	s := cmp.Or(c.User, "unknown")
-	if c.Node != "" {
-		s += " via " + c.Node
-	}
-	return s
 }

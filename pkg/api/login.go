@@ -35,11 +35,13 @@ type NewLogin struct {
 	Role   Role    `json:"role"`
 	TTL    float64 `json:"ttl_seconds,omitempty"` // 0: DefaultLoginTTL
 	Digest string  `json:"digest"`                // SHA-256 of the link's secret, in lower-case hexadecimal
+	// Groups limits the role operate to these resource groups.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // Record names the person and the role.
 func (n *NewLogin) Record() string {
-	return fmt.Sprintf("add login %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20))
+	return fmt.Sprintf("add login %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20)) + recordGroups(n.Groups)
 }
 
 // Check rejects an incomplete login.
@@ -52,7 +54,7 @@ func (n *NewLogin) Check() error {
 	case !(n.TTL >= 0 && n.TTL <= MaxLoginTTL.Seconds()): // also rejects NaN
 		return Errorf(CodeInvalid, "TTL: a login is valid for at most %d days", int(MaxLoginTTL.Hours()/24))
 	}
-	return nil
+	return checkGroups(n.Role, n.Groups)
 }
 
 // A LoginLink is the result of clmgr add login. The link is a secret until it is used.

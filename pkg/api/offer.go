@@ -43,4 +43,6 @@ type Standstill struct {
 	Lost []string `json:"lost,omitempty"`
 	// Refused says why this node would not go on without the voters that it does not hear.
 	Refused string `json:"refused,omitempty"`
+	// Lacks lists the addresses that the definition gives this node, if its machine has none of them.
+	Lacks []string `json:"lacks,omitempty"`
 }

@@ -5,23 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A question may have methods, which the server calls after checking the ID and before passing it to the backend. Check
 // rejects requests that no cluster could carry out. Permitted rejects callers whose role suffices for the call but not
 // for this question. Record describes the request for the audit log, without secrets.
-
-// Need refuses a caller whose role does not include the needed one.
-func (c Caller) Need(need Role) error {
-	if c.Role.Allows(need) {
-		return nil
-	}
-	has := "has no role on this node"
-	if c.Role != RoleNone {
-		has = fmt.Sprintf("only has the role %q", c.Role)
-	}
-	return Errorf(CodeForbidden, "%s %s; this needs the role %q (root has %q)", c, has, need, RoleAdmin)
-}
 
 // GoodID reports whether the text can be the id of a write: 16 to 64 letters, digits or '-'.
 func GoodID(id string) bool {
@@ -141,7 +130,7 @@ func (t *NewToken) Check() error {
 
 // Record names the client and its role.
 func (n *NewClient) Record() string {
-	return fmt.Sprintf("add client %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20))
+	return fmt.Sprintf("add client %s role=%s", bounded(n.Name, 64), bounded(string(n.Role), 20)) + recordGroups(n.Groups)
 }
 
 // Check rejects an incomplete client request.
@@ -158,7 +147,7 @@ func (n *NewClient) Check() error {
 	case !(n.TTL >= 0 && n.TTL <= MaxClientTTL.Seconds()): // also rejects NaN
 		return Errorf(CodeInvalid, "TTL: a client's certificate is valid for at most %d days", int(MaxClientTTL.Hours()/24))
 	}
-	return nil
+	return checkGroups(n.Role, n.Groups)
 }
 
 // Record names the node.
@@ -195,9 +184,6 @@ func (a *Admit) Check() error {
 	return nil
 }
 
-// Permitted refuses a caller whose role does not include what the operation needs.
-func (r *Request) Permitted(who Caller) error { return who.Need(r.Op.Role()) }
-
 // Check rejects a request that no cluster could carry out, before it costs a log entry.
 func (r *Request) Check() error {
 	need := func(ok bool, what string) error {
@@ -205,6 +191,9 @@ func (r *Request) Check() error {
 			return nil
 		}
 		return Errorf(CodeMissing, "%s needs %s", r.Op, what)
+	}
+	if err := r.checkTimes(); err != nil {
+		return err
 	}
 	switch r.Op {
 	case OpStart:
@@ -225,6 +214,8 @@ func (r *Request) Check() error {
 		return need(len(r.Groups) == 1 && r.Node != "", "one group and a node")
 	case OpReplace, OpRotateCerts, OpRotateGossip, OpRotateCA: // without a name: the next one, or all
 		return nil
+	case OpCancelOrder:
+		return need(r.Order != 0, "the number of an order")
 	case OpDeleteClient:
 		return need(len(r.Clients) > 0, "a client")
 	case OpReleaseLock:
@@ -294,6 +285,15 @@ func (r *Request) Record() string {
 	}
 	if r.Manage != "" {
 		s += " manage=" + bounded(r.Manage, 20)
+	}
+	if r.Order != 0 {
+		s += fmt.Sprint(" ", r.Order)
+	}
+	if !r.At.IsZero() {
+		s += " at " + r.At.UTC().Format(time.RFC3339)
+	}
+	if !r.Until.IsZero() {
+		s += " until " + r.Until.UTC().Format(time.RFC3339)
 	}
 	if r.Force {
 		s += " force"

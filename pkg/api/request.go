@@ -45,6 +45,8 @@ const (
 	OpDiscardCopy Op = "discard-copy"      // lets the kept copy on Node of the group in Groups be overwritten
 
 	OpConfirmData Op = "confirm-new-data" // lets the group in Groups start on the file systems and volume groups that Node has
+
+	OpCancelOrder Op = "cancel-order" // removes Order before it begins
 )
 
 // Role returns the role that the operation needs.
@@ -55,7 +57,7 @@ func (o Op) Role() Role {
 		return RoleAdmin
 	case OpStart, OpStop, OpOnline, OpOffline, OpMove, OpUnsetPriority, OpClear, OpRestart, OpSuspend, OpResume,
 		OpUnmanage, OpManage, OpReleaseLock, OpTestMethod, OpTriggerEvent, OpStartBackup, OpStopBackup, OpStopUpdate,
-		OpStartMigration, OpStopMigration, OpStartTurn, OpStopTurn:
+		OpStartMigration, OpStopMigration, OpStartTurn, OpStopTurn, OpCancelOrder:
 		return RoleOperate
 	}
 	return RoleNone
@@ -117,6 +119,12 @@ type Request struct {
 	Site string `json:"site,omitempty"`
 	// Turn is for OpStartTurn and OpStopTurn.
 	Turn TurnClaim `json:"turn,omitzero"`
+	// At makes the request an order for later. It must be acceptable now, and again then. It is for OpMove, OpRestart,
+	// OpUpdate, OpOnline, OpOffline, OpStart and OpStop.
+	At time.Time `json:"at,omitzero"`
+	// Until is for OpSuspend, OpUnmanage, OpOffline and OpStop. The cluster warns if the effect lasts longer.
+	Until time.Time `json:"until,omitzero"`
+	Order uint64    `json:"order,omitempty"` // with OpCancelOrder
 }
 
 // A Reply means that a command was committed and applied, or has the reason why it was refused.
@@ -140,6 +148,8 @@ type Reply struct {
 	DefinitionVersion uint64 `json:"definition_version,omitempty"`
 	// Run is the run that was started, after OpStartBackup, OpUpdate and OpStartUpdate.
 	Run string `json:"run,omitempty"`
+	// Order is the number of the order that a request with At has become.
+	Order uint64 `json:"order,omitempty"`
 }
 
 // A Wait is one condition: the group in the state on the node, or, with no group, the node in the state.

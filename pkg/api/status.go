@@ -104,6 +104,10 @@ type Status struct {
 	Sites []Site `json:"sites,omitempty"`
 	// Offers has the advised commands that would be refused now, or would interrupt a group. Problems follows them.
 	Offers []Offer `json:"offers,omitempty"`
+	// Works says who works on which groups and nodes, the newest first.
+	Works []Work `json:"works,omitempty"`
+	// Orders wait for their time, the next one first.
+	Orders []Order `json:"orders,omitempty"`
 }
 
 // Node returns the named node, or nil if there is none.
@@ -437,6 +441,8 @@ type Group struct {
 	Route *Route `json:"route,omitempty"`
 	// ProbePort answers a load balancer where the group is online.
 	ProbePort int `json:"probe_port,omitempty"`
+	// Description is that of its definition.
+	Description string `json:"description,omitempty"`
 }
 
 // A Route says whether the platform has confirmed that a group's addresses lead to the node where it is online.
@@ -682,4 +688,6 @@ type Health struct {
 	Problems []string `json:"problems,omitempty"`
 	// Role is the caller's role.
 	Role Role `json:"role,omitempty"`
+	// Groups are the only resource groups that the caller may operate. It is empty without such a limit.
+	Groups []string `json:"groups,omitempty"`
 }

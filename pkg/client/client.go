@@ -18,6 +18,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"runtime"
 	"strings"
@@ -37,7 +38,8 @@ type Client struct {
 	http      *http.Client
 	silence   time.Duration
 	confirmed bool
-	access    *Access // set over the network if no nodes were chosen, so any may be asked
+	signature map[string]string // headers
+	access    *Access           // set over the network if no nodes were chosen, so any may be asked
 }
 
 // Socket returns the path of the daemon's socket: $HOLDFAST_SOCKET, or the default.
@@ -80,6 +82,14 @@ func dialing(socket string, dial func(context.Context) (net.Conn, error)) *Clien
 func (c *Client) Confirmed() *Client {
 	d := *c
 	d.confirmed = true
+	return &d
+}
+
+// For returns a client whose changes have a purpose. person is who has become root with sudo, or empty. It shares the
+// connections of c.
+func (c *Client) For(why api.Purpose, person string) *Client {
+	d := *c
+	d.signature = map[string]string{api.ReasonHeader: why.Reason, api.TicketHeader: why.Ticket, api.PersonHeader: person}
 	return &d
 }
 
@@ -242,6 +252,16 @@ func (c *Client) Compare(ctx context.Context, q api.DifferencesQuery) (api.Diffe
 // Accept accepts differences of a group.
 func (c *Client) Accept(ctx context.Context, a api.Acceptance) (api.Accepted, error) {
 	return invoke(ctx, c, api.CallAccept, a)
+}
+
+// Reload makes running applications read their configuration again.
+func (c *Client) Reload(ctx context.Context, r api.Reload) (api.Reloaded, error) {
+	return invoke(ctx, c, api.CallReload, r)
+}
+
+// SyncNode gives a node the files that its groups use, or says what that would do.
+func (c *Client) SyncNode(ctx context.Context, q api.NodeSync) (api.NodeSynced, error) {
+	return invoke(ctx, c, api.CallSyncNode, q)
 }
 
 // FormatMirror prepares both disks of a mirrored disk, or says what that would do.
@@ -535,6 +555,11 @@ func roundTrip[T any](ctx context.Context, c *Client, method, path string, body 
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, rd)
 	if err != nil {
 		return zero, fmt.Errorf("make the request: %w", err)
+	}
+	for name, text := range c.signature {
+		if text != "" && method != http.MethodGet {
+			req.Header.Set(name, url.QueryEscape(text))
+		}
 	}
 	res, err := c.http.Do(req)
 	if err != nil {

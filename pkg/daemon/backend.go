@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/locks"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/operate"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/record"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/reload"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/evidence"
@@ -58,7 +59,9 @@ func (a *Agent) Answers() []api.Answer {
 		}),
 		api.CallHealth.By(func(_ context.Context, who api.Caller, _ api.Nothing) (api.Health, error) {
 			h := a.Health()
-			h.Role = who.Role
+			if h.Role, h.Groups = who.Role, who.Groups; who.Limited() {
+				h.Role = api.RoleOperate
+			}
 			return h, nil
 		}),
 		api.CallState.Of(func(context.Context, api.Nothing) (api.State, error) { return a.encodedState() }),
@@ -79,10 +82,12 @@ func (a *Agent) Answers() []api.Answer {
 		api.CallVerify.By(by(a, func(m *member) *inspect.Inspection { return m.inspection }, (*inspect.Inspection).Verify)),
 
 		api.CallRequest.By(by(a, func(m *member) *member { return m }, (*member).request)),
+		api.CallReload.By(by(a, func(m *member) *reload.Reloads { return m.reloads }, (*reload.Reloads).Do)),
 		api.CallPreview.By(by(a, operations, (*operate.Operations).Preview)),
 		api.CallFormatMirror.By(by(a, func(m *member) *mirrors.Mirrors { return m.mirrors }, (*mirrors.Mirrors).Format)),
 		api.CallRemote.By(by(a, remote, (*cspoc.Operations).Begin)),
 		api.CallRemoteState.By(by(a, remote, (*cspoc.Operations).Follow)),
+		api.CallSyncNode.By(by(a, remote, (*cspoc.Operations).SyncNode)),
 		api.CallLogs.Of(a.collectLogs),
 		api.CallCreateCluster.By(a.CreateCluster),
 		api.CallLeave.By(func(ctx context.Context, who api.Caller, _ api.Nothing) (api.Reply, error) { return a.Leave(ctx, who) }),

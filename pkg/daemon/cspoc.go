@@ -15,7 +15,8 @@ func (m *member) openCSPOC() {
 	needs := cspoc.Needs{Life: m.opt.instance, Audit: m.a.auditLog, Record: cspoc.Recorder(m.Member, filepath.Join(node.LogDir, "log", "cspoc.log")),
 		Own:          append([]string{node.StateDir, node.RunDir, node.LogDir, m.a.IdentityDir(), filepath.Dir(config.NodeFile)}, node.Programs...),
 		Backups:      filepath.Join(node.StateDir, "filebackup"),
-		VolumeGroups: m.opt.Executors[executor.KindVolumeGroup], Drill: &m.drill, Worker: m.worker, Groups: &m.groups, Known: m.evidence.Known}
+		VolumeGroups: m.opt.Executors[executor.KindVolumeGroup], Drill: &m.drill, Worker: m.worker, Groups: &m.groups, Known: m.evidence.Known,
+		Lacks: m.evidence.Lacks, Uses: m.evidence.Uses}
 	if m.opt.Runner != nil {
 		needs.Run = m.opt.Runner.Run
 		o := account.Options{Run: m.opt.Runner.Run, System: account.Linux, ExpiryDir: filepath.Join(node.StateDir, "expiry")}

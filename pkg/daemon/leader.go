@@ -64,6 +64,7 @@ func (m *member) leadPass(led *leadership, view *state.State, now lease.Instant)
 		m.fencing.CheckDevices(led.fencing, view, now)
 		m.fencing.PowerOn(led.fencing, view, now)
 		m.fencing.AskForConfirmation(led.fencing, view, now)
+		m.orders.Pass(led.Term, view, now)
 		m.keys.Lead(led.Term, led.volume, view, now)
 	}
 	m.decisions.Pass(led.decisions, view, now, func(s leader.Shot) { m.fencing.Fence(led.fencing, view, s, now) })

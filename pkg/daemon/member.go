@@ -17,7 +17,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/locks"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/operate"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/orders"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/record"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/reload"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/status"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/testtool"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
@@ -128,8 +130,10 @@ type member struct {
 	// Parts that serve users.
 	front       *apiserver.Server
 	operations  *operate.Operations
+	orders      *orders.Orders
 	definitions *define.Definitions
 	cspoc       *cspoc.Operations
+	reloads     *reload.Reloads
 	inspection  *inspect.Inspection
 	shown       *status.Board
 	recorder    *record.Recorder
@@ -228,6 +232,7 @@ func (m *member) openParts(again bool) (err error) {
 	m.openLocks()
 	m.openDefinitions()
 	m.openCSPOC()
+	m.reloads = reload.New(m.Member, &m.groups, m.opt.Runner)
 	m.openInspection()
 	m.openRecorder()
 	m.openMigrations()
@@ -338,6 +343,7 @@ func (m *member) start(ctx context.Context) {
 		m.Go(func(context.Context) { snapshotChanges(ctx, m) })
 	}
 	m.Go(m.inspection.KeepVerifying)
+	m.Go(m.inspection.ShareAudit)
 	m.Go(m.recorder.Run)
 	m.Go(m.prober.Keep)
 	m.Go(func(ctx context.Context) { quality.WatchPaths(ctx, m.Member, m.prober, m.opt.Node.Port) })

@@ -1,10 +1,14 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/operate"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/orders"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // openOperations wires up package operate.
@@ -13,10 +17,29 @@ func (m *member) openOperations() {
 	requests[api.OpFormat], requests[api.OpReplace] = m.volume.Format, m.volume.Replace
 	requests[api.OpTriggerEvent] = m.scripts.Trigger
 	requests[api.OpStartMigration], requests[api.OpStopMigration] = m.migrations.Begin, m.migrations.End
-	m.operations = operate.New(m.Member, operate.Needs{Board: m.shown, Guard: m.features, Fit: fit{m},
+	m.orders = orders.New(m.Member, orders.Needs{Gate: gate{m}, Audit: m.auditOrder,
+		RightsOf: func(ctx context.Context, user string) api.Caller { return m.a.accounts.Access().Of(ctx, user) }})
+	requests[api.OpCancelOrder] = m.orders.Cancel
+	m.operations = operate.New(m.Member, operate.Needs{Later: m.orders.Give, Board: m.shown, Guard: m.features, Fit: fit{m},
 		Definitions: m.definitions, Clients: m.keys, Admission: m.admission, Adoption: m.adoption, Mounts: m.worker,
 		Standbys: m.standbys, Look: m.lookBefore,
 		Overruled: func(r api.Request) []api.Request { return m.cspoc.Overruled(r) }, Requests: requests})
+}
+
+// gate implements orders.Gate.
+type gate struct{ m *member }
+
+func (g gate) Do(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	return g.m.operations.Do(ctx, who, r)
+}
+
+func (g gate) Would(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	return g.m.operations.Would(ctx, who, r)
+}
+
+func (m *member) auditOrder(who api.Caller, what string, reply api.Reply) {
+	apiserver.Audit(m.a.auditLog(), who, api.AuditRecord{Call: api.CallRequest.String(), What: what, Index: reply.Index,
+		Result: cmp.Or(phrase.If(reply.Refused != "", "refused"), "done"), Detail: reply.Refused}, 0)
 }
 
 // explain answers api.CallExplain.

@@ -19,6 +19,7 @@ var linuxPath = regexp.MustCompile(`^(/proc|/sys|/run|/dev/(disk|mapper|watchdog
 
 // speaksOfBoth lists the files that mention such a path but still run on AIX, with the reason.
 var speaksOfBoth = map[string]string{
+	"pkg/daemon/admin/cspoc/nodesync_holder.go": "it copies nothing from there",
 	// The importers write these paths into a cluster file, for nodes that run Linux.
 	"pkg/tools/importer/keepalived/probes.go":    "a check of a link",
 	"pkg/tools/importer/pacemaker/conditions.go": "the same",

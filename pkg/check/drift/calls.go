@@ -66,6 +66,7 @@ const (
 	ChangedSince Call[Since, bool]                   = "changed-since"
 	Scripts      Call[ToParse, Parsed]               = "scripts"
 	Expiring     Call[[]File, []Expiry]              = "expiring"
+	Logins       Call[[]string, []Expiry]            = "logins" // those that end soon
 	Missed       Call[Loads, Lags]                   = "missed"
 	Loaded       Call[Loads, []Load]                 = "loaded" // those that are no longer missed
 	Stray        Call[Sharing, Strayed]              = "stray"

@@ -142,6 +142,7 @@ type Difference struct {
 	Aspect string
 	// Config means that a configuration is not the same, and Copies that a file collection could replace this node's file.
 	Config, Copies bool
+	Mend           Mend
 	// ID stays the same for as long as both nodes stay as they are. For the content of a file it is the same on both.
 	// OldID is the one under which release 4f6b9466 has stored it, if that is another.
 	ID, OldID string

@@ -68,10 +68,11 @@ const (
 	Restarted LoadState = "restarted" // all processes began soon after the change, perhaps because of it
 )
 
-// An Expiry is the end of a certificate whose renewal is overdue.
+// An Expiry is the end of a certificate or a login whose renewal is overdue.
 type Expiry struct {
-	Path string
-	At   time.Time
-	Past bool
-	List bool // it is a revocation list
+	Path     string
+	At       time.Time
+	Past     bool
+	List     bool // it is a revocation list
+	Password bool // and not the account
 }

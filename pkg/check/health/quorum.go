@@ -29,6 +29,8 @@ func noQuorum(j *judge) {
 	case len(q.RefusedBy) > 0: // they are alive, so forcing quorum here would create a second cluster
 		j.add(p.OfKind(problem.NotLetIn).With("nodes", join(q.RefusedBy)))
 	case len(missing) == 0:
+	case len(s.Lacks) > 0 && !hasNoLink(j.st.Node(c.LocalNode)):
+		j.add(p.OfKind(problem.NoQuorumNorAddress).With("addresses", join(s.Lacks)))
 	case s.Led != "":
 		j.add(p.OfKind(problem.LeaderOutOfReach).With("other", s.Led))
 	case ahead != nil && ahead.Witness:

@@ -108,6 +108,7 @@ func uses(d *cluster.Definition) []use {
 			object := "application_controller " + a.Name
 			addCommand(a.StartScript, a.StartArgs, a.Detached, object, g, g.Nodes)
 			addCommand(a.StopScript, a.StopArgs, a.Detached, object, g, g.Nodes)
+			addCommand(a.ReloadScript, a.ReloadArgs, false, object, g, g.Nodes)
 			for _, mon := range a.Monitors {
 				m := d.ApplicationMonitor(mon)
 				if m == nil {

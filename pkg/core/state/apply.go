@@ -42,8 +42,8 @@ func applyTo(s *State, e Entry, inPlace bool) (_ *State, _ Result, wrote bool) {
 	}
 	if c.Term != 0 && c.Term != e.Term {
 		t.refuse("it was decided by the leader of term %d, and the log has come to term %d", c.Term, e.Term)
-	} else {
-		t.apply(c)
+	} else if t.apply(c); t.res.Refused == "" {
+		t.fitWorks(c)
 	}
 	if t.res.Refused != "" && t.changed() {
 		panic("state: the command " + c.kind() + " was refused after it had changed the state: " + t.res.Refused)
@@ -204,6 +204,10 @@ func (t *tx) apply(c *Command) {
 		applyServes(t, c.Serves)
 	case c.AcceptData != nil:
 		applyAcceptData(t, c.AcceptData)
+	case c.AddOrder != nil:
+		t.addOrder(c.AddOrder)
+	case c.StepOrder != nil:
+		t.stepOrder(c.StepOrder)
 	case c.DiskTrial != nil:
 		t.diskTrial(c.DiskTrial)
 	case c.Note != nil:

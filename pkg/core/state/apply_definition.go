@@ -46,7 +46,7 @@ func (t *tx) setDefinition(c *SetDefinition) {
 	t.install(c.Definition)
 	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
-	t.event(EventConfiguration, "", "", "definition version %d is active", t.s.DefinitionVersion)
+	t.event(EventConfiguration, "", "", "definition version %d is active%s", t.s.DefinitionVersion, t.signed())
 }
 
 func orSomebody(by string) string { return cmp.Or(by, "somebody") }
@@ -70,7 +70,7 @@ func (t *tx) stage(c *Stage) {
 	t.s.StagedVersion++
 	if c.Definition == nil {
 		t.s.Staged = nil
-		t.event(EventStaged, "", "", "the staged changes are dropped; version %d of the definition stays active", t.s.DefinitionVersion)
+		t.event(EventStaged, "", "", "the staged changes are dropped; version %d of the definition stays active%s", t.s.DefinitionVersion, t.signed())
 		return
 	}
 	next := &Staged{Definition: c.Definition, Base: t.s.DefinitionVersion, Since: t.at(), By: t.e.Command.By}
@@ -78,7 +78,7 @@ func (t *tx) stage(c *Stage) {
 		next.Base, next.Since = old.Base, old.Since
 	}
 	t.s.Staged = next
-	t.event(EventStaged, "", "", "changes are staged; version %d of the definition stays active until a sync", t.s.DefinitionVersion)
+	t.event(EventStaged, "", "", "changes are staged; version %d of the definition stays active until a sync%s", t.s.DefinitionVersion, t.signed())
 }
 
 // activate makes the staged definition active in a single entry. No other change is accepted while one is staged, so it
@@ -108,7 +108,7 @@ func (t *tx) activate(c *Activate) {
 	t.install(s.Definition)
 	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
-	t.event(EventConfiguration, "", "", "definition version %d is active, by a sync", t.s.DefinitionVersion)
+	t.event(EventConfiguration, "", "", "definition version %d is active, by a sync%s", t.s.DefinitionVersion, t.signed())
 }
 
 // replaceVolume replaces the lost repository volume with a backup.

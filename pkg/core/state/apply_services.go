@@ -122,7 +122,7 @@ func (t *tx) startServices(name string, mode StartMode) {
 		w.Services = ServicesManual
 	}
 	w.UpSince, w.AbleSince = t.e.Index, t.e.Index
-	t.event(EventNodeUp, name, "", "cluster services of node %s have started (%s)", name, mode)
+	t.event(EventNodeUp, name, "", "cluster services of node %s have started (%s)%s", name, mode, t.signed())
 	t.each(name, func(d *cluster.ResourceGroup, g *Group) {
 		if i := g.Instances[name]; i != nil && i.State == Offline && i.DueTo == DueToNodeForcedDown {
 			t.instance(d.Name, name).DueTo = "" // the reason applied only while the services were stopped

@@ -3,6 +3,8 @@ package state
 import (
 	"maps"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // The log decides which client certificates (of administrators' workstations and programs) are valid. A certificate is
@@ -41,6 +43,10 @@ func (t *tx) clientAdd(c *ClientAdd) {
 		t.refuse("%s", why)
 		return
 	}
+	if i := slices.IndexFunc(c.Groups, func(g string) bool { return t.s.Groups[g] == nil }); i >= 0 {
+		t.refuse("there is no group %s in the definition", c.Groups[i])
+		return
+	}
 	if list[c.Name] == nil && len(list) >= MaxClients {
 		if !list.Any(func(old *Client) bool { return !old.Good(t.at()) }) {
 			t.refuse("there are %d clients already: delete those that are not needed", len(list))
@@ -49,13 +55,13 @@ func (t *tx) clientAdd(c *ClientAdd) {
 		maps.DeleteFunc(t.clients(), func(_ string, old *Client) bool { return !old.Good(t.at()) })
 	}
 	added := &Client{Name: c.Name, Role: c.Role, Number: t.e.Index, Key: c.Key, Since: t.at(), Expires: c.Expires,
-		By: t.e.Command.By, URL: c.URL}
+		By: t.e.Command.By, URL: c.URL, Groups: c.Groups}
 	if c.Login {
 		added.Login = LoginLink
 	}
 	t.clients()[c.Name] = added
 	t.event(EventCertificate, "", "", "client %s has the role %s with %s %d until %s (by %s)",
-		c.Name, c.Role, added.Kind(), t.e.Index, ClientDay(c.Expires), t.e.Command.By)
+		c.Name, c.Role+phrase.If(len(c.Groups) > 0, " for "+phrase.And(c.Groups)), added.Kind(), t.e.Index, ClientDay(c.Expires), t.e.Command.By)
 }
 
 func (t *tx) loginOpen(c *LoginOpen) {

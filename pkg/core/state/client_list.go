@@ -23,6 +23,8 @@ type Client struct {
 
 	URL   string     `json:"url,omitempty"`   // where browsers reach a shared console
 	Login LoginStage `json:"login,omitempty"` // empty for a certificate
+	// Groups limits the role operate to these groups.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // A ClientAdd allows a client's certificate, or a login's link.
@@ -33,6 +35,7 @@ type ClientAdd struct {
 	Expires time.Time `json:"expires"`
 	URL     string    `json:"url,omitempty"`
 	Login   bool      `json:"login,omitempty"`
+	Groups  []string  `json:"groups,omitempty"`
 }
 
 // A ClientList maps names to clients.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ func TestClients(t *testing.T) {
 		t.Fatalf("%v %.40s", err, b)
 	}
 	back, err := Decode(b)
-	if err != nil || *back.Client("alice") != *c {
+	if err != nil || !reflect.DeepEqual(back.Client("alice"), c) {
 		t.Fatalf("%v: %+v", err, back)
 	}
 	if _, r := Apply(s, Entry{Index: 3, Term: 1, Command: &add}); r.Refused == "" {

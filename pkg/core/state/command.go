@@ -32,6 +32,9 @@ type Command struct {
 	Term uint64 `json:"term,omitempty"`
 	// By is the operator or node that made the request.
 	By string `json:"by,omitempty"`
+	// Signed means that By tells more than that root did it. Until is when the work that it begins should be over.
+	Signed bool      `json:"signed,omitempty"`
+	Until  time.Time `json:"until,omitzero"`
 
 	Create         *Create         `json:"create,omitempty"`
 	SetDefinition  *SetDefinition  `json:"set_definition,omitempty"`
@@ -114,6 +117,9 @@ type Command struct {
 
 	Serves     *Serves     `json:"serves,omitempty"`
 	AcceptData *AcceptData `json:"accept_data,omitempty"`
+
+	AddOrder  *AddOrder  `json:"add_order,omitempty"`
+	StepOrder *StepOrder `json:"step_order,omitempty"`
 }
 
 // A Result is the outcome of Apply. A refusal is a normal result, in which Refused names the subject and cause in one

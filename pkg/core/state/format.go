@@ -22,7 +22,8 @@ const (
 func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
-		return v.Forgotten != nil && v.Forgotten.Booted || v.ClearGroup != nil && v.ClearGroup.Restarting ||
+		return v.Signed || v.AddOrder != nil || v.StepOrder != nil || v.ClientAdd != nil && len(v.ClientAdd.Groups) > 0 ||
+			v.Forgotten != nil && v.Forgotten.Booted || v.ClearGroup != nil && v.ClearGroup.Restarting ||
 			v.NodeBoot != nil && v.NodeBoot.Ended != "" ||
 			v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
 			v.Create != nil && isNew(v.Create.Definition) ||
@@ -30,7 +31,12 @@ func isNew(value any) bool {
 			v.Activate != nil && len(v.Activate.Offline) > 0 || v.Stage != nil && isNew(v.Stage.Definition)
 	case *State:
 		for _, n := range v.Nodes {
-			if len(n.SeenOnBy) > 0 || n.Ended != "" {
+			if len(n.SeenOnBy) > 0 || n.Ended != "" || len(n.Works) > 0 {
+				return true
+			}
+		}
+		for _, g := range v.Groups {
+			if len(g.Works) > 0 {
 				return true
 			}
 		}
@@ -39,13 +45,16 @@ func isNew(value any) bool {
 				return true
 			}
 		}
-		return len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
+		return v.LastOrder > 0 || ClientList(v.Clients).Any(func(c *Client) bool { return len(c.Groups) > 0 }) ||
+			len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
 	case *cluster.Definition:
 		return v != nil && (slices.ContainsFunc(v.Methods, func(m cluster.Method) bool {
-			return slices.Contains(m.Events, cluster.EventAllClear) || slices.Contains(m.Events, cluster.EventCritical)
-		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() }) ||
+			return slices.ContainsFunc(m.Events, func(e string) bool {
+				return e == cluster.EventAllClear || e == cluster.EventCritical || e == EventOrder || e == EventOrderDropped
+			})
+		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() || a.ReloadScript != "" }) ||
 			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool {
-				return g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
+				return g.Description != "" || g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
 			}))
 	}
 	return false

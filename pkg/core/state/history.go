@@ -68,6 +68,8 @@ const (
 	EventRemote                       = "cspoc"               // an operation on several nodes has ended
 	EventNotify                       = "cluster_notify"      // the cluster waits for an operator
 	EventUpdateProgress               = "update_progress"     // a step of a rolling update, or a turn that begins or ends
+	EventOrder                        = "order"               // an order for later is given, cancelled or carried out
+	EventOrderDropped                 = "order_dropped"
 	maxEvents                         = 1024
 	maxAppliedIDs                     = 512
 	maxOldBoots                       = 64

@@ -48,6 +48,10 @@ type State struct {
 	// Turn is nil unless somebody may take a machine out for maintenance.
 	Turn *Turn `json:"turn,omitempty"`
 
+	// Orders wait for their time, the next one first. LastOrder is the newest number.
+	Orders    []Order `json:"orders,omitempty"`
+	LastOrder uint64  `json:"last_order,omitempty"`
+
 	// Locks are the named locks. It is nil until the first one is used.
 	Locks *Locks `json:"locks,omitempty"`
 
@@ -183,6 +187,8 @@ type Node struct {
 
 	// Conditions has the current incarnation's reports, by condition. Without one, a condition is unknown here.
 	Conditions map[string]ConditionResult `json:"conditions,omitempty"`
+
+	Works []Work `json:"works,omitempty"`
 }
 
 // Up reports whether the node is present and its services are started, so that it may take groups.
@@ -286,6 +292,7 @@ type Group struct {
 	RanOn string `json:"ran_on,omitempty"`
 	// Route is nil unless the group has an address with ROUTED_BY. It is replaced, never changed.
 	Route *Route `json:"route,omitempty"`
+	Works []Work `json:"works,omitempty"`
 }
 
 // A Retry says how often all nodes have failed to take a group, and when they are tried again. It survives a successful
@@ -400,7 +407,7 @@ const (
 	CauseNetwork    Cause = "network"     // the node lost a network that the group needs
 	CauseFallback   Cause = "fallback"    // a better node is available
 	CauseParent     Cause = "parent"      // its parent is not online
-	CauseDisplaced  Cause = "displaced"   // a group of a higher tier takes the node
+	CauseDisplaced  Cause = "displaced"   // a group of a higher tier or priority takes the node
 	CauseSameNode   Cause = "same-node"   // its set moves
 	CauseEvacuate   Cause = "evacuate"    // the node will give up its lease
 	CauseLease      Cause = "lease"       // the node itself gave it up (reported, never planned)

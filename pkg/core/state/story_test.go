@@ -393,6 +393,17 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{EndTurn: &EndTurn{Node: "n3", Owner: "a"}}), do(Command{By: "root", EndTurn: &EndTurn{Node: "n3", Owner: "b"}}),
 			do(Command{TakeTurn: &TakeTurn{Node: "n2", Owner: "c"}}),
 		),
+		"orders": with(
+			do(Command{By: "anna [CHG-1]", AddOrder: &AddOrder{Due: t0.Add(2 * time.Hour), What: "restart a", Wish: Wish{Op: "restart", Groups: []string{"a"}}}}),
+			do(Command{By: "root", AddOrder: &AddOrder{Due: t0.Add(time.Hour), What: "stop n1", Wish: Wish{Op: "stop", Nodes: []string{"n1"}}}}),
+			do(Command{By: "root", AddOrder: &AddOrder{Due: t0.Add(time.Hour), What: "start n1", Wish: Wish{Op: "start", Nodes: []string{"n1"}}}}),
+			do(Command{StepOrder: &StepOrder{Number: 2, Step: OrderBegins}}), do(Command{StepOrder: &StepOrder{Number: 2, Step: OrderBegins}}),
+			do(Command{By: "root", StepOrder: &StepOrder{Number: 2, Step: OrderCancelled}}), do(Command{StepOrder: &StepOrder{Number: 2, Step: OrderDone}}),
+			do(Command{By: "root", StepOrder: &StepOrder{Number: 3, Step: OrderCancelled}}), do(Command{StepOrder: &StepOrder{Number: 3, Step: OrderBegins}}),
+			do(Command{StepOrder: &StepOrder{Number: 1, Step: OrderDropped, Sentence: "a is offline"}}),
+			do(Command{By: "anna [CHG-2]", Signed: true, Until: t0.Add(time.Hour), SuspendGroup: &SuspendGroup{Group: "a"}}),
+			do(Command{By: "root", ResumeGroup: &ResumeGroup{Group: "a"}}),
+		),
 		"route": with(
 			arm("n1", 1), arm("n2", 1), start("a", "n1"), routed("n1", ""), // it has no such address yet
 			func(s *State) Command {

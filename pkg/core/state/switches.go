@@ -3,7 +3,7 @@ package state
 import "slices"
 
 // Some fields of commands are switches: Anew, Cancel, AwaitSilent, Changes, Restart, Keep, Base, Sole, After, Number, Soft,
-// Retry, Booted and Restarting. Each asks Apply for a rule that entries without it do not get. Stored logs have such entries, and members
+// Retry, Booted, Restarting and Signed. Each asks Apply for a rule that entries without it do not get. Stored logs have such entries, and members
 // replay different parts of them, so both meanings stay for good. A new rule needs a new field or command in the same
 // way. Apply never asks for a node's version.
 

@@ -26,6 +26,8 @@ type Access struct {
 	// role includes this right.
 	CommandGroups []int
 	CommandUsers  []int
+	// UserOperates and GroupOperates have the resource groups that users, and members of groups, may operate without that role.
+	UserOperates, GroupOperates map[int][]string
 	// Current, if set, replaces the other fields for each call, because a directory of users may come and go. It must
 	// not block.
 	Current func() Access
@@ -42,7 +44,7 @@ type credentials struct {
 func (a Access) mode() (os.FileMode, int) {
 	groups := slices.Concat(a.AdminGroups, a.OperateGroups, a.ViewGroups, a.CommandGroups)
 	switch {
-	case a.Current != nil || a.EveryoneViews || len(groups) > 1 || len(a.AdminUsers)+len(a.OperateUsers)+len(a.ViewUsers)+len(a.CommandUsers) > 0:
+	case a.Current != nil || a.EveryoneViews || len(groups) > 1 || len(a.AdminUsers)+len(a.OperateUsers)+len(a.ViewUsers)+len(a.CommandUsers)+len(a.UserOperates)+len(a.GroupOperates) > 0:
 		return 0o666, -1
 	case len(groups) == 1:
 		return 0o660, groups[0]
@@ -59,10 +61,43 @@ func (a Access) role(c credentials) api.Role {
 		return api.RoleAdmin
 	case slices.Contains(a.OperateUsers, c.uid) || in(a.OperateGroups):
 		return api.RoleOperate
-	case a.EveryoneViews || slices.Contains(a.ViewUsers, c.uid) || in(a.ViewGroups) || a.commands(c):
+	case a.EveryoneViews || slices.Contains(a.ViewUsers, c.uid) || in(a.ViewGroups) || a.commands(c) || len(a.operates(c)) > 0:
 		return api.RoleView
 	}
 	return api.RoleNone
+}
+
+// operates lists the resource groups that are named for the caller.
+func (a Access) operates(c credentials) []string {
+	list := slices.Clone(a.UserOperates[c.uid])
+	for _, gid := range c.groups {
+		list = append(list, a.GroupOperates[gid]...)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// rightsOf returns the caller with these credentials, without a name.
+func (a Access) rightsOf(c credentials) api.Caller {
+	if a.Current != nil {
+		a = a.Current()
+	}
+	who := api.Caller{UID: c.uid, Role: a.role(c), Command: a.commands(c)}
+	if who.Role.Allows(api.RoleOperate) {
+		return who
+	}
+	return who.LimitedTo(a.operates(c))
+}
+
+// Of returns the rights that a user would have after logging in now. An unknown one has none.
+func (a Access) Of(ctx context.Context, user string) api.Caller {
+	ctx, cancel := context.WithTimeout(ctx, 2*lookupPatience)
+	defer cancel()
+	u, err := users.Callers.ByName(ctx, users.User, user)
+	if err != nil {
+		return api.Caller{UID: -1}
+	}
+	return a.rightsOf(credentials{u.ID, groupsByName(u.ID, u.Group)})
 }
 
 // commands reports whether the caller may run arbitrary commands.
@@ -90,10 +125,7 @@ func (a Access) rights(c net.Conn) (api.Caller, error) {
 	if err != nil {
 		return api.Caller{}, fmt.Errorf("read the caller's credentials: %w", err)
 	}
-	if a.Current != nil {
-		a = a.Current()
-	}
-	return api.Caller{UID: cred.uid, Role: a.role(cred), Command: a.commands(cred)}, nil
+	return a.rightsOf(cred), nil
 }
 
 func userName(uid int) string {

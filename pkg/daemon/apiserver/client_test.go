@@ -101,11 +101,11 @@ func startDoor(t *testing.T) *door {
 		}
 		name := strings.TrimPrefix(cs.PeerCertificates[0].URIs[0].Path, "/")
 		role := map[string]api.Role{"vera": api.RoleView, "otto": api.RoleOperate, "alice": api.RoleAdmin,
-			"web": api.RoleConsole}[name]
+			"web": api.RoleConsole, "lena": api.RoleOperate}[name]
 		if name == d.deleted || role == "" {
 			return api.Caller{}, errors.New("the certificate is void")
 		}
-		return api.Caller{User: "client:" + name, UID: 0, Role: role, Command: true, Node: "node1"}, nil
+		return api.Caller{User: "client:" + name, UID: 0, Role: role, Command: true, Node: "node1"}.LimitedTo(map[string][]string{"lena": {"shop"}}[name]), nil
 	}
 	s, err := apiserver.New(apiserver.Config{Backend: d.backend, Log: slog.New(slog.NewTextHandler(d.log, nil)),
 		Client: client, Login: logins})

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -135,8 +136,14 @@ func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error))
 	if err := c.logIn(rt); err != nil {
 		return nil, err
 	}
-	if rt.Role != api.RoleNone {
+	if rt.Audited {
+		if err := c.sign(); err != nil {
+			return nil, err
+		}
+	}
+	if rt.Role != api.RoleNone && !(rt.ForGroups && c.who.Limited()) {
 		if err := c.who.Need(rt.Role); err != nil {
+			c.noteAttempt(rt)
 			return nil, err
 		}
 	}
@@ -172,6 +179,14 @@ func (c *call) guarded(rt route, caller func(*http.Request) (api.Caller, error))
 	return rt.serve(c, question)
 }
 
+// noteAttempt notes what a caller without the role has tried. Only a viewer's short request is worth reading.
+func (c *call) noteAttempt(rt route) {
+	if size := c.r.ContentLength; rt.Audited && c.who.Role.Allows(api.RoleView) && size >= 0 && size <= api.MaxBody {
+		_, _ = c.read(rt) // the answer is known
+	}
+	c.note = cmp.Or(c.note, rt.Record, rt.Summary)
+}
+
 // confirm makes a read that requests confirmation wait until this node has every previously acknowledged change.
 func (c *call) confirm(rt route) error {
 	switch text := c.r.URL.Query().Get("confirmed"); {
@@ -198,6 +213,9 @@ func (c *call) read(rt route) (any, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if r, ok := q.(*api.Request); ok {
+		c.who.Reason = cmp.Or(c.who.Reason, api.Printable(bounded(r.Reason, api.MaxReason)))
 	}
 	if q, ok := q.(interface{ Record() string }); ok {
 		c.note = strings.TrimSpace(c.note + " " + q.Record())

@@ -23,7 +23,7 @@ func (c *call) logIn(rt route) error {
 	if c.who.Role != api.RoleConsole || c.s.cfg.Login == nil {
 		return api.Errorf(api.CodeForbidden, "%s is not a shared console, so it cannot use a login", c.who)
 	}
-	name, role, ok := c.s.cfg.Login(secret, c.who.From)
+	name, role, groups, ok := c.s.cfg.Login(secret, c.who.From)
 	if !ok {
 		if st := c.s.cfg.Backend.Status(); st.Cluster.Stale() { // the login may be newer than this node's log
 			return api.Errorf(api.CodeUnavailable, "node %s cannot check the login, because it cannot reach a leader",
@@ -32,7 +32,7 @@ func (c *call) logIn(rt route) error {
 		return api.Errorf(api.CodeForbidden, "the login has expired or was deleted; ask for a new link")
 	}
 	c.login, c.who.User, c.who.Role = true, "login:"+name, role
-	if !slices.Contains(loginCalls, rt.Call) {
+	if c.who = c.who.LimitedTo(groups); !slices.Contains(loginCalls, rt.Call) {
 		return notForLogins(c.who)
 	}
 	return nil

@@ -10,9 +10,9 @@ import (
 )
 
 // logins accepts secrets of the form "secret-ROLE".
-func logins(secret, _ string) (string, api.Role, bool) {
+func logins(secret, _ string) (string, api.Role, []string, bool) {
 	role, ok := strings.CutPrefix(secret, "secret-")
-	return "carol", api.Role(role), ok
+	return "carol", api.Role(role), nil, ok
 }
 
 func TestConsoleWithoutLoginHasNoRights(t *testing.T) {

@@ -257,7 +257,10 @@ func exchange(t *testing.T, doc *openapi3.T, base string, f filler, c *api.Call,
 func askable(v any) {
 	switch r := v.(type) {
 	case *api.Request:
-		r.ID, r.Op, r.Manage = strings.Repeat("a", 16), api.OpStart, api.ManageAuto
+		r.ID, r.Op, r.Manage = strings.Repeat("a", 16), api.OpStop, api.ManageMove
+		if r.Update != nil {
+			r.Until, r.Update.DryRun = r.At.Add(time.Hour), false
+		}
 	case *api.PreviewRequest:
 		r.Op, r.Manage = api.OpStart, api.ManageAuto
 	case *api.DefinitionChange:
@@ -269,9 +272,9 @@ func askable(v any) {
 	case *api.LogsRequest:
 		r.ID = strings.Repeat("a", 16)
 	case *api.NewClient:
-		r.ID, r.Role, r.URL = strings.Repeat("a", 16), api.RoleConsole, "https://x"
+		r.ID, r.Role, r.URL, r.Groups = strings.Repeat("a", 16), api.RoleConsole, "https://x", nil
 	case *api.NewLogin:
-		r.ID, r.Role, r.Digest = strings.Repeat("a", 16), api.RoleView, api.LoginDigest("x")
+		r.ID, r.Role, r.Digest = strings.Repeat("a", 16), api.RoleOperate, api.LoginDigest("x")
 	case *api.RestoreImage:
 		r.Identity = "/root/key"
 	case *api.OpenLogin:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/redact"
 )
 
@@ -153,16 +154,29 @@ func (s *Server) record(rt route, c *call, answer any, err error, took time.Dura
 	}
 	// An unknown outcome or a partial success may be a change, so neither is ever omitted.
 	refused := index == 0 && (result == "refused" || err != nil && api.CodeOf(err) != api.CodeUncertain && api.CodeOf(err) != api.CodeInternal)
-	what, detail := redact.Sentence(c.note), redact.Sentence(detail)
+	what := redact.Sentence(c.note)
 	if refused {
 		what = bounded(what, maxRefused)
 	}
-	attrs := []slog.Attr{slog.String("user", c.who.String()), slog.Int("uid", c.who.UID), slog.String("role", string(c.who.Role))}
-	if c.who.Remote() {
-		attrs = append(attrs, slog.String("certificate", bounded(c.who.Certificate, 300)), slog.String("from", c.who.From))
+	s.audit.write(c.who, refused, attrsOf(c.who, api.AuditRecord{Call: rt.String(), What: what, Result: result, Detail: detail, Index: index}, took))
+}
+
+// Audit writes the audit line for something that was done for a caller outside of its call.
+func Audit(log *slog.Logger, who api.Caller, r api.AuditRecord, took time.Duration) {
+	log.LogAttrs(context.Background(), slog.LevelInfo, "audit", attrsOf(who, r, took)...)
+}
+
+func attrsOf(who api.Caller, r api.AuditRecord, took time.Duration) []slog.Attr {
+	attrs := []slog.Attr{slog.String("user", who.String()), slog.Int("uid", who.UID), slog.String("role", string(who.Role))}
+	for _, a := range [][2]string{{"certificate", bounded(who.Certificate, 300)}, {"from", phrase.If(who.Remote(), who.From)}, {"person", who.Person},
+		{"ticket", who.Ticket}, {"reason", redact.Sentence(who.Reason)}} {
+		if a[1] != "" {
+			attrs = append(attrs, slog.String(a[0], a[1]))
+		}
 	}
-	attrs = append(attrs, slog.String("call", rt.String()), slog.String("what", what),
-		slog.String("result", result), slog.String("detail", bounded(detail, 500)), slog.Uint64("index", index),
-		slog.Duration("took", took))
-	s.audit.write(c.who, refused, attrs)
+	if who.Order != 0 {
+		attrs = append(attrs, slog.Uint64("order", who.Order))
+	}
+	return append(attrs, slog.String("call", r.Call), slog.String("what", r.What), slog.String("result", r.Result),
+		slog.String("detail", redact.Bounded(r.Detail, 500)), slog.Uint64("index", r.Index), slog.Duration("took", took))
 }

@@ -42,7 +42,7 @@ type Config struct {
 	Client func(cs tls.ConnectionState, from string) (api.Caller, error)
 	// Login looks up the person with that secret, on whose behalf a shared console calls. It too is consulted on each
 	// call. If it is nil, all logins are refused.
-	Login func(secret, from string) (name string, role api.Role, ok bool)
+	Login func(secret, from string) (name string, role api.Role, groups []string, ok bool)
 	// MaxConns limits the connections of each listener. 0 means DefaultMaxConns.
 	MaxConns int
 	// WriteTimeout limits how long a write may take in the backend. 0 means DefaultWriteTimeout. On timeout, the

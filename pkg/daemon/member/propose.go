@@ -58,6 +58,11 @@ func (m *Member) Commit(ctx context.Context, c *state.Command) (state.Result, er
 	return res, nil
 }
 
+// Signed returns the command with the person behind it.
+func (m *Member) Signed(who api.Caller, c *state.Command) *state.Command {
+	return m.View().Sign(c, who.Signature(), who.Anonymous())
+}
+
 // Submit sends a fact about this node to the leader in the background. The caller must repeat it until the view shows
 // it.
 func (m *Member) Submit(c *state.Command) {

@@ -86,7 +86,8 @@ func groupClass() Class {
 	}
 	fields = append(append(fields, siteFieldsOfGroup()...),
 		integer(Attribute{Name: "PROBE_PORT", Doc: "a TCP port that answers a load balancer on the node where the group is online"},
-			1, 65535, func(g *G) *int { return &g.ProbePort }), nfsStateOfGroup())
+			1, 65535, func(g *G) *int { return &g.ProbePort }), nfsStateOfGroup(),
+		text(Attribute{Name: "DESCRIPTION", Doc: "what the group is for, and who looks after it"}, func(g *G) *string { return &g.Description }))
 	return newClass(Class{Name: "resource_group", Aliases: []string{"rg"}, Doc: "addresses, storage and applications that run and move together"},
 		func(d *cluster.Definition) *[]G { return &d.ResourceGroups }, func(g *G) *string { return &g.Name }, fields...)
 }

@@ -110,6 +110,8 @@ func controllerClass() Class {
 		boolean(Attribute{Name: "MONITORS_SUSPENDED", Default: "false", Doc: "its monitors do not watch it while it runs, so that you can work on it"},
 			func(a *cluster.ApplicationController) bool { return a.MonitorsSuspended },
 			func(a *cluster.ApplicationController, v bool) { a.MonitorsSuspended = v }),
+		command(Attribute{Name: "RELOADSCRIPT", Doc: "absolute path of the script for clmgr reload, and its arguments; default: the unit's or agent's own reload"},
+			func(a *cluster.ApplicationController) *string { return &a.ReloadScript }, func(a *cluster.ApplicationController) *[]string { return &a.ReloadArgs }),
 	)
 	runByAgent := func(d *cluster.Definition, name string) bool {
 		a := d.ApplicationController(name)

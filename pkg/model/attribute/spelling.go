@@ -13,6 +13,7 @@ var otherSpelling = map[string]string{
 	"service_ip.no_connection_reset":                "RESET_CONNECTIONS",
 	"application_controller.start_args":             "STARTSCRIPT",
 	"application_controller.stop_args":              "STOPSCRIPT",
+	"application_controller.reload_args":            "RELOADSCRIPT",
 	"application_controller.assistant_args":         "ASSISTANT",
 	"application_controller.standby_assistant_args": "STANDBY_ASSISTANT",
 	"resource_group.site_failure":                   "SITE_POLICY_FAILURE_ACTION",

@@ -31,7 +31,7 @@ func (d *Definition) Clone() *Definition {
 	c.RawDisks, c.MirroredDisks = slices.Clone(d.RawDisks), slices.Clone(d.MirroredDisks)
 	c.NFSExports = cloneEach(d.NFSExports, func(n *NFSExport) { n.Clients = slices.Clone(n.Clients) })
 	c.ApplicationControllers = cloneEach(d.ApplicationControllers, func(a *ApplicationController) {
-		a.Params, a.Config = cloneMap(a.Params), slices.Clone(a.Config)
+		a.Params, a.Config, a.ReloadArgs = cloneMap(a.Params), slices.Clone(a.Config), slices.Clone(a.ReloadArgs)
 		a.AssistantArgs, a.StandbyAssistantArgs = slices.Clone(a.AssistantArgs), slices.Clone(a.StandbyAssistantArgs)
 		a.StartArgs, a.StopArgs, a.Monitors = slices.Clone(a.StartArgs), slices.Clone(a.StopArgs), slices.Clone(a.Monitors)
 	})

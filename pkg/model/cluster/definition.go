@@ -213,6 +213,9 @@ type ApplicationController struct {
 	// default is the name of the application's group.
 	Detached bool   `json:"detached,omitempty"`
 	Sequence string `json:"sequence,omitempty"`
+	// ReloadScript makes the application read its configuration again. It replaces the reload of a unit or an agent.
+	ReloadScript string   `json:"reload_script,omitempty"`
+	ReloadArgs   []string `json:"reload_args,omitempty"`
 }
 
 // An ApplicationMonitor watches an application.

@@ -116,6 +116,8 @@ type ResourceGroup struct {
 
 	// NFSState is NoNFSState or empty in a stored definition. SafeDefaults turns a directory into an application.
 	NFSState string `json:"nfs_state,omitempty"`
+	// Description is for people.
+	Description string `json:"description,omitempty"`
 }
 
 // Concurrent reports whether the group may run on several nodes at once.

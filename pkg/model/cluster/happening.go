@@ -114,6 +114,8 @@ var happenings = []Happening{
 	{"state_disk_full", SeverityError, "Free space on that disk of NODE. The node then returns by itself; clRGinfo shows where its groups run."},
 	{"state_disk_restored", SeverityInfo, ""},
 	{"fallback_timer", SeverityInfo, ""},
+	{"order", SeverityInfo, ""},
+	{"order_dropped", SeverityWarning, "The order was not carried out, and will not be. Repair the cause that the reason names, and give it again."},
 	{"member", SeverityInfo, ""}, {"node_rebuild", SeverityInfo, ""},
 	{"node_rebuild_failed", SeverityError, "Nothing else was changed. Repair the cause that the reason names, then boot NODE from its rescue ISO again."},
 	{"forced_configuration", SeverityError, "Some nodes were removed from the cluster. If they come back, they must join again: clmgr join cluster"},

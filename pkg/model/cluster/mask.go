@@ -44,7 +44,8 @@ func (a *ApplicationController) secretPlaces() []secretPlace {
 	object := "application_controller " + a.Name
 	return append(parameterPlaces(object, a.Params), commandPlace("the start script of "+object, a.StartScript, a.StartArgs),
 		commandPlace("the stop script of "+object, a.StopScript, a.StopArgs), commandPlace("the assistant of "+object, a.Assistant, a.AssistantArgs),
-		commandPlace("the standby assistant of "+object, a.StandbyAssistant, a.StandbyAssistantArgs))
+		commandPlace("the standby assistant of "+object, a.StandbyAssistant, a.StandbyAssistantArgs),
+		commandPlace("the reload script of "+object, a.ReloadScript, a.ReloadArgs))
 }
 
 // secretPlaces lists all values that Holdfast passes to another program or a server, except the URLs of checks.

@@ -23,13 +23,13 @@ var harmless = map[string]string{
 	"RawDisk":               "Name Device Owner Group Permissions",
 	"NFSExport":             "Name Directory Clients",
 	"FileSystem":            "Name Device MountPoint Type Check",
-	"ApplicationController": "Name Agent StartScript StopScript StartupMode Monitors CopyMethod Config Assistant StandbyAssistant Sequence",
+	"ApplicationController": "Name Agent StartScript StopScript ReloadScript StartupMode Monitors CopyMethod Config Assistant StandbyAssistant Sequence",
 	"ApplicationMonitor":    "Name Type Mode Processes PIDFile Owner MonitorMethod FailureAction NotifyMethod CleanupMethod RestartMethod Host",
 	"FenceDevice":           "Name Agent Nodes Site",
 	"Repository":            "Name Device UUID Site",
 	"ResourceGroup": "Name Nodes Startup Fallover Fallback NodePriorityPolicy NodePriorityScript FallbackAt ServiceIPs VolumeGroups " +
 		"FileSystems RawDisks NFSExports Applications Network RecoveryMethod After Serial Parallel OnReleaseFailure Conditions " +
-		"MirroredDisks SitePolicy SiteFailure WritesReach NFSState",
+		"MirroredDisks SitePolicy SiteFailure WritesReach NFSState Description",
 	"Dependency":     "Parent Child Start Stop After SameNode Apart SameSite",
 	"DifferentNodes": "High Intermediate Low",
 	"FallbackTimer":  "Name Repeats TimeZone",

@@ -202,6 +202,7 @@ func (v resourceRules) controllers() {
 		}
 		v.distinct(p+".monitors", a.Monitors)
 		v.configPaths(p+".config", a.Config)
+		v.script(p+".reload_script", a.ReloadScript, len(a.ReloadArgs) > 0)
 		v.script(p+".assistant", a.Assistant, len(a.AssistantArgs) > 0)
 		v.script(p+".standby_assistant", a.StandbyAssistant, len(a.StandbyAssistantArgs) > 0)
 	}

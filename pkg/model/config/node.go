@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -78,6 +79,8 @@ type Access struct {
 	// Command lists who may run arbitrary commands on all nodes, if the cluster allows that at all; default nobody but
 	// root. It is a separate right that no role includes, and it implies View.
 	Command []string `json:"command"`
+	// Groups has, by user or %group, the resource groups that it may operate without the role operate.
+	Groups map[string][]string `json:"groups"`
 }
 
 // Everyone in Access.View means all users.
@@ -301,7 +304,8 @@ func (n *Node) validate() []cluster.Problem {
 	for _, a := range []struct {
 		key  string
 		list []string
-	}{{"access.view", n.Access.View}, {"access.operate", n.Access.Operate}, {"access.admin", n.Access.Admin}, {"access.command", n.Access.Command}} {
+	}{{"access.view", n.Access.View}, {"access.operate", n.Access.Operate}, {"access.admin", n.Access.Admin}, {"access.command", n.Access.Command},
+		{"access.groups", slices.Sorted(maps.Keys(n.Access.Groups))}} {
 		for i, who := range a.list {
 			name := strings.TrimPrefix(who, "%")
 			// Active Directory has groups such as "domain admins". Between names of users, a space is a forgotten comma.

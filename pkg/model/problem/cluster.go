@@ -40,6 +40,10 @@ var (
 	NoQuorumWithoutLink = NoQuorum.variant(Kind{What: "all networks are down on {self}, so it has no connection to a quorum of the cluster",
 		Advice: "Check the cables, switches and interfaces of {self}; the other nodes may be serving. Let this node continue alone only if " +
 			"you are sure that {missing} will never come back{harm}", Command: NoQuorum.Command, Risky: NoQuorum.Risky})
+	NoQuorumNorAddress = NoQuorum.variant(Kind{What: "{self} lacks its address {addresses}, so it has no connection to a quorum of the cluster",
+		Why: "the members look for each other only at the addresses in the definition",
+		Advice: "Give {self} that address again. If the machines have new ones, follow \"Change the nodes' addresses\" in docs/tasks/networks.md. " +
+			"To look again", Command: "clmgr status"})
 	NoQuorumNorForce = NoQuorum.variant(Kind{
 		Advice: "Start {missing} again{unit}, or repair the network. This node cannot continue alone now: {refusal}. To look again", Command: "clmgr status"})
 	NoLinkNorForce = NoQuorumWithoutLink.variant(Kind{

@@ -44,6 +44,12 @@ var (
 		Advice:  "Correct that on this node. The server needs no restart"})
 	StartHinderedByRights = StartHindered.variant(Kind{Advice: "Run there", Command: "{command}"})
 
+	DatabaseRoleEnds = declare(Kind{Code: "database_role", Severity: Warning,
+		Meaning: "The password of PostgreSQL's role for the standbys or the monitor has expired, or will within 14 days.",
+		Remedy:  "Give it a later VALID UNTIL with ALTER ROLE, on the primary.",
+		What:    "has the role {role}, whose password is valid until {time}",
+		Why:     "the standbys or the monitor connect as that role",
+		Advice:  "Give it a later VALID UNTIL with ALTER ROLE"})
 	DatabaseCertificateExpires = declare(Kind{Code: "database_certificate", Severity: Warning,
 		Meaning: "PostgreSQL's certificate on a node has expired, is about to, or lacks a name or the issuer that the primary's has.",
 		Remedy:  "Replace it on that node, and reload the server. If no client verifies it, add a waiver with the command that clmgr check -v shows.",

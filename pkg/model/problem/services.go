@@ -26,6 +26,12 @@ var (
 	RevocationListEnds = CertificateEnds.variant(Kind{What: "the revocation list {subject} of {object} is overdue on {node}; once it has expired, clients are refused",
 		Advice: "Renew it on {node}, and reload the service. If the service ignores its date, accept this", Command: "{waiver}"})
 
+	AccountEnds = declare(Kind{Code: "account_ends", Severity: Warning, Class: "resource_group",
+		Meaning: "The account or the password of a user has expired, or will within 14 days, and a group's scripts become that user with su.",
+		Remedy:  "Renew it on all nodes of the group, or let it never expire: chage -E -1 -M -1 USER",
+		What:    "{object} needs {subject}, whose login ends on {node}",
+		Advice:  "Renew it on all nodes, with passwd or chage. If no script logs in as that user, accept this", Command: "{waiver}"})
+
 	NotStartedAtBoot = declare(Kind{Code: "not_started_at_boot", Severity: Warning, Class: "resource_group",
 		Meaning: "A group has a condition on a process whose unit is not enabled, or that needs a setting of the kernel which is not saved. The cluster only watches such a process, and does not start it.",
 		Remedy:  "Enable the unit, or save the setting, on all nodes of the group.",

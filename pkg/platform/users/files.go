@@ -109,10 +109,22 @@ func (f Files) NoShell(user Account) string {
 	return ""
 }
 
-// Expired says what has expired of a local user, or returns "". The fields are those of shadow(5).
+// Expired says what has expired of a local user, or returns "".
 func (f Files) Expired(name string, now time.Time) string {
+	switch account, password := f.Ends(name); {
+	case !account.IsZero() && !now.Before(account):
+		return "has expired"
+	case !password.IsZero() && !now.Before(password):
+		return "has a password that has expired"
+	}
+	return ""
+}
+
+// Ends returns from when su refuses a local user, because of its account and of its password. A zero time means never. The
+// fields are those of shadow(5).
+func (f Files) Ends(name string) (account, password time.Time) {
 	const changed, longest, ends = 2, 4, 7
-	today := int(now.Unix() / (24 * 60 * 60))
+	day := func(n int) time.Time { return time.Unix(int64(n)*24*60*60, 0) }
 	for line := range strings.Lines(f.read("shadow")) {
 		fields := strings.Split(line, ":")
 		if fields[0] != name || len(fields) <= ends {
@@ -124,14 +136,16 @@ func (f Files) Expired(name string, now time.Time) string {
 			}
 			return -1 // an empty field turns the rule off
 		}
-		if days(ends) >= 0 && days(ends) <= today {
-			return "has expired"
+		if days(ends) >= 0 {
+			account = day(days(ends))
 		}
-		if days(changed) == 0 || days(changed) > 0 && days(longest) >= 0 && today-days(changed) > days(longest) {
-			return "has a password that has expired"
+		if days(changed) == 0 {
+			password = day(0)
+		} else if days(changed) > 0 && days(longest) >= 0 {
+			password = day(days(changed) + days(longest) + 1)
 		}
 	}
-	return ""
+	return account, password
 }
 
 // allGroups reports whether the machine takes memberships from no directory. systemd's module is on nearly every machine,

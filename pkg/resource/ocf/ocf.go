@@ -597,6 +597,26 @@ func (x *Applications) Restart(ctx context.Context, r executor.Resource, method 
 	return x.started(ctx, r, a, executor.AppRecord{}, o).Err
 }
 
+// Reload runs the agent's reload action. Its reload-agent action is about the agent's own parameters, and is not used.
+func (x *Applications) Reload(ctx context.Context, r executor.Resource) error {
+	release, err := x.lock(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer release()
+	a, err := x.fit(ctx, r)
+	if err != nil {
+		return err
+	} else if !a.meta.Has("reload") {
+		return executor.ErrNoReload
+	}
+	o, err := x.act(ctx, r, a, call{action: "reload", keep: true})
+	if err != nil || o.Err == nil {
+		return err
+	}
+	return explain("reload", o)
+}
+
 func unknown(err error) executor.Result {
 	return executor.Result{Status: executor.Unknown, Detail: err.Error(), Err: err}
 }

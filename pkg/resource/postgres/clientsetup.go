@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -29,7 +30,17 @@ func (f *foresight) checkClientSetup(ctx context.Context, s pgserver.Server, now
 		return
 	}
 	f.clientSetup.Store(&w)
-	risks.set(ofClientSetup, f.certificateFaults.confirm(certificateRisks(w, now))...)
+	risks.set(ofClientSetup, f.certificateFaults.confirm(append(certificateRisks(w, now), roleRisks(w, now)...))...)
+}
+
+func roleRisks(w pgserver.ClientSetup, now time.Time) (out []replica.Risk) {
+	for _, role := range slices.Sorted(maps.Keys(w.RoleEnds)) {
+		if end := w.RoleEnds[role]; end.Before(now.Add(problem.Notice)) {
+			risk := replica.RiskOf(problem.DatabaseRoleEnds.New().With("role", role).With("time", end.UTC().Format(time.RFC3339)))
+			out = append(out, risk.Waivable(problem.CheckLikeHolder, "role "+role))
+		}
+	}
+	return out
 }
 
 func certificateRisks(w pgserver.ClientSetup, now time.Time) (out []replica.Risk) {

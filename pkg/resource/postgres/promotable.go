@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -170,6 +171,18 @@ func (a app) checkFirstStart() error {
 		return nil
 	}
 	return a.dir.CheckUnlogged()
+}
+
+// Reload has the primary read its files again. It keeps the old settings if they have an error, and the audit says so.
+func (x *Applications) Reload(ctx context.Context, r executor.Resource) error {
+	a := x.app(r)
+	s, err := a.sight(ctx)
+	if err == nil && s.PID == 0 {
+		err = errors.New("its server does not run")
+	} else if err == nil {
+		a.dir.Signal(s.PID, syscall.SIGHUP)
+	}
+	return err
 }
 
 // Limit returns the time that an operation may take, across all its actions.

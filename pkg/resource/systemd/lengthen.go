@@ -67,7 +67,7 @@ func (x *Units) restoreLimits(ctx context.Context, r executor.Resource, name str
 	err := os.Remove(filepath.Join(x.dropInDir(name), limitDropIn))
 	if err == nil {
 		_ = os.Remove(x.dropInDir(name)) // succeeds only if no other drop-in is there
-		err = x.reload(ctx, r)
+		err = x.reloadUnits(ctx, r)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		x.log.Warn("a unit keeps a longer time limit than its own", "unit", name, "cause", err.Error())

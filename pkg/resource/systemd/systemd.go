@@ -285,7 +285,7 @@ func (x *Units) takeOver(ctx context.Context, r executor.Resource, name string) 
 	if err := x.writeDropIn(name, dropIn, text); err != nil {
 		return err
 	}
-	return x.reload(ctx, r)
+	return x.reloadUnits(ctx, r)
 }
 
 func (x *Units) writeDropIn(name, file, text string) error {
@@ -302,7 +302,7 @@ func (x *Units) writeDropIn(name, file, text string) error {
 // reload makes systemd reread the unit's files, if it has not done so already by forgetting an inactive, unreferenced
 // unit. A reload reads all of the machine's units, and is slow. systemd does not notice the first drop-in of a unit
 // that runs, so that one is always reloaded.
-func (x *Units) reload(ctx context.Context, r executor.Resource) error {
+func (x *Units) reloadUnits(ctx context.Context, r executor.Resource) error {
 	if u, err := x.show(ctx, r); err != nil || !u.outdated && u.active != "active" {
 		return err
 	}
@@ -317,7 +317,7 @@ func (x *Units) giveBack(ctx context.Context, r executor.Resource, name string) 
 		return fmt.Errorf("remove the drop-in: %w", err)
 	}
 	_ = os.Remove(x.dropInDir(name)) // succeeds only if no other drop-in is there
-	return x.reload(ctx, r)
+	return x.reloadUnits(ctx, r)
 }
 
 // Cleanup stops the unit before a restart on the same node. The administrator's method runs first.
@@ -341,6 +341,21 @@ func (x *Units) Restart(ctx context.Context, r executor.Resource, method string)
 		}
 	}
 	return x.Start(ctx, r).Err
+}
+
+// Reload has systemd reload the unit.
+func (x *Units) Reload(ctx context.Context, r executor.Resource) error {
+	u, err := x.show(ctx, r)
+	if err != nil {
+		return err
+	} else if !u.canReload {
+		return executor.ErrNoReload
+	}
+	began := time.Now()
+	if o := x.systemctl(ctx, r, "reload", cmp.Or(r.App.StartTimeout, u.start, DefaultTimeout), u.name); o.Err != nil {
+		return fmt.Errorf("%w%s", o.Err, cmp.Or(x.journalCause(ctx, r, u.name, began), x.logHint(u)))
+	}
+	return nil
 }
 
 func (x *Units) method(ctx context.Context, r executor.Resource, op, path string) error {

@@ -34,6 +34,7 @@ type unit struct {
 	queued        bool          // systemd has a job for it
 	prerequisite  bool          // it starts before the daemon, and stops after it
 	activeAt      time.Duration // when it last became active, on the monotonic clock
+	canReload     bool
 	reloadFailed  bool
 	revived       bool // Restart= has caused its last start
 
@@ -60,7 +61,7 @@ type unit struct {
 const properties = "Names,LoadState,LoadError,ActiveState,SubState,UnitFileState,FragmentPath,Result,ControlGroup," +
 	"NeedDaemonReload,TimeoutStartUSec,TimeoutStopUSec,RefuseManualStart,ExecStartPre,ExecStart,ExecStartPost,RootDirectory,RootImage," +
 	"BindPaths,BindReadOnlyPaths,WantedBy,RequiredBy,TriggeredBy,BoundBy,ConsistsOf,DropInPaths,Requires,BindsTo," +
-	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts,ReloadResult,MainPID,ControlPID,SendSIGKILL," +
+	"EnvironmentFiles,Id,Type,User,Job,Before,ActiveEnterTimestampMonotonic,NRestarts,CanReload,ReloadResult,MainPID,ControlPID,SendSIGKILL," +
 	"RuntimeDirectory,StateDirectory,CacheDirectory,LogsDirectory,WorkingDirectory,ReadWritePaths,ReadOnlyPaths"
 
 // madeBelow says where systemd makes the directories of a property.
@@ -190,6 +191,8 @@ func (u *unit) set(key, value string) {
 		}
 	case "Result":
 		u.result = value
+	case "CanReload":
+		u.canReload = value == "yes"
 	case "ReloadResult":
 		u.reloadFailed = value != "" && value != "success"
 	case "ControlGroup":

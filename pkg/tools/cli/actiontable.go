@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/manual"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/powerha"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/scriptcheck"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/testtool"
 )
 
@@ -17,7 +18,7 @@ import (
 func init() {
 	grammar.Actions = buildTable(actions(),
 		clusterCommands(), siteCommands(), groupCommands(), storageCommands(), snapshotCommands(), checkCommands(),
-		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), turnCommands(), agentCommands(),
+		historyCommands(), accessCommands(), systemCommands(), lockCommands(), migrationCommands(), turnCommands(), orderCommands(), agentCommands(),
 		replicatedCommands(), newDataCommands(), differenceCommands(),
 		backupCommands(), imageCommands(), updateCommands(), rebuildCommands(),
 		nimSetupCommands(), nimCommands(), nimOutpostCommands(), nimPeerCommands(), powerha.Commands(), scriptcheck.Commands())
@@ -68,9 +69,9 @@ func actions() []grammar.Action {
 		{Name: "sync", Aliases: []string{"sy"}, Doc: "synchronise the definition"},
 		{Name: "undo", Doc: "discard staged changes", Bare: &grammar.Operation{Names: grammar.NamesNone, Run: define.Undo,
 			Doc: "discard the staged changes. The active definition does not change"}},
-		{Name: "diff", Doc: "show staged changes, or what a file would change", Bare: &grammar.Operation{Usage: "[-f FILE]", Names: grammar.NamesNone, Run: define.Diff,
+		{Name: "diff", Doc: "show staged changes, or what a file would change", Bare: &grammar.Operation{Usage: "[-f FILE] [--exit-code]", Names: grammar.NamesNone, Run: define.Diff,
 			Doc:     "compare the staged changes or a cluster file with the active definition, and show the effect on running groups. Nothing is changed",
-			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}}}},
+			Options: []grammar.Argument{{"f", "FILE", "the cluster file; '-' is standard input"}, {session.ExitCode, "", "end with 1 if there is a difference"}}}},
 		{Name: "apply", Doc: "activate a cluster file", Bare: &grammar.Operation{Usage: "-f FILE [--no-stop] [--if-version N]", Names: grammar.NamesNone, Run: define.Apply,
 			Doc: "replace the definition by a cluster file, in one step. clmgr first shows what the file adds, changes and deletes, and which " +
 				"services stop. On a terminal it asks before it deletes or stops something. With --yes it does not ask, with --plan it only shows " +
@@ -98,6 +99,7 @@ func actions() []grammar.Action {
 		{Name: "offline", Aliases: []string{"stop", "off"}, Doc: "stop cluster services, bring groups offline"},
 		{Name: "move", Aliases: []string{"mv"}, Doc: "move groups"},
 		restartAction(),
+		reloadAction(),
 		{Name: "clear", Doc: "clear errors"},
 		{Name: "recover", Doc: "clear the errors of all groups"},
 		{Name: "discover", Doc: "nothing, because the nodes are always asked"},

@@ -40,7 +40,7 @@ func queryAudit(ctx context.Context, s *session.Session, _ *grammar.Target) erro
 		s.Warn("could not ask node %s: %s", n, list.Silent[n])
 	}
 	out := slices.DeleteFunc(list.Records, func(r api.AuditRecord) bool {
-		return !wants(keep, "USER", r.User) || !wants(keep, "NODE", r.Node) || !wants(keep, "RESULT", r.Result)
+		return !wants(keep, "USER", r.User) && (r.Person == "" || !wants(keep, "USER", r.Person)) || !wants(keep, "NODE", r.Node) || !wants(keep, "RESULT", r.Result)
 	})
 	out = out[max(0, len(out)-tail):]
 	if len(out) == 0 && len(keep) > 0 {
@@ -53,7 +53,7 @@ func queryAudit(ctx context.Context, s *session.Session, _ *grammar.Target) erro
 		var list []session.Record
 		for _, r := range out {
 			list = append(list, session.Record{{"TIME", auditTime(s, r)}, {"NODE", r.Node}, {"USER", r.User}, {"ROLE", string(r.Role)}, {"CERTIFICATE", r.Certificate}, {"FROM", r.From}, {"WHAT", r.What}, {"RESULT", r.Result},
-				{"INDEX", strconv.FormatUint(r.Index, 10)}, {"DETAIL", r.Detail}})
+				{"INDEX", strconv.FormatUint(r.Index, 10)}, {"DETAIL", r.Detail}, {"PERSON", r.Person}, {"TICKET", r.Ticket}, {"REASON", r.Reason}})
 		}
 		return s.PrintChosen("audit", list)
 	}
@@ -68,7 +68,7 @@ func queryAudit(ctx context.Context, s *session.Session, _ *grammar.Target) erro
 		if r.Certificate != "" {
 			why += fmt.Sprintf(" [%s from %s]", r.Certificate, r.From)
 		}
-		fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%s %-12s %-12s %-8s %s: %s%s%s", auditTime(s, r), r.Node, r.User, r.Role, r.What, r.Result, at, why)))
+		fmt.Fprintln(s.Out, console.Printable(fmt.Sprintf("%s %-12s %-12s %-8s %s: %s%s%s", auditTime(s, r), r.Node, r.Signature(), r.Role, r.What, r.Result, at, why)))
 	}
 	return nil
 }

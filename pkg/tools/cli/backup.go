@@ -68,7 +68,7 @@ func startBackup(ctx context.Context, s *session.Session, t *grammar.Target) err
 	if err := knownBackup(ctx, s, t); err != nil {
 		return err
 	}
-	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpStartBackup, Backup: t.Name(), Reason: s.Trace})
+	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpStartBackup, Backup: t.Name()})
 	if err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func stopBackup(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	if err := knownBackup(ctx, s, t); err != nil {
 		return err
 	}
-	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpStopBackup, Backup: t.Name(), Reason: s.Trace})
+	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpStopBackup, Backup: t.Name()})
 	if err != nil {
 		return err
 	}

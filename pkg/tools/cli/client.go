@@ -20,11 +20,24 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Clients are machines outside the cluster that may use clmgr, clRGinfo and clstat over the network.
 
 var clientWords = []string{"clients", "workstation"}
+
+var groupsAttr = grammar.Argument{"GROUPS", "RG[,RG]", "with ROLE=operate: the only groups that it may operate"}
+
+// takeGroups refuses an empty list, which would mean all groups.
+func takeGroups(s *session.Session) ([]string, error) {
+	text, given := s.Take(groupsAttr.Name)
+	groups := cluster.SplitList(text)
+	if given && len(groups) == 0 {
+		return nil, exit.Fail(exit.Missing, "GROUPS= is empty; name at least one group, or leave it out")
+	}
+	return groups, nil
+}
 
 // addClient generates a key locally, requests a certificate for it, and writes both to one file, with everything needed
 // to reach the cluster.
@@ -38,6 +51,9 @@ func addClient(ctx context.Context, s *session.Session, t *grammar.Target) (err 
 	n.Role = api.Role(strings.ToLower(role))
 	if !slices.Contains([]api.Role{api.RoleView, api.RoleOperate, api.RoleAdmin, api.RoleConsole}, n.Role) {
 		return exit.Fail(exit.Incorrect, "ROLE=%s: use view, operate or admin, or console for a shared console", role)
+	}
+	if n.Groups, err = takeGroups(s); err != nil {
+		return err
 	}
 	url, _ := s.Take("URL")
 	n.URL = strings.TrimSuffix(url, "/")
@@ -99,7 +115,7 @@ func addClient(ctx context.Context, s *session.Session, t *grammar.Target) (err 
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, access)
 	}
-	fmt.Fprintf(s.Out, "client %s has the role %s until %s. %s\n", console.Printable(name), access.Role,
+	fmt.Fprintf(s.Out, "client %s has the role %s until %s. %s\n", console.Printable(name), roleFor(access.Role, n.Groups),
 		access.Expires.In(s.Env.Location).Format("2006-01-02 15:04:05"), use)
 	return nil
 }
@@ -134,6 +150,7 @@ func queryClients(ctx context.Context, s *session.Session, t *grammar.Target) er
 	}
 	var records []session.Record
 	more := slices.ContainsFunc(out, func(c api.Client) bool { return c.URL != "" || c.Login != "" })
+	limits := slices.ContainsFunc(out, func(c api.Client) bool { return len(c.Groups) > 0 })
 	for _, c := range out {
 		used := "NEVER"
 		if c.LastUse != nil {
@@ -151,9 +168,16 @@ func queryClients(ctx context.Context, s *session.Session, t *grammar.Target) er
 		if more { // otherwise scripts get the columns that they have always had
 			r = append(r, session.Record{{"URL", c.URL}, {"LOGIN", c.Login}}...)
 		}
+		if limits {
+			r = append(r, session.Record{{"GROUPS", strings.Join(c.Groups, ",")}}...)
+		}
 		records = append(records, r)
 	}
 	return s.PrintChosen("client", records)
+}
+
+func roleFor(role api.Role, groups []string) string {
+	return string(role) + phrase.If(len(groups) > 0, " for "+phrase.And(groups))
 }
 
 func clientTime(s *session.Session, t time.Time) string {

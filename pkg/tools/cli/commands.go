@@ -93,7 +93,7 @@ func groupCommands() commands {
 			{Class: "resource_group", Usage: "RG[,RG] [NODE=node|SITE=site]", Names: grammar.NamesList, Run: onlineGroups,
 				Doc: "bring groups online. With --break-glass, start one group on this node without the cluster",
 				Attrs: []grammar.Argument{{"NODE", "node", "start them on this node, which becomes their first priority"},
-					{"SITE", "site", "likewise, on a node of this site that the cluster chooses"}, grammar.TimeoutAttr,
+					{"SITE", "site", "likewise, on a node of this site that the cluster chooses"}, grammar.AtAttr, grammar.TimeoutAttr,
 					{"CONFIRM", "\"RG NODE...\"", "with --break-glass in a script: the group, and every other node of the cluster. This confirms that " +
 						"these nodes are down"}},
 				Options: []grammar.Argument{{session.BreakGlass, "", "start the group without the cluster, on a node where cluster services do not " +
@@ -102,14 +102,14 @@ func groupCommands() commands {
 		},
 		"offline": {
 			{Class: "resource_group", Usage: "RG[,RG] [NODE=node]", Names: grammar.NamesList, Run: offlineGroups, Doc: "bring groups offline",
-				Attrs:   []grammar.Argument{{"NODE", "node", "only on this node (for groups that run on several nodes)"}, grammar.TimeoutAttr},
+				Attrs:   []grammar.Argument{{"NODE", "node", "only on this node (for groups that run on several nodes)"}, grammar.AtAttr, grammar.UntilAttr, grammar.TimeoutAttr},
 				Options: []grammar.Argument{{session.BreakGlass, "", "stop a group that was started on this node with --break-glass"}}},
 		},
 		"move": {
 			{Class: "resource_group", Usage: "RG[,RG] NODE=node|SITE=site", Names: grammar.NamesList, Run: moveGroups,
 				Doc: "move groups to a node. The node is their first priority until you run clmgr unset priority RG",
 				Attrs: []grammar.Argument{{"NODE", "node", "the node to move them to"}, {"SITE", "site", "the site to move them to; the cluster chooses a node there"},
-					{"CHILDREN", "restart", "stop the groups that depend on them first, and start those again afterwards"}, grammar.TimeoutAttr}},
+					{"CHILDREN", "restart", "stop the groups that depend on them first, and start those again afterwards"}, grammar.AtAttr, grammar.TimeoutAttr}},
 		},
 		"set": {
 			{Class: "failover", Aliases: []string{"fallover"}, Usage: "-g RG -m MODE", Names: grammar.NamesNone, Run: define.SetFallover, Doc: "where a group goes when its node fails",
@@ -130,7 +130,7 @@ func groupCommands() commands {
 				Doc: "clear the ERROR state and earlier failures, so that the cluster tries again"},
 		},
 		"suspend": {
-			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: suspendGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: suspendGroups, Attrs: []grammar.Argument{grammar.UntilAttr, grammar.TimeoutAttr},
 				Doc: "the cluster does not monitor, start, stop or move the groups. They are shown in their last state"},
 		},
 		"resume": {
@@ -138,7 +138,7 @@ func groupCommands() commands {
 				Doc: "the cluster starts, stops and moves the groups again"},
 		},
 		"unmanage": {
-			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: unmanageGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: unmanageGroups, Attrs: []grammar.Argument{grammar.UntilAttr, grammar.TimeoutAttr},
 				Doc: "the groups keep running, but the cluster does not watch them or take them over"},
 		},
 		"manage": {
@@ -334,6 +334,7 @@ func accessCommands() commands {
 				Attrs: []grammar.Argument{
 					{"ROLE", "view|operate|admin|console", "what it may do; admin is root on all nodes. " +
 						"A shared console has the role console, which may do nothing by itself"},
+					groupsAttr,
 					{"URL", "text", "with ROLE=console: where browsers reach it, as https://HOST:PORT"},
 					{"TTL", "SECONDS", "how long the access is valid, for " +
 						"example 8h or 90d (default 365d, at most 3650d)"},
@@ -405,8 +406,8 @@ func systemCommands() commands {
 				Doc: "remove groups of users from all nodes (asks, or needs -f)"},
 		},
 		"sync": {
-			{Class: "file_collection", Usage: "[NAME[,NAME]] [SOURCE=node] [NODES=node,...]", Names: grammar.NamesListOpt, Run: cspoc.SyncCollections,
-				Attrs: append([]grammar.Argument{cspoc.OverwriteAttr}, cspoc.CollectionAttrs...),
+			{Class: "file_collection", Usage: "[NAME[,NAME]] [SOURCE=node] [NODES=node,...]", Names: grammar.NamesListOpt, Run: syncCollections,
+				Attrs: append([]grammar.Argument{cspoc.OverwriteAttr, {"RELOAD", "RG,...", "reload these groups once all nodes have the files"}}, cspoc.CollectionAttrs...),
 				Doc:   "copy the files of collections from their source to all other nodes, and report each node where this failed"},
 		},
 		"restore": {
@@ -439,14 +440,14 @@ func lockCommands() commands {
 
 func startAttrs(more ...grammar.Argument) []grammar.Argument {
 	return append(more, grammar.Argument{"WHEN", "now|restart|both", "restart: only set START_ON_BOOT=true of the nodes; both: also start now (default now)"},
-		grammar.Argument{"MANAGE", "auto|manual", "manual: do not start any groups (default auto)"}, grammar.TimeoutAttr)
+		grammar.Argument{"MANAGE", "auto|manual", "manual: do not start any groups (default auto)"}, grammar.AtAttr, grammar.TimeoutAttr)
 }
 
 func stopAttrs(more ...grammar.Argument) []grammar.Argument {
 	return append(more, grammar.Argument{"WHEN", "now|restart|both", "restart: only set START_ON_BOOT=false of the nodes; both: also stop now (default now)"},
 		grammar.Argument{"MANAGE", "offline|move|unmanage", "offline: stop the groups; move: move them to other nodes; unmanage: leave them " +
 			"running, unmanaged (default offline)"},
-		grammar.TimeoutAttr)
+		grammar.AtAttr, grammar.UntilAttr, grammar.TimeoutAttr)
 }
 
 var startOptions = []grammar.Argument{{"o", "home|available|manual", "where groups start. home: each on its home node, otherwise the " +

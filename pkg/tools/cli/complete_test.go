@@ -25,7 +25,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"com"}, []string{"compare", "completion"}},
 		{[]string{"query", "resource"}, []string{"resource_group"}},
 		{[]string{"move", ""}, []string{"resource_group"}},
-		{[]string{"move", "rg", ""}, []string{"rg1", "rg2", "NODE=", "SITE=", "CHILDREN=", "TIMEOUT="}},
+		{[]string{"move", "rg", ""}, []string{"rg1", "rg2", "NODE=", "SITE=", "CHILDREN=", "AT=", "TIMEOUT="}},
 		{[]string{"move", "rg", "rg1,"}, []string{"rg1,rg2"}},
 		{[]string{"move", "rg", "rg1", "n"}, []string{"NODE="}},
 		{[]string{"move", "rg", "rg1", "NODE="}, []string{"NODE=node1", "NODE=node2", "NODE=node3"}},
@@ -78,7 +78,7 @@ func TestCompletionWithoutDaemon(t *testing.T) {
 	l := newLab(t)
 	l.socket = filepath.Join(t.TempDir(), "nobody")
 	began := time.Now()
-	if got := l.run(manual.CompleteWord, "move", "rg", ""); got.out != "NODE=\nSITE=\nCHILDREN=\nTIMEOUT=\n" || got.errors != "" {
+	if got := l.run(manual.CompleteWord, "move", "rg", ""); got.out != "NODE=\nSITE=\nCHILDREN=\nAT=\nTIMEOUT=\n" || got.errors != "" {
 		t.Errorf("%+v", got)
 	}
 	if d := time.Since(began); d > 10*manual.CompletionPatience {
@@ -145,7 +145,7 @@ func TestShells(t *testing.T) {
 		l := newLab(t)
 		lines := map[string]string{
 			"clmgr que":                       "query",
-			"clmgr move rg ":                  "rg1 rg2 NODE= SITE= CHILDREN= TIMEOUT=",
+			"clmgr move rg ":                  "rg1 rg2 NODE= SITE= CHILDREN= AT= TIMEOUT=",
 			"clmgr add rg x STARTUP=OF":       "STARTUP=OFAN",
 			"clmgr add rg x NODES=node1,":     "NODES=node1,node2 NODES=node1,node3",
 			"clmgr set failover -g rg1 -m ne": "next",

@@ -29,9 +29,13 @@ func differenceCommands() map[string][]grammar.Operation {
 				"both nodes may read. Of the others, it shows the numbers of the lines"}}}},
 		"sync": {{Class: "differences", Usage: "RG SOURCE=node [FILES=path,...]", Names: grammar.NamesOne, Run: copyFiles,
 			Doc: "copy files that clmgr compare resource_group shows from one node to the others. " +
-				"Each keeps its owner, mode and attributes, unless it is a secret that is too open. clmgr restore file undoes a copy. Nothing is reloaded",
+				"Each keeps its owner, mode and attributes, unless it is a secret that is too open. clmgr restore file undoes a copy",
 			Attrs: []grammar.Argument{{"SOURCE", "node", "the node that has the right files"},
-				{"FILES", "path,...", "only these files (default: all that have a warning)"}, cspoc.OverwriteAttr, grammar.TimeoutAttr}}},
+				{"FILES", "path,...", "only these files (default: all that have a warning)"}, cspoc.OverwriteAttr,
+				{"RELOAD", "yes|no", "reload the group once all nodes have the files (default no)"}, grammar.TimeoutAttr}},
+			{Class: "node", Usage: "NODE", Names: grammar.NamesOne, Run: cspoc.SyncNode, Attrs: []grammar.Argument{cspoc.OverwriteAttr, grammar.TimeoutAttr},
+				Doc: "give a new or rebuilt node the directories, links and files that its groups use where they run, with their owners. " +
+					"It asks before it replaces one. The exit status is 1 if it leaves something to you, such as a package or a user"}},
 		"accept": {{Class: "differences", Usage: "RG [FILES=path,...]", Names: grammar.NamesOne, Run: accept,
 			Doc:   "accept what clmgr compare resource_group shows. A file is reported again when it changes on one node only",
 			Attrs: []grammar.Argument{{"FILES", "path,...", "only these files, or other subjects (default: all)"}, grammar.TimeoutAttr}}},

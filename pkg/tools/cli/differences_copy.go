@@ -16,9 +16,15 @@ func copyFiles(ctx context.Context, s *session.Session, t *grammar.Target) error
 	if source == "" {
 		return exit.Fail(exit.Missing, "%s needs SOURCE=node, the node that has the right files; usage: %s", t.What(), t.Usage())
 	}
-	overwrite, err := cspoc.Overwrites(s)
+	overwrite, err := s.TakeYes("OVERWRITE")
 	if err != nil {
 		return err
+	}
+	var again []string
+	if yes, err := s.TakeYes("RELOAD"); err != nil {
+		return err
+	} else if yes {
+		again = t.Names
 	}
 	all, err := ask(ctx, s, t, api.LinesNone, source)
 	if err != nil {
@@ -33,11 +39,11 @@ func copyFiles(ctx context.Context, s *session.Session, t *grammar.Target) error
 		return err
 	}
 	r.Collection.Overwrite = overwrite
-	if err := cspoc.Copy(ctx, s, t.What(), r); err != nil {
+	if err := thenReload(ctx, s, t, again, func() error { return cspoc.Copy(ctx, s, t.What(), r) }); err != nil {
 		return err
 	}
-	if _, _ = ask(ctx, s, t, api.LinesNone); source != all.Holder && s.Form == session.FormText { // a new comparison ends the warning at once
-		s.Notice("%s runs on %s, and may need a reload to use the new files", all.Group, all.Holder)
+	if _, _ = ask(ctx, s, t, api.LinesNone); source != all.Holder && again == nil && s.Form == session.FormText { // a new comparison ends the warning at once
+		s.Notice("%s runs on %s, and may need clmgr reload resource_group %[1]s to use the new files", all.Group, all.Holder)
 	}
 	return nil
 }

@@ -27,6 +27,8 @@ func breakGlass(ctx context.Context, s *session.Session, t *grammar.Target, acti
 	switch _, node := s.Take("NODE"); {
 	case node:
 		return true, exit.Fail(exit.Incorrect, "%s --break-glass works only on this node; leave out NODE", t.What())
+	case !s.At.IsZero() || !s.Until.IsZero():
+		return true, exit.Fail(exit.Incorrect, "%s --break-glass works without the cluster, which keeps the times; leave out AT and UNTIL", t.What())
 	case len(t.Names) != 1:
 		return true, exit.Fail(exit.Incorrect, "%s --break-glass works with one group at a time", t.What())
 	case confirmed && strings.TrimSpace(confirm) == "":

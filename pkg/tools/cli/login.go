@@ -27,6 +27,7 @@ func loginAddition() grammar.Operation {
 			"link works once, within an hour. clmgr query client lists logins, and clmgr delete client ends them",
 		Attrs: []grammar.Argument{
 			{"ROLE", "view|operate|admin", "what the person may do; admin can also confirm that a node is off"},
+			groupsAttr,
 			{"TTL", "SECONDS", "how long the login is valid, for example 8h or 7d (default 12h, at most 365d)"},
 			{"CONSOLE", "name", "the console to which the link leads, if there are several"}}}
 }
@@ -45,6 +46,9 @@ func addLogin(ctx context.Context, s *session.Session, t *grammar.Target) error 
 	secret := rand.Text()
 	n := api.NewLogin{ID: client.NewID(), Name: t.Name(), Role: api.Role(strings.ToLower(role)), TTL: ttl.Seconds(),
 		Digest: api.LoginDigest(secret)}
+	if n.Groups, err = takeGroups(s); err != nil {
+		return err
+	}
 	if err := n.Check(); err != nil {
 		return err
 	}
@@ -68,7 +72,7 @@ func addLogin(ctx context.Context, s *session.Session, t *grammar.Target) error 
 	}
 	s.Verbatim() // a link must not be broken into lines
 	fmt.Fprintf(s.Out, "%s has the role %s until %s.\nThis link works once, within an hour:\n%s\n",
-		console.Printable(out.Name), out.Role, clientTime(s, out.Expires), console.Printable(out.Link))
+		console.Printable(out.Name), roleFor(out.Role, n.Groups), clientTime(s, out.Expires), console.Printable(out.Link))
 	fmt.Fprint(s.Out, console.QRCode(out.Link, s.Env.Columns, s.Env.Getenv))
 	return nil
 }

@@ -150,7 +150,7 @@ func testMethod(ctx context.Context, s *session.Session, t *grammar.Target) erro
 		return exit.Fail(exit.Incorrect, "the method %s does not send notifications, because it does not have TYPE=%s", t.Name(), cluster.MethodNotify)
 	}
 	id := "test-" + strings.ToLower(rand.Text())
-	reply, err := s.Client.Do(ctx, api.Request{ID: id, Op: api.OpTestMethod, Method: t.Name(), Reason: s.Trace})
+	reply, err := s.Client.Do(ctx, api.Request{ID: id, Op: api.OpTestMethod, Method: t.Name()})
 	if err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func triggerEvent(ctx context.Context, s *session.Session, t *grammar.Target) er
 		}
 		node = st.Cluster.LocalNode
 	}
-	reply, err := s.Client.Do(ctx, api.Request{ID: "trigger-" + strings.ToLower(rand.Text()), Op: api.OpTriggerEvent, Event: t.Name(), Node: node, Reason: s.Trace})
+	reply, err := s.Client.Do(ctx, api.Request{ID: "trigger-" + strings.ToLower(rand.Text()), Op: api.OpTriggerEvent, Event: t.Name(), Node: node})
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ func writeOutage(w io.Writer, o *api.Outage, zone *time.Location, whole bool) {
 		}
 	}
 	for _, c := range o.Commands {
-		change(c.Time, fmt.Sprintf("%s on %s: %s", c.User, c.Node, c.What))
+		change(c.Time, fmt.Sprintf("%s on %s: %s", c.Signature(), c.Node, c.What))
 	}
 	for _, e := range o.Changes {
 		if len(o.Commands) == 0 {

@@ -15,9 +15,9 @@ import (
 // restartAction returns the clmgr restart action.
 func restartAction() grammar.Action {
 	return grammar.Action{Name: "restart", Doc: "restart applications where they run", Operations: []grammar.Operation{
-		{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: restartGroups, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+		{Class: "resource_group", Usage: "RG[,RG]", Names: grammar.NamesList, Run: restartGroups, Attrs: []grammar.Argument{grammar.AtAttr, grammar.TimeoutAttr},
 			Doc: "stop the applications of the group and start them again on the same node. Addresses, file systems and disks are not touched"},
-		{Class: "application_controller", Usage: "NAME", Names: grammar.NamesOne, Run: restartApplications, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+		{Class: "application_controller", Usage: "NAME", Names: grammar.NamesOne, Run: restartApplications, Attrs: []grammar.Argument{grammar.AtAttr, grammar.TimeoutAttr},
 			Doc: "stop this application and start it again on the same node. The rest of the group is not touched"},
 	}}
 }
@@ -31,16 +31,23 @@ func restartGroups(ctx context.Context, s *session.Session, t *grammar.Target) e
 }
 
 func restartApplications(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	st, err := s.Look(ctx, nil, nil)
+	st, groups, err := groupsOfApplications(ctx, s, t.Names)
 	if err != nil {
 		return err
 	}
-	var groups, known []string
+	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: groups, Applications: t.Names}, goal.RestartGoal(st, groups, t.Names))
+}
+
+func groupsOfApplications(ctx context.Context, s *session.Session, names []string) (st *api.Status, groups []string, err error) {
+	if st, err = s.Look(ctx, nil, nil); err != nil {
+		return nil, nil, err
+	}
+	var known []string
 	found := map[string]bool{}
 	for i := range st.Groups {
 		for _, a := range goal.ApplicationsOf(&st.Groups[i]) {
 			known = append(known, a)
-			if slices.Contains(t.Names, a) {
+			if slices.Contains(names, a) {
 				found[a] = true
 				if !slices.Contains(groups, st.Groups[i].Name) {
 					groups = append(groups, st.Groups[i].Name)
@@ -48,10 +55,10 @@ func restartApplications(ctx context.Context, s *session.Session, t *grammar.Tar
 			}
 		}
 	}
-	for _, name := range t.Names {
+	for _, name := range names {
 		if !found[name] {
-			return exit.Fail(exit.NotFound, "there is no application controller %q%s in a resource group", name, cluster.DidYouMean(name, known))
+			return nil, nil, exit.Fail(exit.NotFound, "there is no application controller %q%s in a resource group", name, cluster.DidYouMean(name, known))
 		}
 	}
-	return s.Do(ctx, t.WhatOf(""), api.Request{Op: api.OpRestart, Groups: groups, Applications: t.Names}, goal.RestartGoal(st, groups, t.Names))
+	return st, groups, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
@@ -32,7 +33,7 @@ func updateCommands() commands {
 					{"LPP_SOURCE", "name", "on AIX, in place of COMMAND: install all updates of this lpp_source or " +
 						"directory, and reboot. rootvg is copied to DISK first, as the way back"},
 					{"DISK", "[node:]hdiskN,...", "the blank disk for the copy of each node's rootvg, or none (default: the disk with the last update's copy)"},
-					grammar.TimeoutAttr}},
+					grammar.AtAttr, grammar.TimeoutAttr}},
 		},
 		"query": {
 			{Class: "update", Names: grammar.NamesNone, Run: queryUpdate,
@@ -80,7 +81,11 @@ func updateCluster(ctx context.Context, s *session.Session, t *grammar.Target) e
 		}
 		q.DryRun = yes
 	}
-	return followUpdate(ctx, s, t, api.Request{Op: api.OpUpdate, Update: &q})
+	r := api.Request{Op: api.OpUpdate, Update: &q}
+	if !s.At.IsZero() {
+		return s.Do(ctx, t.What(), r, goal.Goal{})
+	}
+	return followUpdate(ctx, s, t, r)
 }
 
 func resumeUpdate(ctx context.Context, s *session.Session, t *grammar.Target) error {
@@ -132,7 +137,7 @@ func followUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r 
 }
 
 func askUpdate(ctx context.Context, s *session.Session, t *grammar.Target, r api.Request) (api.Reply, error) {
-	r.Reason, r.Force = s.Trace, s.Force
+	r.Force = s.Force
 	reply, err := s.Request(ctx, said(t.What()), r)
 	if err != nil {
 		return reply, err

@@ -32,7 +32,7 @@ func (s Screen) Lines(st *api.Status, v *health.Verdict) []health.Line {
 		out = slices.Concat(out, blank, s.groups(st))
 	}
 	if len(st.Nodes) > 0 {
-		out = slices.Concat(out, blank, s.nodes(st), s.sites(st), blank, s.labelled("Votes:", votes(st)), s.labelled("Fencing:", fencing(st)))
+		out = slices.Concat(out, blank, s.nodes(st), s.sites(st), blank, s.labelled("Votes:", votes(st)), s.labelled("Fencing:", fencing(st)), s.work(st))
 	}
 	var alarms []health.Entry
 	notes := 0

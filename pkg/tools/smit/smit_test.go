@@ -344,8 +344,8 @@ func TestCommandPromptIsShown(t *testing.T) {
 			x.until("* NODE")
 			x.write("node2")
 			x.press(tcell.KeyEnter)
-		case "delete cluster":
-			x.until("FORCE")
+		case "delete cluster", "leave cluster":
+			x.until("REASON")
 			x.press(tcell.KeyEnter)
 		}
 		x.until("ARE YOU SURE?")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/platform/users"
 )
 
@@ -24,6 +25,8 @@ type Directory interface {
 	Find(ctx context.Context, name string, group bool) (id uint32, groups []uint32, err error)
 	// Closed says why su could not run a command as a user, or returns "". hasShell means that it is meant to.
 	Closed(ctx context.Context, name string) (why string, hasShell bool)
+	// Ends returns when the account and the password of a user expire, or zero times.
+	Ends(name string) (account, password time.Time)
 }
 
 type user struct {
@@ -125,6 +128,23 @@ func (systemDirectory) Closed(ctx context.Context, name string) (why string, has
 		return why, false
 	}
 	return users.Local.Expired(name, time.Now()), true
+}
+
+func (systemDirectory) Ends(name string) (account, password time.Time) { return users.Local.Ends(name) }
+
+// endingLogins lists the users whose account or password expires within two weeks, whichever comes first.
+func (l *Look) endingLogins(names []string) (list []drift.Expiry) {
+	for _, name := range names {
+		account, password := l.m.Directory.Ends(name)
+		x := drift.Expiry{Path: subjectOf(drift.Account{Name: name}), At: account}
+		if x.Password = account.IsZero() || !password.IsZero() && password.Before(account); x.Password {
+			x.At = password
+		}
+		if x.Past = !l.now.Before(x.At); !x.At.IsZero() && x.At.Before(l.now.Add(problem.Notice)) {
+			list = append(list, x)
+		}
+	}
+	return list
 }
 
 func number(text string) (uint32, error) {

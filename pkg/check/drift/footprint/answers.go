@@ -71,6 +71,7 @@ func init() {
 	serveLook(drift.Expiring, func(_ context.Context, l *Look, files []drift.File) []drift.Expiry {
 		return l.Expiring(&drift.Description{Files: files})
 	})
+	serveLook(drift.Logins, func(_ context.Context, l *Look, names []string) []drift.Expiry { return l.endingLogins(names) })
 	serveLook(drift.Missed, func(_ context.Context, l *Look, q drift.Loads) (a drift.Lags) {
 		a.Here, a.There = l.Missed(q.List, l.Standing(q.PIDs))
 		return a

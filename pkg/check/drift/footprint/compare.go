@@ -70,6 +70,15 @@ func (c *comparison) unequal(want, here drift.File) drift.Difference {
 	d := drift.Difference{Subject: want.Path, Fault: c.unlike(want, here), Weight: weigh(want), ID: pair(want, here), Aspect: "content",
 		Here: here.Version(), There: want.Version(), Own: want.Own, Copies: c.copies(want, here), Config: want.Role == drift.Config,
 		Timed: here.Form == want.Form || want.Form == formMissing, OfNode: here.Form == want.Form && (want.Form == formPEM || ofOneNode.MatchString(want.Path))}
+	switch {
+	case want.Form == formMissing:
+	case namesMember(want) || namesMember(here) || want.Binds || ofOneNode.MatchString(want.Path):
+		d.Mend = drift.ByOwnVersion
+	case here.Form == formMissing || here.Form == formDangling:
+		d.Mend = drift.ByCreation
+	default:
+		d.Mend = drift.ByContent
+	}
 	if e := c.at(want.Path); here.Form == formText {
 		d.Written = max(e.changed, e.linked, e.moved)
 	}
@@ -129,9 +138,10 @@ func (c *comparison) files(ctx context.Context, d *drift.Description) {
 // a member may have to name another on each node.
 func (c *comparison) copies(want, here drift.File) bool {
 	e := c.at(want.Path)
-	namesMember := func(f drift.File) bool { return f.Anonymous != "" && f.Anonymous != f.Digest }
 	return !namesMember(want) && !namesMember(here) && !want.Link && !here.Link && want.Form != formDirectory && (!e.exists || e.is(unix.S_IFREG)) && c.onlyRoots(filepath.Dir(want.Path))
 }
+
+func namesMember(f drift.File) bool { return f.Anonymous != "" && f.Anonymous != f.Digest }
 
 func weigh(f drift.File) drift.Weight {
 	switch {
@@ -163,6 +173,9 @@ func (c *comparison) output(want, here drift.File) drift.Difference {
 	case here.Form == formMissing && (want.Optional || inRun(want.Path)) && !c.madeAtBoot(want.Path):
 		d.Weight = drift.Note
 	}
+	if here.Form == formMissing || here.Form == formDangling {
+		d.Mend = drift.ByCreation
+	}
 	return d
 }
 
@@ -172,7 +185,7 @@ func (c *comparison) rights(ctx context.Context, want drift.File) drift.Differen
 	if !e.exists || u.err != nil || want.User != "" && u.groups == nil {
 		return drift.Difference{}
 	}
-	d := drift.Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access"}
+	d := drift.Difference{Subject: want.Path, Weight: weigh(want), Aspect: "access", Mend: drift.ByRights}
 	lacks := want.Access &^ c.access(e, u)
 	if lacks != 0 && !slices.ContainsFunc(e.through, func(dir *entry) bool { return !c.enters(dir, u) }) {
 		d.DeniedSince = max(e.changed, e.linked)

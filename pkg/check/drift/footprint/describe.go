@@ -167,7 +167,10 @@ func (d *describer) runsAs(ctx context.Context, a *drift.Application, storage bo
 }
 
 // usesSu reports whether su has started the application.
-func (d *describer) usesSu(a *drift.Application) bool { return d.ran(a, "su") }
+// usesSu also counts a monitor or a stop script, which no start shows.
+func (d *describer) usesSu(a *drift.Application) bool {
+	return d.ran(a, "su") || d.ran(&drift.Application{Scripts: a.Scripts}, "su")
+}
 
 // ran reports whether the start has run one of these commands. If it was not watched, its scripts say.
 func (d *describer) ran(a *drift.Application, commands ...string) (yes bool) {

@@ -28,6 +28,8 @@ const key = "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
 
 // A node has real files below a root of its own. Its accounts, its disk and its package manager are stand-ins.
 type node struct {
+	accountEnds, passwordEnds time.Time
+
 	*Machine
 	t        *testing.T
 	site     drift.Site
@@ -114,6 +116,8 @@ func (n *node) Find(_ context.Context, name string, _ bool) (uint32, []uint32, e
 	}
 	return n.users[name], []uint32{shopUser}, nil
 }
+
+func (n *node) Ends(string) (account, password time.Time) { return n.accountEnds, n.passwordEnds }
 
 func (n *node) Closed(context.Context, string) (string, bool) {
 	return n.closed, !strings.Contains(n.closed, "shell")

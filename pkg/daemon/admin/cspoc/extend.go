@@ -195,9 +195,9 @@ func (st *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 		if err != nil {
 			return Refused("%v", err)
 		}
-		j := groups.StorageJob{Group: g.Name, Until: ctx}
+		j := groups.SideJob{Group: g.Name, Until: ctx}
 		st.describeWork(def, q, &j)
-		if r := st.needs.Groups.StorageWork(j); r.State != api.RemoteWaiting {
+		if r := st.needs.Groups.Beside(j); r.State != api.RemoteWaiting {
 			return r
 		}
 		if sleep.For(ctx, extendPause) != nil {
@@ -207,7 +207,7 @@ func (st *storage) change(ctx context.Context, q *storageAsk) api.RemoteResult {
 }
 
 // describeWork sets the job's action and resource.
-func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.StorageJob) {
+func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *groups.SideJob) {
 	volumes := func(name string) func(executor.Resource) bool {
 		return func(r executor.Resource) bool { return r.VolumeGroup != nil && r.Name == name }
 	}
@@ -230,7 +230,7 @@ func (st *storage) describeWork(def *cluster.Definition, q *storageAsk, j *group
 	}
 }
 
-func (st *storage) extendFileSystem(c *api.StorageChange) groups.StorageWork {
+func (st *storage) extendFileSystem(c *api.StorageChange) groups.SideWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		e, ok := x.(executor.Extender)
 		if !ok {
@@ -255,7 +255,7 @@ func (st *storage) storageDone(err error, what string, about ...any) api.RemoteR
 
 const noMaker = "volume groups cannot be changed by this daemon"
 
-func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) groups.StorageWork {
+func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem) groups.SideWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -281,7 +281,7 @@ func (st *storage) makeFileSystem(def *cluster.Definition, n *api.NewFileSystem)
 	}
 }
 
-func (st *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) groups.StorageWork {
+func (st *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSystem) groups.SideWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {
@@ -300,7 +300,7 @@ func (st *storage) destroyFileSystem(def *cluster.Definition, o *api.OldFileSyst
 	}
 }
 
-func (st *storage) addDisks(def *cluster.Definition, c *api.StorageChange) groups.StorageWork {
+func (st *storage) addDisks(def *cluster.Definition, c *api.StorageChange) groups.SideWork {
 	return func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult {
 		k, ok := x.(executor.Maker)
 		if !ok {

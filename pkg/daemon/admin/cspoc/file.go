@@ -2,6 +2,7 @@ package cspoc
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -90,12 +91,8 @@ func (ops *Operations) openSafely(name string) (*replacement, error) {
 		return nil, errors.New("its directory is not safe: " + executor.WhyUnsafe(err))
 	}
 	path := filepath.Join(dir, filepath.Base(name))
-	for _, own := range ops.own() {
-		for _, dir := range []string{own, withoutLinks(own)} {
-			if dir != "" && dir != "." && (cluster.Below(path, dir) || cluster.Below(name, dir)) {
-				return nil, fmt.Errorf("%s belongs to Holdfast and has the keys of this node, so its files are never collected", dir)
-			}
-		}
+	if err := cmp.Or(ops.notOwn(path), ops.notOwn(name)); err != nil {
+		return nil, err
 	}
 	return openReplacement(path)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/drift"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -81,6 +82,8 @@ type Operations struct {
 	storage    func(context.Context, *storageAsk) api.RemoteResult
 	unused     func(context.Context, *cluster.Definition, *cluster.ResourceGroup, []string) error
 	known      func(group, path, other string) drift.Known
+	lacks      func(ctx context.Context, groups []string) map[string]drift.Lacks
+	uses       func(group string) *drift.Description
 	ctx        context.Context // cancelled by stop
 	stop       context.CancelCauseFunc
 
@@ -116,6 +119,9 @@ type Needs struct {
 
 	// Known says how a file of a group differs between this node and another. It may be nil.
 	Known func(group, path, other string) drift.Known
+	// Lacks compares this node anew with the holders of groups, and Uses describes a group that it holds.
+	Lacks func(ctx context.Context, groups []string) map[string]drift.Lacks
+	Uses  func(group string) *drift.Description
 
 	Drill  Drill
 	Worker Worker
@@ -138,14 +144,14 @@ type Worker interface {
 
 // Groups runs work on the disks of a group that is online here.
 type Groups interface {
-	// StorageWork starts the job and waits for it. The state Waiting means that the group is busy.
-	StorageWork(groups.StorageJob) api.RemoteResult
+	// Beside starts the job and waits for it. The state Waiting means that the group is busy.
+	Beside(groups.SideJob) api.RemoteResult
 }
 
 // New connects the operations to the member, and starts serving other nodes' requests.
 func New(own *member.Member, needs Needs) *Operations {
 	d := &Operations{Member: own, life: needs.Life, audit: needs.Audit, run: needs.Run, accounts: needs.Accounts, record: needs.Record, known: needs.Known,
-		backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
+		lacks: needs.Lacks, uses: needs.Uses, backups: needs.Backups, check: executor.CheckScript, inside: executor.CheckDirectory,
 		own:        func() []string { return needs.Own },
 		definition: func() (*cluster.Definition, uint64) { return own.View().Definition, own.View().DefinitionVersion },
 		tell: func(sentence string) {
@@ -164,6 +170,9 @@ func New(own *member.Member, needs Needs) *Operations {
 	member.Serve(own, rpcReadFile, d.serveReadFile)
 	member.Serve(own, rpcPutFile, d.servePutFile)
 	member.Serve(own, rpcRestore, d.serveRestore)
+	member.ServeLong(own, rpcSyncNode, d.serveSyncNode)
+	member.Serve(own, rpcRoutes, d.serveRoutes)
+	member.Serve(own, rpcPart, d.servePart)
 	member.Serve(own, rpcLookAccount, d.serveLookAccount)
 	member.Serve(own, rpcChangeAccount, d.serveChangeAccount)
 	member.Serve(own, rpcNodeTest, d.serveTest)
@@ -282,7 +291,7 @@ func (ops *Operations) Begin(_ context.Context, who api.Caller, r api.RemoteRequ
 		return api.RemoteOperation{}, err
 	}
 	op := &remoteOp{who: who, request: request, changed: make(chan struct{}),
-		state: api.RemoteOperation{ID: r.ID, What: what, By: who.String(), Began: time.Now().UTC(), Version: 1}}
+		state: api.RemoteOperation{ID: r.ID, What: what, By: who.Signature(), Began: time.Now().UTC(), Version: 1}}
 	for _, n := range nodes {
 		op.state.Nodes = append(op.state.Nodes, api.RemoteResult{Node: n, State: api.RemoteWaiting, Exit: -1})
 	}
@@ -504,10 +513,7 @@ func notAsked(r *api.RemoteResult, err error) {
 
 // auditRemote writes this node's own audit record of a request.
 func (ops *Operations) auditRemote(who api.Caller, what, result, detail string, took time.Duration) {
-	ops.audit().LogAttrs(context.Background(), slog.LevelInfo, "audit",
-		slog.String("user", who.String()), slog.Int("uid", who.UID), slog.String("role", string(who.Role)),
-		slog.String("call", "operation on node "+ops.Name()), slog.String("what", what), slog.String("result", result),
-		slog.String("detail", redact.Bounded(api.Printable(detail), 500)), slog.Uint64("index", 0), slog.Duration("took", took))
+	apiserver.Audit(ops.audit(), who, api.AuditRecord{Call: "operation on node " + ops.Name(), What: what, Result: result, Detail: api.Printable(detail)}, took)
 }
 
 func anyChange(s *api.RemoteOperation) bool {

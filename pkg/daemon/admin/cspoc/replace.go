@@ -2,6 +2,8 @@ package cspoc
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -26,7 +28,7 @@ const MaxKept = 64 << 20
 // ErrChanged means that somebody else has changed the file since it was opened.
 var ErrChanged = errors.New("it has changed in the meantime")
 
-// A replacement is a path as it was when it was opened. Only root may be able to change its directory.
+// A replacement is a path as it was when it was opened. All changes go through its open directory.
 type replacement struct {
 	fileattr.Attributes
 	Path   string
@@ -37,24 +39,55 @@ type replacement struct {
 
 	info fs.FileInfo
 	open *os.File
+	dir  *os.Root // nil if that is missing too
 }
 
 // openReplacement opens a regular file, and refuses a link. A file that is missing is no error.
 func openReplacement(path string) (*replacement, error) {
-	info, err := os.Lstat(path)
+	dir, err := os.OpenRoot(filepath.Dir(path))
 	if errors.Is(err, fs.ErrNotExist) {
 		return &replacement{Path: path}, nil
 	} else if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("it is not a regular file (%s); name each file of a directory, and the target of a link", info.Mode().Type())
-	}
-	f := &replacement{Path: path, Exists: true, Size: info.Size(), Changed: changed(info), info: info}
-	if f.open, err = os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0); err != nil {
+	defer dir.Close()
+	return openIn(dir, path)
+}
+
+// openIn is openReplacement for a path whose directory is open.
+func openIn(dir *os.Root, path string) (*replacement, error) {
+	info, err := dir.Lstat(filepath.Base(path))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
+	} else if err == nil && info.IsDir() {
+		return nil, notRegular(info)
 	}
-	if f.Attributes, err = fileattr.Read(f.open); err == nil {
+	return openSeen(dir, path, info)
+}
+
+func notRegular(info fs.FileInfo) error {
+	return fmt.Errorf("it is not a regular file (%s); name each file of a directory, and the target of a link", info.Mode().Type())
+}
+
+// openSeen opens the file or directory that Lstat has described. info is nil if there is none.
+func openSeen(dir *os.Root, path string, info fs.FileInfo) (f *replacement, err error) {
+	if info != nil && !info.Mode().IsRegular() && !info.IsDir() {
+		return nil, notRegular(info)
+	}
+	f = &replacement{Path: path}
+	if f.dir, err = dir.OpenRoot("."); err != nil || info == nil {
+		return f, err
+	}
+	f.Exists, f.Size, f.Changed, f.info = true, info.Size(), changed(info), info
+	var opened fs.FileInfo
+	if f.open, err = dir.OpenFile(filepath.Base(path), os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
+		opened, err = f.open.Stat()
+	}
+	if err != nil || !os.SameFile(opened, info) { // a link may have taken its place
+		f.Close()
+		return nil, cmp.Or(err, ErrChanged)
+	}
+	if f.Attributes, err = fileattr.Read(f.open); err == nil && !info.IsDir() {
 		err = f.Unchanged()
 	}
 	if err != nil {
@@ -73,6 +106,9 @@ func changed(info fs.FileInfo) int64 {
 func (f *replacement) Close() {
 	if f.open != nil {
 		_ = f.open.Close()
+	}
+	if f.dir != nil {
+		_ = f.dir.Close()
 	}
 }
 
@@ -96,7 +132,10 @@ func (f *replacement) Digest() (string, error) {
 
 // Unchanged returns ErrChanged unless the path still leads to the file as it was opened.
 func (f *replacement) Unchanged() error {
-	now, err := os.Lstat(f.Path)
+	if f.dir == nil {
+		return fs.ErrNotExist
+	}
+	now, err := f.dir.Lstat(filepath.Base(f.Path))
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !f.Exists:
 		return nil
@@ -120,23 +159,26 @@ func (f *replacement) Replaceable() error {
 // swap calls keep when the new file is complete, so a replacement that cannot work leaves the last kept copy alone.
 // A zero time stands for now.
 func (f *replacement) swap(content io.Reader, a *fileattr.Attributes, modified time.Time, keep func() error) error {
-	dir := filepath.Dir(f.Path)
-	next, err := os.CreateTemp(dir, ".holdfast-new-*") // mode 0600, and a name that * does not match
+	if f.dir == nil {
+		return fs.ErrNotExist
+	}
+	name := ".holdfast-new-" + rand.Text() // * does not match it
+	next, err := f.dir.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
 	if _, err = io.Copy(next, content); err == nil {
-		err = errors.Join(a.Apply(next), os.Chtimes(next.Name(), time.Time{}, modified), next.Sync())
+		err = errors.Join(a.Apply(next), f.dir.Chtimes(name, time.Time{}, modified), next.Sync())
 	}
 	err = errors.Join(err, next.Close())
-	for _, step := range []func() error{f.Unchanged, keep, f.Unchanged, func() error { return os.Rename(next.Name(), f.Path) }} {
+	for _, step := range []func() error{f.Unchanged, keep, f.Unchanged, func() error { return f.dir.Rename(name, filepath.Base(f.Path)) }} {
 		if err == nil {
 			err = step()
 		}
 	}
 	if err != nil {
-		_ = os.Remove(next.Name())
+		_ = f.dir.Remove(name)
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	return durable.SyncDir(dir)
+	return durable.SyncDir(filepath.Dir(f.Path))
 }

@@ -158,7 +158,7 @@ func (s formerStore) Restore(f *replacement) (restoredFile, error) {
 	if !done.Removed {
 		err = f.swap(kept.Content(), &r.Attributes, r.Modified, displace)
 	} else if err = errors.Join(displace(), f.Unchanged()); err == nil {
-		err = errors.Join(os.Remove(f.Path), durable.SyncDir(filepath.Dir(f.Path)))
+		err = errors.Join(f.dir.Remove(filepath.Base(f.Path)), durable.SyncDir(filepath.Dir(f.Path)))
 	}
 	return done, err
 }

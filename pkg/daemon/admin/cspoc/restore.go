@@ -46,6 +46,9 @@ func (ops *Operations) restoreFile(path string) api.FileResult {
 	ops.files.Lock()
 	defer ops.files.Unlock()
 	f, err := ops.openSafely(path)
+	if err != nil { // clmgr sync node also replaces files in the directories of users
+		f, err = ops.openAnywhere(path)
+	}
 	if err != nil {
 		return api.FileResult{Path: path, State: api.FileRefused, Detail: err.Error()}
 	}

@@ -118,7 +118,7 @@ func (st *storage) changeVolume(ctx context.Context, c *lvm.VolumeChange) api.Re
 		if g == nil || !view.Instance(g.Name, st.Name()).Held || c.Op == lvm.AddGroup || c.Op == lvm.DeleteGroup {
 			return st.changeUnused(ctx, x, c)
 		}
-		if r := st.needs.Groups.StorageWork(st.volumeJob(ctx, view, g, x, c)); r.State != api.RemoteWaiting {
+		if r := st.needs.Groups.Beside(st.volumeJob(ctx, view, g, x, c)); r.State != api.RemoteWaiting {
 			return r
 		}
 		if sleep.For(ctx, extendPause) != nil {
@@ -128,7 +128,7 @@ func (st *storage) changeVolume(ctx context.Context, c *lvm.VolumeChange) api.Re
 }
 
 // volumeJob also mounts a new file system, if the group has all of them.
-func (st *storage) volumeJob(ctx context.Context, view *state.State, g *cluster.ResourceGroup, x executor.VolumeManager, c *lvm.VolumeChange) groups.StorageJob {
+func (st *storage) volumeJob(ctx context.Context, view *state.State, g *cluster.ResourceGroup, x executor.VolumeManager, c *lvm.VolumeChange) groups.SideJob {
 	list, _ := resources.VolumeGroupsOf(view.Definition, g) // the group runs, so it resolves
 	volumes := list[slices.Index(g.VolumeGroups, c.VolumeGroup)]
 	volumes.Definition = view.Definition
@@ -136,7 +136,7 @@ func (st *storage) volumeJob(ctx context.Context, view *state.State, g *cluster.
 	if g.AllFileSystems && c.Op == lvm.AddFileSystem {
 		kind = executor.KindAllFileSystems
 	}
-	return groups.StorageJob{Group: g.Name, Until: ctx,
+	return groups.SideJob{Group: g.Name, Until: ctx,
 		Is: func(r executor.Resource) bool { return r.Kind == kind && r.Name == c.VolumeGroup },
 		Work: func(ctx context.Context, own executor.Executor, r executor.Resource) api.RemoteResult {
 			err := x.ChangeVolume(ctx, volumes, c)

@@ -54,8 +54,8 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 	if err := defs.keepActive(ctx, view, "before the definition was changed"); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: true,
-		Offline: view.Successors(d)}})
+	res, err := defs.Commit(ctx, defs.Signed(who, &state.Command{ID: c.ID, SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d, Keep: true,
+		Offline: view.Successors(d)}}))
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -64,9 +64,9 @@ func (defs *Definitions) Change(ctx context.Context, who api.Caller, c api.Defin
 
 // firstAnswer gets from the log the answer that it first gave to this command.
 func (defs *Definitions) firstAnswer(ctx context.Context, who api.Caller, c api.DefinitionChange, d *cluster.Definition) (api.Reply, error) {
-	command := &state.Command{ID: c.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d}}
+	command := &state.Command{ID: c.ID, By: who.Signature(), SetDefinition: &state.SetDefinition{Base: c.BaseVersion, Definition: d}}
 	if c.Stage {
-		command = &state.Command{ID: c.ID, By: who.String(), Stage: &state.Stage{Version: c.StagedVersion, Definition: d}}
+		command = &state.Command{ID: c.ID, By: who.Signature(), Stage: &state.Stage{Version: c.StagedVersion, Definition: d}}
 	}
 	res, err := defs.Commit(ctx, command)
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err

@@ -21,13 +21,13 @@ func (defs *Definitions) stage(ctx context.Context, who api.Caller, c api.Defini
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing changes"}, nil
 	}
 	change := &state.Stage{Version: c.StagedVersion, Base: c.BaseVersion, Definition: d}
-	res, err := defs.Commit(ctx, &state.Command{ID: c.ID, By: who.String(), Stage: change})
+	res, err := defs.Commit(ctx, defs.Signed(who, &state.Command{ID: c.ID, Stage: change}))
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.versionAfter(res)}, err
 }
 
 // Sync activates the staged definition, in one entry.
 func (defs *Definitions) Sync(ctx context.Context, who api.Caller, r api.StagedRequest) (api.Reply, error) {
-	command := &state.Command{ID: r.ID, By: who.String(), Activate: &state.Activate{Version: r.Version, Keep: true}}
+	command := defs.Signed(who, &state.Command{ID: r.ID, Activate: &state.Activate{Version: r.Version, Keep: true}})
 	view := defs.View()
 	if applied(view, r.ID) {
 		res, err := defs.Commit(ctx, command)
@@ -77,7 +77,7 @@ func (defs *Definitions) Undo(ctx context.Context, who api.Caller, r api.StagedR
 	if view.Staged == nil && !applied(view, r.ID) {
 		return api.Reply{Already: true, Index: view.Index, DefinitionVersion: view.DefinitionVersion, Sentence: "nothing is staged"}, nil
 	}
-	res, err := defs.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), Stage: &state.Stage{Version: r.Version}})
+	res, err := defs.Commit(ctx, defs.Signed(who, &state.Command{ID: r.ID, Stage: &state.Stage{Version: r.Version}}))
 	return api.Reply{Index: res.Index, Refused: res.Refused, DefinitionVersion: defs.View().DefinitionVersion}, err
 }
 

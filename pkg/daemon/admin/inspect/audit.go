@@ -53,7 +53,7 @@ func (h *Host) AuditLog() *slog.Logger {
 		return h.Log
 	}
 	h.audit = &logfile.Queue{To: l, Gap: logfile.JSONGap, Patience: auditPatience}
-	to := []slog.Handler{h.Log.Handler(), slog.NewJSONHandler(h.audit, nil)}
+	to := []slog.Handler{h.Log.Handler(), slog.NewJSONHandler(h.audit, nil), slog.NewJSONHandler(&h.fresh, nil)}
 	if h.Node.Audit == config.AuditSyslog {
 		w := &apiserver.SyslogWriter{Path: cmp.Or(h.SystemLog, apiserver.SystemLog)}
 		if err := w.Connect(); err != nil {
@@ -72,25 +72,58 @@ func (ins *Inspection) Audit(ctx context.Context, limit int) (api.AuditList, err
 	defer cancel()
 	nodes := ins.View().NodeNames()
 	lists, silent := member.AskAll[[]api.AuditRecord](ctx, ins.Member, nodes, rpcAudit, limit)
-	out := api.AuditList{Records: []api.AuditRecord{}, Silent: silent}
-	for _, node := range nodes {
-		for _, r := range lists[node] {
-			r.Node = node
-			out.Records = append(out.Records, r)
+	all := [][]api.AuditRecord{ins.othersAudit()}
+	for node, list := range lists {
+		for i := range list {
+			list[i].Node = node
 		}
+		all = append(all, list)
 	}
-	slices.SortStableFunc(out.Records, func(x, y api.AuditRecord) int { return x.Time.Compare(y.Time) })
-	out.Records = out.Records[max(0, len(out.Records)-limit):]
-	return out, nil
+	return api.AuditList{Records: mergeAudit(limit, all...), Silent: silent}, nil
 }
 
-// auditHere returns as many local records as fit in a message between nodes.
-func (ins *Inspection) auditHere(limit int) []api.AuditRecord {
+// An auditKey tells a record from all others.
+type auditKey struct {
+	at         int64
+	node, what string
+}
+
+func keyOf(r *api.AuditRecord) auditKey {
+	return auditKey{r.Time.UnixNano(), r.Node, r.What + r.Result}
+}
+
+// mergeAudit returns the newest records of all lists, each once, oldest first.
+func mergeAudit(limit int, lists ...[]api.AuditRecord) []api.AuditRecord {
+	out, seen := []api.AuditRecord{}, map[auditKey]bool{}
+	for _, list := range lists {
+		for i := range list {
+			if !seen[keyOf(&list[i])] {
+				out = append(out, list[i])
+			}
+		}
+		for i := range list { // within one list, two alike are two calls
+			seen[keyOf(&list[i])] = true
+		}
+	}
+	slices.SortStableFunc(out, func(x, y api.AuditRecord) int { return cmp.Or(x.Time.Compare(y.Time), cmp.Compare(x.Node, y.Node)) })
+	return out[max(0, len(out)-limit):]
+}
+
+// ownAudit returns this node's newest records.
+func (ins *Inspection) ownAudit(limit int) []api.AuditRecord {
 	list, err := ins.host.Audit(limit)
 	if err != nil {
 		ins.Log().Warn("cannot read the record of changes", "error", err)
 	}
-	for {
+	for i := range list {
+		list[i].Node = ins.Name()
+	}
+	return list
+}
+
+// auditHere returns as many local records as fit in a message between nodes.
+func (ins *Inspection) auditHere(limit int) []api.AuditRecord {
+	for list := ins.ownAudit(limit); ; {
 		b, err := json.Marshal(list)
 		if err != nil || len(b) < maxAnswer || len(list) < 2 {
 			return list
@@ -101,8 +134,17 @@ func (ins *Inspection) auditHere(limit int) []api.AuditRecord {
 
 // Audit reads the newest records of this node's file.
 func (h *Host) Audit(limit int) ([]api.AuditRecord, error) {
+	list, err := readAudit(h.auditFile())
+	for i := range list {
+		list[i].Node = h.Node.Name
+	}
+	return list[max(0, len(list)-limit):], err
+}
+
+// readAudit reads the end of a file of records.
+func readAudit(path string) ([]api.AuditRecord, error) {
 	out := []api.AuditRecord{}
-	f, err := os.Open(h.auditFile())
+	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return out, nil
 	}
@@ -122,9 +164,8 @@ func (h *Host) Audit(limit int) ([]api.AuditRecord, error) {
 	for line := range bytes.Lines(b) {
 		var r api.AuditRecord
 		if json.Unmarshal(line, &r) == nil && r.Call != "" { // the first line may be truncated
-			r.Node = h.Node.Name
 			out = append(out, r)
 		}
 	}
-	return out[max(0, len(out)-limit):], nil
+	return out, nil
 }

@@ -51,6 +51,7 @@ type Host struct {
 	auditMu  sync.Mutex
 	audit    *logfile.Queue // opened once, under auditMu
 	auditLog *slog.Logger   // writes to audit, and is created with it
+	fresh    freshRecords   // has its own lock
 	logs     logCollection  // has its own lock
 }
 
@@ -123,8 +124,9 @@ type Links interface{ Refused() peer.Refused }
 // An Inspection queries the nodes of a cluster, and answers for this node.
 type Inspection struct {
 	*member.Member
-	needs Needs
-	host  *Host
+	copied copiedAudit
+	needs  Needs
+	host   *Host
 
 	verifying sync.Mutex       // this node requests one verification at a time
 	verified  api.VerifyReport // last drift report, from this or the previous leader; guarded by verifying
@@ -149,6 +151,7 @@ func New(own *member.Member, needs Needs) *Inspection {
 	member.Serve(own, rpcAudit, func(_ context.Context, _ string, limit int) ([]api.AuditRecord, error) {
 		return m.auditHere(min(max(limit, 1), api.MaxAudit)), nil
 	})
+	member.Serve(own, rpcAuditCopies, m.keepAudit)
 	member.Serve(own, rpcLogs, func(ctx context.Context, _ string, r api.LogsRequest) (logsReply, error) {
 		part, err := m.host.logsPart(ctx, m, r)
 		return logsReply{part, member.APIError(err)}, nil

@@ -16,8 +16,8 @@ func (o *Operations) do(ctx context.Context, op Operation) (api.Reply, error) {
 	if refused, err := o.adopt(ctx, *op.Request); refused != "" || err != nil {
 		return api.Reply{Refused: refused}, err
 	}
-	if !op.Unattended { // only an operator may weaken a group's protection for a move
-		if a := o.awaitSpareCopies(ctx, *op.Request); a.refused != "" {
+	if !op.Unattended && op.Request.At.IsZero() { // only an operator may weaken a group's protection for a move
+		if a := o.awaitSpareCopies(ctx, op.Who, *op.Request); a.refused != "" {
 			return a.reply()
 		}
 	}
@@ -41,7 +41,7 @@ func (u Unattended) Do(ctx context.Context, who api.Caller, r api.Request) (api.
 // adopt prepares a start of cluster services, by the newest state. That takes longer than the leader's answer may.
 func (o *Operations) adopt(ctx context.Context, r api.Request) (refused string, err error) {
 	a := o.needs.Adoption
-	if r.Op != api.OpStart || a == nil || !a.Due(r.Nodes) {
+	if r.Op != api.OpStart || !r.At.IsZero() || a == nil || !a.Due(r.Nodes) {
 		return "", nil
 	}
 	if err := o.maySend(ctx, Operation{}).err; err != nil {

@@ -17,6 +17,7 @@
 //   - isComplete, namesExist refuses if something is missing or unknown.
 //   - nodeIsUnheard, copiesAreAsShown refuses if a confirmation contradicts what the cluster sees.
 //   - disksStayReserved refuses if a silent node could write to its disks again.
+//   - othersAreSpared refuses an operator of some groups whatever would stop another.
 //   - plannerAndStateAllow refuses if pkg/core/scheduler/admit.go or state.Apply refuses one of its commands.
 //
 // Only a real request has other nodes look again, so it can still be refused for what nobody knew. Four steps act, and

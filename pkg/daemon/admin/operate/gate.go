@@ -49,6 +49,7 @@ var gate = []struct {
 	{toAct | toPlan, (*inquiry).runsNowhereElse},
 	{toAct | toCommit, (*inquiry).copiesAreAsShown},
 	{toJudge | toCommit, (*inquiry).disksStayReserved},
+	{toJudge, (*inquiry).othersAreSpared},
 	{toJudge | toCommit, (*inquiry).plannerAndStateAllow},
 }
 
@@ -84,6 +85,7 @@ func (a answer) reply() (api.Reply, error) {
 type inquiry struct {
 	api.Request
 	o          *Operations
+	who        api.Caller // empty for advice
 	purpose    purpose
 	unattended bool
 	view       *state.State
@@ -129,10 +131,15 @@ func (q *inquiry) disksAnswer(context.Context) answer {
 	return answer{}
 }
 
-// daemonsKnowIt answers in place of an older leader, which could only say that the request is unknown.
+// daemonsKnowIt answers in place of an older leader, which could only say that the request is unknown. It would
+// pass over a time or a limit to groups without a word.
 func (q *inquiry) daemonsKnowIt(context.Context) answer {
-	if behind := q.view.NotUpgraded(); q.Op == api.OpConfirmData && len(behind) > 0 {
+	switch behind := q.view.NotUpgraded(); {
+	case len(behind) == 0:
+	case q.Op == api.OpConfirmData:
 		return failure(api.Errorf(api.CodeRefused, "the cluster refuses no data until the daemon of %s is upgraded", behind[0]))
+	case q.Op == api.OpCancelOrder, !q.At.IsZero(), !q.Until.IsZero(), q.Op != "" && q.who.Limited():
+		return failure(api.Errorf(api.CodeRefused, "the daemon of %s is older and would not understand this: upgrade it first", behind[0]))
 	}
 	return answer{}
 }
@@ -164,7 +171,7 @@ func (q *inquiry) updateAllows(context.Context) answer {
 	case guard == nil:
 	case q.Op == api.OpStop && q.Manage == api.ManageMove && !q.Force:
 		return refusal(guard.GuardStop(q.Nodes))
-	case q.Op == api.OpStart && q.purpose == toAdvise:
+	case q.Op == api.OpStart && q.purpose&toAdvise != 0:
 		if node := guard.Reserved(q.Nodes); node != "" {
 			return refusal(node + " is being updated")
 		}

@@ -58,6 +58,8 @@ type Operations struct {
 type Needs struct {
 	// Requests holds the handlers of requests that another part carries out.
 	Requests map[api.Op]func(context.Context, api.Caller, api.Request) (api.Reply, error)
+	// Later stores a request that has a time.
+	Later func(context.Context, api.Caller, api.Request) (api.Reply, error)
 
 	Board       Board
 	Guard       Guard

@@ -14,7 +14,7 @@ import (
 func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
 	out := api.Preview{Steps: []api.PreviewStep{}, Groups: []api.PreviewGroup{}}
 	r := q.Request()
-	if !who.Role.Allows(r.Op.Role()) {
+	if r.Permitted(who) != nil {
 		out.Lacks = r.Op.Role()
 	}
 	if err := o.Confirm(ctx); err != nil {
@@ -22,8 +22,9 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	}
 	view := o.View()
 	asked := o.inquiry(toPlan, o.withSpareCopies(view, r), r)
+	asked.who = who
 	a := asked.ask(ctx)
-	if a.err != nil {
+	if a.err != nil && api.CodeOf(a.err) != api.CodeForbidden {
 		return out, a.err
 	}
 	if out.Refused, out.Warnings = o.withFirstStep(a.refused), a.warnings; out.Refused != "" {
@@ -44,7 +45,7 @@ func (o *Operations) Preview(ctx context.Context, who api.Caller, q api.PreviewR
 	for _, d := range p.Decisions {
 		out.Steps = append(out.Steps, api.PreviewStep{Op: d.Op, Group: d.Group, Node: d.Node, Reason: d.Reason})
 	}
-	if out.Lacks == "" { // a viewer must not learn what other users run
+	if who.Role.Allows(r.Op.Role()) { // a viewer must not learn what other users run
 		o.addMountUsers(ctx, out.Steps)
 	}
 	for _, name := range view.GroupNames() {

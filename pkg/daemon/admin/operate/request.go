@@ -16,11 +16,18 @@ import (
 
 // request carries out an operator's request.
 func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request, unattended bool) (api.Reply, error) {
-	if other := o.needs.Requests[r.Op]; other != nil {
+	if !r.Until.IsZero() && who.Order == 0 && r.Until.Before(o.Wall()) {
+		return api.Reply{Refused: "UNTIL has passed already"}, nil
+	} else if !r.At.IsZero() {
+		return o.needs.Later(ctx, who, r)
+	} else if other := o.needs.Requests[r.Op]; other != nil {
 		return other(ctx, who, r)
 	}
+	if !who.Anonymous() {
+		r.Reason = "asked by " + who.Signature()
+	}
 	q := o.inquiry(toAct, o.View(), r)
-	q.unattended = unattended
+	q.who, q.unattended = who, unattended
 	a := q.ask(ctx)
 	if a.refused != "" {
 		return a.reply()
@@ -39,10 +46,22 @@ func (o *Operations) request(ctx context.Context, who api.Caller, r api.Request,
 	return reply, err
 }
 
+// Would answers a request as the leader would now, but changes nothing and lets no node look again.
+func (o *Operations) Would(ctx context.Context, who api.Caller, r api.Request) (api.Reply, error) {
+	if r.Op == api.OpUpdate {
+		r.Update = new(*r.Update)
+		r.ID, r.Update.DryRun = member.NewID(), true
+		return o.request(ctx, who, r, false)
+	}
+	q := o.inquiry(toPlan|toAdvise, o.withSpareCopies(o.View(), r), r)
+	q.who = who
+	return q.ask(ctx).reply()
+}
+
 // callOff uses up the IDs of requests that are yet to come, so that each node's attempt counts as a retry and does nothing.
 func (o *Operations) callOff(ctx context.Context, who api.Caller, requests []api.Request) error {
 	for _, r := range requests {
-		c := &state.Command{ID: member.PartID(r.ID, "0"), By: who.String(), Note: &state.Note{Event: state.EventNotify,
+		c := &state.Command{ID: member.PartID(r.ID, "0"), By: who.Signature(), Note: &state.Note{Event: state.EventNotify,
 			Sentence: "a cluster test will not start " + cmp.Or(strings.Join(r.Groups, ", "), "cluster services") + " again, because of a later command by " + who.String()}}
 		if _, err := o.Commit(ctx, c); err != nil {
 			return err
@@ -59,7 +78,8 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request, 
 		if r.ID != "" {
 			c.ID = member.PartID(r.ID, fmt.Sprint(i))
 		}
-		c.By = who.String()
+		c.Until = r.Until.UTC()
+		o.Signed(who, c)
 		view := o.View()                                                      // one view for all checks: the first request may be applied between two of them
 		if r.ID != "" && view.Applied(member.PartID(r.ID, fmt.Sprint(i+1))) { // so this part was not refused, and needs no new entry
 			reply.Already = false
@@ -67,14 +87,14 @@ func (o *Operations) commit(ctx context.Context, who api.Caller, r api.Request, 
 		}
 		if c.ID == "" || !view.Applied(c.ID) { // a retry gets the first answer, whatever has changed since
 			q := o.inquiry(toCommit, view, r)
-			q.commands = commands[i : i+1]
+			q.who, q.commands = who, commands[i:i+1]
 			switch a := q.ask(ctx); {
 			case a.err != nil:
 				return reply, a.err
 			case a.refused != "":
 				reply.Refused = a.refused
 				return reply, nil
-			case a.already:
+			case a.already && r.Until.IsZero():
 				reply.Index = max(reply.Index, view.Index)
 				continue
 			}
@@ -159,7 +179,7 @@ func (o *Operations) bringHome(ctx context.Context, who api.Caller, r api.Reques
 			awaitsSource(view, g.Name) {
 			continue
 		}
-		one, err := o.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0], Reason: r.Reason}, false)
+		one, err := o.request(ctx, who, api.Request{ID: member.PartID(r.ID, g.Name), Op: api.OpOnline, Groups: []string{g.Name}, Node: g.Nodes[0]}, false)
 		if err != nil {
 			return reply, err
 		}
@@ -208,9 +228,5 @@ func confirmFormers(v *state.State, r api.Request, commands []*state.Command) []
 }
 
 func confirmSentence(r api.Request) string {
-	s := "the operator confirms that node " + r.Node + " is down"
-	if r.Reason != "" {
-		s += ": " + r.Reason
-	}
-	return s
+	return "the operator confirms that node " + r.Node + " is down" + phrase.If(r.Reason != "", ": "+r.Reason)
 }

@@ -52,7 +52,7 @@ func (o *Operations) withSpareCopies(view *state.State, r api.Request) *state.St
 }
 
 // awaitSpareCopies lets those standbys become current, unless the request would be refused even then.
-func (o *Operations) awaitSpareCopies(ctx context.Context, r api.Request) answer {
+func (o *Operations) awaitSpareCopies(ctx context.Context, who api.Caller, r api.Request) answer {
 	if len(o.spareCopies(o.View(), r)) == 0 {
 		return answer{}
 	}
@@ -61,7 +61,7 @@ func (o *Operations) awaitSpareCopies(ctx context.Context, r api.Request) answer
 	}
 	view := o.View()
 	q := o.inquiry(toAdvise, o.withSpareCopies(view, r), r)
-	if q.isRetry() {
+	if q.who = who; q.isRetry() {
 		return answer{}
 	}
 	if a := q.ask(ctx); a.refused != "" {

@@ -22,5 +22,7 @@ func (o *Operations) Run(ctx context.Context, op Operation) (Reply, error) {
 }
 
 func (o *Operations) maySend(ctx context.Context, op Operation) answer {
-	return o.inquiry(toSend, o.View(), *cmp.Or(op.Request, &api.Request{})).ask(ctx)
+	q := o.inquiry(toSend, o.View(), *cmp.Or(op.Request, &api.Request{}))
+	q.who = op.Who
+	return q.ask(ctx)
 }

@@ -38,7 +38,7 @@ func stepsOf(view *state.State, r api.Request, now time.Time) (steps []concern.S
 	for _, group := range view.GroupNames() {
 		for _, node := range slices.Sorted(maps.Keys(view.Group(group).Instances)) {
 			i := view.Instance(group, node)
-			here := func(d simulate.Decision) bool { return d.Group == group && d.Node == node }
+			here := sameRelease(simulate.Decision{Group: group, Node: node})
 			released := i.State == state.Online && slices.ContainsFunc(planned, here) && !slices.ContainsFunc(anyway, here)
 			if !i.Held || !released && !names(r, group, node) {
 				continue
@@ -66,6 +66,10 @@ func releases(view *state.State, now time.Time, commands []*state.Command, among
 		return nil, view
 	}
 	return slices.DeleteFunc(p.Decisions, func(d simulate.Decision) bool { return d.Op != string(scheduler.OpRelease) }), p.After
+}
+
+func sameRelease(a simulate.Decision) func(simulate.Decision) bool {
+	return func(b simulate.Decision) bool { return a.Group == b.Group && a.Node == b.Node }
 }
 
 // names reports whether a request itself asks for the stop of a group on a node.

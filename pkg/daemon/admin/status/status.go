@@ -83,7 +83,7 @@ func (bd *Board) described(view *state.State, loc *Local, leads bool, now time.T
 	}
 	s.Conditions = conditions(view, bd.missing.of(view, now), now)
 	s.Fences, s.Dependencies, s.Sites = fencing.Status(view), dependencies(d), sites(view)
-	s.Pending = bd.pending(view)
+	s.Pending, s.Works, s.Orders = bd.pending(view), works(view), orders(view)
 	bd.observed(&s, view)
 	return s
 }
@@ -359,7 +359,7 @@ func networkState(view *state.State, network string) string {
 }
 
 func (bd *Board) groupStatus(view *state.State, def *cluster.ResourceGroup, id int, loc *Local) api.Group {
-	out := api.Group{Name: def.Name, ID: id, Nodes: def.Nodes, Startup: string(def.Startup), Fallover: string(def.Fallover),
+	out := api.Group{Name: def.Name, Description: def.Description, ID: id, Nodes: def.Nodes, Startup: string(def.Startup), Fallover: string(def.Fallover),
 		Fallback: string(def.Fallback), SitePolicy: string(def.SitePolicy), Conditions: def.Conditions, ApartFrom: apartFrom(view.Definition, def.Name)}
 	g := view.Group(def.Name)
 	if g != nil {

@@ -77,6 +77,8 @@ func (b *Backend) answers() []api.Answer {
 		api.CallVerify.By(hookBy(&b.OnVerify, api.VerifyReport{Subject: "the active definition", Findings: []api.Finding{}})),
 
 		api.CallRequest.By(b.do),
+		api.CallReload.Of(hook(&b.OnReload, api.Reloaded{})),
+		api.CallSyncNode.Of(hook(&b.OnSyncNode, api.NodeSynced{})),
 		api.CallRemote.By(b.beginRemote),
 		api.CallRemoteState.Of(b.remoteState),
 		api.CallLogs.Of(hook(&b.OnLogs, api.LogsPart{})),

@@ -31,6 +31,8 @@ type Backend struct {
 	OnClients    func() (api.ClientList, error)
 	OnAddClient  func(api.Caller, api.NewClient) (api.ClientAccess, error)
 	OnLogs       func(api.LogsRequest) (api.LogsPart, error)
+	OnReload     func(api.Reload) (api.Reloaded, error)
+	OnSyncNode   func(api.NodeSync) (api.NodeSynced, error)
 	OnExplain    func(group, node string) (api.Explanation, error)
 	// OnWait is called before each long poll waits.
 	OnWait func(since uint64)

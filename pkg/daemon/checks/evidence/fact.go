@@ -59,6 +59,7 @@ type finding struct {
 	accepted bool
 	// file means that the nodes have different versions of one, and copies that the cluster could copy it.
 	file, copies bool
+	mend         drift.Mend
 	// protected means that a copy would undo what was accepted. openOn is the node on which a secret is more open.
 	protected bool
 	openOn    string
@@ -103,7 +104,8 @@ func (f *finding) same(other finding) bool {
 // check returns the number by which a waiver accepts the finding.
 func (f *finding) check() string {
 	if slices.Contains([]string{problem.ServiceSilent.Code, problem.PortClosed.Code, problem.ServiceUnreachable.Code,
-		problem.ReloadFailed.Code, problem.NotStartedAtBoot.Code, problem.CertificateEnds.Code, problem.DatabaseRecovers.Code, problem.ClientsRefused.Code,
+		problem.ReloadFailed.Code, problem.NotStartedAtBoot.Code, problem.CertificateEnds.Code, problem.AccountEnds.Code,
+		problem.DatabaseRecovers.Code, problem.ClientsRefused.Code,
 		problem.AssistantWarns.Code}, f.kind.Code) {
 		return verify.CheckServiceAnswers
 	}

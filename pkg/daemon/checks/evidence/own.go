@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // Some faults need no comparison, and may be the same on all nodes. Each node looks for them in what the group uses.
@@ -40,7 +41,29 @@ func (s *sight) ownFaults(uses *drift.Description) (found []finding) {
 			found = append(found, finding{kind: kind, subject: x.Path, patience: likelyAfter, fault: verb + " at " + x.At.UTC().Format(time.RFC3339)})
 		}
 	}
-	return append(found, s.strays(uses.Loads)...)
+	return slices.Concat(found, s.endingLogins(uses.Accounts), s.strays(uses.Loads))
+}
+
+// endingLogins finds the users that su refuses, or soon will.
+func (s *sight) endingLogins(accounts []drift.Account) (found []finding) {
+	var names []string
+	for _, a := range accounts {
+		if a.Login {
+			names = append(names, a.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	for _, x := range see(s, drift.Logins, names) {
+		fault := "expires at " + x.At.UTC().Format(time.RFC3339)
+		if x.Past {
+			fault = "has expired"
+		}
+		found = append(found, finding{kind: problem.AccountEnds, subject: x.Path, patience: likelyAfter,
+			fault: phrase.If(x.Password, "has a password that ") + fault + ", and su refuses it from then on"})
+	}
+	return found
 }
 
 // strays finds a second server with an old configuration. The kernel gives it a share of the new connections.

@@ -85,14 +85,14 @@ func (s *standby) judge(group string, w *watched, c *drift.Compared, accepted fu
 	for i := range c.Found {
 		d := &c.Found[i]
 		x := finding{kind: problem.StandbyDiffers, subject: d.Subject, fault: d.Fault, patience: likelyAfter, id: d.ID, aspect: d.Aspect, mark: d.Mark,
-			accepted: accepted(*d), copies: d.Copies, file: d.Here.Digest != d.There.Digest}
+			accepted: accepted(*d), copies: d.Copies, mend: d.Mend, file: d.Here.Digest != d.There.Digest}
 		if !d.Config {
 			x.oldMark = markOfLack(d.Fault, w.holder)
 		}
 		r, recorded := next.Find(d.Subject)
 		switch recorded = recorded && x.file; {
 		case d.OpenHere:
-			x.kind, x.openOn = problem.SecretOpen, s.Name()
+			x.kind, x.openOn, x.mend = problem.SecretOpen, s.Name(), drift.ByRights
 			if d.Weight == drift.Note {
 				x.kind = nil
 			} else if d.Weight == drift.Certain {

@@ -226,6 +226,8 @@ func (accounts) Find(context.Context, string, bool) (uint32, []uint32, error) {
 	return 1, []uint32{1}, nil
 }
 
+func (accounts) Ends(string) (account, password time.Time) { return account, password }
+
 func (accounts) Closed(context.Context, string) (string, bool) { return "", true }
 
 // stored returns what the next daemon would find.

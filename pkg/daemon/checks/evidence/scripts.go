@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
-// scriptsOf lists the scripts that start, stop and monitor an application.
+// scriptsOf lists the scripts that start, stop, reload and monitor an application.
 func scriptsOf(d *cluster.Definition, a *cluster.ApplicationController) []string {
-	scripts := []string{a.StartScript, a.StopScript}
+	scripts := []string{a.StartScript, a.StopScript, a.ReloadScript}
 	for _, m := range d.MonitorsOf(a) {
 		scripts = append(scripts, m.MonitorMethod)
 	}

@@ -203,7 +203,9 @@ func (s *standby) addOthers(sight *sight, d *cluster.Definition, group string, w
 	w.ahead = sight.compareLoads(group, w.Description.Loads)
 	f.findings = slices.Concat(f.findings, sight.missedReloads(d, group), sight.unsavedBinding(serviceAddresses(d, d.Group(group), s.Name()), w.Ports))
 	for _, x := range sight.ownFaults(w.Description) {
-		if !slices.ContainsFunc(f.findings, func(y finding) bool { return y.alarms() && y.kind == problem.StandbyDiffers && y.subject == x.subject }) {
+		if !slices.ContainsFunc(f.findings, func(y finding) bool {
+			return y.alarms() && y.subject == x.subject && (y.kind == problem.StandbyDiffers || y.aspect == "login")
+		}) {
 			f.findings = append(f.findings, x)
 		}
 	}

@@ -218,7 +218,7 @@ func (r *Rebuilds) admitHere(ctx context.Context, q admission) (api.NodeRebuild,
 			return none, 0, err
 		}
 	}
-	out, err := r.Commit(ctx, &state.Command{By: q.Who.String(), Rebuild: &state.RebuildNode{Node: node, Key: key, Image: image.Name, Disk: q.Ask.Disk, Expires: r.Wall().Add(tokenTTL)}})
+	out, err := r.Commit(ctx, &state.Command{By: q.Who.Signature(), Rebuild: &state.RebuildNode{Node: node, Key: key, Image: image.Name, Disk: q.Ask.Disk, Expires: r.Wall().Add(tokenTTL)}})
 	if err != nil {
 		return none, 0, err
 	}

@@ -29,7 +29,7 @@ func (u *Updates) Begin(ctx context.Context, who api.Caller, q api.Request) (api
 	case term == nil || !u.prepared(ctx, term):
 		return api.Reply{}, errNotPrepared()
 	}
-	r := rules.New(member.PartID(q.ID, "update"), q.Update.Command, who.String(), time.Duration(q.Update.Soak*float64(time.Second)), view.Definition.ServingNodes(), u.Wall())
+	r := rules.New(member.PartID(q.ID, "update"), q.Update.Command, who.Signature(), time.Duration(q.Update.Soak*float64(time.Second)), view.Definition.ServingNodes(), u.Wall())
 	r.Source = q.Update.LPPSource
 	u.mu.Lock()
 	before, busy := u.progress.Run, u.starting

@@ -61,7 +61,7 @@ func (u *Updates) StartTurn(ctx context.Context, who api.Caller, r api.Request) 
 	if why != "" {
 		return api.Reply{Refused: why}, nil
 	}
-	res, err := u.Commit(ctx, &state.Command{By: who.String(), TakeTurn: take})
+	res, err := u.Commit(ctx, &state.Command{By: who.Signature(), TakeTurn: take})
 	if err != nil || res.Refused != "" {
 		return api.Reply{Refused: res.Refused}, err
 	}
@@ -83,7 +83,7 @@ func (u *Updates) StopTurn(ctx context.Context, who api.Caller, r api.Request) (
 		return api.Reply{Index: view.Index, Already: true,
 			Sentence: "there is no such turn, so nothing was ended: " + turn.Owner + " has the turn for the maintenance of " + turn.Node}, nil
 	}
-	res, err := u.Commit(ctx, &state.Command{By: who.String(), EndTurn: &state.EndTurn{Node: turn.Node, Owner: turn.Owner}})
+	res, err := u.Commit(ctx, &state.Command{By: who.Signature(), EndTurn: &state.EndTurn{Node: turn.Node, Owner: turn.Owner}})
 	reply := api.Reply{Index: res.Index, Refused: res.Refused, Sentence: "the turn of " + turn.Owner + " has ended"}
 	if n := view.Node(turn.Node); !view.Definition.IsWitness(turn.Node) && !n.Up() {
 		reply.Sentence += ". Cluster services of " + turn.Node + " stay stopped. To start them: clmgr online node " + turn.Node

@@ -113,8 +113,8 @@ func (d *Scripts) Trigger(ctx context.Context, who api.Caller, r api.Request) (a
 	if definition.Node(node) == nil {
 		return api.Reply{}, api.Errorf(api.CodeNotFound, "no node %q", node)
 	}
-	c := userEventNote(r.Event, node, "triggered by "+who.String())
-	c.ID, c.By = member.PartID(r.ID, "0"), who.String()
+	c := userEventNote(r.Event, node, "triggered by "+who.Signature())
+	c.ID, c.By = member.PartID(r.ID, "0"), who.Signature()
 	res, err := d.Commit(ctx, c)
 	return api.Reply{Index: res.Index, Refused: res.Refused}, err
 }

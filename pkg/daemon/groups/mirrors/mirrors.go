@@ -276,7 +276,7 @@ func (ms *Mirrors) carryOut(ctx context.Context, who api.Caller, p plan, q quest
 			return 0, api.Errorf(api.CodeRefused, "formatting has failed on node %s: %s. Remove the cause, and run the command again", node, failure)
 		}
 	}
-	result, err := ms.record(ctx, record{ID: member.NewID(), By: who.String(), Group: p.Group,
+	result, err := ms.record(ctx, record{ID: member.NewID(), By: who.Signature(), Group: p.Group,
 		Source: copies.Source{Node: p.Source, Version: q.Version, Formatted: true}})
 	if err == nil && result.Refused != "" {
 		err = errors.New(result.Refused)

@@ -102,7 +102,7 @@ func (m *Migrations) Begin(ctx context.Context, who api.Caller, r api.Request) (
 	if err := known(view, r.Node); err != nil {
 		return api.Reply{}, err
 	}
-	res, err := m.Commit(ctx, &state.Command{By: who.String(), Migrate: &state.Migrate{Node: r.Node}})
+	res, err := m.Commit(ctx, &state.Command{By: who.Signature(), Migrate: &state.Migrate{Node: r.Node}})
 	if err != nil || res.Refused != "" {
 		return api.Reply{Refused: res.Refused}, err
 	}
@@ -142,7 +142,7 @@ func (m *Migrations) End(ctx context.Context, who api.Caller, r api.Request) (ap
 	}
 	reply := api.Reply{Index: view.Index, Already: true, Sentence: "no migration of node " + r.Node + " is announced"}
 	if state.Migrating(view, r.Node) {
-		res, err := m.Commit(ctx, &state.Command{By: who.String(), Migrate: &state.Migrate{Node: r.Node, End: who.String() + " says so"}})
+		res, err := m.Commit(ctx, &state.Command{By: who.Signature(), Migrate: &state.Migrate{Node: r.Node, End: who.String() + " says so"}})
 		if err != nil {
 			return api.Reply{}, err
 		}

@@ -71,7 +71,7 @@ func (adm *Admission) found(ctx context.Context, who api.Caller, d *cluster.Defi
 		{Create: &state.Create{ClusterID: id.ClusterUUID, Definition: d}},
 		{SetMember: &state.SetMember{Node: adm.Name(), RaftID: id.RaftID, Key: id.KeyDigest()}},
 	} {
-		c.By = who.String()
+		c.By = who.Signature()
 		for {
 			r, err := adm.Commit(ctx, c)
 			if err == nil && r.Refused != "" {
@@ -110,7 +110,7 @@ func (adm *Admission) Token(ctx context.Context, who api.Caller, t api.NewToken)
 	ttl = min(ttl, maxTokenTTL)
 	text, hash := identity.NewToken(id.ClusterName, id.ClusterUUID, id.CAFingerprint(), addresses, t.Node)
 	add := &state.TokenAdd{Hash: hex.EncodeToString(hash[:]), Node: t.Node, Expires: adm.Wall().Add(ttl), Sole: true}
-	command := &state.Command{By: who.String(), TokenAdd: add}
+	command := &state.Command{By: who.Signature(), TokenAdd: add}
 	r, err := adm.Commit(ctx, command)
 	if err != nil {
 		return nil, 0, err

@@ -11,13 +11,13 @@ import (
 )
 
 // Login finds the person whose browser has the secret. It is safe for concurrent use.
-func (ks *Keys) Login(secret, from string) (name string, role api.Role, ok bool) {
+func (ks *Keys) Login(secret, from string) (name string, role api.Role, groups []string, ok bool) {
 	c := state.ClientList(ks.View().Clients).Login(state.LoginInUse, api.LoginDigest(secret), ks.Wall())
 	if c == nil {
-		return "", api.RoleNone, false
+		return "", api.RoleNone, nil, false
 	}
 	ks.clients.called(c.Name, c.Number, from, ks.Wall())
-	return c.Name, api.Role(c.Role), true
+	return c.Name, api.Role(c.Role), c.Groups, true
 }
 
 // AddLogin authorises a login link. It runs on the leader.
@@ -26,8 +26,8 @@ func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (a
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
 	ttl := cmp.Or(time.Duration(n.TTL*float64(time.Second)), api.DefaultLoginTTL)
-	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: ks.Wall().Add(ttl), Login: true}
-	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.String(), ClientAdd: add})
+	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: ks.Wall().Add(ttl), Login: true, Groups: n.Groups}
+	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.Signature(), ClientAdd: add})
 	return api.Reply{Index: r.Index, Refused: r.Refused}, err
 }
 
@@ -37,7 +37,7 @@ func (ks *Keys) OpenLogin(ctx context.Context, who api.Caller, q api.OpenLogin) 
 	// Anyone who reaches a console can try links, so invalid ones must not get into the log.
 	_, refused := state.ClientList(ks.View().Clients).Opened(open, ks.Wall())
 	if refused == "" {
-		r, err := ks.Commit(ctx, &state.Command{By: who.String(), LoginOpen: open})
+		r, err := ks.Commit(ctx, &state.Command{By: who.Signature(), LoginOpen: open})
 		if err != nil {
 			return api.Reply{}, err
 		}

@@ -429,7 +429,7 @@ func (f *Forcing) encode(who api.Caller, request string) (out [][]byte, id strin
 	}
 	list = append(list, &state.Command{Note: &state.Note{Event: state.EventEpoch, Node: f.m.Name(), Sentence: redact.Bounded(sentence, 500)}})
 	for _, c := range list {
-		c.At, c.By = f.m.Wall(), who.String()
+		c.At, c.By = f.m.Wall(), who.Signature()
 		b, err := c.Encode()
 		if err != nil {
 			return nil, "", fmt.Errorf("encode the command: %w", err)

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 
@@ -60,6 +61,8 @@ type Needs struct {
 	ClusterID string
 	RaftID    string // this node's server id
 	Clock     lease.Clock
+	// Addresses lists those of the machine. It is nil if the daemon has none.
+	Addresses func() []netip.Prefix
 
 	Daemon  Daemon
 	Links   Links

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/netip"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
@@ -54,7 +58,7 @@ func (rec *Recovery) survey(ctx context.Context) *api.Standstill {
 	for _, r := range view.Definition.FormattedRepositories() {
 		f.lost = append(f.lost, r.Name)
 	}
-	out, best, began := &api.Standstill{Lost: f.lost}, own, rec.Now()
+	out, best, began := &api.Standstill{Lost: f.lost, Lacks: rec.lacking(view.Definition.Node(rec.Name()))}, own, rec.Now()
 	said := f.askMembers(ctx)
 	for _, a := range said {
 		switch {
@@ -74,4 +78,22 @@ func (rec *Recovery) survey(ctx context.Context) *api.Standstill {
 		out.Refused = err.Error()
 	}
 	return out
+}
+
+// lacking returns a node's addresses if the machine has none of them, as after a move to another network.
+func (rec *Recovery) lacking(n *cluster.Node) (list []string) {
+	if n == nil || rec.needs.Addresses == nil {
+		return nil
+	}
+	own := rec.needs.Addresses()
+	for _, text := range n.Addresses {
+		text, _, _ = strings.Cut(text, "/")
+		a, err := netip.ParseAddr(text)
+		if err != nil || a.IsLoopback() || own == nil || slices.ContainsFunc(own, func(p netip.Prefix) bool { return p.Addr() == a }) {
+			return nil
+		}
+		list = append(list, text)
+	}
+	slices.Sort(list)
+	return list
 }

@@ -451,7 +451,7 @@ func (vo *Volume) Format(ctx context.Context, who api.Caller, r api.Request) (ap
 		return api.Reply{}, fmt.Errorf("node %s: %w", vo.Name(), err)
 	}
 	repo.UUID, repo.Lost = uuid.String(), false
-	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.Signature(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
 	if err != nil {
 		return api.Reply{}, err
 	}
@@ -523,7 +523,7 @@ func (vo *Volume) Replace(ctx context.Context, who api.Caller, r api.Request) (a
 	}
 	d.Repositories = slices.DeleteFunc(d.Repositories, func(o cluster.Repository) bool { return o.UUID == chosen.UUID })
 	d.Repositories = append([]cluster.Repository{chosen}, d.Repositories...)
-	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.String(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
+	res, err := vo.Commit(ctx, &state.Command{ID: r.ID, By: who.Signature(), SetDefinition: &state.SetDefinition{Base: view.DefinitionVersion, Definition: d, Keep: true}})
 	if err != nil {
 		return api.Reply{}, err
 	}

@@ -91,7 +91,7 @@ func accessName(who string) name {
 
 func (w *Watch) accessNames() (list []name) {
 	a := w.node.Access
-	for _, who := range slices.Concat(a.View, a.Operate, a.Admin, a.Command) {
+	for _, who := range slices.Concat(a.View, a.Operate, a.Admin, a.Command, slices.Sorted(maps.Keys(a.Groups))) {
 		if who != config.Everyone {
 			list = append(list, accessName(who))
 		}
@@ -118,6 +118,16 @@ func (w *Watch) grant(ids map[name]int) {
 	fill(w.node.Access.Operate, &a.OperateUsers, &a.OperateGroups)
 	fill(w.node.Access.Admin, &a.AdminUsers, &a.AdminGroups)
 	fill(w.node.Access.Command, &a.CommandUsers, &a.CommandGroups)
+	a.UserOperates, a.GroupOperates = map[int][]string{}, map[int][]string{}
+	for who, groups := range w.node.Access.Groups {
+		into := a.UserOperates
+		if accessName(who).kind == users.Group {
+			into = a.GroupOperates
+		}
+		if id, known := ids[accessName(who)]; known {
+			into[id] = append(into[id], groups...)
+		}
+	}
 	w.access.Store(&a)
 }
 

@@ -1,6 +1,7 @@
 package pgserver
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -20,20 +21,25 @@ type ClientSetup struct {
 	// Unreloaded means that its file has another by now. WrongKey means that the key's file does not fit that file.
 	Unreloaded bool `json:"-"`
 	WrongKey   bool `json:"-"`
+	// RoleEnds has, on a primary, the end of the password of each role that the cluster connects as.
+	RoleEnds map[string]time.Time `json:"-"`
 
 	loaded string // when the server last read its configuration
 }
 
 type door struct {
-	Hosts       []string `json:"hosts"`
-	Loaded      string   `json:"loaded"`
-	Certificate string   `json:"certificate"`
-	Key         string   `json:"key"`
+	Hosts       []string         `json:"hosts"`
+	Loaded      string           `json:"loaded"`
+	Certificate string           `json:"certificate"`
+	Key         string           `json:"key"`
+	Ends        map[string]int64 `json:"ends"`
 }
 
 // An address with a mask is no name, and neither is a suffix.
 const doorQuery = `select json_build_object('loaded', extract(epoch from pg_conf_load_time())::text,
 	'certificate', case when current_setting('ssl')::bool then current_setting('ssl_cert_file') end, 'key', current_setting('ssl_key_file'),
+	'ends', (select json_object_agg(rolname, greatest(0, extract(epoch from least(rolvaliduntil, now() + '1 year')))::bigint) from pg_authid
+		where rolvaliduntil is not null and rolpassword is not null and not pg_is_in_recovery()),
 	'hosts', array(select distinct lower(address) from pg_hba_file_rules where netmask is null and error is null
 		and database <> '{replication}' and address !~* '^(\.|(all|samehost|samenet|localhost)$)' order by 1 limit 64))`
 
@@ -50,7 +56,12 @@ func (s Server) ClientSetup(ctx context.Context, nodes []string, last ClientSetu
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupsLimit)
 	defer cancel()
-	w := ClientSetup{Hosts: map[string]string{}, loaded: d.Loaded}
+	w := ClientSetup{Hosts: map[string]string{}, RoleEnds: map[string]time.Time{}, loaded: d.Loaded}
+	for _, role := range []string{cmp.Or(s.Params["repuser"], "postgres"), s.Params["monitor_user"]} {
+		if end, ends := d.Ends[role]; ends {
+			w.RoleEnds[role] = time.Unix(end, 0)
+		}
+	}
 	if d.Certificate != "" {
 		w.Certificate, w.WrongKey = s.readCertificate(ctx, s.inData(d.Certificate), s.inData(d.Key), nodes)
 		// The server reads the file only at a start and at a reload.

@@ -26,16 +26,6 @@ var CollectionAttrs = []grammar.Argument{
 // OverwriteAttr is an argument of the commands that copy files.
 var OverwriteAttr = grammar.Argument{"OVERWRITE", "yes|no", "also replace a file with an accepted difference (default no)"}
 
-// Overwrites takes that argument.
-func Overwrites(s *session.Session) (bool, error) {
-	v, given := s.Take("OVERWRITE")
-	yes, err := cluster.ParseBool(v)
-	if given && err != nil {
-		return false, exit.Fail(exit.Incorrect, "OVERWRITE: %v", err)
-	}
-	return given && yes, nil
-}
-
 // RestoreFile undoes the last copy of a file on one node.
 func RestoreFile(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	node, _ := s.Take("NODE")
@@ -88,7 +78,7 @@ func collections(ctx context.Context, s *session.Session, t *grammar.Target, com
 	}
 	r.ID, _ = s.Take("ID")
 	var err error
-	if r.Collection.Overwrite, err = Overwrites(s); err != nil {
+	if r.Collection.Overwrite, err = s.TakeYes("OVERWRITE"); err != nil {
 		return err
 	}
 	return Copy(ctx, s, t.What(), r)

@@ -271,11 +271,21 @@ func Diff(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	if err != nil {
 		return err
 	}
+	if err := printDiff(ctx, s, d, text.Staged); err != nil {
+		return err
+	}
+	if _, wanted := s.Options[session.ExitCode]; wanted && !d.Same {
+		return exit.Fail(exit.Failed, "%s: there is a difference from the active definition", t.What())
+	}
+	return nil
+}
+
+func printDiff(ctx context.Context, s *session.Session, d api.Diff, staged bool) error {
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, d)
 	}
 	s.WarnIfOld(ctx)
-	if text.Staged && d.Same && len(d.Effects) == 0 { // an effect says what a viewer could not compare
+	if staged && d.Same && len(d.Effects) == 0 { // an effect says what a viewer could not compare
 		fmt.Fprintln(s.Out, "no difference: nothing is staged")
 		return nil
 	}

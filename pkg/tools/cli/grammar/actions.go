@@ -171,6 +171,9 @@ func (t *Target) readArguments(s *session.Session) error {
 		}
 		s.Set = append(s.Set, attribute.Assignment{Attribute: "NODE", Value: t.node})
 	}
+	if err := t.takeReason(s); err != nil {
+		return err
+	}
 	if err := checkListChanges(s, t); err != nil {
 		return err
 	}
@@ -196,6 +199,11 @@ func (t *Target) run(ctx context.Context, s *session.Session) error {
 	// Some classes have their own TIMEOUT attribute, which takes precedence; --timeout still sets the wait.
 	if own := t.SetsAttributes() && t.Class != nil && t.Class.Attribute("TIMEOUT") != nil; !own {
 		if err := waitingTime(s); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(t.Operation.Attrs, AtAttr) || slices.Contains(t.Operation.Attrs, UntilAttr) {
+		if err := s.TakeTimes(); err != nil {
 			return err
 		}
 	}
@@ -264,7 +272,7 @@ func (a *Action) Target(words []string) (*Target, error) {
 }
 
 // likelyGroupNames are classes after which a group may well be named.
-var likelyGroupNames = []string{"agent", "condition", "copy", "differences", "file", "script", "site", "takeover", "timeline", "turn"}
+var likelyGroupNames = []string{"agent", "condition", "copy", "differences", "file", "order", "script", "site", "takeover", "timeline", "turn"}
 
 // meansGroups reports whether words without a class are about groups: clmgr move db node2, clmgr stop db. A word that
 // is nearly a class is more likely a typing error.
@@ -273,7 +281,7 @@ func (a *Action) meansGroups(words []string) bool {
 		return true
 	}
 	return len(words) == 1 && cluster.DidYouMean(strings.ToLower(words[0]), a.ClassNames()) == "" &&
-		slices.Contains([]string{"move", "online", "offline", "restart", "clear", "suspend", "resume"}, a.Name)
+		slices.Contains([]string{"move", "online", "offline", "restart", "reload", "clear", "suspend", "resume"}, a.Name)
 }
 
 // Find resolves the class word: first an exact name or alias from any table, then a prefix that matches only one class.
@@ -454,11 +462,15 @@ func CheckOptions(s *session.Session, t *Target) error {
 		}
 		for _, b := range s.Set[:i] {
 			if strings.EqualFold(a.Attribute, b.Attribute) {
-				return exit.Fail(exit.Incorrect, "%s: %s is given twice", t.What(), strings.ToUpper(a.Attribute))
+				return errTwice(t, a.Attribute)
 			}
 		}
 	}
 	return nil
+}
+
+func errTwice(t *Target, name string) error {
+	return exit.Fail(exit.Incorrect, "%s: %s is given twice", t.What(), strings.ToUpper(name))
 }
 
 // SetsAttributes reports whether the ATTR=VALUE words are the class's own attributes.

@@ -69,6 +69,7 @@ func FileSpelling(s *session.Session, t *Target) {
 	case "application_controller":
 		scriptArguments(s, "STARTSCRIPT", "START_ARGS")
 		scriptArguments(s, "STOPSCRIPT", "STOP_ARGS")
+		scriptArguments(s, "RELOADSCRIPT", "RELOAD_ARGS")
 		scriptArguments(s, "ASSISTANT", "ASSISTANT_ARGS")
 		scriptArguments(s, "STANDBY_ASSISTANT", "STANDBY_ASSISTANT_ARGS")
 	case "dependency":

@@ -22,7 +22,7 @@ var (
 	// planning lists the other commands that take --plan.
 	planning = []string{"add node", "manage snapshot", "online cluster", "online node", "online resource_group", "offline cluster",
 		"offline node", "offline resource_group", "move resource_group", "restart resource_group", "suspend resource_group",
-		"resume resource_group", "clear resource_group", "confirm data_loss", "discard copy", "format mirrored_disk"}
+		"resume resource_group", "clear resource_group", "confirm data_loss", "discard copy", "format mirrored_disk", "sync node"}
 	// unstaging lists the commands that end the staging. They may follow the changes in clmgr --stage -M.
 	unstaging = []string{"sync cluster", "undo"}
 )

@@ -538,7 +538,7 @@ func ReleaseLock(ctx context.Context, s *session.Session, t *grammar.Target) err
 	}
 	ctx, cancel := s.Limited(ctx)
 	defer cancel()
-	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpReleaseLock, Lock: t.Name(), Session: id, Reason: s.Trace})
+	reply, err := s.Client.Do(ctx, api.Request{Op: api.OpReleaseLock, Lock: t.Name(), Session: id})
 	if err != nil {
 		return err
 	}

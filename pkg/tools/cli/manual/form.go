@@ -272,6 +272,10 @@ func (f *Form) general() {
 				return []string{"--" + name}
 			}})
 	}
+	if t.TakesReason() {
+		f.Fields = append(f.Fields, Field{Name: grammar.ReasonAttr.Name, Doc: grammar.ReasonAttr.Doc, place: atEnd,
+			write: func(v string) []string { return []string{grammar.ReasonAttr.Name + "=" + v} }})
+	}
 	own := slices.ContainsFunc(f.Fields, func(x Field) bool { return x.Name == "FORCE" })
 	if !own && slices.Contains([]string{"modify", "delete", "online", "offline", "move", "apply", "replace"}, t.Action.Name) {
 		flag("force", "override refusals where this is possible; with delete, also remove the references to the object")
@@ -439,7 +443,7 @@ func Load(ctx context.Context, m *session.Menus, f *Form, object string) (*Form,
 	out.Fields = slices.Clone(f.Fields)
 	for i := range out.Fields {
 		x := &out.Fields[i]
-		if x.place != atEnd {
+		if x.place != atEnd || x.attribute == "" {
 			continue
 		}
 		if x.Value, err = f.target.Class.Get(d, object, x.attribute); err != nil {

@@ -49,7 +49,7 @@ func recoverCluster(ctx context.Context, s *session.Session, t *grammar.Target) 
 func withRepository(ctx context.Context, s *session.Session, t *grammar.Target, own command) error {
 	short, cancel := s.Limited(ctx)
 	defer cancel()
-	if d, _, err := s.Definition(short); err == nil && speaksPowerHA(d) && !s.PlanOnly && len(d.Repositories) > 0 &&
+	if d, _, err := s.Definition(short); err == nil && speaksPowerHA(d) && !s.PlanOnly && s.At.IsZero() && len(d.Repositories) > 0 &&
 		!slices.ContainsFunc(d.Repositories, func(r cluster.Repository) bool { return r.UUID != "" }) {
 		st, err := s.Look(ctx, nil, nil)
 		if err != nil {
@@ -79,6 +79,8 @@ func services(ctx context.Context, s *session.Session, t *grammar.Target, own co
 	switch when = strings.ToLower(when); {
 	case when != "" && when != "now" && when != "restart" && when != "both":
 		return exit.Fail(exit.Incorrect, "WHEN=%s: use now, restart or both", console.Printable(when))
+	case (when == "restart" || when == "both") && !s.At.IsZero(), when == "restart" && !s.Until.IsZero():
+		return exit.Fail(exit.Incorrect, "%s: AT and UNTIL work only with WHEN=now", t.What())
 	case (when == "restart" || when == "both") && s.PlanOnly:
 		return exit.Fail(exit.Incorrect, "%s: --plan works only with WHEN=now", t.What())
 	}

@@ -1,12 +1,14 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // PreviewPatience is how long an operation waits for its optional preview.
@@ -33,7 +35,7 @@ func announceIf(ctx context.Context, s *Session, r api.Request, worthShowing fun
 	ctx, cancel := context.WithTimeout(ctx, PreviewPatience)
 	defer cancel()
 	if p, err := Preview(ctx, s, r); err == nil && p.Refused == "" && worthShowing(p) {
-		fmt.Fprintln(s.Out, "This will happen:")
+		fmt.Fprintln(s.Out, cmp.Or(phrase.If(!s.At.IsZero(), "If it were due now, this would happen:"), "This will happen:"))
 		PrintPreview(s, p)
 	}
 }

@@ -63,6 +63,7 @@ var OptionsWithValue = "adglmnopTM"
 // The conditions of clmgr apply, without their first dash.
 const (
 	NoStop    = "-no-stop"
+	ExitCode  = "-exit-code"
 	IfVersion = "-if-version"
 )
 
@@ -364,8 +365,8 @@ func (p *Parser) long(s string) error {
 		return c.option("live", "yes")
 	case BreakGlass[1:]:
 		return c.option(BreakGlass, "yes")
-	case NoStop[1:]:
-		return c.option(NoStop, "yes")
+	case NoStop[1:], ExitCode[1:]:
+		return c.option("-"+name, "yes")
 	case IfVersion[1:]:
 		v, err := need()
 		if err != nil {
@@ -374,13 +375,13 @@ func (p *Parser) long(s string) error {
 		return c.option(IfVersion, v)
 	default:
 		return exit.Fail(exit.NotFound, "there is no option --%s%s; see clmgr help options", name,
-			cluster.DidYouMean(name, slices.Concat(LongOptions, []string{NoStop[1:], IfVersion[1:]})))
+			cluster.DidYouMean(name, slices.Concat(LongOptions, []string{NoStop[1:], ExitCode[1:], IfVersion[1:]})))
 	}
 	return nil
 }
 
 var flagOnly = map[string]bool{"help": true, "version": true, "force": true, "no-wait": true, "verbose": true, "live": true, "stage": true, "yes": true, "strict": true, "plan": true, "confirmed": true, "local": true, BreakGlass[1:]: true,
-	NoStop[1:]: true}
+	NoStop[1:]: true, ExitCode[1:]: true}
 
 // LongOptions are the options with two dashes.
 var LongOptions = []string{"help", "version", "force", "no-wait", "verbose", "live", "stage", "yes", "plan", "confirmed", "local", "timeout", "socket", "connect", "access", "output", "file", "strict"}
@@ -404,4 +405,14 @@ func (c *Command) Take(attr string) (string, bool) {
 		}
 	}
 	return "", false
+}
+
+// TakeYes takes an attribute that is no by default.
+func (s *Session) TakeYes(name string) (bool, error) {
+	v, given := s.Take(name)
+	yes, err := cluster.ParseBool(v)
+	if given && err != nil {
+		return false, exit.Fail(exit.Incorrect, "%s: %v", name, err)
+	}
+	return given && yes, nil
 }

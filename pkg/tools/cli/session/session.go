@@ -92,6 +92,8 @@ type Session struct {
 	Foreign int
 	// Began is the time from which the timeout counts.
 	Began time.Time
+	// At and Until are the times of the command's request; see TakeTimes.
+	At, Until time.Time
 
 	previewed bool // the preview of the next request has been asked for
 }

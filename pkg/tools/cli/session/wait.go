@@ -26,10 +26,12 @@ func (s *Session) Do(ctx context.Context, what string, r api.Request, g goal.Goa
 	s.previewed = false   // a command may send another request
 	r.ID = client.NewID() // one ID for all attempts, so the request runs only once
 	r.Force = r.Force || s.Force
-	r.Reason = s.Trace
+	r.At, r.Until = s.At, s.Until
 	reply, err := s.Request(ctx, what, r)
 	if err != nil {
 		return err
+	} else if !r.At.IsZero() {
+		return s.Ordered(what, reply)
 	}
 	return s.Finish(ctx, what, reply, g)
 }
@@ -224,6 +226,8 @@ type Result struct {
 	Changed bool `json:"changed"`
 	// DefinitionVersion is the active version after a command that changes the definition.
 	DefinitionVersion uint64 `json:"definition_version,omitempty"`
+	// Order is the number of the order that a command with AT= has given.
+	Order uint64 `json:"order,omitempty"`
 }
 
 // Say prints the outcome of a command.

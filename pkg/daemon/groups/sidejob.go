@@ -11,28 +11,28 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 )
 
-// A StorageJob is work on the disks of a group that is online here.
-type StorageJob struct {
+// A SideJob is work on one resource of a group that is online here.
+type SideJob struct {
 	Group string
 	Is    func(executor.Resource) bool // selects the resource to work on
 	Fresh *executor.Resource           // or a resource that the group is about to get
-	Work  StorageWork
+	Work  SideWork
 	Until context.Context //nolint:containedctx // limits the work, which the loop starts
 
 	answer chan api.RemoteResult
 }
 
-// A StorageWork changes a resource through its executor. It must return when ctx is done.
-type StorageWork func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult
+// A SideWork changes a resource through its executor. It must return when ctx is done.
+type SideWork func(ctx context.Context, x executor.Executor, r executor.Resource) api.RemoteResult
 
 func refused(format string, args ...any) api.RemoteResult {
 	return api.RemoteResult{State: api.RemoteRefused, Exit: -1, Detail: fmt.Sprintf(format, args...)}
 }
 
-// StorageWork starts the job and waits for its result. A Waiting result means that it cannot run now.
-func (gs *Groups) StorageWork(j StorageJob) api.RemoteResult {
+// Beside starts the job and waits for its result. A Waiting result means that it cannot run now.
+func (gs *Groups) Beside(j SideJob) api.RemoteResult {
 	j.answer = make(chan api.RemoteResult, 1)
-	gs.OnLoop(func() { gs.gotStorageJob(j) })
+	gs.OnLoop(func() { gs.gotSideJob(j) })
 	select {
 	case r := <-j.answer:
 		return r
@@ -41,8 +41,8 @@ func (gs *Groups) StorageWork(j StorageJob) api.RemoteResult {
 	}
 }
 
-// gotStorageJob starts the job, or replies why it cannot. A Waiting result means that it cannot run now.
-func (gs *Groups) gotStorageJob(j StorageJob) {
+// gotSideJob starts the job, or replies why it cannot. A Waiting result means that it cannot run now.
+func (gs *Groups) gotSideJob(j SideJob) {
 	view, now := gs.View(), gs.Now()
 	g, i := gs.Get(j.Group), view.Instance(j.Group, gs.Name())
 	switch {
@@ -53,7 +53,7 @@ func (gs *Groups) gotStorageJob(j StorageJob) {
 		j.answer <- refused("group %s is not online on node %s", j.Group, gs.Name())
 		return
 	case gs.needs.Watchdog.LeaseEnds(now, 0) || gs.needs.Watchdog.CutOff():
-		j.answer <- refused("node %s has no lease to write to the disks of group %s", gs.Name(), j.Group)
+		j.answer <- refused("node %s has no lease to work on group %s", gs.Name(), j.Group)
 		return
 	case g.Job != "" || len(i.Changes) > 0:
 		j.answer <- api.RemoteResult{State: api.RemoteWaiting}
