@@ -3,11 +3,8 @@ from __future__ import annotations
 import shlex
 
 from ..plugin_utils import stops
-from ..plugin_utils.node import ClmgrFailed, Failed, NodeAction
+from ..plugin_utils.node import READING, ClmgrFailed, Failed, NodeAction, action_of
 from ..plugin_utils.shapes import Json
-
-# These actions change nothing, so they also run under --check. The exception is verify with FIX.
-READING = ("query", "status", "describe", "explain", "view", "diff", "export", "compare", "check", "verify", "simulate")
 
 
 class ActionModule(NodeAction):
@@ -23,8 +20,7 @@ class ActionModule(NodeAction):
         return self.carry_out(words, self.args["stdin"], self.args["may_stop"])
 
     def carry_out(self, words: list[str], stdin: str, may_stop: object) -> Json:
-        action = next((word.lower() for word in words if not word.startswith("-")), "")
-        if action in READING and not any(word.upper().startswith("FIX=") for word in words):
+        if action_of(words) in READING and not any(word.upper().startswith("FIX=") for word in words):
             return {"changed": False, "result": self.clmgr(*words, stdin=stdin)}
         if self.dry or stops.groups_of(may_stop) is not True:
             try:

@@ -19,6 +19,9 @@ options:
     description: "Stop the groups that depend on it, and start them again."
     type: bool
     default: false
+  at:
+    description: "Order the move for this time, as AT= of clmgr. The same order is given only once."
+    type: str
 """
 
 EXAMPLES = """

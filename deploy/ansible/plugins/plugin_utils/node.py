@@ -20,6 +20,9 @@ from .shapes import Json
 # Notes of work that a run has begun, so that the next run can complete it.
 NOTES = "/var/lib/holdfast-ansible"
 
+# These actions change nothing, so they also run under --check. The exception is verify with FIX.
+READING = ("query", "status", "describe", "explain", "view", "diff", "export", "compare", "check", "verify", "simulate")
+
 Lack = TypeVar("Lack")
 
 
@@ -48,6 +51,11 @@ class ClmgrFailed(Failed):
 def witness_instance(cluster: str) -> str:
     """The instance of holdfast-witness@ for a cluster."""
     return cluster.replace(".", "_")[:27]
+
+
+def action_of(words: Iterable[object]) -> str:
+    """The action of a clmgr command."""
+    return next((str(word).lower() for word in words if not str(word).startswith("-")), "")
 
 
 def documents(text: str) -> list[Any]:
@@ -80,10 +88,11 @@ class NodeAction(ActionBase):
 
     def run(self, tmp: None = None, task_vars: Json | None = None) -> Json:
         result: Json = super().run(tmp, task_vars)
-        spec = dict(self.ARGUMENTS, witness_of={"type": "str", "default": ""})
+        spec = dict(self.ARGUMENTS, witness_of={"type": "str", "default": ""}, reason={"type": "str", "default": ""})
         _, self.args = self.validate_argument_spec(argument_spec=spec)
         self.dry: bool = self._task.check_mode
         self.host = str((task_vars or {}).get("inventory_hostname", ""))
+        self.reason = str(self.args["reason"] or self._templar.template((task_vars or {}).get("holdfast_reason", "")))
         self.warnings: list[str] = []
         try:
             result.update(self.act())
@@ -122,6 +131,8 @@ class NodeAction(ActionBase):
 
     def clmgr(self, *words: object, stdin: str = "", quiet: bool = False) -> Any:
         """Runs clmgr, and returns its last JSON document. With quiet the output never leaves the node."""
+        if self.reason and action_of(words) not in READING and not any(word == "--" or str(word).upper().startswith("REASON=") for word in words):
+            words += ("REASON=" + self.reason,)
         ran = self.sh(self.clmgr_line(words) + (" >/dev/null" if quiet else ""), stdin.encode())
         self.warnings += [line[len("WARNING: "):] for line in ran.err.splitlines() if line.startswith("WARNING: ")]
         answer = (documents(ran.out) or [{}])[-1]
