@@ -49,6 +49,7 @@ type storm struct {
 	rowsReported  bool
 	glimpses      map[string][]glimpse
 	hearings      map[string]hearing
+	orders        []*ordered
 	outages       map[string]*downtime
 	settled       bool // the last step was given time to end
 	over          bool // a finding has ended the story
@@ -293,6 +294,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.askByHand()
 		s.askServices()
 		s.glimpse()
+		s.askOrders()
 		if s.over {
 			runtime.Goexit()
 		}

@@ -208,6 +208,7 @@ var troubles = []*trouble{
 	}},
 	{key: "idle-standby-older", words: "the holder stays off, and the standby comes back 12 to 23 idle seconds older", in: withRows,
 		begin: (*storm).revertIdle},
+	{key: "order-later", words: "the operator orders a move for 25 seconds later", begin: (*storm).orderForLater},
 }
 
 // hiccups are over within seconds, so they matter only in the middle of something else. The longer stories have them.
