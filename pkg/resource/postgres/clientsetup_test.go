@@ -23,6 +23,14 @@ func TestEndOfACertificateIsShown(t *testing.T) {
 	}
 }
 
+func TestEndOfARoleIsShownTwoWeeksAhead(t *testing.T) {
+	now := time.Now()
+	risks := roleRisks(pgserver.ClientSetup{RoleEnds: map[string]time.Time{"soon": now.AddDate(0, 0, 13), "later": now.AddDate(0, 0, 15)}}, now)
+	if len(risks) != 1 || !strings.Contains(risks[0].What, "role soon") {
+		t.Errorf("%+v", risks)
+	}
+}
+
 // A client's address changes in the name service, and the nodes see that one after the other.
 func TestDifferenceOfAHostNameMustLast(t *testing.T) {
 	var s pendingRisks

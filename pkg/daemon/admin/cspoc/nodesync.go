@@ -149,9 +149,9 @@ func (s *nodeSync) follow(ctx context.Context, r *route, l drift.Lack) {
 			continue
 		}
 		res := api.FileResult{Path: st.Path}
-		take := func(dir *os.Root, real string, last bool) error {
+		take := func(dir *os.Root, at string, last bool) error {
 			if last {
-				return cmp.Or(s.take(ctx, dir, real, r, st, mend, l.Closed, &res), errTaken)
+				return cmp.Or(s.take(ctx, dir, at, r, st, mend, l.Closed, &res), errTaken)
 			}
 			return nil
 		}

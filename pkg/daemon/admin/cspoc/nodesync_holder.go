@@ -79,13 +79,13 @@ func (ops *Operations) serveRoutes(ctx context.Context, _ string, q routesAsk) (
 func (ops *Operations) routeTo(f *drift.File) route {
 	r := route{Path: f.Path}
 	def, _ := ops.definition()
-	err := ops.walk(f.Path, func(dir *os.Root, real string, _ bool) error {
-		if slices.ContainsFunc(def.FileSystems, func(s cluster.FileSystem) bool { return s.MountPoint == real }) {
+	err := ops.walk(f.Path, func(dir *os.Root, at string, _ bool) error {
+		if slices.ContainsFunc(def.FileSystems, func(s cluster.FileSystem) bool { return s.MountPoint == at }) {
 			return errOnStorage
-		} else if slices.Contains([]string{"/run", "/proc", "/sys", "/dev"}, real) {
-			return errors.New("what lies in " + real + " is gone after a boot. Have the start or the boot make it")
+		} else if slices.Contains([]string{"/run", "/proc", "/sys", "/dev"}, at) {
+			return errors.New("what lies in " + at + " is gone after a boot. Have the start or the boot make it")
 		}
-		s, err := stepOf(dir, real)
+		s, err := stepOf(dir, at)
 		if err == nil && !s.Dir && s.Target == "" && f.Role == drift.Output {
 			return errOnStorage // the application writes its own
 		} else if err == nil {
@@ -143,11 +143,11 @@ func (ops *Operations) servePart(_ context.Context, _ string, q partAsk) (part [
 	if used.Path == "" {
 		return nil, fmt.Errorf("group %s is not known to use it on %s", q.Group, ops.Name())
 	}
-	err = ops.walk(used.Path, func(dir *os.Root, real string, last bool) error {
-		if _, err := dir.Readlink(filepath.Base(real)); !last || err == nil {
+	err = ops.walk(used.Path, func(dir *os.Root, at string, last bool) error {
+		if _, err := dir.Readlink(filepath.Base(at)); !last || err == nil {
 			return nil
 		}
-		f, err := openIn(dir, real)
+		f, err := openIn(dir, at)
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ var errUsersLink = errors.New("it is a link that a user could change, so it is n
 // walk calls visit for each part of a path, with the open directory that has it, and with where that part really is. visit
 // may create it. A link is followed only if nobody but root can change it, and a directory that a user exchanges meanwhile
 // is noticed. So a user cannot lead root out of the directories that are that user's anyway.
-func (ops *Operations) walk(path string, visit func(dir *os.Root, real string, last bool) error) error {
+func (ops *Operations) walk(path string, visit func(dir *os.Root, at string, last bool) error) error {
 	for range maxLinks {
 		next, err := ops.walkToLink(path, visit)
 		if err != nil || next == "" {
@@ -38,14 +38,14 @@ func (ops *Operations) walkToLink(path string, visit func(*os.Root, string, bool
 		return "", err
 	}
 	defer func() { _ = dir.Close() }()
-	real, parts := "/", strings.Split(strings.TrimPrefix(filepath.Clean(path), "/"), "/")
+	at, parts := "/", strings.Split(strings.TrimPrefix(filepath.Clean(path), "/"), "/")
 	for i, name := range parts {
-		parent := real
-		real = filepath.Join(parent, name)
-		if err := ops.notOwn(real); err != nil {
+		parent := at
+		at = filepath.Join(parent, name)
+		if err := ops.notOwn(at); err != nil {
 			return "", err
 		}
-		if err := visit(dir, real, i == len(parts)-1); err != nil {
+		if err := visit(dir, at, i == len(parts)-1); err != nil {
 			return "", err
 		}
 		switch info, err := dir.Lstat(name); {
@@ -54,7 +54,7 @@ func (ops *Operations) walkToLink(path string, visit func(*os.Root, string, bool
 			return "", err
 		case info.Mode()&fs.ModeSymlink != 0:
 			if _, err := ops.inside(parent); err != nil {
-				return "", fmt.Errorf("%s: %w", real, errUsersLink)
+				return "", fmt.Errorf("%s: %w", at, errUsersLink)
 			}
 			target, err := dir.Readlink(name)
 			if !filepath.IsAbs(target) {
@@ -64,7 +64,7 @@ func (ops *Operations) walkToLink(path string, visit func(*os.Root, string, bool
 		case i < len(parts)-1:
 			below, err := enter(dir, name, info)
 			if err != nil {
-				return "", fmt.Errorf("%s: %w", real, err)
+				return "", fmt.Errorf("%s: %w", at, err)
 			}
 			_ = dir.Close()
 			dir = below
@@ -103,9 +103,9 @@ func (ops *Operations) notOwn(path string) error {
 
 // openAnywhere opens a regular file, also in a user's directory. It refuses a link in its place.
 func (ops *Operations) openAnywhere(path string) (f *replacement, err error) {
-	err = ops.walk(path, func(dir *os.Root, real string, last bool) (err error) {
+	err = ops.walk(path, func(dir *os.Root, at string, last bool) (err error) {
 		if last {
-			f, err = openIn(dir, real)
+			f, err = openIn(dir, at)
 		}
 		return err
 	})

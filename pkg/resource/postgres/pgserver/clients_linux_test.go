@@ -92,6 +92,17 @@ func TestCertificatesDifferOnlyInWhatClientsVerify(t *testing.T) {
 }
 
 // pg_hba.conf admits a client by a name, which the nodes resolve differently.
+func TestOnlyTheEndsOfTheClustersRolesCount(t *testing.T) {
+	s := realPrimary(t)
+	s.sql(t, `create role copier password 'x' valid until '2020-01-02 00:00 UTC'; create role watcher password 'x' valid until 'infinity';
+		create role guest password 'x' valid until '-infinity'`)
+	s.Params = map[string]string{"repuser": "copier", "monitor_user": "watcher"}
+	w, err := s.ClientSetup(t.Context(), here.Nodes, ClientSetup{})
+	if err != nil || len(w.RoleEnds) != 2 || w.RoleEnds["copier"].Unix() != 1577923200 || time.Until(w.RoleEnds["watcher"]) < 300*24*time.Hour {
+		t.Errorf("the ends are %v (%v)", w.RoleEnds, err)
+	}
+}
+
 func TestHostNamesOfTheRulesAreCompared(t *testing.T) {
 	s := realPrimary(t)
 	write(t, s.Dir().file("pg_hba.conf"), "local all all peer\nhost all all all reject\nhost all all 10.0.0.0/8 md5\nhost all all .example.com md5\n"+

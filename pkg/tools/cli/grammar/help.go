@@ -55,7 +55,7 @@ var OptionHelp = [][2]string{
 	{"-f", "force: do not ask, and override refusals where this is possible"},
 	{"-l LEVEL", "how much clmgr writes to clutils.log. error: only failures; standard, low: start and end (the default); med, high, max: " +
 		"also the duration and the cause of a failure"},
-	{"-T ID", "a transaction id for clutils.log and for the history"},
+	{"-T ID", "a ticket for the history. Every change also takes REASON=text"},
 	{"-M TEXT", "several operations, one on each line; clmgr stops at the first failure"},
 	{"-D", "accepted, but has no effect"},
 	{"--timeout T", "how long to wait for the effect, in seconds, or for example 90s or 2m; 0 waits without a limit (default 360). The " +
