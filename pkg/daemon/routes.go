@@ -18,7 +18,7 @@ func (m *member) openRoutes() {
 
 // lookBefore asks all that can speak against an operator's steps.
 func (m *member) lookBefore(ctx context.Context, steps []concern.Step) concern.Board {
-	return sideBySide(ctx, steps, m.evidence.LookBefore, m.routes.LookBefore, func(ctx context.Context, steps []concern.Step) concern.Board {
+	return sideBySide(ctx, steps, m.evidence.LookBefore, m.routes.LookBefore, m.readiness.LookBefore, func(ctx context.Context, steps []concern.Step) concern.Board {
 		leaving := map[string][]string{}
 		for _, s := range steps {
 			if s.Gives() {

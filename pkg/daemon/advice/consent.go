@@ -39,11 +39,15 @@ func Ask(ctx context.Context, open concern.Board, look Look, steps []concern.Ste
 		seen = look(ctx, steps)
 	}
 	// The planner weighs the facts that are open, but cannot know one that the look has only just found.
-	taken := slices.DeleteFunc(slices.Clone(seen), func(r concern.Raised) bool { return r.Code != problem.ProbePortTaken.Code })
+	taken := slices.DeleteFunc(slices.Clone(seen), func(r concern.Raised) bool {
+		return r.Code != problem.ProbePortTaken.Code && r.Code != problem.StandbyUnclear.Code
+	})
 	for _, o := range slices.Concat(taken, seen.Advice(), open.Advice()).Against(objection.Operator, steps...) { // of two reports, the first counts
 		if o.Finding.Sort() == objection.Held {
 			return Answer{Refused: "group " + o.Group + " runs on, because it could not be released: " + o.Finding.Sentence() +
 				". End that process, or use clmgr -f to go on anyway"}
+		} else if o.Effect == objection.Refuses && o.Finding.Code == problem.StandbyUnclear.Code {
+			return Answer{Refused: "group " + o.Group + " runs on, because " + o.Finding.Sentence() + ". Repair that, or use clmgr -f to go on anyway"}
 		} else if o.Effect == objection.Refuses && o.Finding.Sort() != objection.Loss {
 			return Answer{Refused: "group " + o.Group + " runs on, because its address may not follow it: " + o.Finding.Sentence() +
 				". Repeat this when that is repaired, or use clmgr -f to go on anyway"}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
@@ -52,6 +53,8 @@ type Readiness struct {
 	disks identities
 	stuck sync.Map // the checks that have not returned, by name
 
+	checker atomic.Pointer[Checker] // the newest of any lane
+
 	guardsFail bool // only the quick lane uses it
 
 	mu        sync.Mutex
@@ -72,6 +75,7 @@ func keyOf(r executor.Resource) key { return key{r.Group, r.Kind, r.Name} }
 func New(own *member.Member, needs Needs) *Readiness {
 	m := &Readiness{Member: own, needs: needs, findings: map[string][]Finding{}, sightings: map[key]sighting{},
 		disks: identities{here: map[string]reading{}}}
+	member.Serve(own, rpcProbe, m.serveProbe)
 	if m.layoutReader() != nil {
 		member.Serve(own, rpcLayout, m.serveLayout)
 	}
@@ -102,6 +106,7 @@ func (rd *Readiness) repeat(ctx context.Context, lane string, round func(context
 				})
 				if err == nil {
 					c, made, version = fresh, rd.Now(), view.DefinitionVersion
+					rd.checker.Store(c)
 				}
 			}
 			if c != nil {
