@@ -31,8 +31,8 @@ func (m *member) openBoard() (err error) {
 // openRecorder wires up package record.
 func (m *member) openRecorder() {
 	m.recorder = record.New(m.Member, record.Needs{ClusterUUID: m.id.ClusterUUID, LogDir: m.opt.Node.LogDir, Board: m.shown,
-		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit, Reached: func(ctx context.Context) bool {
-			return slices.Contains(slices.Collect(maps.Values(m.nics.CheckTargets(ctx))), "")
+		RanUntil: m.watchdog.RanUntil(), Audit: m.inspection.Audit, Reached: func(ctx context.Context) (yes, asked bool) {
+			return slices.Contains(slices.Collect(maps.Values(m.nics.CheckTargets(ctx))), ""), m.nics.HasTargets()
 		}, Forsaken: func(view *state.State) lease.Instant { return m.nics.Forsaken(view) }})
 }
 

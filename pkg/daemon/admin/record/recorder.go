@@ -40,8 +40,8 @@ type Needs struct {
 	Board               Board
 	// RanUntil is when the deadman was about to end the last boot because its daemon hung; zero if it was not.
 	RanUntil time.Time
-	// Reached reports whether a gateway or a probe target answers this node now.
-	Reached func(context.Context) bool
+	// Reached reports whether a gateway or a probe target answers this node now. Without any, nobody is asked.
+	Reached func(context.Context) (yes, asked bool)
 	// Forsaken returns since when neither those nor another node have been there, or 0.
 	Forsaken func(*state.State) lease.Instant
 	// Audit returns the newest audit records of all nodes.

@@ -76,7 +76,14 @@ func (r *Recorder) look(ctx context.Context) {
 		groups = r.needs.Board.Served(view)
 	}
 	stale := time.Now()
-	reached := breaks && len(local.LostNetworks) == 0 && r.needs.Reached(ctx)
+	clientsGet := api.SpanOutage
+	if breaks && len(local.LostNetworks) == 0 {
+		if yes, asked := r.needs.Reached(ctx); yes {
+			clientsGet = api.SpanOnline
+		} else if !asked {
+			clientsGet = api.SpanUnknown
+		}
+	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,7 +95,7 @@ func (r *Recorder) look(ctx context.Context) {
 	w.looked, w.trust, w.forsaken = now, trust, forsaken
 	r.followNodes(view, local, now)
 	if !current {
-		r.alone(groups, now.Add(-time.Since(stale)), reached)
+		r.alone(groups, now.Add(-time.Since(stale)), clientsGet)
 		w.version, w.index = version, view.Index
 		return
 	}
@@ -136,8 +143,9 @@ func (r *Recorder) breakOff(at availability.Moment, why availability.Fact) {
 }
 
 // alone records a time without news from a leader. This node knows only which groups it still runs, and whether its
-// network answers. If that does not, it is probably the one that is cut off, also from the clients.
-func (r *Recorder) alone(groups map[string]status.Served, now availability.Moment, reached bool) {
+// network answers. If that does not, it is probably the one that is cut off, also from the clients. clientsGet is
+// what follows from that for a group that it runs.
+func (r *Recorder) alone(groups map[string]status.Served, now availability.Moment, clientsGet api.SpanState) {
 	w := &r.watch
 	if w.current = 0; groups == nil {
 		return
@@ -148,10 +156,13 @@ func (r *Recorder) alone(groups map[string]status.Served, now availability.Momen
 	}
 	for group, s := range groups {
 		p, ok := r.record.At(group, availability.Forever)
-		from, own := now, p.State == api.SpanOnline && slices.Contains(strings.Split(p.Nodes, ","), r.Name())
+		from, own := now, (p.State == api.SpanOnline || p.State == api.SpanUnknown && p.Trust == availability.Alone) && slices.Contains(strings.Split(p.Nodes, ","), r.Name())
 		if w.recording {
-			if from, own = max(w.known, p.At+1), own && reached; own {
+			if from, own = max(w.known, p.At+1), own && clientsGet != api.SpanOutage; own {
 				p.At, p.Trust, p.Nodes, from = from, availability.Alone, r.Name(), max(now, from+1)
+				if clientsGet == api.SpanUnknown {
+					p.State, p.Why = clientsGet, r.Name()+" heard no leader, and has no gateway or probe target to ask"
+				}
 				r.record.Set(group, p)
 			}
 		}

@@ -400,6 +400,14 @@ func (ni *NICs) CheckTargets(ctx context.Context) map[string]string {
 	return out
 }
 
+// HasTargets reports whether CheckTargets has anybody to ask.
+func (ni *NICs) HasTargets() bool {
+	v, d := ni.Get(), ni.View().Definition
+	return d != nil && slices.ContainsFunc(d.Networks, func(w cluster.Network) bool {
+		return !w.Private && ni.network(v, w.Name) != nil && len(ni.targets(v, &w, true)) > 0
+	})
+}
+
 func (ni *NICs) checkTargets(ctx context.Context, v View, w *cluster.Network) string {
 	if ni.network(v, w.Name) == nil {
 		return "probes cannot be sent on this system"
