@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/check/verify/collect"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/inspect"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/evidence"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/readiness"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/feature"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups"
@@ -96,8 +97,9 @@ type Options struct {
 	// Connections provides the system's operations on TCP connections. It gets its default only if WatchLinks does.
 	Connections tcpconn.System
 	// Looker reads what running groups use. If it is nil, a child process does, but only if WatchLinks gets its default.
-	Looker    drift.Looker
-	ownLooker bool
+	Looker       drift.Looker
+	ownLooker    bool
+	ownAddresses func() []netip.Prefix // nil unless the daemon uses the machine's own network
 	// Users is the directory of users that the daemon keeps asking. It gets its default only if WatchLinks does.
 	Users *users.Directory
 	// Root is the machine's files, in which other cluster managers are found.
@@ -258,7 +260,7 @@ func New(opt Options) (*Agent, error) {
 	}
 	if opt.WatchLinks == nil {
 		opt.WatchLinks, opt.AskNeighbours, opt.SteerRoutes, opt.KeepSources = sys.WatchLinks, sys.AskNeighbours, sys.SteerRoutes, sys.KeepSources
-		opt.Traffic = sys.Traffic
+		opt.Traffic, opt.ownAddresses = sys.Traffic, evidence.OwnAddresses
 		opt.Connections, opt.Gateways, opt.ownLooker = sys.Connections, host.Gateways, opt.Looker == nil && !opt.Node.Witness
 		if !opt.Node.Witness { // it starts no programs
 			opt.Users = &users.System

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
-	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/evidence"
 	base "github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/membership/recovery"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -18,12 +17,9 @@ import (
 
 // openRecovery wires up package recovery.
 func (m *member) openRecovery() (err error) {
-	needs := recovery.Needs{StateDir: m.opt.Node.StateDir, MachineID: machineID(), ClusterID: m.id.ClusterUUID, RaftID: m.id.RaftID, Clock: m.opt.Clock,
-		Daemon: recovering{m}, Links: &m.links, Volume: &m.volume, Fencing: m.fencing}
-	if m.opt.Runner != nil {
-		needs.Addresses = evidence.OwnAddresses
-	}
-	m.recovery, err = recovery.New(m.Member, needs)
+	m.recovery, err = recovery.New(m.Member, recovery.Needs{StateDir: m.opt.Node.StateDir, MachineID: machineID(),
+		ClusterID: m.id.ClusterUUID, RaftID: m.id.RaftID, Clock: m.opt.Clock, Addresses: m.opt.ownAddresses,
+		Daemon: recovering{m}, Links: &m.links, Volume: &m.volume, Fencing: m.fencing})
 	return err
 }
 

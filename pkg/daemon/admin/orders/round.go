@@ -100,10 +100,10 @@ func (o *Orders) step(ctx context.Context, order *state.Order, step state.OrderS
 
 // carryOut makes an order's request. Without a clear answer the order stays, and the next round asks again.
 func (o *Orders) carryOut(ctx context.Context, view *state.State, order *state.Order) {
+	who, r := o.ownerOf(ctx, order), requestOf(&order.Wish) // it may take a while, in which the order can still be cancelled
 	if order.Begun == 0 && !o.step(ctx, order, state.OrderBegins, "") {
 		return
 	}
-	who, r := o.ownerOf(ctx, order), requestOf(&order.Wish)
 	r.ID = idOf(view, order)
 	reply, err := ask(ctx, o.needs.Gate.Do, who, r)
 	if err != nil {
