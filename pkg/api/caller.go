@@ -15,7 +15,7 @@ type Caller struct {
 	Role Role   `json:"role"`
 	// Groups are the only resource groups that the caller may operate. Role is then view, so that whatever does not
 	// know of this limit refuses.
-	Groups []string `json:"groups,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 	// Command says that the caller may run commands of its choice on the nodes, where the definition allows any
 	// (FREE_COMMANDS). No role includes it.
 	Command bool `json:"command,omitempty"`
@@ -31,6 +31,23 @@ type Caller struct {
 	// Order is the number of the order for later that is being carried out, or 0.
 	Order uint64 `json:"order,omitempty"`
 }
+
+// A GroupList has the names of resource groups, with commas between them.
+type GroupList string
+
+// GroupListOf joins names.
+func GroupListOf(names []string) GroupList { return GroupList(strings.Join(names, ",")) }
+
+// Names returns nil for an empty list.
+func (l GroupList) Names() []string {
+	if l == "" {
+		return nil
+	}
+	return strings.Split(string(l), ",")
+}
+
+// Has reports whether the list names a group.
+func (l GroupList) Has(group string) bool { return slices.Contains(l.Names(), group) }
 
 // A Purpose says why a change is made. It grants nothing.
 type Purpose struct {
@@ -112,7 +129,7 @@ func (c Caller) Anonymous() bool {
 // LimitedTo returns the caller as an operator of only these groups. Without any, it stays as it is.
 func (c Caller) LimitedTo(groups []string) Caller {
 	if len(groups) > 0 {
-		c.Role, c.Groups = RoleView, groups
+		c.Role, c.Groups = RoleView, GroupListOf(groups)
 	}
 	return c
 }
@@ -127,7 +144,7 @@ func (c Caller) Need(need Role) error {
 	}
 	has := "has no role on this node"
 	if c.Limited() {
-		has = "may only operate " + strings.Join(c.Groups, ", ")
+		has = "may only operate " + string(c.Groups)
 	} else if c.Role != RoleNone {
 		has = "only has the role " + strconv.Quote(string(c.Role))
 	}
@@ -140,13 +157,13 @@ var ofGroups = []Op{OpOnline, OpOffline, OpMove, OpUnsetPriority, OpClear, OpRes
 // Permitted refuses a caller whose role does not include what the operation needs. The cluster also refuses an operator
 // of some groups whatever would stop another.
 func (r *Request) Permitted(who Caller) error {
-	switch other := slices.IndexFunc(r.Groups, func(g string) bool { return !slices.Contains(who.Groups, g) }); {
+	switch other := slices.IndexFunc(r.Groups, func(g string) bool { return !who.Groups.Has(g) }); {
 	case who.Limited() && r.Op == OpCancelOrder:
 		return nil // it depends on the order
 	case !who.Limited(), !slices.Contains(ofGroups, r.Op), len(r.Groups) == 0:
 		return who.Need(r.Op.Role())
 	case other >= 0:
-		return Errorf(CodeForbidden, "%s may operate %s, but not %s", who, strings.Join(who.Groups, ", "), Printable(bounded(r.Groups[other], 64)))
+		return Errorf(CodeForbidden, "%s may operate %s, but not %s", who, who.Groups, Printable(bounded(r.Groups[other], 64)))
 	case r.Force:
 		return Errorf(CodeForbidden, "%s may operate only some groups, and so may not use force", who)
 	}
@@ -154,16 +171,16 @@ func (r *Request) Permitted(who Caller) error {
 }
 
 // checkGroups rejects a limit to groups for another role than operate.
-func checkGroups(role Role, groups []string) error {
+func checkGroups(role Role, groups GroupList) error {
 	if len(groups) > 0 && role != RoleOperate {
 		return Errorf(CodeInvalid, "GROUPS can be used only with ROLE=operate")
 	}
 	return nil
 }
 
-func recordGroups(groups []string) string {
+func recordGroups(groups GroupList) string {
 	if len(groups) == 0 {
 		return ""
 	}
-	return " groups=" + Printable(bounded(strings.Join(groups, ","), 200))
+	return " groups=" + Printable(bounded(string(groups), 200))
 }

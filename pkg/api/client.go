@@ -24,7 +24,7 @@ type NewClient struct {
 	// URL is where browsers reach a client with the role console: https://host[:port].
 	URL string `json:"url,omitempty"`
 	// Groups limits the role operate to these resource groups.
-	Groups []string `json:"groups,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 }
 
 // ClientAccess holds everything a client needs besides its key. None of it is secret.
@@ -82,7 +82,7 @@ type Client struct {
 	// Login is set for a login at a console: "link" until its link is used, then "used".
 	Login string `json:"login,omitempty"`
 	// Groups are the only resource groups that it may operate. It is empty without such a limit.
-	Groups []string `json:"groups,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 }
 
 // A ClientList holds all clients, sorted by name.

@@ -36,7 +36,7 @@ type NewLogin struct {
 	TTL    float64 `json:"ttl_seconds,omitempty"` // 0: DefaultLoginTTL
 	Digest string  `json:"digest"`                // SHA-256 of the link's secret, in lower-case hexadecimal
 	// Groups limits the role operate to these resource groups.
-	Groups []string `json:"groups,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 }
 
 // Record names the person and the role.

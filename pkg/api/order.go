@@ -19,6 +19,8 @@ type Order struct {
 	Nodes  []string  `json:"nodes,omitempty"`
 	// Begun means that it is being carried out, so it cannot be cancelled any more.
 	Begun bool `json:"begun,omitempty"`
+	// Dropped says why it will never run. It is listed until it is cancelled.
+	Dropped string `json:"dropped,omitempty"`
 }
 
 // A Work says who has put a group or a node into a state, and why. It lasts as long as that state. A command of root

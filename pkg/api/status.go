@@ -689,5 +689,5 @@ type Health struct {
 	// Role is the caller's role.
 	Role Role `json:"role,omitempty"`
 	// Groups are the only resource groups that the caller may operate. It is empty without such a limit.
-	Groups []string `json:"groups,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 }

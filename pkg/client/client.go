@@ -38,8 +38,9 @@ type Client struct {
 	http      *http.Client
 	silence   time.Duration
 	confirmed bool
-	signature map[string]string // headers
-	access    *Access           // set over the network if no nodes were chosen, so any may be asked
+	why       api.Purpose
+	person    string
+	access    *Access // set over the network if no nodes were chosen, so any may be asked
 }
 
 // Socket returns the path of the daemon's socket: $HOLDFAST_SOCKET, or the default.
@@ -89,7 +90,7 @@ func (c *Client) Confirmed() *Client {
 // connections of c.
 func (c *Client) For(why api.Purpose, person string) *Client {
 	d := *c
-	d.signature = map[string]string{api.ReasonHeader: why.Reason, api.TicketHeader: why.Ticket, api.PersonHeader: person}
+	d.why, d.person = why, person
 	return &d
 }
 
@@ -556,7 +557,7 @@ func roundTrip[T any](ctx context.Context, c *Client, method, path string, body 
 	if err != nil {
 		return zero, fmt.Errorf("make the request: %w", err)
 	}
-	for name, text := range c.signature {
+	for name, text := range map[string]string{api.ReasonHeader: c.why.Reason, api.TicketHeader: c.why.Ticket, api.PersonHeader: c.person} {
 		if text != "" && method != http.MethodGet {
 			req.Header.Set(name, url.QueryEscape(text))
 		}

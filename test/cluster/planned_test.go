@@ -34,9 +34,11 @@ func (r *rig) sentencesOf(kind string) (list []string) {
 
 func (r *rig) wantDropped(why string) {
 	r.t.Helper()
-	if list := r.sentencesOf(state.EventOrderDropped); len(list) != 1 || !strings.Contains(list[0], why) || len(r.status().Orders) > 0 {
-		r.fatal("an order should be dropped because of %q: %q, and %+v wait", why, list, r.status().Orders)
+	if list := r.sentencesOf(state.EventOrderDropped); len(list) != 1 || !strings.Contains(list[0], why) || !r.warnsOf(problem.OrderDropped) {
+		r.fatal("an order should be dropped because of %q, with a warning: %q, %+v", why, list, r.status().Orders)
 	}
+	r.do(api.Request{Op: api.OpCancelOrder, Order: r.status().Orders[0].Number})
+	r.await(5*time.Second, "the end of the warning", func() bool { return !r.warnsOf(problem.OrderDropped) })
 }
 
 func (r *rig) warnsOf(kind *problem.Kind) bool {
@@ -167,11 +169,11 @@ func TestOperatorOfOneGroupStopsNoOther(t *testing.T) {
 	}{
 		"a move of its own":     {"", "g1", api.Request{Op: api.OpMove, Node: "n3"}, false},
 		"a stop of the child":   {needs, "g2", api.Request{Op: api.OpOffline}, false},
-		"a parent's restart":    {needs, "g1", api.Request{Op: api.OpRestart}, true},
 		"a parent's move":       {needs, "g1", api.Request{Op: api.OpMove, Node: "n3", RestartChildren: true}, true},
 		"a parent's stop":       {needs, "g1", api.Request{Op: api.OpOffline}, true},
-		"a parent's pause":      {needs, "g1", api.Request{Op: api.OpUnmanage}, true},
-		"a later restart":       {needs, "g1", api.Request{Op: api.OpRestart, At: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)}, true},
+		"a pause in a set":      {"dependencies:\n  - {same_node: [g1, g2]}\n", "g1", api.Request{Op: api.OpSuspend}, true},
+		"a parent's pause":      {needs, "g1", api.Request{Op: api.OpSuspend}, false},
+		"a later stop":          {needs, "g1", api.Request{Op: api.OpOffline, At: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)}, true},
 		"a move of a set":       {"dependencies:\n  - {same_node: [g1, g2]}\n", "g1", api.Request{Op: api.OpMove, Node: "n3"}, true},
 		"a move that displaces": {"dependencies:\n  - {different_nodes: {high: [g1], low: [g2]}}\n", "g1", api.Request{Op: api.OpMove, Node: "n2"}, true},
 	} {

@@ -175,7 +175,7 @@ func (s *Story) Tell(events []api.Event) api.Outage {
 			if e.Group == "" || ours {
 				o.Changes = append(o.Changes, e)
 			}
-		case ours && Alarming(e.Kind) && !e.Time.Before(o.From.Add(-signsBefore)) && e.Time.After(s.calm):
+		case ours && Alarming(e.Kind) && e.Kind != state.EventOrderDropped && !e.Time.Before(o.From.Add(-signsBefore)) && e.Time.After(s.calm):
 			o.Events = append(o.Events, e)
 		}
 	}

@@ -22,7 +22,7 @@ const (
 func isNew(value any) bool {
 	switch v := value.(type) {
 	case *Command:
-		return v.Signed || v.AddOrder != nil || v.StepOrder != nil || v.ClientAdd != nil && len(v.ClientAdd.Groups) > 0 ||
+		return v.Signed || !v.Until.IsZero() || v.AddOrder != nil || v.StepOrder != nil || v.ClientAdd != nil && len(v.ClientAdd.Groups) > 0 ||
 			v.Forgotten != nil && v.Forgotten.Booted || v.ClearGroup != nil && v.ClearGroup.Restarting ||
 			v.NodeBoot != nil && v.NodeBoot.Ended != "" ||
 			v.SeenOn != nil || v.Serves != nil || v.AcceptData != nil || v.Report != nil && (v.Report.Starting || v.Report.Down) ||
@@ -45,14 +45,16 @@ func isNew(value any) bool {
 				return true
 			}
 		}
-		return v.LastOrder > 0 || ClientList(v.Clients).Any(func(c *Client) bool { return len(c.Groups) > 0 }) ||
+		return v.LastOrder > 0 || len(v.Orders) > 0 || ClientList(v.Clients).Any(func(c *Client) bool { return len(c.Groups) > 0 }) ||
 			len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
 	case *cluster.Definition:
 		return v != nil && (slices.ContainsFunc(v.Methods, func(m cluster.Method) bool {
 			return slices.ContainsFunc(m.Events, func(e string) bool {
 				return e == cluster.EventAllClear || e == cluster.EventCritical || e == EventOrder || e == EventOrderDropped
 			})
-		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool { return a.NamesForeignRepMode() || a.ReloadScript != "" }) ||
+		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool {
+			return a.NamesForeignRepMode() || a.ReloadScript != "" || a.ReloadArgs != nil
+		}) ||
 			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool {
 				return g.Description != "" || g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
 			}))

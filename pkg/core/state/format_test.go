@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
@@ -65,6 +66,9 @@ func setKey(v reflect.Value, path []string) {
 		v.Set(reflect.MakeMap(t))
 		v.SetMapIndex(reflect.Zero(t.Key()), element)
 	case reflect.Struct:
+		if t == reflect.TypeFor[time.Time]() {
+			v.Set(reflect.ValueOf(t0))
+		}
 		for f, field := range v.Fields() {
 			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); len(path) > 0 && name == path[0] {
 				setKey(field, path[1:])

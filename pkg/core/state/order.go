@@ -14,14 +14,15 @@ import (
 // It runs once, because its commands have an id that comes from Index, and the log applies an id once. It does not run
 // after it was cancelled, because a leader must first commit that it has begun.
 type Order struct {
-	Number uint64    `json:"number"`
-	Index  uint64    `json:"index"` // of the entry that gave it
-	Due    time.Time `json:"due"`
-	Begun  uint64    `json:"begun,omitempty"` // the index at which a leader began it
-	What   string    `json:"what"`
-	By     string    `json:"by"`
-	Owner  Owner     `json:"owner"`
-	Wish   Wish      `json:"wish"`
+	Number  uint64    `json:"number"`
+	Index   uint64    `json:"index"` // of the entry that gave it
+	Due     time.Time `json:"due"`
+	Begun   uint64    `json:"begun,omitempty"`   // the index at which a leader began it
+	Dropped string    `json:"dropped,omitempty"` // why it will never run. It stays until somebody cancels it
+	What    string    `json:"what"`
+	By      string    `json:"by"`
+	Owner   Owner     `json:"owner"`
+	Wish    Wish      `json:"wish"`
 }
 
 // An Owner is who has given an order. The rights are looked up when it is due.
@@ -73,7 +74,7 @@ type StepOrder struct {
 	Sentence string    `json:"sentence,omitempty"` // why it is dropped
 }
 
-// An OrderStep is what happens to an order. All but the first remove it.
+// An OrderStep is what happens to an order. Done and cancelled remove it.
 type OrderStep string
 
 const (
@@ -102,7 +103,7 @@ func (s *State) Remembers(index uint64) bool {
 
 func (t *tx) addOrder(c *AddOrder) {
 	if len(t.s.Orders) >= MaxOrders {
-		t.refuse("%d orders wait already. Cancel one that clmgr query order shows", len(t.s.Orders))
+		t.refuse("there are %d orders already. Cancel one that clmgr query order shows", len(t.s.Orders))
 		return
 	}
 	t.s.LastOrder++
@@ -118,6 +119,9 @@ func (t *tx) stepOrder(c *StepOrder) {
 	case o == nil:
 		t.refuse("there is no order %d; clmgr query order lists those that wait", c.Number)
 		return
+	case c.Step != OrderCancelled && o.Dropped != "":
+		t.refuse("order %d was dropped", c.Number)
+		return
 	case c.Step == OrderCancelled && o.Begun != 0:
 		t.refuse("order %d has begun, so it cannot be cancelled any more", c.Number)
 		return
@@ -127,6 +131,10 @@ func (t *tx) stepOrder(c *StepOrder) {
 		return
 	case c.Step == OrderDropped:
 		t.orderEvent(EventOrderDropped, o, "of "+o.By+" is dropped: "+c.Sentence)
+		t.s.Orders = slices.Clone(t.s.Orders)
+		o = t.s.Order(c.Number)
+		o.Begun, o.Dropped = 0, bounded(cmp.Or(c.Sentence, "unknown"))
+		return
 	case c.Step == OrderCancelled:
 		t.orderEvent(EventOrder, o, "is cancelled by "+t.by())
 	default:

@@ -401,6 +401,7 @@ func storyCommands() map[string][]func(*State) Command {
 			do(Command{By: "root", StepOrder: &StepOrder{Number: 2, Step: OrderCancelled}}), do(Command{StepOrder: &StepOrder{Number: 2, Step: OrderDone}}),
 			do(Command{By: "root", StepOrder: &StepOrder{Number: 3, Step: OrderCancelled}}), do(Command{StepOrder: &StepOrder{Number: 3, Step: OrderBegins}}),
 			do(Command{StepOrder: &StepOrder{Number: 1, Step: OrderDropped, Sentence: "a is offline"}}),
+			do(Command{StepOrder: &StepOrder{Number: 1, Step: OrderBegins}}), do(Command{By: "root", StepOrder: &StepOrder{Number: 1, Step: OrderCancelled}}),
 			do(Command{By: "anna [CHG-2]", Signed: true, Until: t0.Add(time.Hour), SuspendGroup: &SuspendGroup{Group: "a"}}),
 			do(Command{By: "root", ResumeGroup: &ResumeGroup{Group: "a"}}),
 		),

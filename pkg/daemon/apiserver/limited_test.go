@@ -67,7 +67,7 @@ func TestLimitedCallerOperatesOnlyItsGroup(t *testing.T) {
 	if slices.Sort(accepted); !slices.Equal(accepted, want) {
 		t.Errorf("accepted: %v\nwant: %v", accepted, want)
 	}
-	if len(d.seen) != len(want) || !slices.Equal(d.seen[0].Groups, []string{"shop"}) {
+	if len(d.seen) != len(want) || d.seen[0].Groups != "shop" {
 		t.Errorf("the cluster has seen %+v", d.seen)
 	}
 }

@@ -272,7 +272,7 @@ func askable(v any) {
 	case *api.LogsRequest:
 		r.ID = strings.Repeat("a", 16)
 	case *api.NewClient:
-		r.ID, r.Role, r.URL, r.Groups = strings.Repeat("a", 16), api.RoleConsole, "https://x", nil
+		r.ID, r.Role, r.URL, r.Groups = strings.Repeat("a", 16), api.RoleConsole, "https://x", ""
 	case *api.NewLogin:
 		r.ID, r.Role, r.Digest = strings.Repeat("a", 16), api.RoleOperate, api.LoginDigest("x")
 	case *api.RestoreImage:

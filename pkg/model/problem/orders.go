@@ -9,6 +9,11 @@ var (
 		What:    "order {object} ({what}) is due at {due}, but would be refused now",
 		Advice:  "Repair the cause before then. To cancel the order instead", Command: "clmgr delete order {object}", Risky: true})
 
+	OrderDropped = declare(Kind{Code: "order_dropped", Severity: Warning, Class: "order",
+		Meaning: "An order for later was refused at its time, or was more than 15 minutes late. It will never run.",
+		What:    "order {object} ({what}), which was due at {due}, was not carried out",
+		Advice:  "Repair the cause, and give the command again. To end this warning", Command: "clmgr delete order {object}"})
+
 	WorkOverdue = declare(Kind{Code: "work_overdue", Severity: Warning, Class: "resource_group",
 		Meaning: "A group or a node is still in maintenance after the time that UNTIL named. The cluster ends nothing by itself.",
 		Remedy:  "Ask whoever does the work. End it, or repeat its command with a later UNTIL.",

@@ -138,7 +138,7 @@ func actions() []grammar.Action {
 			Doc: "wait for the lock NAME, run COMMAND while holding it, and exit with the status of COMMAND. It works as flock(1), but for all " +
 				"nodes together. Other exit statuses: 123 the lock was lost and the command was ended, 124 the lock was not free (-E changes " +
 				"this), 125 clmgr could not request the lock, 126 the command cannot be run, 127 the command was not found"}},
-		{Name: "release", Doc: "release a lock by force"},
+		{Name: "release", Aliases: []string{"rel"}, Doc: "release a lock by force"},
 
 		{Name: "version", Doc: "the version of clmgr", Bare: &grammar.Operation{Names: grammar.NamesNone,
 			Run: grammar.ShowVersion, Doc: "print the version of clmgr, as --version does"}},

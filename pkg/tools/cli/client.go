@@ -30,13 +30,13 @@ var clientWords = []string{"clients", "workstation"}
 var groupsAttr = grammar.Argument{"GROUPS", "RG[,RG]", "with ROLE=operate: the only groups that it may operate"}
 
 // takeGroups refuses an empty list, which would mean all groups.
-func takeGroups(s *session.Session) ([]string, error) {
+func takeGroups(s *session.Session) (api.GroupList, error) {
 	text, given := s.Take(groupsAttr.Name)
 	groups := cluster.SplitList(text)
 	if given && len(groups) == 0 {
-		return nil, exit.Fail(exit.Missing, "GROUPS= is empty; name at least one group, or leave it out")
+		return "", exit.Fail(exit.Missing, "GROUPS= is empty; name at least one group, or leave it out")
 	}
-	return groups, nil
+	return api.GroupListOf(groups), nil
 }
 
 // addClient generates a key locally, requests a certificate for it, and writes both to one file, with everything needed
@@ -169,15 +169,15 @@ func queryClients(ctx context.Context, s *session.Session, t *grammar.Target) er
 			r = append(r, session.Record{{"URL", c.URL}, {"LOGIN", c.Login}}...)
 		}
 		if limits {
-			r = append(r, session.Record{{"GROUPS", strings.Join(c.Groups, ",")}}...)
+			r = append(r, session.Record{{"GROUPS", string(c.Groups)}}...)
 		}
 		records = append(records, r)
 	}
 	return s.PrintChosen("client", records)
 }
 
-func roleFor(role api.Role, groups []string) string {
-	return string(role) + phrase.If(len(groups) > 0, " for "+phrase.And(groups))
+func roleFor(role api.Role, groups api.GroupList) string {
+	return string(role) + phrase.If(groups != "", " for "+phrase.And(groups.Names()))
 }
 
 func clientTime(s *session.Session, t time.Time) string {

@@ -13,15 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/moment"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // orderCommands show and cancel what AT= has ordered for later.
 func orderCommands() commands {
 	return commands{
 		"query": {{Class: "order", Aliases: []string{"orders"}, Names: grammar.NamesNone, Run: queryOrders,
-			Doc: "the commands that were ordered for later with AT=, and still wait"}},
+			Doc: "the commands that were ordered for later with AT=, and wait or were dropped"}},
 		"delete": {{Class: "order", Usage: "NUMBER", Names: grammar.NamesOne, Run: cancelOrder, Attrs: []grammar.Argument{grammar.TimeoutAttr},
-			Doc: "cancel an order that has not begun"}},
+			Doc: "cancel an order that has not begun, or forget one that was dropped"}},
 	}
 }
 
@@ -37,8 +38,8 @@ func queryOrders(ctx context.Context, s *session.Session, _ *grammar.Target) err
 	rows := [][]string{{"ORDER", "DUE", "WHAT", "BY"}}
 	for _, o := range st.Orders {
 		number, due := strconv.FormatUint(o.Number, 10), o.Due.In(s.Env.Location).Format(moment.Shown)
-		rows = append(rows, []string{number, due, console.Printable(o.What), console.Printable(o.By)})
-		records = append(records, session.Record{{"NUMBER", number}, {"DUE", due}, {"WHAT", o.What}, {"BY", o.By}})
+		rows = append(rows, []string{number, due, console.Printable(o.What) + phrase.If(o.Dropped != "", " (dropped)"), console.Printable(o.By)})
+		records = append(records, session.Record{{"NUMBER", number}, {"DUE", due}, {"WHAT", o.What}, {"BY", o.By}, {"DROPPED", o.Dropped}})
 	}
 	switch {
 	case s.Form != session.FormText || len(s.Attrs) > 0:

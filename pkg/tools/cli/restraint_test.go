@@ -56,7 +56,7 @@ var (
 		"clear resource_group":   "clear resource_group rg1",
 	}
 	// plannedDecisions show what data they would give up. Their own tests try that.
-	plannedDecisions = []string{"confirm data_loss", "discard copy", "format mirrored_disk"}
+	plannedDecisions = []string{"confirm data_loss", "discard copy", "format mirrored_disk", "sync node"}
 )
 
 func planningLab(t *testing.T, refusal string) *lab {

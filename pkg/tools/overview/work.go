@@ -41,9 +41,10 @@ func (s Screen) work(st *api.Status) (out []health.Line) {
 		}
 		out = append(out, s.labelled("Work:", text+", by "+w.By)...)
 	}
-	for i, o := range st.Orders {
+	waiting := slices.DeleteFunc(slices.Clone(st.Orders), func(o api.Order) bool { return o.Dropped != "" }) // those are problems
+	for i, o := range waiting {
 		if i == mostEntries && !s.All {
-			return append(out, s.labelled("Later:", fmt.Sprintf("%d more; see clmgr query order", len(st.Orders)-i))...)
+			return append(out, s.labelled("Later:", fmt.Sprintf("%d more; see clmgr query order", len(waiting)-i))...)
 		}
 		out = append(out, s.labelled("Later:", fmt.Sprintf("%s: %s (order %d), by %s", o.Due.In(s.Place).Format(withZone), o.What, o.Number, o.By))...)
 	}

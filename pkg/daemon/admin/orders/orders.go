@@ -63,7 +63,7 @@ func (o *Orders) Give(ctx context.Context, who api.Caller, r api.Request) (api.R
 	var reply api.Reply
 	if !view.Applied(id) { // otherwise the log has the answer
 		for _, given := range view.Orders {
-			if given.Due.Equal(add.Due) && given.Owner == add.Owner && reflect.DeepEqual(given.Wish, add.Wish) {
+			if given.Dropped == "" && given.Due.Equal(add.Due) && given.Owner == add.Owner && reflect.DeepEqual(given.Wish, add.Wish) {
 				return api.Reply{Index: view.Index, Already: true, Order: given.Number}, nil
 			}
 		}

@@ -62,12 +62,21 @@ func (o *Orders) wakeIn(d time.Duration) {
 
 // round carries out the first order if it is due, and otherwise tries them all.
 func (o *Orders) round(ctx context.Context, view *state.State) {
-	if len(view.Orders) == 0 {
+	var waiting []*state.Order
+	var dropped []concern.Concern
+	for i := range view.Orders {
+		if order := &view.Orders[i]; order.Dropped == "" {
+			waiting = append(waiting, order)
+		} else {
+			dropped = append(dropped, concernOf(problem.OrderDropped, order, order.Dropped))
+		}
+	}
+	if o.Concerns.RaiseForCluster("dropped orders", dropped); waiting == nil {
 		o.Concerns.RaiseForCluster("orders", nil)
 		o.last.refusals = nil
 		return
 	}
-	first := &view.Orders[0]
+	first := waiting[0]
 	now, doubt := o.clocks(ctx).agreed()
 	o.wakeIn(first.Due.Sub(now))
 	switch late := now.Sub(first.Due); {
@@ -84,7 +93,7 @@ func (o *Orders) round(ctx context.Context, view *state.State) {
 	case o.last.judged != 0 && o.Now().Sub(o.last.judged) < judgeEvery:
 		o.wakeIn(judgeEvery)
 	default:
-		o.warn(ctx, view, doubt)
+		o.warn(ctx, waiting, doubt)
 	}
 }
 
@@ -136,11 +145,10 @@ func ask(ctx context.Context, do func(context.Context, api.Caller, api.Request) 
 }
 
 // warn names the orders that would be refused now. One refusal is not enough, because a move under way causes some.
-func (o *Orders) warn(ctx context.Context, view *state.State, doubt error) {
+func (o *Orders) warn(ctx context.Context, waiting []*state.Order, doubt error) {
 	var list []concern.Concern
 	all := map[uint64]refusal{}
-	for i := range view.Orders {
-		order := &view.Orders[i]
+	for _, order := range waiting {
 		r, before := requestOf(&order.Wish), o.last.refusals[order.Number]
 		now := before
 		if doubt != nil {
@@ -155,13 +163,16 @@ func (o *Orders) warn(ctx context.Context, view *state.State, doubt error) {
 		} else if now.times == 1 {
 			o.wakeIn(judgeEvery)
 		} else {
-			list = append(list, concern.Of(problem.OrderBlocked.About(strconv.FormatUint(order.Number, 10)).
-				With("what", order.What).With("due", stamp(order.Due)).Because(now.why)))
+			list = append(list, concernOf(problem.OrderBlocked, order, now.why))
 		}
 		all[order.Number] = now
 	}
 	o.last.refusals, o.last.judged = all, o.Now()
 	o.Concerns.RaiseForCluster("orders", list)
+}
+
+func concernOf(kind *problem.Kind, order *state.Order, why string) concern.Concern {
+	return concern.Of(kind.About(strconv.FormatUint(order.Number, 10)).With("what", order.What).With("due", stamp(order.Due)).Because(why))
 }
 
 // overdue names the work that should be over.

@@ -35,7 +35,8 @@ func works(view *state.State) (list []api.Work) {
 func orders(view *state.State) (list []api.Order) {
 	for i := range view.Orders {
 		o := &view.Orders[i]
-		one := api.Order{Number: o.Number, Due: o.Due, What: o.What, By: o.By, Op: api.Op(o.Wish.Op), Groups: o.Wish.Groups, Nodes: o.Wish.Nodes, Begun: o.Begun != 0}
+		one := api.Order{Number: o.Number, Due: o.Due, What: o.What, By: o.By, Op: api.Op(o.Wish.Op), Groups: o.Wish.Groups, Nodes: o.Wish.Nodes, Begun: o.Begun != 0,
+			Dropped: o.Dropped}
 		if o.Wish.Node != "" {
 			one.Nodes = []string{o.Wish.Node}
 		}

@@ -35,5 +35,5 @@ func concernsOf(r *rules.Run, now time.Time) []concern.Concern {
 	if p := r.Current(); p != nil {
 		where = " on " + p.Node
 	}
-	return concern.Only(problem.UpdateRunning.New().With("where", where))
+	return concern.Only(problem.UpdateRunning.New().With("where", where).Because("it was asked by " + r.By))
 }

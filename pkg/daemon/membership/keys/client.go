@@ -101,7 +101,7 @@ func (ks *Keys) ListClients(ctx context.Context) (api.ClientList, error) {
 	for _, name := range view.ClientNames() {
 		c := view.Client(name)
 		one := api.Client{Name: name, Role: api.Role(c.Role), Certificate: c.Number, Since: c.Since, Expires: c.End(),
-			By: c.By, Expired: !c.Good(now), URL: c.URL, Login: string(c.Login), Groups: c.Groups}
+			By: c.By, Expired: !c.Good(now), URL: c.URL, Login: string(c.Login), Groups: api.GroupListOf(c.Groups)}
 		for _, node := range slices.Sorted(maps.Keys(uses)) {
 			u, ok := uses[node][name]
 			if ok && u.Number == c.Number && (one.LastUse == nil || u.At.After(*one.LastUse)) {
@@ -132,7 +132,7 @@ func (ks *Keys) AddClient(ctx context.Context, who api.Caller, n api.NewClient) 
 	}
 	expires := ks.Wall().Add(min(ttl, api.MaxClientTTL)).Truncate(time.Second)
 	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.Signature(),
-		ClientAdd: &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: key, Expires: expires, URL: n.URL, Groups: n.Groups}})
+		ClientAdd: &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: key, Expires: expires, URL: n.URL, Groups: n.Groups.Names()}})
 	if err != nil {
 		return nil, api.Reply{}, err
 	}

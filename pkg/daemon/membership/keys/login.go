@@ -26,7 +26,7 @@ func (ks *Keys) AddLogin(ctx context.Context, who api.Caller, n api.NewLogin) (a
 		return api.Reply{}, api.Errorf(api.CodeInvalid, "%v", err)
 	}
 	ttl := cmp.Or(time.Duration(n.TTL*float64(time.Second)), api.DefaultLoginTTL)
-	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: ks.Wall().Add(ttl), Login: true, Groups: n.Groups}
+	add := &state.ClientAdd{Name: n.Name, Role: string(n.Role), Key: n.Digest, Expires: ks.Wall().Add(ttl), Login: true, Groups: n.Groups.Names()}
 	r, err := ks.Commit(ctx, &state.Command{ID: n.ID, By: who.Signature(), ClientAdd: add})
 	return api.Reply{Index: r.Index, Refused: r.Refused}, err
 }

@@ -274,7 +274,9 @@ func (f *Form) general() {
 	}
 	if t.TakesReason() {
 		f.Fields = append(f.Fields, Field{Name: grammar.ReasonAttr.Name, Doc: grammar.ReasonAttr.Doc, place: atEnd,
-			write: func(v string) []string { return []string{grammar.ReasonAttr.Name + "=" + v} }})
+			write: func(v string) []string { return []string{grammar.ReasonAttr.Name + "=" + v} }},
+			Field{Name: "TICKET", Doc: "the id of your change ticket, which shows beside the reason", place: atFront,
+				write: func(v string) []string { return []string{"-T", v} }})
 	}
 	own := slices.ContainsFunc(f.Fields, func(x Field) bool { return x.Name == "FORCE" })
 	if !own && slices.Contains([]string{"modify", "delete", "online", "offline", "move", "apply", "replace"}, t.Action.Name) {

@@ -26,7 +26,7 @@ var (
 // Future reads a moment after now, in the zone of now unless it names one. A time without a date is the next such one.
 func Future(text string, now time.Time) (time.Time, error) {
 	text = strings.Join(strings.Fields(text), " ")
-	for _, word := range []string{"+", "in ", "now+"} {
+	for _, word := range []string{"+", "in ", "now+", "now +"} {
 		if rest, ok := strings.CutPrefix(strings.ToLower(text), word); ok {
 			wait, err := cluster.ParseDuration(strings.ReplaceAll(rest, " ", ""))
 			if err != nil || wait <= 0 || strings.Trim(rest, "0123456789. ") == "" {
@@ -87,7 +87,11 @@ func zoneOf(text string, own *time.Location) (rest string, read func(time.Time) 
 
 // readingOf reads a day and a time of day. now is what the clock shows.
 func readingOf(text string, now time.Time) (time.Time, error) {
+	text = strings.NewReplacer("noon", "12:00", "tonight ", "").Replace(text)
 	day, clock, dated := strings.Cut(text, " ")
+	if rest, last, _ := strings.CutLast(text, " "); len(last) > 2 && !strings.ContainsAny(last, "0123456789") { // 2am tomorrow
+		day, clock = last, rest
+	}
 	if !dated || clock == "am" || clock == "pm" {
 		day, clock = "", text
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/moment"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // ErrPlanShown ends a command with --plan at the point where it would have changed something. It is not a failure.
@@ -56,7 +58,7 @@ func showRequest(ctx context.Context, s *Session, what string, r api.Request) er
 	for _, w := range p.Warnings {
 		s.Warn("%s", w)
 	}
-	fmt.Fprintln(s.Out, "Plan:")
+	fmt.Fprintf(s.Out, "Plan%s:\n", phrase.If(!s.At.IsZero(), " for "+s.At.Format(moment.Shown)+", if nothing changes until then"))
 	if len(p.Steps)+len(p.Groups) == 0 {
 		fmt.Fprintln(s.Out, "  no group starts or stops")
 	}
