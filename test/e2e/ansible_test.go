@@ -72,6 +72,17 @@ func TestAnsibleDoesNoHarm(t *testing.T) {
 	c.play("move.yml", "-e", "where=node2")
 	c.idle("move.yml", "-e", "where=node2")
 
+	c.write("later.yml", `- hosts: node1
+  become: true
+  gather_facts: false
+  tasks:
+    - holdfast.ha.move: {group: shop, node: node1, at: "2100-01-01 02:00"}
+    - holdfast.ha.clmgr: {command: sync node node1}
+`)
+	c.play("later.yml", "-e", "holdfast_reason=patches")
+	c.idle("later.yml", "-e", "holdfast_reason=patches")
+	node1.shell("clmgr query order | grep -F '[patches]' && clmgr delete order 1")
+
 	node1.must("clmgr", "offline", "node", "node1")
 	c.fails("the cluster is not well", "site.yml", "-e", "holdfast_wait=0")
 	if node1.takesPart() == "" {

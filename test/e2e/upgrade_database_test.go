@@ -46,7 +46,7 @@ func TestUpgradeUnderWritingClient(t *testing.T) {
 			t.Fatalf("after %s the group's events are\n%s\nbut they were\n%s", after, now, events)
 		}
 		for _, m := range s.nodes {
-			if now := m.must("clmgr", "export"); !sameExport(t, definition, now) {
+			if now := m.must("clmgr", "export"); now != definition && !sameExport(t, definition, now) {
 				t.Fatalf("after %s the definition on %s is\n%s\nbut it was\n%s", after, m.name, now, definition)
 			}
 		}

@@ -54,7 +54,7 @@ var conditions = []condition{
 		w.must("node1", "sh", "-c", "fallocate -l 64M "+lateVolume)
 		w.clmgr("node1", "-f", "format", "repository", "repo")
 		w.await("node2 has reached the new volume too", func() string { // until then the verdict is OK, but "In progress"
-			if out := w.run("node2", "clmgr", "check").Stdout; !strings.Contains(out, "All is well") {
+			if out := w.run("node2", "clmgr", "check").Stdout; !strings.HasPrefix(out, "HOLDFAST OK") || strings.Contains(out, "In progress") {
 				return "it says: " + out
 			}
 			return ""
@@ -66,7 +66,7 @@ var conditions = []condition{
 		w.clmgr("node2", "resume", "resource_group", "db_rg")
 		w.must("node1", "touch", "/shared/slow")
 		w.clmgr("node1", "--no-wait", "move", "resource_group", "db_rg", "NODE=node2")
-	}, "node1", api.SeverityOK, "group_moving", "clmgr explain db_rg"},
+	}, "node1", api.SeverityWarning, "group_moving", "clmgr explain db_rg"},
 	{"application dead", func(w *world) {
 		w.must("node1", "rm", "/shared/slow")
 		w.onlineOn("db_rg", "node2")
@@ -147,6 +147,7 @@ func TestAllToolsAgree(t *testing.T) {
 	t.Parallel()
 	w := begin(t, setup{nodes: 2, fence: true, disk: lateVolume, notExclusive: lateVolume, body: licensed, share: map[string]string{"db.sh": slowScript}})
 	w.clmgr("node1", "modify", "fence_device", "power", "CHECK_INTERVAL=1")
+	w.clmgr("node1", "add", "waiver", "stays", "CHECK=V1305", "REASON=the test needs a failure that lasts")
 	for _, c := range conditions {
 		c.enter(w)
 		began := time.Now()

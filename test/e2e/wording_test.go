@@ -68,9 +68,13 @@ func TestNonsenseCatalogueChangesNothing(t *testing.T) {
 			}
 			w.clmgr("node1", "modify", "fence_device", "power", "CHECK_INTERVAL=1")
 			for _, c := range conditions {
+				ofDaemon := c.severity
+				if c.code == "group_moving" && c.asked == released { // that release did not count a planned start as an outage
+					ofDaemon = api.SeverityOK
+				}
 				c.enter(w)
 				w.await(c.name, func() string {
-					return cmp.Or(w.missing(c.asked, c.severity, c.code), w.garbledVerdict(&c, c.asked != released))
+					return cmp.Or(w.missing(c.asked, ofDaemon, c.code), w.garbledVerdict(&c, c.asked != released))
 				})
 			}
 		})
