@@ -81,12 +81,12 @@ func TestSim(t *testing.T) {
 // unchanged. The random commands of pkg/core/state and the situations of pkg/core/scheduler cover both, as does test/e2e with
 // real processes. Nodes are not rebuilt either, because to the log a rebuilt node is a dead one that joins with a
 // token. Package writes simulates the copies of replicated data. Nor are disks taken away, which pkg/core/leader and
-// test/e2e cover. A node that is switched on again only boots. No lease, proof or placement reads a turn. The
-// storm has routed addresses. It also has disks with identities, which only refuse a start, and the agent's real
+// test/e2e cover. A node that is switched on again only boots. No lease, proof or placement reads a turn or an order. The
+// storm has orders and routed addresses. It also has disks with identities, which only refuse a start, and the agent's real
 // code that asks whether a power switch has seen a boot, which only takes proofs away.
 var notModelled = []string{"rebuild", "rebuild_news", "app_report", "restart_group", "restarted", "changed", "replace_volume",
 	"login_open", "renew_certs", "cert_in_use", "gossip_key", "ca", "client_add", "client_delete", "fence_check", "concerns", "copy",
-	"power_on", "disk_trial", "take_turn", "end_turn", "routed", "serves", "accept_data", "seen_on"}
+	"power_on", "disk_trial", "take_turn", "end_turn", "routed", "serves", "accept_data", "seen_on", "add_order", "step_order"}
 
 // If the model never issues a command, a full run would search for it twenty times as long, and then fail.
 func TestEachCommandIsModelledOrListed(t *testing.T) {
