@@ -401,7 +401,7 @@ func (c *changeClient) write(f func(context.Context, *daemon.Agent) (api.Reply, 
 			return reply, "done"
 		case errors.Is(err, errEnded), code == api.CodeUncertain:
 			unknown = true
-		case code == api.CodeUnavailable:
+		case code == api.CodeUnavailable, code == api.CodeNotConfigured: // a real daemon opens its socket only once it takes part
 			if !unknown && time.Since(began) >= patience {
 				c.h.count("nothing was done")
 				return reply, "none"
@@ -409,6 +409,9 @@ func (c *changeClient) write(f func(context.Context, *daemon.Agent) (api.Reply, 
 		case code == api.CodeConflict:
 			return reply, "conflict"
 		default:
+			if unknown {
+				c.h.r.ledger.say("a retry whose first outcome is unknown gets: %v", err)
+			}
 			reply.Refused = err.Error()
 			return reply, "refused"
 		}

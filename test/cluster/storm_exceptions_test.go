@@ -52,7 +52,9 @@ var exceptions = []exception{
 		page: "reference/failure-modes.md", sentence: "If that node then falls silent, it may still run the group",
 		applies: func(s *storm, _ finding) bool { // no power switch can show that it does not
 			return (!s.setup.fence || s.fenceProvesNothing()) &&
-				slices.ContainsFunc(s.names, func(n string) bool { return s.suspects[n] && s.facts.has(n, leftInDoubt) && !s.machines[n].isOn() })
+				slices.ContainsFunc(s.names, func(n string) bool {
+					return s.suspects[n] && s.facts.has(n, leftInDoubt) && (!s.machines[n].isOn() || s.facts.has(n, cutOff))
+				})
 		}},
 	{key: "one-side-goes-on", questions: []question{notServed},
 		page: "guides/two-nodes.md", sentence: "At any time, one of the two nodes casts the disk's vote.",

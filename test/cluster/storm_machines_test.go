@@ -97,6 +97,7 @@ func (s *storm) setClock(node string, ahead time.Duration) (repair func()) {
 }
 
 func (s *storm) cutOff(node string) (repair func()) {
+	s.fallsSilent(node)
 	defer s.rewire()
 	return all(s.facts.hold(cutOff, node), s.rewire)
 }
@@ -157,12 +158,17 @@ func (s *storm) rewire() {
 	}
 }
 
+// fallsSilent notes a node that has not been able to tell whether a group is stopped there.
+func (s *storm) fallsSilent(n string) {
+	if s.machines[n].isOn() && s.suspects[n] && s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) == 0 {
+		s.facts.note(leftInDoubt, n)
+	}
+}
+
 func (s *storm) keepOff(nodes ...string) (repair func()) {
 	var repairs []func()
 	for _, n := range nodes {
-		if s.machines[n].isOn() && s.suspects[n] && s.facts.has(n, opMonitor) && len(s.ledger.holding(n)) == 0 {
-			s.facts.note(leftInDoubt, n)
-		}
+		s.fallsSilent(n)
 		s.machines[n].crash()
 		repairs = append(repairs, s.facts.hold(staysOff, n))
 	}
