@@ -74,6 +74,12 @@ var provocations = []struct {
 		provoke: typing("move resource_group g1 NODE=n1", "move resource_group g2 NODE=n1"), commands: "unset priority g1,g2"},
 	{kind: problem.NoFailover, commands: "modify application_monitor watch FAILUREACTION=fallover",
 		provoke: typing("add application_monitor watch TYPE=Custom MONITORMETHOD=/bin/true FAILUREACTION=notify APPLICATIONS=g1_app")},
+	{kind: problem.WorkOverdue, provoke: typing("offline resource_group g1 UNTIL=+1s"), commands: "online resource_group g1"},
+	{kind: problem.OrderBlocked, provoke: typing("move resource_group g1 NODE=n3 AT=+1h", "modify resource_group g1 NODES-=n3"), commands: "delete order 1"},
+	{kind: problem.OrderDropped, commands: "delete order 1", provoke: func(r *rig) {
+		r.run("move resource_group g1 NODE=n3 AT=+1m", "modify resource_group g1 NODES-=n3")
+		time.Sleep(2 * time.Minute)
+	}},
 	{kind: problem.NodeMigrating, provoke: typing("start migration n2"), commands: "stop migration n2"},
 	{kind: problem.TurnTaken, provoke: typing("start turn n2"), commands: "stop turn n2"},
 	{kind: problem.NodeStopped, provoke: typing("start turn n3", "offline node n3"), commands: "stop turn n3; online node n3"},
@@ -233,7 +239,7 @@ var notFollowed = map[string]string{
 		data_outside file_system_full not_reloaded notification_failing port_blocked port_closed port_shut program_gone script_syntax
 		service_certificate service_silent service_unreachable standby_differs start_in_doubt start_loses_data start_stays unsynced`,
 	"they need a database or an export, which this rig has not": "asynchronous copies_in_one_site export_open nfs_locks_stay",
-	"they need days to pass":                                    "access_expired access_expiring",
+	"they need days to pass":                                    "access_expired access_expiring account_ends",
 	"they need a backup store and its worker":                   "backup_after_failed backup_failed backup_overdue image_damaged image_missing",
 	"they need hardware that the rig has not":                   "disks_taken interface_lossy lease_too_short path_drops_large routing_differs vg_not_mounted",
 	"their command is only a part of the repair":                "disk_silent link_lossy not_configured site_address start_timed_out state_damaged",
