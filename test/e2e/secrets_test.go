@@ -45,7 +45,7 @@ nfs_exports: [{name: export, directory: /run/planted, clients: [10.77.1.2], opti
 application_controllers:
   - {name: start, start_script: /run/tell/start, start_args: [admin, zebrastartargs], stop_script: /bin/true}
   - {name: long, start_script: /run/tell/long, stop_script: /bin/true}
-  - {name: stop, start_script: /bin/true, stop_script: /run/tell/stop, stop_args: [zebrastopargs]}
+  - {name: stop, start_script: /bin/true, stop_script: /run/tell/stop, stop_args: [zebrastopargs], reload_script: /bin/true, reload_args: [zebrareloadargs]}
   - {name: agent, agent: "user:teller", params: {fake: zebraparams}}
   - {name: monitor, start_script: /bin/true, stop_script: /bin/true, monitors: [custom, web]}
   - {name: assisted, start_script: /bin/true, stop_script: /bin/true, assistant: /run/tell/assistant, assistant_args: [zebraassistantargs],
