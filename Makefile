@@ -222,8 +222,8 @@ $(GOVULNCHECK):
 $(NFPM):
 	@mkdir -p $(CACHE)
 	@echo "Installing nfpm $(NFPM_VERSION), which makes the packages: some minutes, once."
-	GOFLAGS= GOBIN=$(CACHE) $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
-	@mv $(CACHE)/nfpm $@
+	@# Lab tests ask for it side by side, so each has a directory of its own.
+	own=$$(mktemp -d $(CACHE)/nfpm.XXXXXX) && GOFLAGS= GOBIN=$$own $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION) && mv $$own/nfpm $@ && rmdir $$own
 
 zabbix: build ## the Zabbix template with the Zabbix server of Debian 12 and a cluster on this machine; needs root, see test/zabbix.sh
 	@./test/zabbix.sh
