@@ -37,6 +37,7 @@ missing_tools() {
   tool createrepo_c "createrepo-c apt-utils dnf zypper" "releases, and their signed repositories"
   tool firewall-cmd firewalld "the playbook through a firewall"
   tool lintian "lintian rpmlint python3-magic cpio" "the linters of the packages"
+  tool certutil libnss3-tools "the shared console with a certificate that the browser trusts"
   tool promtool prometheus "alerts and dashboard in promtool"
   tool snmpd snmpd "PowerHA's SNMP objects in a real agent"
   tool snmpwalk snmp "the same, and SNMP traps"
@@ -70,7 +71,7 @@ slow='^Test(HostileValues|HostileArguments|HostileCommandLines|HostileFiles|Unkn
 # These go through all agents of this machine, so their result depends on what is installed.
 slow+='|^TestList(AgreesWith|Covers)InstalledAgents$'
 # These skip themselves under -short.
-full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut|BrowserShowsThePicture|BrowserFillsTheWall)$'
+full='^Test(MemoryIsBounded|Browser|BrowserRunsOperations|BrowserKeepsGroupsInSight|BrowserShowsTheTimelineAndLogsOut|BrowserShowsThePicture|BrowserFillsTheWall|BrowserNeverShowsOldAsCurrent|BrowserFindsAGroupAmongAThousand|BrowserEdits)$'
 # The one lab test of the quick tier.
 failover='^TestFailoverWithFence$'
 # These have no goroutines that could race.

@@ -26,11 +26,16 @@ func (q PreviewRequest) Request() Request {
 	return Request{Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage, RestartChildren: q.RestartChildren, Site: q.Site}
 }
 
+// Preview returns the question what a request would do.
+func (r *Request) Preview() PreviewRequest {
+	return PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage, RestartChildren: r.RestartChildren, Site: r.Site}
+}
+
 // Previewed lists the operations that the console previews, and that its logins may run.
-var Previewed = []Op{OpStart, OpStop, OpOnline, OpOffline, OpMove, OpClear, OpConfirmDown, OpRestart, OpSuspend, OpResume}
+var Previewed = []Op{OpStart, OpStop, OpOnline, OpOffline, OpMove, OpClear, OpConfirmDown, OpRestart, OpSuspend, OpResume, OpManage}
 
 // alsoPreviewed lists the other operations that can be previewed. They can make a fallback due.
-var alsoPreviewed = []Op{OpUnsetPriority, OpManage}
+var alsoPreviewed = []Op{OpUnsetPriority}
 
 // Check rejects an operation that cannot be previewed.
 func (q *PreviewRequest) Check() error {
@@ -106,7 +111,10 @@ func Online(places []PreviewPlace) []string {
 }
 
 // Ends reports whether a group is in service now and would not be afterwards.
-func (g *PreviewGroup) Ends() bool { return len(Online(g.Before)) > 0 && len(Online(g.After)) == 0 }
+func (g *PreviewGroup) Ends() bool {
+	runs := func(p PreviewPlace) bool { return p.State == GroupOnline || p.State == GroupUnmanaged }
+	return slices.ContainsFunc(g.Before, runs) && !slices.ContainsFunc(g.After, runs)
+}
 
 // String says where the group is afterwards: "app_rg runs on node2".
 func (g PreviewGroup) String() string {
@@ -115,6 +123,9 @@ func (g PreviewGroup) String() string {
 	}
 	var out []string
 	for _, p := range g.After {
+		if p.State == GroupUnmanaged {
+			return g.Group + " runs on " + p.Node + ", unmanaged: nothing watches it"
+		}
 		out = append(out, strings.ToLower(p.State)+" on "+p.Node)
 	}
 	if len(out) > 0 {

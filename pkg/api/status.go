@@ -110,6 +110,14 @@ type Status struct {
 	Orders []Order `json:"orders,omitempty"`
 }
 
+// Heard returns when the answering node last had the newest data, or the zero time if it never had.
+func (s *Status) Heard() time.Time {
+	if s.Cluster.AgeSeconds == nil {
+		return time.Time{}
+	}
+	return s.Time.Add(-time.Duration(*s.Cluster.AgeSeconds * float64(time.Second)).Round(time.Millisecond))
+}
+
 // Node returns the named node, or nil if there is none.
 func (s *Status) Node(name string) *Node {
 	for i := range s.Nodes {
@@ -690,4 +698,7 @@ type Health struct {
 	Role Role `json:"role,omitempty"`
 	// Groups are the only resource groups that the caller may operate. It is empty without such a limit.
 	Groups GroupList `json:"groups,omitempty"`
+	// Login is the caller's name if it is a login at a shared console, and LoginEnds is when that expires.
+	Login     string    `json:"login,omitempty"`
+	LoginEnds time.Time `json:"login_ends,omitzero"`
 }

@@ -13,4 +13,6 @@ type Loss struct {
 	Group string   `json:"group"`
 	To    []string `json:"to,omitempty"` // where the group would run; empty for nowhere
 	Why   string   `json:"why,omitempty"`
+	// Failing has a sentence for each of the group's conditions that fails where it would go.
+	Failing []string `json:"failing,omitempty"`
 }

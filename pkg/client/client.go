@@ -371,6 +371,11 @@ func (c *Client) Explain(ctx context.Context, group, node string) (api.Explanati
 	return invoke(ctx, c, api.CallExplain, api.ExplainQuery{Group: group, Node: node})
 }
 
+// Choices lists the operations that are possible on a group or a node.
+func (c *Client) Choices(ctx context.Context, q api.ChoicesQuery) (api.Choices, error) {
+	return invoke(ctx, c, api.CallChoices, q)
+}
+
 // WhatIf says where each group would run if one node failed now.
 func (c *Client) WhatIf(ctx context.Context) (api.WhatIf, error) {
 	return invoke(ctx, c, api.CallWhatIf, api.Nothing{})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/admin/cspoc"
@@ -62,6 +63,12 @@ func (a *Agent) Answers() []api.Answer {
 			if h.Role, h.Groups = who.Role, who.Groups; who.Limited() {
 				h.Role = api.RoleOperate
 			}
+			if m, err := a.configured(); err == nil && who.Remote() {
+				name, login := strings.CutPrefix(who.User, "login:")
+				if c := m.View().Client(name); login && c != nil {
+					h.Login, h.LoginEnds = name, c.Expires
+				}
+			}
 			return h, nil
 		}),
 		api.CallState.Of(func(context.Context, api.Nothing) (api.State, error) { return a.encodedState() }),
@@ -83,6 +90,7 @@ func (a *Agent) Answers() []api.Answer {
 
 		api.CallRequest.By(by(a, func(m *member) *member { return m }, (*member).request)),
 		api.CallReload.By(by(a, func(m *member) *reload.Reloads { return m.reloads }, (*reload.Reloads).Do)),
+		api.CallChoices.By(by(a, operations, (*operate.Operations).Choices)),
 		api.CallPreview.By(by(a, operations, (*operate.Operations).Preview)),
 		api.CallFormatMirror.By(by(a, func(m *member) *mirrors.Mirrors { return m.mirrors }, (*mirrors.Mirrors).Format)),
 		api.CallRemote.By(by(a, remote, (*cspoc.Operations).Begin)),

@@ -31,6 +31,9 @@ func newSimulator() *Simulator { return &Simulator{turn: semaphore.NewWeighted(1
 
 // Run answers api.CallWhatIf. The caller must not change the answer.
 func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Status) (api.WhatIf, error) {
+	if status.Cluster.Stale() {
+		return api.WhatIf{}, api.Errorf(api.CodeUnavailable, "%s does not know the present state, so it cannot foretell anything; see clmgr status", status.Cluster.LocalNode)
+	}
 	if err := s.turn.Acquire(ctx, 1); err != nil {
 		return api.WhatIf{}, api.Errorf(api.CodeBusy, "another simulation still runs on this node; try again later")
 	}
@@ -45,7 +48,7 @@ func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Stat
 	}
 	out := api.WhatIf{Losses: []api.Loss{}}
 	for _, l := range losses {
-		switch loss := (api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why}); {
+		switch loss := (api.Loss{Node: l.Node, Group: l.Group, To: l.To, Why: l.Why, Failing: l.Failing}); {
 		case l.Restarts:
 			out.Restarts = append(out.Restarts, loss)
 		case l.Node != "": // the others are about groups that run nowhere now

@@ -56,7 +56,6 @@ var allowedSearches = []struct{ path, search, why string }{
 	{"pkg/daemon/checks/readiness/finding.go", "executor.ThisNode", "other nodes show the node's name"},
 	{"pkg/daemon/admin/status/concerns.go", "p.What, c.Node", "the node is named once"},
 	{"pkg/check/health/text.go", "p.What, p.Why", "the reason is given once"},
-	{"pkg/tools/webconsole/card.go", "urgent.What, urgent.Why", "the reason is given once"},
 	{"pkg/tools/webconsole/protection.go", "repo.Host", "the host is named once"},
 	{"pkg/tools/cli/console/screen.go", "aCommand", "commands are not wrapped"},
 	{"pkg/tools/cli/goal/saying.go", "(text,", "the lead-in must fit the grammar of what Goal.Missing returns"},

@@ -29,6 +29,23 @@ type Window struct {
 // Open starts a browser with an empty page. pictures is the directory for screenshots; if it is empty, none are taken.
 func Open(t *testing.T, pictures string) *Window {
 	t.Helper()
+	return start(t, pictures, profile(t))
+}
+
+// OpenSite starts a browser that reaches a site at an address, and trusts a CA (PEM) as it would that of its company.
+func OpenSite(t *testing.T, site, address, ca string) *Window {
+	t.Helper()
+	home := profile(t)
+	add := exec.Command("sh", "-ec", `mkdir -p .pki/nssdb; certutil -d sql:.pki/nssdb -N --empty-password; certutil -d sql:.pki/nssdb -A -a -t C,, -n site`)
+	add.Dir, add.Stdin = home, strings.NewReader(ca)
+	if out, err := add.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return start(t, "", home, "--host-resolver-rules=MAP "+site+" "+address)
+}
+
+func start(t *testing.T, pictures, home string, more ...string) *Window {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("a browser takes some seconds to start")
 	}
@@ -45,11 +62,12 @@ func Open(t *testing.T, pictures string) *Window {
 		t.Fatal(err)
 	}
 	args := []string{"--headless", "--disable-lcd-text", "--hide-scrollbars", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
-		"--disable-sync", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--user-data-dir=" + profile(t)}
+		"--disable-sync", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--user-data-dir=" + filepath.Join(home, "data")}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // otherwise it refuses to run as root
 	}
-	cmd := exec.Command(program, args...)
+	cmd := exec.Command(program, append(args, more...)...)
+	cmd.Env = append(os.Environ(), "HOME="+home)
 	cmd.ExtraFiles = []*os.File{theirs, ours}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -214,12 +232,35 @@ func (w *Window) Picture(name string) {
 // Tab moves the focus until it reaches the place that the expression describes.
 func (w *Window) Tab(to string) {
 	w.t.Helper()
-	for range 30 {
+	for range 100 {
 		if w.Press("Tab", 9); w.Eval("!!("+to+")") == "true" {
 			return
 		}
 	}
 	w.t.Fatalf("the keyboard does not reach %s", to)
+}
+
+// Fill replaces the text of a field, with the keyboard alone.
+func (w *Window) Fill(name, text string) {
+	w.t.Helper()
+	if here := "document.activeElement.name === '" + name + "'"; w.Eval(here) != "true" {
+		w.Tab(here)
+	}
+	w.Call("Input.dispatchKeyEvent", map[string]any{"type": "keyDown", "key": "a", "modifiers": 2, "commands": []string{"selectAll"}}, nil)
+	w.Call("Input.insertText", map[string]any{"text": text}, nil)
+}
+
+// Views looks at the page on a phone and on a desktop, light and dark.
+func (w *Window) Views(name string) {
+	w.t.Helper()
+	for _, scheme := range []string{"dark", "light"} {
+		w.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": scheme}}}, nil)
+		w.Size(360, 640)
+		w.Fits(name)
+		w.Picture(name + "-phone-" + scheme)
+		w.Size(1000, 720)
+		w.Picture(name + "-wide-" + scheme)
+	}
 }
 
 // DoubleClick clicks twice on an element, as fast as a browser can.

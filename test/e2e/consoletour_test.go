@@ -46,11 +46,8 @@ func (c *tour) visit(path, picture string, texts ...string) {
 	c.Load(c.home + path)
 	c.says(texts...)
 	c.Ready("main")
-	c.Size(1000, 720)
-	c.Picture(picture + "-wide")
+	c.Views(picture)
 	c.Size(360, 640)
-	c.Fits(picture)
-	c.Picture(picture + "-phone")
 }
 
 func (c *tour) operate(query, picture string, plan ...string) {
@@ -104,7 +101,7 @@ func TestConsoleTour(t *testing.T) {
 	})
 	c.visit("", "crash", "1 of 2 nodes up", verified)
 	w.elsewhere("node1")
-	c.visit("", "down", "3 of 3 groups online", "node1 is down", "No node could take over: "+group+", mail_rg, web_rg")
+	c.visit("", "down", "3 of 3 groups online", "node1 is down", "no node could take over "+group+", mail_rg and web_rg if node2 fails")
 	if cards := c.Eval("[...document.querySelectorAll('article')].filter(e => /is down|vote/.test(e.innerText)).length"); cards != "1" {
 		t.Errorf("%s cards for one crash:\n%s", cards, c.Eval("document.body.innerText"))
 	}

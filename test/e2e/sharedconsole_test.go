@@ -23,20 +23,17 @@ import (
 )
 
 var (
-	pictures  = flag.String("pictures", "", "TestSharedConsole and TestConsoleTour: a directory for pictures of the pages")
+	pictures  = flag.String("pictures", "", "the tests of the console: a directory for pictures of the pages")
 	loginLink = regexp.MustCompile(`https://\S+`)
 )
 
-// forward forwards a local port to an address in a node, and returns the port's address.
-func (w *world) forward(node, address string) string {
-	w.t.Helper()
-	st, err := w.Lab.Status(w.ctx())
-	check(w.t, err)
-	pid := st.Nodes[slices.IndexFunc(st.Nodes, func(n lab.NodeStatus) bool { return n.Name == node })].PID
+// forward forwards a local port to an address in the network of a process, and returns the port's address.
+func forward(t testing.TB, pid int, address string) string {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(w.t, err)
+	check(t, err)
 	var work sync.WaitGroup
-	w.t.Cleanup(func() { _ = l.Close(); work.Wait() })
+	t.Cleanup(func() { _ = l.Close(); work.Wait() })
 	work.Go(func() {
 		for outer, err := l.Accept(); err == nil; outer, err = l.Accept() {
 			var inner net.Conn
@@ -44,7 +41,7 @@ func (w *world) forward(node, address string) string {
 				_ = outer.Close()
 				continue
 			}
-			context.AfterFunc(w.t.Context(), func() { _ = outer.Close() })
+			context.AfterFunc(t.Context(), func() { _ = outer.Close() })
 			work.Go(func() { _, _ = io.Copy(inner, outer); _ = inner.Close() })
 			work.Go(func() { _, _ = io.Copy(outer, inner); _ = outer.Close() })
 		}
@@ -55,7 +52,9 @@ func (w *world) forward(node, address string) string {
 // sharedConsole runs a shared console on a node as the user nobody until the lab stops, and returns its URL.
 func (w *world) sharedConsole(node string) string {
 	w.t.Helper()
-	url := "https://" + w.forward(node, "127.0.0.1:8443")
+	st, err := w.Lab.Status(w.ctx())
+	check(w.t, err)
+	url := "https://" + forward(w.t, st.Nodes[slices.IndexFunc(st.Nodes, func(n lab.NodeStatus) bool { return n.Name == node })].PID, "127.0.0.1:8443")
 	check(w.t, os.Mkdir(w.SharedPath("web"), 0o700))
 	w.clmgr(node, "add", "client", "web", "ROLE=console", "URL="+url, "FILE=/shared/web/access.json")
 	cert, key := selfMade(w.t, "")
@@ -140,6 +139,8 @@ func TestSharedConsole(t *testing.T) {
 
 	pages := &tour{Window: page, w: w, home: url + "/1/"}
 	pages.visit("group?n="+group, "shared-group", "MOUNT_POINT", "on record")
+	pages.visit("availability", "shared-availability", "Time without service", "alice, until")
+	pages.visit("group?n="+group, "shared-choices", "Move "+group+" to "+from)
 	pages.visit("protection", "shared-protection", "None are defined", "To verify now")
 
 	page.Load(url)
@@ -154,7 +155,7 @@ func TestSharedConsole(t *testing.T) {
 	page.Picture("shared")
 	page.Well()
 	w.elsewhere("node1")
-	w.clmgr("node3", "delete", "client", "alice")
+	w.clmgr("node3", "delete", "login", "alice")
 	page.Until("document.querySelector('h1')?.innerText === 'You are not logged in'")
 	vera("GET", url+"/1/", "", "Log out")
 	vera("POST", url+"/logout", "", "You are logged out")
@@ -164,7 +165,8 @@ func TestSharedConsole(t *testing.T) {
 	}
 }
 
-// An administrator follows docs/tasks/console.md with the packages and systemd. A login outlives a restart of the console.
+// An administrator follows docs/tasks/console.md with the packages and systemd, and a browser trusts the
+// certificate. A login outlives a restart of the console.
 func TestSharedConsoleGuide(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -175,22 +177,29 @@ func TestSharedConsoleGuide(t *testing.T) {
 	if _, err := m.try("systemctl", "is-enabled", "holdfast-console"); err == nil {
 		t.Error("the console is on by default")
 	}
-	cert, key := selfMade(t, "")
-	m.write("/root/certificate.pem", cert)
-	m.write("/root/key.pem", key)
+	needPrograms(t, "certutil", "openssl")
+	m.shell(`cd /root && new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30' &&
+		$new -keyout ca.key -out ca.pem -subj /CN=Example && $new -CA ca.pem -CAkey ca.key -keyout key.pem -out certificate.pem -subj /CN=ha.example.com \
+			-addext subjectAltName=DNS:ha.example.com -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=serverAuth`)
 	var out string
 	for _, step := range stepBlock.FindAllStringSubmatch(readGuide(t, "docs/tasks/console.md").text, -1) {
-		out = m.must("sh", "-ec", "cd /root\n"+strings.ReplaceAll(step[1], "ha.example.com", m.address()))
+		out = m.must("sh", "-ec", "cd /root\n"+step[1])
 	}
-	sees := func(want string, args ...string) {
-		t.Helper()
-		m.await("a page with "+want, func() string {
-			text, _ := m.try(append([]string{"curl", "-sSkL", "-b", "/root/jar", "-c", "/root/jar"}, args...)...)
-			return lacks(strings.Contains(text, want), text)
+	listens := func() {
+		m.await("the console listens", func() string {
+			text, err := m.try("curl", "-sSk", "https://"+m.address()+":8443/")
+			return lacks(err == nil, text+".")
 		})
 	}
-	sees("Log in", loginLink.FindString(out))
-	sees("shop_rg", "-d", "", loginLink.FindString(out))
-	m.must("systemctl", "restart", "holdfast-console")
-	sees("shop_rg", "https://"+m.address()+":8443/")
+	listens()
+	page := chromium.OpenSite(t, "ha.example.com:8443", forward(t, m.hw.Init(), m.address()+":8443"), m.must("cat", "/root/ca.pem"))
+	page.Load(loginLink.FindString(out))
+	page.Ready("form button")
+	page.DoubleClick("form button")
+	page.Until("isSecureContext && document.querySelector('#groups')?.innerText.includes('shop_rg') && document.querySelector('nav').innerText.includes('alice, until')")
+	m.must("systemctl", "stop", "holdfast-console")
+	page.Until("document.title.startsWith('? No news')")
+	m.must("systemctl", "start", "holdfast-console")
+	listens()
+	page.Until("document.getElementById('lost').hidden && !document.title.startsWith('?')")
 }

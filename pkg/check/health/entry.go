@@ -15,19 +15,20 @@ type Entry struct {
 	Severity api.Severity // of the worst problem
 	Root     api.Problem
 	Effects  []api.Problem // the worst first
+	Groups   []string      // all that the problems affect
 }
 
 // Entries returns one entry for each cause of these problems, the worst first.
 func Entries(st *api.Status, problems []api.Problem) []Entry {
 	var out []Entry
 	for _, c := range Causes(st, problems) {
-		var keys []string
+		var keys, groups []string
 		sets := map[string][]api.Problem{}
 		for _, p := range c.inOrder() {
 			key := sameWords(st, &p)
-			keys, sets[key] = union(keys, key), append(sets[key], p)
+			keys, sets[key], groups = union(keys, key), append(sets[key], p), union(groups, GroupsOf(st, &p)...)
 		}
-		e := Entry{Severity: c.Worst().Severity, Root: asOne(sets[keys[0]], nil)}
+		e := Entry{Severity: c.Worst().Severity, Root: asOne(sets[keys[0]], nil), Groups: groups}
 		for _, key := range keys[1:] {
 			e.Effects = append(e.Effects, asOne(sets[key], sets[keys[0]]))
 		}

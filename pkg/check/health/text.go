@@ -52,20 +52,14 @@ func (e *Entry) Lines(width int, place *time.Location, now time.Time) []Line {
 	}
 	what := string(e.Severity) + ": " + e.Root.What
 	if e.Root.Since != nil {
-		what += " (since " + clock(e.Root.Since.In(place), now.In(place)) + ")"
+		what += " (since " + Clock(*e.Root.Since, place, now) + ")"
 	}
 	add(what, "", indent)
-	if addsWhy(&e.Root) {
-		add("Cause: "+withoutEchoes(e.Root.Why), indent, indent)
+	if cause := e.Cause(); cause != "" {
+		add("Cause: "+cause, indent, indent)
 	}
-	urgent := e.Urgent()
-	for i := range e.Effects {
-		p := &e.Effects[i]
-		if p == urgent && addsWhy(p) && !sharesCause(p.Why, e.Root.Why) {
-			add("So: "+p.What+": "+withoutEchoes(p.Why), indent, indent+indent)
-		} else {
-			add("So: "+p.What, indent, indent+indent)
-		}
+	for _, text := range e.Consequences() {
+		add("So: "+text, indent, indent+indent)
 	}
 	for _, p := range e.Remedies() {
 		if p.Advice != "" && p.Command == "" {
@@ -80,6 +74,19 @@ func (e *Entry) Lines(width int, place *time.Location, now time.Time) []Line {
 	return out
 }
 
+// Cause returns the reason for the entry's root, unless its own sentence has that.
+func (e *Entry) Cause() string { return phrase.If(addsWhy(&e.Root), withoutEchoes(e.Root.Why)) }
+
+// Consequences has a sentence for each effect.
+func (e *Entry) Consequences() (out []string) {
+	urgent := e.Urgent()
+	for i := range e.Effects {
+		p := &e.Effects[i]
+		out = append(out, p.What+phrase.If(p == urgent && addsWhy(p) && !sharesCause(p.Why, e.Root.Why), ": "+withoutEchoes(p.Why)))
+	}
+	return out
+}
+
 func addsWhy(p *api.Problem) bool { return !strings.Contains(p.What, p.Why) }
 
 // moment matches a time as the daemon writes it into a sentence.
@@ -88,18 +95,24 @@ var moment = regexp.MustCompile(`\b(since|at|until) \d{4}-\d\d-\d\dT\d\d:\d\d:\d
 // LocalTimes rewrites the times in a sentence for a person. The daemon writes UTC, because it does not know the reader's
 // time zone.
 func LocalTimes(sentence string, place *time.Location, now time.Time) string {
+	return RewriteTimes(sentence, func(t time.Time) string { return Clock(t, place, now) })
+}
+
+// RewriteTimes is like LocalTimes, with any form.
+func RewriteTimes(sentence string, write func(time.Time) string) string {
 	return moment.ReplaceAllStringFunc(sentence, func(found string) string {
 		word, stamp, _ := strings.Cut(found, " ")
 		t, err := time.Parse(time.RFC3339, stamp)
 		if err != nil {
 			return found
 		}
-		return word + " " + clock(t.In(place), now.In(place))
+		return word + " " + write(t)
 	})
 }
 
-func clock(t, now time.Time) string {
-	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
+// Clock writes a time, with its date unless that is the date of now.
+func Clock(t time.Time, place *time.Location, now time.Time) string {
+	if t, now = t.In(place), now.In(place); t.YearDay() == now.YearDay() && t.Year() == now.Year() {
 		return t.Format("15:04:05")
 	}
 	return t.Format("2006-01-02 15:04")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A Verdict is the judgement of one status.
@@ -200,7 +201,7 @@ func calm(v *Verdict, st *api.Status) (Summary, string) {
 
 // Counts summarises the cluster in numbers: "2 of 2 groups online, 3 of 3 nodes up, one more failure is survived".
 func Counts(st *api.Status) string {
-	if st.Cluster.Quorum.Sentence != "" && len(st.ServingNodes()) > 1 {
+	if st.Cluster.Quorum.Sentence != "" && len(st.ServingNodes()) > 1 && Count(st).Up > 0 {
 		return numbers(st) + ", " + st.Cluster.Quorum.Sentence
 	}
 	return numbers(st)
@@ -208,7 +209,8 @@ func Counts(st *api.Status) string {
 
 func numbers(st *api.Status) string {
 	n := Count(st)
-	return fmt.Sprintf("%d of %d groups online, %d of %d nodes up", n.Online, n.Groups, n.Up, n.Nodes) + witnesses(st)
+	stopped := phrase.If(n.Groups < len(st.Groups), fmt.Sprintf(" (%d stopped on purpose)", len(st.Groups)-n.Groups))
+	return fmt.Sprintf("%d of %d groups online%s, %d of %d nodes up", n.Online, len(st.Groups), stopped, n.Up, n.Nodes) + witnesses(st)
 }
 
 // Numbers holds the counts that monitoring systems graph.

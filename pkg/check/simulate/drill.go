@@ -120,13 +120,15 @@ func (w *world) lossOf(node string, on map[string][]string) ([]Loss, error) {
 				l.Why = d.Reason
 			}
 		}
-		switch {
+		switch unproven := scheduler.Unproven(st, g, node); {
 		case s.NoMajority != "":
 			l.Why = w.lack() + ", so the cluster would stop"
 		case len(to) == 0:
 			l.Why = explained(w.s, g, node, now)
+		case unproven != "" && !st.Definition.Group(g).Concurrent():
+			l.To, l.Why = nil, "it would start on "+strings.Join(to, ", ")+" only when you confirm that "+node+" is down: "+unproven
 		}
-		for _, n := range to {
+		for _, n := range l.To {
 			l.Failing = append(l.Failing, failing(w.s, g, n)...)
 		}
 		out = append(out, l)

@@ -105,6 +105,14 @@ func provenUnaided(v *state.State, n *state.Node, inst *state.Instance) bool {
 	})
 }
 
+// Unproven says why a group would wait for an operator after a crash of the node that holds it, or returns "".
+func Unproven(v *state.State, group, node string) string {
+	if inst := v.Group(group).Instances[node]; inst == nil || !inst.Held || provenUnaided(v, v.Node(node), inst) {
+		return ""
+	}
+	return "the cluster could not be sure that " + node + " is off, because its watchdog does not guarantee that and no fence device for it answers"
+}
+
 // proofCaveat returns the clause that qualifies the promise of a takeover from the node, or "" if none is needed.
 func proofCaveat(v *state.State, n *state.Node, inst *state.Instance) string {
 	if provenUnaided(v, n, inst) {

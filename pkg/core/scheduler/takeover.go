@@ -98,8 +98,7 @@ func (f *gapFinder) crash(k int) {
 				f.gaps[g.def.Name] = gap
 			}
 		case !provenUnaided(f.before.v, n, was.inst):
-			f.gaps[g.def.Name] = Gap{Node: n.Name, Why: "the cluster could not be sure that " + n.Name +
-				" is off, because its watchdog does not guarantee that and no fence device for it answers",
+			f.gaps[g.def.Name] = Gap{Node: n.Name, Why: Unproven(f.before.v, g.def.Name, n.Name),
 				Advice: "Give it a watchdog device or a working fence device. To see what is missing", Command: "clmgr verify cluster"}
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // secret passes through the console's machine, which must not become a route to secrets or to root on the nodes.
 var loginCalls = []*api.Call{api.CallStatus.Call, api.CallEvents.Call, api.CallExplain.Call, api.CallHealth.Call,
 	api.CallWhatIf.Call, api.CallPreview.Call, api.CallRequest.Call, api.CallAccess.Call, api.CallSettings.Call,
-	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call, api.CallEvidence.Call}
+	api.CallTimeline.Call, api.CallBackups.Call, api.CallLastVerification.Call, api.CallEvidence.Call, api.CallChoices.Call,
+	api.CallAvailability.Call, api.CallOutage.Call}
 
 // logIn makes the logged-in person the caller when a shared console calls on their behalf. The certificate remains the
 // console's.
@@ -44,8 +45,9 @@ func consoleAsks(question any) bool {
 	case *api.EventsQuery:
 		return !q.Follow // a stream would outlive the login
 	case *api.Request:
-		shown := api.Request{ID: q.ID, Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage}
-		return slices.Contains(api.Previewed, q.Op) && reflect.DeepEqual(*q, shown)
+		shown := api.Request{ID: q.ID, Op: q.Op, Groups: q.Groups, Node: q.Node, Nodes: q.Nodes, Manage: q.Manage,
+			RestartChildren: q.RestartChildren, Strict: q.Strict, At: q.At, Until: q.Until, Order: q.Order}
+		return (slices.Contains(api.Previewed, q.Op) || q.Op == api.OpCancelOrder) && reflect.DeepEqual(*q, shown)
 	}
 	return true
 }

@@ -246,13 +246,13 @@ func (c *Class) Add(d *cluster.Definition, name string, set []Assignment) error 
 		return nil
 	}
 	if err := cluster.CheckName(name); err != nil {
-		return because(ErrIncorrect, "add %s %q: %v", c.Name, cluster.Shortened(name), err)
+		return At("NAME", because(ErrIncorrect, "add %s %q: %v", c.Name, cluster.Shortened(name), err))
 	}
 	if c.Singleton && len(c.names(work)) > 0 {
 		return because(ErrExists, "add %s %s: the %s %s already exists", c.Name, name, c.Name, c.names(work)[0])
 	}
 	if c.Has(work, name) {
-		return because(ErrExists, "add %s %s: it already exists; to change it: clmgr modify %s %s", c.Name, name, c.Name, name)
+		return At("NAME", because(ErrExists, "add %s %s: it already exists; to change it: clmgr modify %s %s", c.Name, name, c.Name, name))
 	}
 	c.create(work, name)
 	var bad []error
@@ -268,7 +268,7 @@ func (c *Class) Add(d *cluster.Definition, name string, set []Assignment) error 
 			if a.Unless != "" {
 				or = "; " + a.Unless + " can replace it"
 			}
-			bad = append(bad, because(ErrMissing, "add %s %s: %s is required (%s)%s", c.Name, name, a.Name, a.Doc, or))
+			bad = append(bad, At(a.Name, because(ErrMissing, "add %s %s: %s is required (%s)%s", c.Name, name, a.Name, a.Doc, or)))
 		}
 	}
 	bad = append(bad, c.assign(work, name, set))
@@ -322,10 +322,10 @@ func (c *Class) ModifyWithNotes(d *cluster.Definition, name string, set []Assign
 	notes = append(notes, c.dropped(d, work, name, set)...)
 	if to != "" && to != name {
 		if err := cluster.CheckName(to); err != nil {
-			return nil, because(ErrIncorrect, "rename %s %s: NAME=%s: %v", c.Name, name, cluster.Shortened(to), err)
+			return nil, At("NAME", because(ErrIncorrect, "rename %s %s: NAME=%s: %v", c.Name, name, cluster.Shortened(to), err))
 		}
 		if !c.Singleton && c.Has(work, to) {
-			return nil, because(ErrExists, "rename %s %s: the %s %s already exists", c.Name, name, c.Name, to)
+			return nil, At("NAME", because(ErrExists, "rename %s %s: the %s %s already exists", c.Name, name, c.Name, to))
 		}
 		c.rename(work, name, to)
 	}
@@ -342,7 +342,7 @@ func (c *Class) Delete(d *cluster.Definition, name string, force bool) error {
 	}
 	users := d.Users(c.Name, name)
 	if len(users) > 0 && !force {
-		return because(ErrInUse, "delete %s %s: it is used by %s. Use -f to delete it and remove it there too", c.Name, name, strings.Join(users, ", "))
+		return At("FORCE", because(ErrInUse, "delete %s %s: it is used by %s. Use -f to delete it and remove it there too", c.Name, name, strings.Join(users, ", ")))
 	}
 	work := d.Clone()
 	work.Forget(c.Name, name)
@@ -381,7 +381,7 @@ func (c *Class) assign(d *cluster.Definition, name string, set []Assignment) err
 		v := values[a.Name]
 		empty := v == "" || a.Kind == KindList && len(cluster.SplitList(v)) == 0
 		if empty && a.Required && (a.Unless == "" || values[a.Unless] == "" && c.Attribute(a.Unless).get(d, name) == "") {
-			bad = append(bad, because(ErrMissing, "%s %s: %s cannot be empty", c.Name, name, a.Name))
+			bad = append(bad, At(a.Name, because(ErrMissing, "%s %s: %s cannot be empty", c.Name, name, a.Name)))
 			continue
 		}
 		err := a.checkText(v)
@@ -395,7 +395,7 @@ func (c *Class) assign(d *cluster.Definition, name string, set []Assignment) err
 			if a.show != nil {
 				v = a.show(v)
 			}
-			bad = append(bad, because(ErrIncorrect, "%s %s: %s=%s: %v", c.Name, name, a.Name, cluster.Shortened(v), bounded(err)))
+			bad = append(bad, At(a.Name, because(ErrIncorrect, "%s %s: %s=%s: %v", c.Name, name, a.Name, cluster.Shortened(v), bounded(err))))
 		}
 	}
 	d.Defaults()

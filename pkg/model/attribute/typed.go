@@ -1,6 +1,7 @@
 package attribute
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 // Typed words a problem of the definition in clmgr's terms: "service_ip svc2: ADDRESS=10.9.9.9: ..." instead of
 // "service_ips[1].address: ...", which points into a file that the user never wrote. A problem without such a path is
 // left unchanged.
-func Typed(d *cluster.Definition, p cluster.Problem) string {
+func Typed(d *cluster.Definition, p cluster.Problem) error {
 	p.Text = withNames(d, p.Text)
 	list, rest, _ := strings.Cut(p.Path, ".")
 	class, name := &Class{}, ""
@@ -22,15 +23,15 @@ func Typed(d *cluster.Definition, p cluster.Problem) string {
 		class = classOfList(list)
 		i, err := strconv.Atoi(strings.TrimSuffix(index, "]"))
 		if class == nil || err != nil {
-			return p.String()
+			return errors.New(p.String())
 		}
 		names := class.names(d)
 		if i >= len(names) {
-			return p.String()
+			return errors.New(p.String())
 		}
 		name = names[i]
 	default:
-		return p.String()
+		return errors.New(p.String())
 	}
 	where := class.Name + " " + cluster.Shortened(name)
 	if class.Derived {
@@ -41,14 +42,16 @@ func Typed(d *cluster.Definition, p cluster.Problem) string {
 	if key == "timings" && class.Name == "cluster" {
 		_, key, _ = strings.Cut(rest, ".")
 	}
+	attribute := "NAME"
 	if a := class.Spelled(key); a != nil && key != "name" {
+		attribute = a.Name
 		where += ": " + a.Name
 		if v := a.get(d, name); v != "" {
 			where += "=" + cluster.Shortened(v)
 		}
 	}
 	p.Path = where
-	return p.String()
+	return At(attribute, errors.New(p.String()))
 }
 
 // withNames replaces the paths in a message, such as service_ips[1].address, by the objects' classes and names.

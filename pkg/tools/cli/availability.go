@@ -20,11 +20,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/tools/overview"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
-
-// zonedTime is how the record's times are printed.
-const zonedTime = time.DateTime + " MST"
 
 func reportView() grammar.Operation {
 	return grammar.Operation{Class: "report", Aliases: []string{"re"}, Usage: "[NAME] | availability [GROUP[,GROUP]] [SINCE=time] [UNTIL=time]", Names: grammar.NamesAll, Run: viewReport,
@@ -149,22 +147,11 @@ func writeAvailability(s *session.Session, report *api.Availability, asHTML bool
 	if s.Form == session.FormJSON {
 		return console.WriteJSON(s.Out, report)
 	}
-	at := func(t time.Time) string { return t.In(s.Env.Location).Format(zonedTime) }
-	rows := [][]string{{"GROUP", "SERVED", "WITHOUT PLANNED", "UNPLANNED", "PLANNED", "UNKNOWN", "OUTAGES", "LONGEST", "MEAN RECOVERY"}}
+	head, rows, notes := overview.Availability(report, s.Env.Location)
 	var records []session.Record
-	var notes []string
 	for i := range report.Groups {
-		g := &report.Groups[i]
-		records = append(records, availabilityRecord(g, report.Until, s.Env.Location))
-		rows = append(rows, []string{g.Group + phrase.If(g.Deleted, " (deleted)"), percentText(g.Percent), percentText(g.PercentWithoutPlanned), lasting(g.UnplannedSeconds),
-			lasting(g.PlannedSeconds), lasting(g.UnknownSeconds), strconv.Itoa(g.Outages), lasting(g.LongestSeconds), lasting(g.MeanRecoverySeconds)})
-		if g.Percent == nil {
-			notes = append(notes, g.Group+" has no record in this period.")
-		} else if g.Since.After(report.Since) {
-			notes = append(notes, g.Group+" counts from "+at(g.Since)+", where its record begins.")
-		}
+		records = append(records, availabilityRecord(&report.Groups[i], report.Until, s.Env.Location))
 	}
-	head := "Availability from " + at(report.Since) + " until " + at(report.Until)
 	switch {
 	case asHTML:
 		writeHTMLTable(s.Out, head, rows, notes)
@@ -212,19 +199,4 @@ func writeHTMLTable(w io.Writer, title string, rows [][]string, notes []string) 
 		tag = "td"
 	}
 	fmt.Fprintf(w, "</table>\n<p>%s</p>\n</html>\n", html.EscapeString(strings.Join(notes, " ")))
-}
-
-func percentText(p *float64) string {
-	if p == nil {
-		return "-"
-	}
-	return strconv.FormatFloat(*p, 'f', 4, 64) + " %"
-}
-
-// lasting prints seconds for people.
-func lasting(seconds float64) string {
-	if seconds == 0 {
-		return "-"
-	}
-	return phrase.Lasting(time.Duration(seconds * float64(time.Second)))
 }

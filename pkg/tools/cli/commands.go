@@ -357,7 +357,7 @@ func accessCommands() commands {
 					"forbidden"}}},
 		},
 		"delete": {
-			{Class: "client", Aliases: clientWords, Usage: "NAME[,NAME]", Names: grammar.NamesList, Run: deleteClients, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "client", Aliases: append([]string{"login"}, clientWords...), Usage: "NAME[,NAME]", Names: grammar.NamesList, Run: deleteClients, Attrs: []grammar.Argument{grammar.TimeoutAttr},
 				Doc: "revoke certificates of clients, or logins, at once. Their open connections are closed"},
 		},
 		"rotate": {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/goal"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/grammar"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/tools/overview"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
@@ -63,97 +62,22 @@ func explainOutage(ctx context.Context, s *session.Session, group, when string) 
 		return console.WriteJSON(s.Out, o)
 	}
 	if !q.At.IsZero() && (q.At.Before(o.From.Add(-time.Minute)) || q.At.After(o.To.Add(time.Minute))) {
-		fmt.Fprintf(s.Out, "No interruption is recorded at %s. This is the nearest.\n", q.At.In(s.Env.Location).Format(zonedTime))
+		fmt.Fprintf(s.Out, "No interruption is recorded at %s. This is the nearest.\n", q.At.In(s.Env.Location).Format(overview.ZonedTime))
 	}
 	writeOutage(s.Out, &o, s.Env.Location, s.Verbose)
 	return nil
 }
 
-const shownChanges = 3
-
 func writeOutage(w io.Writer, o *api.Outage, zone *time.Location, whole bool) {
-	clock := func(t time.Time) string { return t.In(zone).Format(time.TimeOnly) }
-	hidden := 0
-	section := func(title string, most int, lines ...string) {
-		if len(lines) > most && !whole {
-			left := len(lines) - most + 1
-			lines, hidden = slices.Concat(lines[:most/2], []string{fmt.Sprintf("... %d more", left)}, lines[most/2+left:]), hidden+left
-		}
-		if len(lines) > 0 {
-			fmt.Fprintln(w, title)
-		}
-		for _, line := range lines {
+	told := overview.TellOutage(o, zone, whole)
+	fmt.Fprintf(w, "%s\n\n", console.Printable(told.Headline)+phrase.If(told.Since != "", "\n"+told.Since))
+	for _, s := range told.Sections {
+		fmt.Fprintln(w, s.Title)
+		for _, line := range s.Lines {
 			fmt.Fprintln(w, "  "+console.Printable(line))
 		}
 	}
-	fmt.Fprintln(w, console.Printable(outageHeadline(o, zone)))
-	switch ago := phrase.Lasting(max(time.Since(o.To), time.Second).Round(time.Second)); {
-	case o.Ongoing:
-	case o.Later != nil:
-		fmt.Fprintf(w, "That ended %s ago. Its newest interruption (%s) began at %s.\n", ago, o.Later.State, o.Later.From.In(zone).Format(time.DateTime))
-	default:
-		fmt.Fprintf(w, "That ended %s ago. Its monitors have seen no interruption since.\n", ago)
-	}
-	fmt.Fprintln(w)
-	section("Cause", 5, o.Causes...)
-	if o.FirstSign.Kind != "" {
-		section("First sign", 1, clock(o.FirstSign.Time)+"  "+o.FirstSign.Sentence)
-	}
-	var changes, events, steps, silent []string
-	before := 0 // of the changes
-	change := func(at time.Time, what string) {
-		if changes = append(changes, clock(at)+"  "+what); !at.After(o.From.Add(time.Second)) {
-			before++
-		}
-	}
-	for _, c := range o.Commands {
-		change(c.Time, fmt.Sprintf("%s on %s: %s", c.Signature(), c.Node, c.What))
-	}
-	for _, e := range o.Changes {
-		if len(o.Commands) == 0 {
-			change(e.Time, e.Sentence)
-		}
-	}
-	if before > shownChanges && !whole { // the last ones are the likeliest cause
-		changes, hidden = changes[before-shownChanges:], before-shownChanges
-	}
-	for _, e := range o.Events {
-		told := slices.Contains([]string{"node_dead", "node_down", "server_restart"}, e.Kind) // by the steps and the causes
-		if e.ID != o.FirstSign.ID && (whole || !told) {
-			events = append(events, clock(e.Time)+"  "+e.Sentence)
-		}
-	}
-	for _, step := range o.Steps {
-		steps = append(steps, fmt.Sprintf("%s  %10s  %s%s", clock(step.From), lasting(step.Seconds), phrase.If(step.Group != o.Group, step.Group+": "), step.What))
-	}
-	for _, node := range slices.Sorted(maps.Keys(o.Silent)) {
-		silent = append(silent, node+": "+o.Silent[node])
-	}
-	section("Warnings and errors", 4, events...)
-	if len(changes) == 0 {
-		changes = []string{"none"}
-	}
-	section("Changes and commands, from half an hour before", 2*shownChanges, changes...)
-	section("Steps", 9, steps...)
-	if o.State == api.SpanOutage {
-		section("What would have made it shorter", 3, o.Shorter...)
-	}
-	section("Could not ask", 3, silent...)
-	if hidden > 0 {
+	if told.Hidden > 0 {
 		fmt.Fprintln(w, "To see all lines, add -v.")
 	}
-}
-
-func outageHeadline(o *api.Outage, zone *time.Location) string {
-	from, length := o.From.In(zone).Format(zonedTime), lasting(o.Seconds)
-	kind := phrase.If(o.State == api.SpanPlanned || o.State == api.SpanStopped, ", as planned")
-	text := fmt.Sprintf("%s did not serve for %s%s, from %s.", o.Group, length, kind, from)
-	switch {
-	case o.State == api.SpanUnknown:
-		text = fmt.Sprintf("%s is not known to serve since %s, for %s. It is down unless other nodes have a quorum.", o.Group, from, length)
-	case o.Ongoing:
-		text = fmt.Sprintf("%s has not served since %s%s, for %s so far.", o.Group, from, kind, length)
-	}
-	moved := o.After != nil && !slices.Equal(o.Before, o.After)
-	return text + phrase.If(o.Before != nil, " It ran on "+phrase.And(o.Before)+phrase.If(moved, ", and then on "+phrase.And(o.After))+".")
 }

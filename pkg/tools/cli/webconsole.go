@@ -22,7 +22,7 @@ func consoleAction() grammar.Action {
 	return grammar.Action{Name: "console", Doc: "show the cluster in a browser", Bare: &grammar.Operation{
 		Usage: "[ACCESS_FILE ...] [PORT=port] [LISTEN=:port CERTIFICATE=path KEY=path]",
 		Names: grammar.NamesAll, Run: runConsole,
-		Doc: "show in a browser whether the services run, what is wrong, why, and the next command. Operations can be started there; each page first " +
+		Doc: "show in a browser whether the services run, what is wrong, why, and the next command. Operations can be started there, and an administrator can change the definition; each page first " +
 			"shows what will happen. clmgr serves the pages on this machine until you press Ctrl-C, and prints their address. Each address works once, and only you can open it. With " +
 			"access files, show all their clusters on one page. With LISTEN, serve a shared console for people " +
 			"who have a login (clmgr add login). See docs/tasks/console.md",
@@ -39,7 +39,7 @@ func runConsole(ctx context.Context, s *session.Session, t *grammar.Target) erro
 	if hasListen || hasCertificate || hasKey {
 		return runSharedConsole(ctx, s, t, listen, certificate, key)
 	}
-	cfg := webconsole.Config{Location: s.Env.Location, Track: tracker(s)}
+	cfg := webconsole.Config{Location: s.Env.Location, Track: tracker(s), Env: &s.Env}
 	if v, ok := s.Take("PORT"); ok {
 		port, err := strconv.ParseUint(v, 10, 16)
 		if err != nil {

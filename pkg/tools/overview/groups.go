@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -19,7 +18,8 @@ func (s Screen) groups(st *api.Status) []health.Line {
 	shown, left := map[string]int{}, map[string]map[string]int{}
 	for i := range st.Groups {
 		g := &st.Groups[i]
-		state, nodes := standing(st, g)
+		stands := health.StandingOf(st, g)
+		state, nodes := stands.State, stands.Nodes
 		if !s.All && len(st.Groups) > manyGroups && (state == api.GroupOnline || shown[state] == ofEachState) {
 			if left[state] == nil {
 				states, left[state] = append(states, state), map[string]int{}
@@ -66,42 +66,6 @@ func counted(st *api.Status, state string, byNode map[string]int, more bool) str
 		text = fmt.Sprintf("%d more %s", total, state)
 	}
 	return strings.TrimSuffix(text+": "+strings.Join(places, ", "), ": ")
-}
-
-// standing returns the word for a group as a whole, and the nodes that it is about.
-func standing(st *api.Status, g *api.Group) (state string, nodes []string) {
-	for _, state = range []string{api.GroupOnline, api.GroupAcquiring, api.GroupReleasing, api.Unknown, api.GroupUnmanaged,
-		api.GroupError, api.GroupTempError, api.GroupOffline} {
-		for _, in := range g.Instances {
-			if in.State == state && state != api.GroupOffline {
-				nodes = append(nodes, in.Node)
-			}
-		}
-		if len(nodes) > 0 {
-			break
-		}
-	}
-	if state == api.Unknown && st.Cluster.Stale() { // all other nodes are unknown, also those that never had it
-		nodes = slices.DeleteFunc(nodes, func(node string) bool { return g.On(node).Was == api.GroupOffline })
-	}
-	switch {
-	case g.Suspended:
-		state = "SUSPENDED"
-	case state == api.GroupOffline && g.Queued != nil:
-		state, nodes = "WAITING", []string{g.Queued.Node}
-	case state != api.GroupOnline:
-	case slices.ContainsFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }):
-		state = "FAILED"
-	case health.Unrouted(st, g.Name), g.Route != nil && g.Route.State == api.RouteFailed:
-		state = "NO ROUTE"
-	case g.Route != nil && g.Route.State == api.RoutePending:
-		state = "ROUTING"
-	case health.Unreachable(st, g):
-		state = "NO NETWORK"
-	case health.Unanswered(st, g):
-		state = "NO ANSWER"
-	}
-	return state, nodes
 }
 
 func (s Screen) standbys(st *api.Status, g *api.Group) string {

@@ -1,5 +1,6 @@
 // Package overview shows a cluster on one screen, for clmgr status and clstat: the verdict, the groups, the nodes, the
-// votes, the fencing, and what is wrong.
+// votes, the fencing, and what is wrong. It also words what clmgr and the console both show: planned work, outages and
+// availability.
 package overview
 
 import (
@@ -68,7 +69,7 @@ func (s Screen) heading(st *api.Status, v *health.Verdict) string {
 	if down := health.Outages(st); len(down) > 0 && v.Severity != api.SeverityOK {
 		text += ": " + strings.Join(down, "; ")
 	}
-	return text + " (seen by " + st.Cluster.LocalNode + " at " + st.Time.In(s.Place).Format(time.TimeOnly) + ")"
+	return text + " (seen by " + st.Cluster.LocalNode + ", " + st.Time.In(s.Place).Format("15:04:05 MST") + ")"
 }
 
 // note shows what needs no action. A stopped group or a turn may have been forgotten, so it gets its command.

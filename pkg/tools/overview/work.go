@@ -12,18 +12,12 @@ import (
 
 const withZone = "2006-01-02 15:04 MST"
 
-// work shows who works on what, and what is ordered for later.
-func (s Screen) work(st *api.Status) (out []health.Line) {
-	// One command for many groups makes one line.
+// Works says who works on what. One command for many groups makes one sentence.
+func Works(list []api.Work, place *time.Location) (out []string) {
 	alike := func(a, b api.Work) bool {
 		return a.Kind == b.Kind && a.By == b.By && a.Until.Equal(b.Until) && (a.Kind != "moved" || a.Node == b.Node) && a.Since.Sub(b.Since).Abs() < time.Minute
 	}
-	works := slices.Clone(st.Works)
-	for shown := 0; len(works) > 0; shown++ {
-		if shown == mostEntries && !s.All {
-			out = append(out, s.labelled("Work:", fmt.Sprintf("%d more; see clmgr status -v", len(works)))...)
-			break
-		}
+	for works := slices.Clone(list); len(works) > 0; {
 		w := works[0]
 		var names []string
 		works = slices.DeleteFunc(works, func(x api.Work) bool {
@@ -36,17 +30,36 @@ func (s Screen) work(st *api.Status) (out []health.Line) {
 		if w.Group != "" && w.Node != "" {
 			text += " to " + w.Node
 		}
-		if text += " since " + w.Since.In(s.Place).Format(withZone); !w.Until.IsZero() {
-			text += ", until " + w.Until.In(s.Place).Format(withZone)
+		if text += " since " + w.Since.In(place).Format(withZone); !w.Until.IsZero() {
+			text += ", until " + w.Until.In(place).Format(withZone)
 		}
-		out = append(out, s.labelled("Work:", text+", by "+w.By)...)
+		out = append(out, text+", by "+w.By)
 	}
-	waiting := slices.DeleteFunc(slices.Clone(st.Orders), func(o api.Order) bool { return o.Dropped != "" }) // those are problems
-	for i, o := range waiting {
-		if i == mostEntries && !s.All {
-			return append(out, s.labelled("Later:", fmt.Sprintf("%d more; see clmgr query order", len(waiting)-i))...)
+	return out
+}
+
+// Order says when an order is due, and what it does.
+func Order(o *api.Order, place *time.Location) string {
+	return fmt.Sprintf("%s: %s (order %d), by %s", o.Due.In(place).Format(withZone), o.What, o.Number, o.By)
+}
+
+// work shows who works on what, and what is ordered for later.
+func (s Screen) work(st *api.Status) []health.Line {
+	var orders []string
+	for i := range st.Orders {
+		if o := &st.Orders[i]; o.Dropped == "" { // the others are problems
+			orders = append(orders, Order(o, s.Place))
 		}
-		out = append(out, s.labelled("Later:", fmt.Sprintf("%s: %s (order %d), by %s", o.Due.In(s.Place).Format(withZone), o.What, o.Number, o.By))...)
+	}
+	return append(s.few("Work:", Works(st.Works, s.Place), "clmgr status -v"), s.few("Later:", orders, "clmgr query order")...)
+}
+
+func (s Screen) few(label string, texts []string, forAll string) (out []health.Line) {
+	for i, text := range texts {
+		if i == mostEntries && !s.All {
+			return append(out, s.labelled(label, fmt.Sprintf("%d more; see %s", len(texts)-i, forAll))...)
+		}
+		out = append(out, s.labelled(label, text)...)
 	}
 	return out
 }

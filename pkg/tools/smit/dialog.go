@@ -8,6 +8,8 @@ import (
 	"github.com/gdamore/tcell/v3"
 
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/manual"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // operationDoc returns clmgr's help sentence for an entry's target.
@@ -51,14 +53,24 @@ func (u *ui) open(operation string) {
 		u.say("ERROR", err.Error())
 		return
 	}
+	inv, end, err := u.inventory()
+	defer end()
 	if f.Subject == "" {
-		manual.FitDialect(u.ctx, &u.menus, f)
+		inv.FitDialect(f)
 		u.dialog(f)
 		return
+	} else if err != nil {
+		u.say("ERROR", err.Error())
+		return
 	}
-	names, err := manual.Subjects(u.ctx, &u.menus, f)
+	names := inv.Subjects(f)
 	load := func(u *ui, name string) {
-		full, err := manual.Load(u.ctx, &u.menus, f, name)
+		inv, end, err := u.inventory() // the list may have been open for long
+		defer end()
+		full := f
+		if err == nil {
+			full, err = inv.Load(f, name)
+		}
 		if err != nil {
 			u.say("ERROR", err.Error())
 			return
@@ -66,8 +78,6 @@ func (u *ui) open(operation string) {
 		u.dialog(full)
 	}
 	switch {
-	case err != nil:
-		u.say("ERROR", err.Error())
 	case len(names) == 0:
 		u.say("ERROR", fmt.Sprintf("There are no %s.", strings.ToLower(plural(noun(f.Subject)))))
 	case f.Subject == "cluster": // there is only one
@@ -77,8 +87,21 @@ func (u *ui) open(operation string) {
 	}
 }
 
+// inventory asks the daemon that the menus belong to.
+func (u *ui) inventory() (*manual.Inventory, func(), error) {
+	s := session.New(u.menus.Env.Filled(), &session.Command{})
+	inv, end, err := manual.TakeInventory(u.ctx, s)
+	return inv, func() { end(); s.Client.Close() }, err
+}
+
+func (u *ui) choices(x *manual.Field) []string {
+	inv, end, _ := u.inventory() // some lists need no cluster
+	defer end()
+	return inv.Choices(x)
+}
+
 func (u *ui) dialog(f *manual.Form) {
-	d := &dialog{form: f}
+	d := &dialog{form: f, shown: f.Usual}
 	for i := range f.Fields {
 		d.values = append(d.values, f.Fields[i].Value)
 	}
@@ -95,6 +118,7 @@ type dialog struct {
 	form      *manual.Form
 	values    []string
 	at, first int
+	shown     int // the usual fields, until the cursor leaves them
 	cursor    int // position in the value, in characters
 }
 
@@ -109,12 +133,15 @@ func (d *dialog) draw(p *painter) {
 		p.put(max(entryColumn, p.cols-18), top-1, "[Entry Fields]", tcell.StyleDefault)
 	}
 	end -= 2 // room for the field's description
-	d.first = window(d.first, d.at, len(d.values), max(1, end-top))
-	for i := d.first; i < len(d.values) && top+i-d.first < max(end, top+1); i++ {
+	if d.at >= d.shown {
+		d.shown = len(d.values)
+	}
+	d.first = window(d.first, d.at, d.shown, max(1, end-top))
+	for i := d.first; i < d.shown && top+i-d.first < max(end, top+1); i++ {
 		d.line(p, top+i-d.first, i)
 	}
-	if more := len(d.values) - d.first - (end - top); more > 0 {
-		p.put(0, end, fmt.Sprintf("[MORE...%d]", more), tcell.StyleDefault)
+	if more := len(d.values) - min(d.shown, d.first+end-top); more > 0 {
+		p.put(0, end, fmt.Sprintf("[MORE...%d]%s", more, phrase.If(d.shown < len(d.values), " Move down for the rarer fields.")), tcell.StyleDefault)
 	}
 	p.put(0, end+1, d.form.Fields[d.at].Doc, tcell.StyleDefault)
 }
@@ -214,7 +241,7 @@ func (d *dialog) set(i int, value string) {
 
 // choose handles F4.
 func (d *dialog) choose(u *ui, x *manual.Field) {
-	items := manual.Choices(u.ctx, &u.menus, x)
+	items := u.choices(x)
 	if len(items) == 0 {
 		u.say("LIST", "There is no list of values for "+x.Name+". Type the value.\n\n"+x.Doc)
 		return
@@ -237,7 +264,7 @@ func (d *dialog) ring(u *ui, x *manual.Field, back bool) {
 	if !x.Choice || x.Many {
 		return
 	}
-	items := manual.Choices(u.ctx, &u.menus, x)
+	items := u.choices(x)
 	if len(items) == 0 {
 		return
 	}

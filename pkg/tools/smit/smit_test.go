@@ -252,18 +252,19 @@ func TestAddAGroup(t *testing.T) {
 	x.press(tcell.KeyDown, tcell.KeyEnter)
 	x.until("Cluster Applications and Resources", "> Resource Groups")
 	x.press(tcell.KeyEnter, tcell.KeyEnter)
-	x.until("Add a Resource Group", "* NAME", "* NODES", "ADDRESS")
+	x.until("Add a Resource Group", "* NAME", "NODES", "ADDRESS", "Move down for the rarer fields")
 	x.press(tcell.KeyEnter)
 	x.until("ERROR", "NAME needs a value")
 	x.press(tcell.KeyEnter)
 	x.write("app_rg")
-	x.press(tcell.KeyDown, tcell.KeyF4)
+	x.press(slices.Repeat([]tcell.Key{tcell.KeyDown}, 7)...)
+	x.press(tcell.KeyF4)
 	x.until("ONE OR MORE", "node1", "node2")
 	x.press(tcell.KeyDown, tcell.KeyF7, tcell.KeyUp, tcell.KeyF7)
 	x.until(" 2 node1", " 1 node2")
 	x.press(tcell.KeyEnter)
 	x.until("[node2,node1")
-	for range 27 { // skip the fields of the short forms
+	for range 22 { // skip the other fields of the short forms
 		x.press(tcell.KeyDown)
 	}
 	x.until("[OFAN")

@@ -1,50 +1,64 @@
 package webconsole
 
 import (
+	"cmp"
+	"context"
+	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
-// An action is an operation that the pages offer. In the texts @ stands for the object, and > for the node that a group goes to.
+// An action words an operation. The gate says where it is offered. In the texts @ stands for the object, and > for the
+// node that a group goes to.
 type action struct {
 	name        string // used in URLs
 	op          api.Op
 	manage      string
-	group       bool   // it is about a group, and not about a node
+	class       string // of the object, which is also its page; empty without one
 	title       string // verb, object and target, as on the button
 	line        string // the equivalent command line
 	effect      string // effects that the plan's steps do not show
+	Later, Ends bool   // it takes AT and UNTIL
 	Red         bool   // it stops a service on purpose
 	Destructive bool   // a false claim destroys data, so the node's name must be typed
 }
 
 var actions = []action{
-	{name: "move", op: api.OpMove, group: true, title: "Move @ to >", line: "clmgr move resource_group @ NODE=>"},
-	{name: "online", op: api.OpOnline, group: true, title: "Start @", line: "clmgr online resource_group @"},
-	{name: "clear", op: api.OpClear, group: true, title: "Clear the error of @", line: "clmgr clear resource_group @"},
-	{name: "restart", op: api.OpRestart, group: true, title: "Restart the applications of @", line: "clmgr restart resource_group @", Red: true,
+	{name: "move", op: api.OpMove, class: "group", title: "Move @ to >", line: "clmgr move resource_group @", Later: true},
+	{name: "online", op: api.OpOnline, class: "group", title: "Start @", line: "clmgr online resource_group @", Later: true},
+	{name: "clear", op: api.OpClear, class: "group", title: "Clear the error of @", line: "clmgr clear resource_group @"},
+	{name: "restart", op: api.OpRestart, class: "group", title: "Restart the applications of @", line: "clmgr restart resource_group @", Later: true, Red: true,
 		effect: "Clients are not served until the applications run again. The addresses and file systems of @ stay where they are."},
-	{name: "suspend", op: api.OpSuspend, group: true, title: "Suspend @", line: "clmgr suspend resource_group @",
+	{name: "suspend", op: api.OpSuspend, class: "group", title: "Suspend @", line: "clmgr suspend resource_group @", Ends: true,
 		effect: "Until you resume it, the cluster does not start, stop or move @. If its application or its node fails, nothing takes over."},
-	{name: "resume", op: api.OpResume, group: true, title: "Resume @", line: "clmgr resume resource_group @",
+	{name: "resume", op: api.OpResume, class: "group", title: "Resume @", line: "clmgr resume resource_group @",
 		effect: "The cluster restarts and moves @ again when something fails."},
-	{name: "offline", op: api.OpOffline, group: true, title: "Stop @", line: "clmgr offline resource_group @", Red: true},
-	{name: "start", op: api.OpStart, title: "Start cluster services on @", line: "clmgr online node @"},
-	{name: "clear-node", op: api.OpClear, title: "End the quarantine of @", line: "clmgr clear node @"},
-	{name: "leave", op: api.OpStop, manage: api.ManageMove, title: "Stop cluster services on @ and move its groups", line: "clmgr offline node @ MANAGE=move"},
-	{name: "unmanage", op: api.OpStop, manage: api.ManageUnmanage, title: "Stop cluster services on @ and let its groups run", line: "clmgr offline node @ MANAGE=unmanage"},
-	{name: "stop", op: api.OpStop, manage: api.ManageOffline, title: "Stop cluster services on @ with its groups", line: "clmgr offline node @ MANAGE=offline", Red: true},
-	{name: "confirm", op: api.OpConfirmDown, title: "Confirm that @ is off", line: "clmgr confirm node_down @", Red: true, Destructive: true},
+	{name: "manage", op: api.OpManage, class: "group", title: "Manage @ again", line: "clmgr manage resource_group @"},
+	{name: "offline", op: api.OpOffline, class: "group", title: "Stop @", line: "clmgr offline resource_group @", Later: true, Ends: true, Red: true},
+	{name: "start", op: api.OpStart, class: "node", title: "Start cluster services on @", line: "clmgr online node @", Later: true},
+	{name: "start-all", op: api.OpStart, title: "Start cluster services on all nodes", line: "clmgr online cluster", Later: true},
+	{name: "clear-node", op: api.OpClear, class: "node", title: "End the quarantine of @", line: "clmgr clear node @"},
+	{name: "leave", op: api.OpStop, manage: api.ManageMove, class: "node", title: "Stop cluster services on @ and move its groups",
+		line: "clmgr offline node @ MANAGE=move", Later: true, Ends: true},
+	{name: "unmanage", op: api.OpStop, manage: api.ManageUnmanage, class: "node", title: "Stop cluster services on @ and let its groups run",
+		line: "clmgr offline node @ MANAGE=unmanage", Later: true, Ends: true},
+	{name: "stop", op: api.OpStop, manage: api.ManageOffline, class: "node", title: "Stop cluster services on @ with its groups",
+		line: "clmgr offline node @ MANAGE=offline", Later: true, Ends: true, Red: true},
+	{name: "confirm", op: api.OpConfirmDown, class: "node", title: "Confirm that @ is off", line: "clmgr confirm node_down @", Red: true, Destructive: true},
+	{name: "cancel", op: api.OpCancelOrder, title: "Cancel order @", line: "clmgr delete order @"},
 }
 
 // An order is an action with its object.
 type order struct {
 	action
-	Object, To string
-	children   bool // a move restarts groups, as its plan shows
+	Object, To string // Object may be a list, with commas
+	children   bool   // a move restarts groups, as its plan shows
 }
 
 func (o *order) text(pattern string) string {
@@ -52,17 +66,13 @@ func (o *order) text(pattern string) string {
 }
 
 // Title returns the button's label.
-func (o *order) Title() string { return o.text(o.title) }
-
-// Effect describes the consequences beyond the steps of the plan.
-func (o *order) Effect() string { return o.text(o.effect) }
+func (o *order) Title() string {
+	return o.text(o.title + phrase.If(o.To != "" && o.op != api.OpMove, " on >"))
+}
 
 // Line returns the equivalent command line.
 func (o *order) Line() string {
-	if o.children {
-		return o.text(o.line) + " CHILDREN=restart"
-	}
-	return o.text(o.line)
+	return o.text(o.line + phrase.If(o.To != "", " NODE=>") + phrase.If(o.children, " CHILDREN=restart"))
 }
 
 // Page returns the address of the preview page.
@@ -71,29 +81,34 @@ func (o *order) Page() string {
 	if o.To != "" {
 		q.Set("to", o.To)
 	}
+	if o.children {
+		q.Set("children", "restart")
+	}
 	return "do?" + q.Encode()
 }
 
-// Back returns the address of the object's page.
-func (o *order) Back() string {
-	page := "node"
-	if o.group {
-		page = "group"
+// Back leads to the object's page, or else to the first one.
+func (o *order) Back() button {
+	if o.class == "" || strings.Contains(o.Object, ",") {
+		return button{"Back", "./"}
 	}
-	return page + "?" + url.Values{"n": {o.Object}}.Encode()
+	return button{"Back to " + o.Object, o.class + "?" + url.Values{"n": {o.Object}}.Encode()}
 }
 
-func (o *order) preview() api.PreviewRequest {
-	q := api.PreviewRequest{Op: o.op, Manage: o.manage, RestartChildren: o.children}
-	switch {
-	case o.group:
-		q.Groups, q.Node = []string{o.Object}, o.To
+func (o *order) request() api.Request {
+	r := api.Request{Op: o.op, Manage: o.manage, RestartChildren: o.children}
+	switch names := strings.Split(o.Object, ","); {
+	case o.op == api.OpCancelOrder:
+		r.Order, _ = strconv.ParseUint(o.Object, 10, 64) // the cluster refuses 0
+	case o.class == "":
+	case o.class == "group":
+		r.Groups, r.Node = names, o.To
 	case o.op == api.OpStart || o.op == api.OpStop:
-		q.Nodes = []string{o.Object}
+		r.Nodes = names
 	default:
-		q.Node = o.Object
+		r.Node = o.Object
 	}
-	return q
+	return r
 }
 
 // orderOf returns the order that a URL requests, or nil if there is no such order.
@@ -102,106 +117,62 @@ func orderOf(st *api.Status, q url.Values) *order {
 	if i < 0 {
 		return nil
 	}
-	o := &order{action: actions[i], Object: q.Get("n"), To: q.Get("to")}
-	if o.group && st.Group(o.Object) == nil || !o.group && st.Node(o.Object) == nil || (o.op == api.OpMove) != (o.To != "") || o.To != "" && st.Node(o.To) == nil {
+	o := &order{action: actions[i], Object: q.Get("n"), To: q.Get("to"), children: q.Has("children")}
+	for name := range strings.SplitSeq(o.Object, ",") {
+		if o.class == "group" && st.Group(name) == nil || o.class == "node" && st.Node(name) == nil {
+			return nil
+		}
+	}
+	if (o.To != "" || o.op == api.OpMove) && st.Node(o.To) == nil {
 		return nil
 	}
-	o.children = o.op == api.OpMove && len(st.StoppedWith(o.Object)) > 0
 	return o
 }
 
-func (o *one) order(name, object string) *order {
-	return orderOf(o.status, url.Values{"op": {name}, "n": {object}})
-}
-
-// groupOrders lists the orders that may help a group in its current state.
-func (o *one) groupOrders(g *api.Group) []*order {
-	if g.Suspended { // the cluster refuses everything else
-		return []*order{o.order("resume", g.Name)}
+// orderFor returns the order that makes a request, or nil if the pages have none.
+func orderFor(q api.Choice) *order {
+	o := &order{Object: strings.Join(q.Groups, ","), To: q.Node, children: q.RestartChildren}
+	class := "group"
+	if o.Object == "" {
+		o.Object, o.To = cmp.Or(strings.Join(q.Nodes, ","), q.Node), ""
+		class = phrase.If(o.Object != "", "node")
 	}
-	var out []*order
-	active, failed := false, false
-	for i := range g.Instances {
-		s := g.Instances[i].State
-		active = active || s != api.GroupOffline && s != api.GroupError
-		failed = failed || s == api.GroupError
-	}
-	on := g.OnlineOn()
-	for _, n := range g.Nodes {
-		if node := o.status.Node(n); len(on) == 1 && on[0] != n && node != nil && node.State == api.NodeNormal {
-			out = append(out, orderOf(o.status, url.Values{"op": {"move"}, "n": {g.Name}, "to": {n}}))
-		}
-	}
-	switch {
-	case failed:
-		out = append(out, o.order("clear", g.Name))
-	case !active:
-		out = append(out, o.order("online", g.Name))
-	}
-	if len(on) > 0 && len(g.Applications) > 0 {
-		out = append(out, o.order("restart", g.Name))
-	}
-	if active {
-		out = append(out, o.order("suspend", g.Name), o.order("offline", g.Name))
-	}
-	return out
-}
-
-// nodeOrders lists the orders that apply to a node in its current state.
-func (o *one) nodeOrders(n *api.Node) []*order {
-	if n.Witness {
+	i := slices.IndexFunc(actions, func(d action) bool { return d.op == q.Op && d.class == class && d.manage == q.Manage })
+	if i < 0 || q.Site != "" {
 		return nil
 	}
-	var names []string
-	switch n.State {
-	case api.NodeNormal:
-		names = []string{"leave", "unmanage", "stop"}
-	case api.NodeOffline, api.NodeUnmanaged:
-		names = []string{"start"}
-	case api.NodeQuarantined:
-		names = []string{"clear-node"}
-	case api.NodeSilent:
-		names = []string{"confirm"}
-	}
-	var out []*order
-	for _, name := range names {
-		out = append(out, o.order(name, n.Name))
-	}
-	return out
+	o.action = actions[i]
+	return o
 }
 
-// remedy returns the order that corresponds to a problem's command, or nil.
-func (o *one) remedy(command string) *order {
-	words := strings.Fields(command)
-	if len(words) < 4 {
-		return nil
-	}
-	for _, d := range actions {
-		if r := o.order(d.name, words[3]); r != nil && r.Line() == command {
-			return r
-		}
-	}
-	return nil
-}
-
-// An offer holds the operations available on a page, or the reason why there are none.
+// An offer holds the operations on a page, or the reason why there are none.
 type offer struct {
-	Not    string
-	Barred []string // why a move to a node is not offered
-	List   []*order
+	Not     string
+	List    []*order
+	Refused []row
 }
 
-func (o *one) orders(all []*order) offer {
-	var out offer
-	for _, by := range all {
-		switch {
-		case by == nil:
-		case o.may(by.op.Role()):
+// offer asks the gate what can be done with a group or a node.
+func (c *console) offer(r *http.Request, o *one, q api.ChoicesQuery) (out offer) {
+	switch {
+	case o.old:
+		return offer{Not: "The state is not known now, so nothing can be started from here."}
+	case o.me.Role == api.RoleView:
+		return offer{Not: "Your access has the role view. Operations need the role operate."}
+	}
+	choices, err := c.choices.get(r, o, pageWait, question[api.Choices]{key: q.Group + " " + q.Node, version: o.version(), maxAge: timelineAge,
+		ask: func(ctx context.Context, c *client.Client) (api.Choices, error) { return c.Choices(ctx, q) }})
+	if err != nil {
+		return offer{Not: "It is not known what is possible: " + whyUnknown(err) + "."}
+	}
+	for _, request := range choices.Possible {
+		if by := orderFor(request); by != nil {
 			out.List = append(out.List, by)
-		case o.old:
-			out.Not = "The state is not known now, so nothing can be started from here."
-		default:
-			out.Not = "Your access has the role " + string(o.role) + ". Operations need the role " + string(by.op.Role()) + "."
+		}
+	}
+	for _, x := range choices.Refused {
+		if by := orderFor(x.Request); by != nil {
+			out.Refused = append(out.Refused, row{Name: by.Title(), Note: capital(o.local(x.Why))})
 		}
 	}
 	return out

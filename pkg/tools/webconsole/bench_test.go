@@ -62,3 +62,28 @@ func processorTime(b *testing.B) time.Duration {
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
+
+// BenchmarkThousandGroups serves each page of a cluster with 1,000 groups, when all is well and during a takeover.
+func BenchmarkThousandGroups(b *testing.B) {
+	for name, change := range map[string]func(*api.Status){"well": func(*api.Status) {}, "takeover": takeover, "errors": func(st *api.Status) {
+		for i := range st.Groups {
+			st.Groups[i].Instances[0].State, st.Groups[i].Instances[0].Reason = api.GroupError, "the start has failed"
+		}
+	}} {
+		st := spread(1000)
+		change(&st)
+		backend, c := daemon(b, st)
+		answers(backend, api.CallTimeline, week(), nil)
+		br := enter(b, <-serve(b, Config{Clusters: []Cluster{{Client: c}}}))
+		for _, path := range []string{"1/", "1/?q=g5", "1/group?n=g500", "1/node?n=node2", "1/timeline", "1/events", "wall"} {
+			br.get(path)
+			b.Run(name+"/"+strings.TrimPrefix(path, "1/"), func(b *testing.B) {
+				for b.Loop() {
+					if status, _ := br.get(path); status != http.StatusOK {
+						b.Fatal(status)
+					}
+				}
+			})
+		}
+	}
+}

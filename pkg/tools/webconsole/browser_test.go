@@ -38,7 +38,7 @@ func TestBrowser(t *testing.T) {
 	began := time.Now()
 	b.Change(crash)
 	w.Until("document.title.startsWith('×') && document.getElementById('groups').innerText.includes('not known')")
-	if took := time.Since(began); took > pollWait-time.Second { // a browser is slow; see TestCrashAppearsImmediately
+	if took := time.Since(began); took > 4*time.Second { // a browser is slow; see TestCrashAppearsImmediately
 		t.Errorf("the crash was on the page after %s", took)
 	}
 	if at := w.Eval("document.activeElement.getAttribute('href')"); at != "group?n=db_rg" {
@@ -131,7 +131,7 @@ func TestBrowserKeepsGroupsInSight(t *testing.T) {
 	w.Fits("many problems")
 	w.Picture("many-phone")
 	w.Until("[...document.querySelectorAll('#groups li')].filter(e => e.getBoundingClientRect().bottom < 640 && e.textContent.includes('not known')).length >= 3")
-	w.Eval("document.querySelector('article a.do').focus()")
+	w.Eval("document.querySelector('article a').focus()")
 	w.Tab("document.activeElement.tagName === 'SUMMARY'")
 	w.Press("Enter", 13)
 	w.Until("document.querySelector('article details').open")

@@ -2,7 +2,6 @@ package webconsole
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -52,43 +51,4 @@ func (o *one) conditionRow(c *api.Condition, r *api.ConditionResult, where strin
 		f.Note += "; the condition is required"
 	}
 	return o.aged(f)
-}
-
-// barredMoves says, by node, what keeps a running group from moving there. unable has the planner's reasons.
-func (o *one) barredMoves(g *api.Group, unable map[string]string) map[string]string {
-	on, out := g.OnlineOn(), map[string]string{}
-	if len(on) != 1 || o.old {
-		return nil
-	}
-	dependants := o.status.StoppedWith(g.Name)
-	untouchable := slices.IndexFunc(dependants, func(name string) bool {
-		d := o.status.Group(name)
-		return d != nil && slices.ContainsFunc(d.Instances, func(i api.Instance) bool {
-			return i.State == api.GroupUnmanaged || d.Suspended && i.State == api.GroupOnline
-		})
-	})
-	for _, node := range g.Nodes {
-		switch c := o.barsMove(g, on[0], node); {
-		case node == on[0]:
-		case untouchable >= 0:
-			out[node] = "It cannot move, because " + dependants[untouchable] + " would have to stop, and is suspended or unmanaged."
-		case c != nil:
-			out[node] = "It cannot move to " + node + ", because condition " + c.Failure(node) + "."
-		case lacksCopy(g, node):
-			out[node] = "It cannot move to " + node + ": " + o.local(health.CopyIs(o.status, g, node)) + "."
-		case unable[node] != "" && len(o.status.Failing(g, node)) == 0: // a condition that the holder fails too bars no move
-			out[node] = "It cannot move to " + node + ": " + unable[node] + "."
-		}
-	}
-	return out
-}
-
-// barsMove returns a condition that makes a node worse for a group than its holder, or nil.
-func (o *one) barsMove(g *api.Group, holder, to string) *api.Condition {
-	for _, c := range o.status.Failing(g, to) {
-		if !slices.Contains(o.status.Failing(g, holder), c) {
-			return c
-		}
-	}
-	return nil
 }

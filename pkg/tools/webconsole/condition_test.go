@@ -27,26 +27,16 @@ func TestWitnessIsShownAsVoteWithoutOperations(t *testing.T) {
 	}
 }
 
-func TestFailedConditionReplacesMoveToItsNode(t *testing.T) {
+func TestFailedConditionIsShown(t *testing.T) {
 	br := open(t, proxyShop(), func(*servertest.Backend) {})
 	br.shows("1/", "node2 up, condition proxy fails", "Start haproxy on node2")
 	br.shows("1/node?n=node2", "proxy fails here")
-	page := br.shows("1/group?n=db_rg", "proxy passes on node1", "proxy fails on node2 &lt;haproxy&gt; has ended",
-		"It cannot move to node2, because condition proxy fails on node2")
-	if strings.Contains(page, "Move db_rg") {
-		t.Errorf("a move to the barred node is offered:\n%s", page)
-	}
-}
-
-func TestConditionThatFailsEverywhereBarsNoMove(t *testing.T) {
-	st := proxyShop()
-	st.Conditions[0].Nodes[0].State = api.ConditionFails
-	open(t, st, func(*servertest.Backend) {}).shows("1/group?n=db_rg", "online on node1, condition proxy fails", "Move db_rg to node2")
+	br.shows("1/group?n=db_rg", "proxy passes on node1", "proxy fails on node2 &lt;haproxy&gt; has ended")
 }
 
 func TestWhatIfWarnsOfTakeoverByNodeThatFailsCondition(t *testing.T) {
 	br := open(t, proxyShop(), func(b *servertest.Backend) {
-		answers(b, api.CallWhatIf, api.WhatIf{Losses: []api.Loss{{Node: "node1", Group: "db_rg", To: []string{"node2"}}}}, nil)
+		answers(b, api.CallWhatIf, api.WhatIf{Losses: []api.Loss{{Node: "node1", Group: "db_rg", To: []string{"node2"}, Failing: []string{"condition proxy fails on node2"}}}}, nil)
 	})
 	br.shows("1/what-if", "! db_rg runs on node2, where a condition fails")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
 )
 
 // A Cluster is a cluster that the console shows.
@@ -24,13 +25,17 @@ type Cluster struct {
 type Config struct {
 	Clusters []Cluster
 	Port     int            // on this machine's loopback address; 0: a free one
-	Location *time.Location // of the times shown
+	Location *time.Location // of the times shown, until a browser has told its own zone
 	// Address is called with the address of the pages. Each address opens them in one browser; once it is used, Address
 	// is called with the next one.
 	Address func(url string, next bool)
 	// Track evaluates each status that arrives after an operation was accepted. If it is nil, operations are not
 	// followed.
 	Track func(r api.Request, before *api.Status, reply api.Reply) func(*api.Status) Progress
+	// Env is that of the commands which change the definition. A shared console has none, and so has no forms.
+	Env *session.Env
+
+	patience time.Duration // silentAfter, or more in a test
 }
 
 // Run serves the pages until the context ends.
@@ -47,7 +52,7 @@ func Run(ctx context.Context, cfg Config) error {
 	defer c.dispatcher.end()
 	defer cancel()
 	for i := range cfg.Clusters {
-		wg.Go(func() { c.board.follow(ctx, i, cfg.Clusters[i].Client) })
+		wg.Go(func() { c.follow(ctx, i) })
 	}
 	g := newGate("http://"+l.Addr().String(), cfg.Address, c.handler())
 	g.announce(false)

@@ -2,6 +2,7 @@ package webconsole
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -66,6 +67,15 @@ func daemon(t testing.TB, st api.Status) (*servertest.Backend, *client.Client) {
 	return b, clientOf(t, b)
 }
 
+// possible gives the backend its operations on any object.
+func possible(b *servertest.Backend, list ...api.Choice) {
+	answers(b, api.CallChoices, api.Choices{Possible: list}, nil)
+}
+
+func move(group, to string) api.Choice {
+	return api.Choice{Op: api.OpMove, Groups: []string{group}, Node: to}
+}
+
 func clientOf(t testing.TB, b apiserver.Backend) *client.Client {
 	t.Helper()
 	s, err := apiserver.New(apiserver.Config{Backend: b, Log: slog.New(slog.DiscardHandler)})
@@ -94,6 +104,7 @@ func clientOf(t testing.TB, b apiserver.Backend) *client.Client {
 func serve(t testing.TB, cfg Config) <-chan string {
 	t.Helper()
 	addresses := make(chan string, 10)
+	cfg.patience = cmp.Or(cfg.patience, time.Minute) // a busy machine must not make the state unknown
 	cfg.Address = func(url string, _ bool) { addresses <- url }
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -253,7 +264,7 @@ func TestCrashAppearsImmediately(t *testing.T) {
 		case elapsed == nil && strings.Contains(m.Parts["verdict"], "All is well"):
 			elapsed = stopwatch(t)
 			b.Change(crash)
-		case strings.Contains(m.Parts["problems"], "It is not known whether db_rg still runs on node1"):
+		case strings.Contains(m.Parts["problems"], "it is not known whether db_rg still runs on node1"):
 			if took := elapsed(); took > time.Second {
 				t.Errorf("it took %s", took)
 			}
@@ -292,7 +303,7 @@ func TestHostileNames(t *testing.T) {
 	br := enter(t, <-serve(t, Config{Clusters: []Cluster{{Name: "a", Client: c}, {Name: evil, Client: c}}}))
 	_, now := br.get("1/")
 	links := regexp.MustCompile(`href="((?:group|node)\?n=[^"]*)"`).FindAllStringSubmatch(now, -1)
-	if len(links) != 5 {
+	if len(links) != 7 {
 		t.Fatalf("%d links to groups and nodes", len(links))
 	}
 	paths := []string{"", "wall", "1/", "1/events", "1/what-if"}

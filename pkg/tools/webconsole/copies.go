@@ -61,11 +61,3 @@ func readyStandbys(g *api.Group) string {
 	}
 	return "standby on " + strings.Join(nodes, ", ")
 }
-
-// lacksCopy reports whether a node's data keeps a group from moving there.
-func lacksCopy(g *api.Group, node string) bool {
-	return g.Copies != nil && g.On(node).State == api.GroupOffline && g.On(node).Secondary != api.GroupOnline
-}
-
-// local gives the times in a sentence of the daemon the form of the page's other times.
-func (o *one) local(sentence string) string { return health.LocalTimes(sentence, o.location, o.now) }

@@ -1,7 +1,6 @@
 package webconsole
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -16,19 +15,16 @@ func replicatedShop(secondary string, standby api.Copy) api.Status {
 	return st
 }
 
-func TestCurrentStandbyIsShownAndOffered(t *testing.T) {
+func TestCurrentStandbyIsShown(t *testing.T) {
 	br := open(t, replicatedShop(api.GroupOnline, api.Copy{State: api.CopyCurrent, Standby: api.StandbyRunning}), func(*servertest.Backend) {})
 	br.shows("1/", "online on node1", "standby on node2")
 	br.shows("1/node?n=node2", "db_rg online secondary")
-	br.shows("1/group?n=db_rg", "node1 primary", "node2 online secondary Its copy is current", "The replication is asynchronous", "Move db_rg to node2")
+	br.shows("1/group?n=db_rg", "node1 primary", "node2 online secondary Its copy is current", "The replication is asynchronous")
 }
 
-func TestFailedStandbyReplacesMoveToItsNode(t *testing.T) {
+func TestFailedStandbyIsShown(t *testing.T) {
 	failed := api.Copy{State: api.CopyStale, Standby: api.StandbyFailed, Detail: "<pg> has ended"}
 	br := open(t, replicatedShop(api.GroupError, failed), func(*servertest.Backend) {})
 	br.shows("1/", "The standby of db_rg has failed on node2", "no standby is ready")
-	page := br.shows("1/group?n=db_rg", "node2 error secondary", "It cannot move to node2: its standby has failed (&lt;pg&gt; has ended)")
-	if strings.Contains(page, "Move db_rg") {
-		t.Errorf("a move to the failed standby is offered:\n%s", page)
-	}
+	br.shows("1/group?n=db_rg", "node2 error secondary Its standby has failed (&lt;pg&gt; has ended)")
 }

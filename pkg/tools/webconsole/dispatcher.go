@@ -3,12 +3,16 @@ package webconsole
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/tools/cli/moment"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -23,8 +27,14 @@ type Progress struct {
 type ticket struct {
 	id      string // of the form and the request, which the cluster runs once however often it is sent
 	cluster int
-	order   *order
+	title   string
+	back    button
+	order   *order // nil for a change of the definition
 	seen    string // what the preview has shown
+
+	// Only the goroutine that carries it out uses these.
+	why    purpose
+	warned bool // the user has seen the warnings
 
 	// The remaining fields are guarded by the dispatcher's lock.
 	stage stage
@@ -40,6 +50,7 @@ const (
 	isAccepted              // the cluster is carrying it out
 	isDone
 	isRefused
+	isWarned  // refused only for a warning that the plan did not have
 	isFailed  // accepted, but the goal was not reached
 	isUnknown // unknown whether it was accepted
 )
@@ -74,8 +85,8 @@ func (d *dispatcher) end() {
 
 const keptTickets = 1000
 
-func (d *dispatcher) issue(cluster int, o *order, seen string) *ticket {
-	t := &ticket{id: client.NewID(), cluster: cluster, order: o, seen: seen}
+func (d *dispatcher) issue(t *ticket) *ticket {
+	t.id = client.NewID()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.tickets = append(d.tickets, t)
@@ -111,15 +122,16 @@ func (d *dispatcher) set(t *ticket, at stage, text string, waits []string) {
 }
 
 // begin starts carrying out a ticket, unless it has already started.
-func (d *dispatcher) begin(t *ticket, carryOut func(context.Context)) {
+func (d *dispatcher) begin(t *ticket, carryOut func(ctx context.Context, from stage)) {
 	d.mu.Lock()
-	begun := t.stage != isOpen && t.stage != isUnknown
+	from := t.stage
+	begun := from != isOpen && from != isUnknown && from != isWarned
 	if !begun {
-		t.stage = isSending
+		t.stage, t.text = isSending, ""
 	}
 	d.mu.Unlock()
 	if !begun {
-		d.run(func() { carryOut(d.ctx) })
+		d.run(func() { carryOut(d.ctx, from) })
 	}
 }
 
@@ -135,10 +147,10 @@ var offered = offerLimit
 // carryOut sends the operation until it is answered, and then follows it.
 func (c *console) carryOut(ctx context.Context, t *ticket) {
 	before, _ := c.board.read()
-	q := t.order.preview()
-	r := q.Request()
-	r.ID = t.id
-	reply, sent, err := c.offer(ctx, t, r)
+	r := t.order.request()
+	r.ID = t.id + phrase.If(t.warned, "-warned") // it is another request than the one that a warning has stopped
+	r.At, r.Until, r.Strict = t.why.at, t.why.until, !t.warned
+	reply, sent, err := c.send(ctx, t, r)
 	switch {
 	case err != nil && sent:
 		c.dispatcher.set(t, isUnknown, err.Error(), nil)
@@ -146,8 +158,17 @@ func (c *console) carryOut(ctx context.Context, t *ticket) {
 	case err != nil:
 		c.dispatcher.set(t, isRefused, err.Error(), nil)
 		return
+	case reply.Strict:
+		c.dispatcher.set(t, isWarned, strings.Join(reply.Warnings, "\n"), nil)
+		return
 	case reply.Refused != "":
 		c.dispatcher.set(t, isRefused, reply.Refused, nil)
+		return
+	case r.Op == api.OpCancelOrder:
+		c.dispatcher.set(t, isDone, "The order is cancelled.", nil)
+		return
+	case !r.At.IsZero():
+		c.dispatcher.set(t, isDone, fmt.Sprintf("This is order %d. It is due on %s.", reply.Order, r.At.Format(moment.Shown)), nil)
 		return
 	}
 	c.dispatcher.set(t, isAccepted, "", nil)
@@ -174,13 +195,17 @@ func (c *console) carryOut(ctx context.Context, t *ticket) {
 	}
 }
 
-// offer resends a request until it is answered; its ID ensures that it runs once. sent reports that it may have run
+// send resends a request until it is answered; its ID ensures that it runs once. sent reports that it may have run
 // although no answer came.
-func (c *console) offer(ctx context.Context, t *ticket, r api.Request) (reply api.Reply, sent bool, err error) {
+func (c *console) send(ctx context.Context, t *ticket, r api.Request) (reply api.Reply, sent bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, offered)
 	defer cancel()
+	person := ""
+	if c.Env != nil {
+		person = c.Env.Getenv("SUDO_USER")
+	}
 	for {
-		reply, now := c.client(t.cluster).Do(ctx, r)
+		reply, now := c.client(t.cluster).For(t.why.Purpose, person).Do(ctx, r)
 		if now == nil {
 			return reply, false, nil
 		}

@@ -9,7 +9,9 @@
 // A shared console (shared.go) serves the same pages over TLS to people who have logged in with a link (login.go). Each
 // of them has a console of their own, which calls the cluster with their secret (visit.go).
 //
-// The operations are a table (action.go). Each form has a ticket with what its page has shown (operate.go), and is carried out once (dispatcher.go).
+// The console judges nothing. Verdicts and their words come from pkg/check/health and pkg/tools/overview, and the operations on offer from
+// the gate (action.go). A change of the definition is one of clmgr's forms (form.go), and runs as clmgr's own command (edit.go).
+// Each plan has a ticket with what its page has shown (operate.go), and is carried out once (dispatcher.go).
 //
 // Everything that a cluster says is only text here: html/template escapes it, nothing else makes HTML, and what controls a terminal or turns
 // the direction of writing is replaced in the finished page.

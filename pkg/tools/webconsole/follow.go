@@ -1,6 +1,7 @@
 package webconsole
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,15 +14,15 @@ import (
 )
 
 const (
-	pollWait   = 5 * time.Second // how long the daemon may wait for a change before it answers
-	pollLimit  = 8 * time.Second // without an answer until then, the state is not known
-	retryPause = 500 * time.Millisecond
-	eventsWait = 2 * time.Second
-	keptEvents = 500
+	pollWait    = time.Second     // how long the daemon may wait for a change before it answers
+	silentAfter = 2 * time.Second // without an answer until then, the state is not known
+	pollLimit   = 8 * time.Second // then the question is asked anew
+	retryPause  = 500 * time.Millisecond
+	eventsWait  = 2 * time.Second
+	keptEvents  = 500
 
-	// A crashed node leaves its connections open, so over the network a node must answer often, or others are asked.
-	remoteWait  = time.Second
-	remoteLimit = remoteWait + 500*time.Millisecond
+	// A crashed node leaves its connections open, so over the network others are asked after this time.
+	remoteLimit = pollWait + 500*time.Millisecond
 )
 
 // news holds the latest information on one cluster.
@@ -30,7 +31,7 @@ type news struct {
 	seen   time.Time   // when it came
 	err    error       // why the status is not current, or nil
 	events []api.Event // the newest, oldest first
-	role   api.Role    // this console's role there; empty if unknown
+	me     api.Health  // has this console's rights there; empty if unknown
 }
 
 // A board holds the news of all clusters, and wakes goroutines that wait for updates.
@@ -59,69 +60,82 @@ func (b *board) change(i int, edit func(*news)) {
 	b.changed = make(chan struct{})
 }
 
+var errSilent = errors.New("the daemon has not answered for " + silentAfter.String())
+
 // follow polls the state of a cluster until the context ends.
-func (b *board) follow(ctx context.Context, i int, c *client.Client) {
+func (con *console) follow(ctx context.Context, i int) {
+	b, c := con.board, con.client(i)
+	late := time.AfterFunc(con.patience, func() { b.change(i, func(n *news) { n.err = cmp.Or(n.err, errSilent) }) })
+	defer late.Stop()
 	var last *api.Status
 	var newest uint64 // ID of the newest event
-	for ctx.Err() == nil {
-		st, err := next(ctx, c, last)
-		if ctx.Err() != nil {
-			return
-		}
-		if err != nil {
-			last = nil
-			c.Close() // a new connection goes to whichever node answers
-			b.change(i, func(n *news) { n.err = err })
-			_ = sleep.For(ctx, retryPause)
-			continue
-		}
+	publish := func(st *api.Status) {
 		if last == nil || last.Instance != st.Instance {
 			b.askRole(ctx, i, c)
 		}
 		changed := last == nil || last.Version != st.Version || last.Instance != st.Instance
-		last = &st
-		b.change(i, func(n *news) { n.status, n.seen, n.err = &st, time.Now(), nil })
+		if last = st; st.Cluster.Stale() { // that says already that nothing is known, and why
+			late.Stop()
+		} else {
+			late.Reset(con.patience)
+		}
+		b.change(i, func(n *news) { n.status, n.seen, n.err = st, time.Now(), nil })
 		if changed {
 			newest = b.hear(ctx, i, c, newest)
 		}
-		if st.Cluster.Stale() { // a node that has lost the cluster answers at once, or other nodes are asked each time
-			_ = sleep.For(ctx, 2*retryPause)
+	}
+	for ctx.Err() == nil {
+		st, err := next(ctx, c, last)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err != nil:
+			last = nil
+			c.Close() // a new connection goes to whichever node answers
+			b.change(i, func(n *news) { n.err = err })
+		case !st.Cluster.Stale():
+			publish(&st)
+			continue
+		case last == nil || last.Cluster.Stale() || last.Instance == st.Instance: // otherwise another node has just known more
+			publish(&st)
 		}
+		if err == nil && c.OverNetwork() {
+			others, cancel := context.WithTimeout(ctx, pollLimit)
+			if st, err := c.Newest(others); err == nil {
+				publish(&st)
+			}
+			cancel()
+		}
+		_ = sleep.For(ctx, retryPause)
 	}
 }
 
-var errSilent = errors.New("the daemon has not answered for " + pollLimit.String())
-
-// next returns the state once it has changed, or after a while. If the answering node has lost the cluster, it asks
-// others.
+// next returns the state once it has changed, or after a while.
 func next(ctx context.Context, c *client.Client, last *api.Status) (api.Status, error) {
 	own, cancel := context.WithTimeoutCause(ctx, pollLimit, errSilent)
 	defer cancel()
 	if last == nil {
-		return c.Newest(own)
+		return c.Status(own)
 	}
 	if !c.OverNetwork() {
 		return c.Next(own, last, pollWait)
 	}
 	soon, stop := context.WithTimeout(own, remoteLimit)
 	defer stop()
-	st, err := c.Next(soon, last, remoteWait)
+	st, err := c.Next(soon, last, pollWait)
 	if err != nil && soon.Err() != nil {
 		c.Close() // the idle connections lead to the same node
-		return c.Newest(own)
-	}
-	if err == nil && st.Cluster.Stale() {
-		return c.Newest(own)
+		return c.Status(own)
 	}
 	return st, err
 }
 
-// askRole fetches the role, which decides which operations the pages offer.
+// askRole fetches the rights, and the end of a login.
 func (b *board) askRole(ctx context.Context, i int, c *client.Client) {
 	ctx, cancel := context.WithTimeout(ctx, eventsWait)
 	defer cancel()
 	if h, err := c.Health(ctx); err == nil {
-		b.change(i, func(n *news) { n.role = h.Role })
+		b.change(i, func(n *news) { n.me = h })
 	}
 }
 

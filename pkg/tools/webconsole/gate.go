@@ -24,11 +24,11 @@ type gate struct {
 
 	mu       sync.Mutex
 	code     string
-	sessions []session
+	sittings []sitting
 }
 
-// A session is one browser, from the use of an address until its log-out.
-type session struct {
+// A sitting is one browser, from the use of an address until its log-out.
+type sitting struct {
 	cookie string
 	ctx    context.Context
 	end    context.CancelCauseFunc
@@ -92,7 +92,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// enter passes on the requests of browsers that have a session.
+// enter passes on the requests of browsers that have a sitting.
 func (g *gate) enter(w http.ResponseWriter, r *http.Request) {
 	s, ok := g.find(cookie(r, cookieName))
 	switch {
@@ -114,30 +114,30 @@ func (g *gate) enter(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// begin starts a session, and returns its cookie.
+// begin starts a sitting, and returns its cookie.
 func (g *gate) begin() string {
-	s := session{cookie: rand.Text()}
+	s := sitting{cookie: rand.Text()}
 	s.ctx, s.end = context.WithCancelCause(context.Background())
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sessions = append(g.sessions, s)
+	g.sittings = append(g.sittings, s)
 	return s.cookie
 }
 
-func (g *gate) find(cookie string) (session, bool) {
+func (g *gate) find(cookie string) (sitting, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if i := slices.IndexFunc(g.sessions, func(s session) bool { return same(s.cookie, cookie) }); i >= 0 {
-		return g.sessions[i], true
+	if i := slices.IndexFunc(g.sittings, func(s sitting) bool { return same(s.cookie, cookie) }); i >= 0 {
+		return g.sittings[i], true
 	}
-	return session{}, false
+	return sitting{}, false
 }
 
-// logOut ends a session with its open pages, so that a copy of its cookie is worthless too.
-func (g *gate) logOut(s session) {
+// logOut ends a sitting with its open pages, so that a copy of its cookie is worthless too.
+func (g *gate) logOut(s sitting) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sessions = slices.DeleteFunc(g.sessions, func(other session) bool { return other.cookie == s.cookie })
+	g.sittings = slices.DeleteFunc(g.sittings, func(other sitting) bool { return other.cookie == s.cookie })
 	s.end(errLoginEnded)
 }
 

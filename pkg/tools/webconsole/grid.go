@@ -15,6 +15,7 @@ type grid struct {
 	Nodes   []row
 	Rows    []gridRow
 	Columns []column
+	Note    string // about a search
 }
 
 type gridRow struct {
@@ -32,6 +33,7 @@ type cell struct {
 type column struct {
 	Node   row
 	Groups []row
+	Count  int
 	More   string // about those that are left out
 }
 
@@ -46,21 +48,48 @@ func compareSigns(a, b sign) int {
 	return cmp.Compare(slices.Index(worstFirst, a), slices.Index(worstFirst, b))
 }
 
-func (o *one) grid() (out grid) {
-	if len(o.status.Groups) > mostRows {
-		out.Columns = o.columns()
-		troubled := func(c column) bool { return len(c.Groups) > 0 && compareSigns(c.Groups[0].Sign, warning) < 0 }
-		calm := slices.DeleteFunc(slices.Clone(out.Columns), troubled)
-		out.Columns = append(slices.DeleteFunc(out.Columns, func(c column) bool { return !troubled(c) }), calm...)
+// A found is a group with its row.
+type found struct {
+	*api.Group
+	row row
+}
+
+func (o *one) find(s search) (all []found) {
+	for i := range o.status.Groups {
+		if f := (found{&o.status.Groups[i], o.groupRow(&o.status.Groups[i])}); s.finds(f.Group, &f.row) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+func (o *one) grid(s search) (out grid) {
+	groups := o.find(s)
+	if s.Text != "" || s.Troubled {
+		out.Note = fmt.Sprintf("%d of %d groups match.", len(groups), len(o.status.Groups))
+	}
+	if len(groups) > mostRows {
+		out.Columns = o.columns(groups)
+		for i := range out.Columns {
+			c := &out.Columns[i]
+			c.Groups, c.More = c.Groups[:min(c.Count, mostListed)], leftOut(c.Count, mostListed)
+		}
+		worst := func(c column) sign {
+			if c.Count == 0 || compareSigns(c.Groups[0].Sign, well) > 0 {
+				return well
+			}
+			return c.Groups[0].Sign
+		}
+		slices.SortStableFunc(out.Columns, func(a, b column) int { return compareSigns(worst(a), worst(b)) })
 		return out
 	}
 	nodes := o.status.ServingNodes()
 	for _, n := range nodes {
 		out.Nodes = append(out.Nodes, o.nodeRow(n))
 	}
-	for i := range o.status.Groups {
-		g := &o.status.Groups[i]
-		r, standbys := gridRow{Group: o.groupRow(g)}, health.Standbys(o.status, g)
+	for _, f := range groups {
+		g := f.Group
+		r, standbys := gridRow{Group: f.row}, health.Standbys(o.status, g)
 		for _, n := range nodes {
 			r.Cells = append(r.Cells, o.cell(g, r.Group.Sign, n.Name, slices.Contains(standbys, n.Name)))
 		}
@@ -80,7 +109,7 @@ func (o *one) cell(g *api.Group, s sign, node string, standsBy bool) cell {
 	switch {
 	case in == nil:
 		return cell{}
-	case o.old && in.State == api.GroupOffline:
+	case o.old && cmp.Or(in.Was, in.State) == api.GroupOffline:
 		return cell{Class: "off", Word: "?"}
 	case o.old || in.State == api.Unknown:
 		return cell{Class: "here unknown", Word: "?"}
@@ -100,29 +129,30 @@ func (o *one) cell(g *api.Group, s sign, node string, standsBy bool) cell {
 	return cell{Class: "off", Word: "not ready"}
 }
 
-func (o *one) columns() []column {
+func (o *one) columns(groups []found) []column {
 	var out []column
 	at := map[string]int{}
 	for _, n := range o.status.ServingNodes() {
 		at[n.Name], out = len(out), append(out, column{Node: o.nodeRow(n)})
 	}
 	nowhere := column{Node: row{Sign: off, Name: "On no node"}}
-	for i := range o.status.Groups {
-		g := &o.status.Groups[i]
-		r, placed := o.groupRow(g), false
-		for _, in := range g.Instances {
-			if k, ok := at[in.Node]; ok && in.State != api.GroupOffline && (in.State != api.GroupError || in.Stuck) {
-				out[k].Groups, placed = append(out[k].Groups, r), true
+	for _, g := range groups {
+		stands, placed := health.StandingOf(o.status, g.Group), false
+		for _, node := range stands.Nodes {
+			if k, ok := at[node]; ok && stands.State != health.Waiting && (stands.State != api.GroupError || g.On(node).Stuck) {
+				out[k].Groups, placed = append(out[k].Groups, g.row), true
 			}
 		}
 		if !placed {
-			nowhere.Groups = append(nowhere.Groups, r)
+			nowhere.Groups = append(nowhere.Groups, g.row)
 		}
 	}
 	if len(nowhere.Groups) > 0 {
 		out = append(out, nowhere)
 	}
-	for _, c := range out {
+	for i := range out {
+		c := &out[i]
+		c.Count = len(c.Groups)
 		slices.SortStableFunc(c.Groups, func(a, b row) int { return compareSigns(a.Sign, b.Sign) })
 	}
 	return out
@@ -131,7 +161,7 @@ func (o *one) columns() []column {
 // wallColumns returns the columns with as many groups as can be read from across a room.
 func (o *one) wallColumns() []column {
 	const manyNodes = 6
-	all, room := o.columns(), 6
+	all, room := o.columns(o.find(search{})), 6
 	if len(all) > manyNodes {
 		room = 1
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/client"
+	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 )
 
 // group shows where a group is and why, its resources, and which nodes could run it.
@@ -19,7 +20,7 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	if g == nil {
 		return nil, errNoPage
 	}
-	why, nodes, unable := c.candidates(r, o, g)
+	why, nodes := c.candidates(r, o, g)
 	settings, err := c.settings.get(r, o, pageWait, question[api.Settings]{key: name,
 		version: fmt.Sprint(o.status.Instance, " ", o.status.Cluster.DefinitionVersion),
 		ask: func(ctx context.Context, c *client.Client) (api.Settings, error) {
@@ -29,24 +30,20 @@ func (c *console) group(r *http.Request, o *one) (*page, error) {
 	if err != nil {
 		resources.Note = "The settings are not known: " + whyUnknown(err) + "."
 	}
-	policy := table{Heading: "Policies", Rows: policies(g), Details: attributesOf(settings, "resource_group", name)}
-	barred := o.barredMoves(g, unable)
-	orders := o.orders(slices.DeleteFunc(o.groupOrders(g), func(by *order) bool { return by != nil && barred[by.To] != "" }))
-	for _, node := range g.Nodes {
-		if barred[node] != "" && !slices.Contains(orders.Barred, barred[node]) {
-			orders.Barred = append(orders.Barred, barred[node])
-		}
-	}
+	policy := table{Heading: "Policies", Rows: policies(g), Details: attributesOf(settings, "resource_group", name), Buttons: o.editButtons("resource_group", name)}
+	subject := o.groupRow(g)
+	subject.Note = strings.Trim(g.Description+", "+subject.Note, ", ")
 	day := c.chart(r, o, periodOf("day"), []string{name})
-	return o.page(name).addAll("subject", o.groupRow(g), "seen", o.seenBy(),
-		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", orders, "graph", o.dependencies(name),
+	return o.page(name).addAll("subject", subject, "seen", o.seenBy(),
+		"problems", o.allCards(o.verdict.About("resource_group", name)), "orders", c.offer(r, o, api.ChoicesQuery{Group: name}),
+		"work", o.work(name), "graph", o.dependencies(name),
 		"tables", []table{{Heading: "Failures", Rows: o.failedStarts(name)}, o.copiesOf(g), resources, {Heading: "Conditions", Rows: o.conditionsOf(g)}, {Heading: "Nodes", Rows: nodes},
 			c.evidenceTable(r, o, name), policy}, "why", why, "day", day,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == name }))
 }
 
-// candidates explains why a group is where it is, and whether each node could run it. unable says why one could not.
-func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []string, nodes []row, unable map[string]string) {
+// candidates explains why a group is where it is, and whether each node could run it.
+func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []string, nodes []row) {
 	var e api.Explanation
 	var err error = errNoContact
 	if !o.old {
@@ -58,18 +55,15 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 	if err != nil {
 		for i := range g.Instances {
 			in := &g.Instances[i]
-			nodes = append(nodes, o.agedState(row{Sign: unknown, Page: "node", Name: in.Node, State: instanceState(in), Note: in.Reason},
+			nodes = append(nodes, o.agedState(row{Sign: unknown, Page: "node", Name: in.Node, State: instanceState(in), Note: o.local(in.Reason)},
 				in.State != api.Unknown))
 		}
-		return nil, nodes, nil
+		return nil, nodes
 	}
-	unable = map[string]string{}
 	for _, n := range e.Nodes {
 		f := row{Sign: off, Page: "node", Name: n.Node, State: "cannot run it", Note: o.local(n.Reason)}
 		if n.Can {
 			f.Sign, f.State = well, "can run it"
-		} else if in := g.On(n.Node); in != nil && in.Failure == "" { // a move clears an earlier failure there
-			unable[n.Node] = f.Note
 		}
 		if in := g.On(n.Node); in != nil && in.State != api.GroupOffline {
 			f.Sign, f.State = o.groupRow(g).Sign, instanceState(in)
@@ -79,7 +73,7 @@ func (c *console) candidates(r *http.Request, o *one, g *api.Group) (why []strin
 	for _, sentence := range e.Sentences {
 		why = append(why, o.local(sentence))
 	}
-	return why, nodes, unable
+	return why, nodes
 }
 
 func instanceState(in *api.Instance) string {
@@ -109,6 +103,7 @@ func (o *one) resourceRows(g *api.Group, settings api.Settings) []row {
 		if f.Sign != (sign{}) {
 			f = o.aged(f)
 		}
+		f.Buttons = o.editButtons(class, f.Name)
 		rows = append(rows, f)
 	}
 	for _, a := range g.Applications {
@@ -164,18 +159,11 @@ func attributesOf(s api.Settings, class, name string) []api.Setting {
 	return nil
 }
 
-var policyWords = map[string]string{
-	"OHN": "on its home node only", "OFAN": "on the first node that is available", "OAAN": "on all available nodes",
-	"OUDP": "on a node that has no such group yet", "FNPN": "to the next node of its list",
-	"FUDNP": "to the node that is best at that moment", "BO": "to no other node", "NFB": "never",
-	"FBHPN": "when a node with a higher priority returns",
-}
-
 func policies(g *api.Group) []row {
 	var rows []row
-	for _, p := range [][2]string{{"Starts", g.Startup}, {"Fails over", g.Fallover}, {"Falls back", g.Fallback}} {
+	for _, p := range [][2]string{{"Startup", g.Startup}, {"Fallover", g.Fallover}, {"Fallback", g.Fallback}} {
 		if p[1] != "" {
-			rows = append(rows, row{Name: p[0], State: cmp.Or(policyWords[p[1]], p[1])})
+			rows = append(rows, row{Name: p[0], State: strings.ToLower(attribute.PolicyWords(p[1]))})
 		}
 	}
 	if len(g.ApartFrom) > 0 {

@@ -2,7 +2,7 @@ package webconsole
 
 import (
 	"cmp"
-	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 )
 
 // A sign shows a state at a glance. Its shape and mark work without colour, and a word always accompanies it.
@@ -50,8 +51,8 @@ type one struct {
 	now      time.Time
 }
 
-func (c *console) one(i int, n news) *one {
-	o := &one{news: n, index: i, name: cmp.Or(c.Clusters[i].Name, "the cluster"), console: c, location: c.Location, now: c.now()}
+func (c *console) one(r *http.Request, i int, n news) *one {
+	o := &one{news: n, index: i, name: cmp.Or(c.Clusters[i].Name, "the cluster"), console: c, location: c.zoneOf(r), now: c.now()}
 	if n.status != nil && n.status.Cluster.Name != "" {
 		o.name = n.status.Cluster.Name
 	}
@@ -76,39 +77,20 @@ func (c *console) one(i int, n news) *one {
 	return o
 }
 
+// page returns a page that follows the cluster, and has its verdict in the title.
 func (o *one) page(name string) *page {
-	p := &page{Up: "../", Name: o.name, Several: len(o.console.Clusters) > 1}
-	p.Title = signOf(o.verdict.Severity).Mark + " " + o.name + ": " + o.heading()
-	if name != "" {
-		p.Title += " - " + name
-	}
+	p := o.still(name)
+	p.Still, p.Title = false, signOf(o.verdict.Severity).Mark+" "+o.name+": "+string(o.verdict.Summary)+phrase.If(name != "", " - "+name)
 	return p
 }
 
-// heading summarises the verdict in a few words.
-func (o *one) heading() string {
-	if o.verdict.Severity == api.SeverityError {
-		if n := o.verdict.CountCauses(); n > 1 {
-			return fmt.Sprintf("%d problems", n)
-		}
+// still returns a page that does not, and so makes no claim there.
+func (o *one) still(name string) *page {
+	p := &page{Up: "../", Name: o.name, Several: len(o.console.Clusters) > 1, Still: true, Title: o.name + ": " + name, Edits: o.edits()}
+	if o.me.Login != "" {
+		p.Login = o.me.Login + ", until " + o.clock(o.me.LoginEnds)
 	}
-	return string(o.verdict.Summary)
-}
-
-// clock formats a time of day, with the date if it was not today.
-func (o *one) clock(t time.Time) string {
-	t, now := t.In(o.location), o.now.In(o.location)
-	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
-		return t.Format("15:04:05")
-	}
-	return t.Format("2 Jan 15:04")
-}
-
-func (o *one) since(t *time.Time) string {
-	if t == nil || t.IsZero() {
-		return ""
-	}
-	return o.clock(*t)
+	return p
 }
 
 // A row is a group, a node or another object with its state.
@@ -118,77 +100,47 @@ type row struct {
 	Since                   string
 	Link                    string        // instead of Page: a page that is not about one object
 	Settings, Defaults      []api.Setting // the defaults are folded away
+	Buttons                 []button
 }
 
-// groupRow says where a group is.
+// A button leads to a form or a plan.
+type button struct{ Title, Page string }
+
+// standings words the states of a group; @ stands for its nodes.
+var standings = map[string]struct {
+	sign sign
+	text string
+}{
+	api.GroupOnline: {well, "online on @"}, api.GroupOffline: {off, "runs on no node"},
+	api.GroupAcquiring: {moving, "starting on @"}, api.GroupReleasing: {moving, "stopping on @"},
+	api.GroupError: {bad, "error on @"}, api.GroupTempError: {bad, "error on @"},
+	api.Unknown: {unknown, "not known, last on @"}, api.GroupUnmanaged: {warning, "unmanaged on @"},
+	health.Suspended: {warning, "suspended on @"}, health.Waiting: {moving, "waits for its start on @"},
+	health.Failed: {bad, "application failed on @"}, health.Routing: {moving, "online on @, waits for its route"},
+	health.NoRoute: {bad, "online on @, but without its route"}, health.NoNetwork: {bad, "online on @, but without its network"},
+	health.NoAnswer: {bad, "online on @, but it does not answer"},
+}
+
+// groupRow says where a group is, as clmgr status does.
 func (o *one) groupRow(g *api.Group) row {
-	r := row{Page: "group", Name: g.Name}
-	on := map[string][]string{}
-	was := map[string][]string{}
-	for i := range g.Instances {
-		in := &g.Instances[i]
-		on[in.State] = append(on[in.State], in.Node)
-		if in.Was != "" {
-			was[in.Was] = append(was[in.Was], in.Node)
-		}
-		if in.State != api.GroupOffline && in.Since != nil {
-			r.Since = o.since(in.Since)
-		}
+	stands := health.StandingOf(o.status, g)
+	words := standings[stands.State]
+	r := row{Sign: words.sign, Page: "group", Name: g.Name, Since: o.since(stands.Since),
+		State: strings.Replace(words.text, "@", cmp.Or(strings.Join(stands.Nodes, ", "), "no node"), 1)}
+	if stands.State == api.GroupOffline && g.Wanted == api.GroupOffline {
+		r.State = "offline, stopped by an operator"
 	}
 	var notes []string
-	list := func(nodes []string) string { return strings.Join(nodes, ", ") }
-	switch {
-	case len(on[api.GroupAcquiring]) > 0:
-		r.Sign, r.State = moving, "starting on "+list(on[api.GroupAcquiring])
-	case len(on[api.GroupReleasing]) > 0:
-		r.Sign, r.State = moving, "stopping on "+list(on[api.GroupReleasing])
-	case len(on[api.GroupOnline]) > 0:
-		r.Sign, r.State = well, "online on "+list(on[api.GroupOnline])
-		if text := readyStandbys(g); text != "" { // not in the state, which is followed by the time of the start
-			notes = append(notes, text)
-		}
-	case len(on[api.GroupUnmanaged]) > 0:
-		r.Sign, r.State = warning, "unmanaged on "+list(on[api.GroupUnmanaged])
-	case len(on[api.GroupError]) > 0:
-		r.Sign, r.State = bad, "error on "+list(on[api.GroupError])
-	case len(on[api.Unknown]) > 0:
-		r.Sign, r.State = unknown, "not known on "+list(on[api.Unknown])
-		if n := was[api.GroupOnline]; len(n) > 0 {
-			r.State = "not known"
-			notes = append(notes, "was online on "+list(n))
-		} else if o.old {
-			r.State = "not known"
-		}
-	case g.Queued != nil:
-		r.Sign, r.State = moving, "waits for its start on "+g.Queued.Node
-	case g.Wanted == api.GroupOffline:
-		r.Sign, r.State = off, "offline, stopped by an operator"
-	default:
-		r.Sign, r.State = bad, "runs on no node"
+	if stands.State == api.GroupOnline && g.Service.Down() {
+		notes = append(notes, "it does not serve")
 	}
-	known := r.Sign != unknown
-	if g.Suspended {
-		r.State += ", suspended"
-	}
-	for i := range g.Instances {
-		if in := &g.Instances[i]; in.Observed == api.GroupOffline {
-			r.State += ", but not running on " + in.Node
-		} else if in.Observed != "" {
-			r.State += ", but perhaps not running on " + in.Node
+	if r.Sign == well || r.Sign == off || r.Sign == warning {
+		if worst := health.Worst(o.verdict.About("resource_group", g.Name)); worst != api.SeverityOK {
+			r.Sign = signOf(worst)
 		}
 	}
-	if at := slices.IndexFunc(g.Applications, func(a api.Application) bool { return a.State == api.AppFailed }); at >= 0 {
-		r.State, r.Since = r.State+", application failed", o.since(g.Applications[at].Since)
-	} else if health.Unanswered(o.status, g) {
-		r.State, r.Since = r.State+", but it does not answer", ""
-	}
-	if on := on[api.GroupOnline]; len(on) == 1 {
-		if failing := o.status.Failing(g, on[0]); len(failing) > 0 {
-			r.State += ", condition " + failing[0].Name + " fails"
-		}
-	}
-	if worst := health.Worst(o.verdict.About("resource_group", g.Name)); r.Sign == well && worst != api.SeverityOK {
-		r.Sign = signOf(worst)
+	if text := readyStandbys(g); text != "" {
+		notes = append(notes, text)
 	}
 	for i := range g.Resources {
 		if a := g.Resources[i].Address; a != "" && !slices.Contains(notes, a) {
@@ -196,7 +148,7 @@ func (o *one) groupRow(g *api.Group) row {
 		}
 	}
 	r.Note = strings.Join(notes, ", ")
-	return o.agedState(r, known)
+	return o.agedState(r, stands.State != api.Unknown)
 }
 
 // aged marks a row as stale so that it is not mistaken for current.
@@ -205,7 +157,7 @@ func (o *one) aged(r row) row { return o.agedState(r, r.Sign != unknown) }
 // agedState is like aged, for a row whose sign does not tell whether its state was known.
 func (o *one) agedState(r row, known bool) row {
 	if o.old && known {
-		r.State = "was: " + r.State
+		r.State, r.Since = "was: "+r.State, ""
 	}
 	if o.old {
 		r.Sign = unknown
@@ -265,8 +217,14 @@ func witnessState(n *api.Node) (sign, string) {
 	return warning, "witness, does not answer"
 }
 
-// may reports whether an operation is offered: it is not if the state is old, or if the user's role is known not to allow it.
-func (o *one) may(need api.Role) bool { return !o.old && (o.role == "" || o.role.Allows(need)) }
+// may reports whether a request is offered: it is not if the state is old, or if the user's rights are known not to allow it.
+func (o *one) may(r api.Request) bool {
+	who := api.Caller{Role: o.me.Role, Groups: o.me.Groups}
+	if who.Limited() {
+		who.Role = api.RoleView
+	}
+	return !o.old && (o.me.Role == "" || r.Permitted(who) == nil)
+}
 
 // capital capitalises a sentence, unless it starts with a name.
 func capital(s string) string {
@@ -296,7 +254,7 @@ func (o *one) eventRows(most int, wanted func(*api.Event) bool) []eventRow {
 			break
 		}
 		if wanted(e) {
-			out = append(out, eventRow{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), problem.Plain(e.Sentence), e.Advice})
+			out = append(out, eventRow{e.ID, signOf(cmp.Or(e.Severity, api.SeverityInfo)), o.clock(e.Time), o.local(problem.Plain(e.Sentence)), e.Advice})
 		}
 	}
 	return out

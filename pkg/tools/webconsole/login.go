@@ -49,6 +49,9 @@ func (d *door) logIn(w http.ResponseWriter, r *http.Request) {
 	})
 	switch {
 	case err == nil:
+		if before := cookie(r, loginCookie); before != secret {
+			_ = d.end(r, before) // this console refuses it even if the cluster cannot be told
+		}
 		setCookie(w, loginCookie, secret, api.MaxLoginTTL) // the cluster decides when the login ends
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 	case api.CodeOf(err) == api.CodeRefused:
@@ -65,21 +68,26 @@ func offerLogOut(w http.ResponseWriter, _ *http.Request) {
 		Home: "Stay logged in"}.write(w, http.StatusOK)
 }
 
-// logOut ends the login in the cluster, so that a copy of the cookie is worthless too.
-func (d *door) logOut(w http.ResponseWriter, r *http.Request) {
-	var err error
-	if secret := cookie(r, loginCookie); api.IsLoginDigest(secret) {
-		err = d.lanes.ask(r, func(ctx context.Context) error {
-			c := d.Connect("")
-			defer c.Close()
-			reply, err := c.CloseLogin(ctx, api.CloseLogin{Secret: secret})
-			if reply.Refused != "" {
-				return api.Errorf(api.CodeRefused, "%s", reply.Refused)
-			}
-			return err
-		})
-		d.visits.logOut(secret, err != nil)
+// end ends a login in the cluster, so that a copy of its cookie is worthless too.
+func (d *door) end(r *http.Request, secret string) error {
+	if !api.IsLoginDigest(secret) {
+		return nil
 	}
+	err := d.lanes.ask(r, func(ctx context.Context) error {
+		c := d.Connect("")
+		defer c.Close()
+		reply, err := c.CloseLogin(ctx, api.CloseLogin{Secret: secret})
+		if reply.Refused != "" {
+			return api.Errorf(api.CodeRefused, "%s", reply.Refused)
+		}
+		return err
+	})
+	d.visits.logOut(secret, err != nil)
+	return err
+}
+
+func (d *door) logOut(w http.ResponseWriter, r *http.Request) {
+	err := d.end(r, cookie(r, loginCookie))
 	// Clear it even if the cluster is unreachable, because the next person may be waiting for this computer.
 	setCookie(w, loginCookie, "", -time.Second)
 	setCookie(w, seedCookie, "", -time.Second) // with the link from the browser's history, it could recreate the secret
@@ -103,7 +111,7 @@ func setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
 		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
-// A notice is a page for a browser that is not logged in.
+// A notice is a page that shows nothing of a cluster.
 type notice struct {
 	Heading, Text string
 	Ask           bool   // it says how to get a link

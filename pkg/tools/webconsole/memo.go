@@ -90,7 +90,7 @@ func (m *memo[A]) refresh(o *one, q question[A]) (*memoEntry[A], <-chan struct{}
 	if e.pending != nil || e.version == q.version && !expired && (e.err == nil || age < errorAge) {
 		return e, e.pending
 	}
-	if q.maxAge > 0 && age > 2*q.maxAge+pollWait { // no page has been open, and the old answer would look current
+	if q.maxAge > 0 && age > 2*q.maxAge+pollLimit { // no page has been open, and the old answer would look current
 		e.err = errNotYet
 	}
 	done := make(chan struct{})

@@ -3,6 +3,7 @@ package webconsole
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,15 +20,19 @@ func (c *console) node(r *http.Request, o *one) (*page, error) {
 	var why []string
 	problems := o.verdict.About("node", name)
 	if n.Reason != "" && len(problems) == 0 { // a problem says it already
-		why = []string{n.Reason}
+		why = []string{o.local(n.Reason)}
 	}
 	tables := []table{{Heading: "Groups", Rows: o.groupsOn(name)}, {Heading: "Conditions", Rows: o.conditionsOn(name)},
 		{Heading: "Addresses", Rows: o.addressRows(n)}, o.nodeProtection(n)}
+	slices.SortStableFunc(tables[0].Rows, func(a, b row) int { return compareSigns(a.Sign, b.Sign) })
+	if more := len(tables[0].Rows) - mostListed; more > 0 {
+		tables[0].Rows, tables[0].Note = tables[0].Rows[:mostListed], fmt.Sprintf("%d more are left out. The first page has a search.", more)
+	}
 	if n.Witness {
 		tables[0].Note = "None: a witness only votes."
 	}
 	return o.page(name).addAll("subject", o.nodeRow(n), "seen", o.seenBy(), "problems", o.allCards(problems), "why", why,
-		"orders", o.orders(o.nodeOrders(n)), "tables", tables,
+		"orders", c.offer(r, o, api.ChoicesQuery{Node: name}), "work", o.work(name), "tables", tables,
 		"events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Node == name }))
 }
 
@@ -46,7 +51,7 @@ func (o *one) groupsOn(node string) []row {
 		case in.State != api.GroupOffline:
 			f = o.agedState(row{Sign: f.Sign, Page: f.Page, Name: f.Name, State: instanceState(in) + " here"}, in.State != api.Unknown)
 			if in.State != api.GroupOnline {
-				f.Note = in.Reason
+				f.Note = o.local(in.Reason)
 			}
 		case in.Secondary != "":
 			f = o.copyRow(g, g.Copies.On(node))

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
 )
 
-// plans makes the backend preview a move and count the previews. edit may change the preview.
+// plans makes the backend offer some operations on db_rg, and preview a move. edit may change the preview.
 func plans(b *servertest.Backend, edit func(api.Caller, *api.Preview) error) {
 	b.Own = []api.Answer{api.CallPreview.By(func(_ context.Context, who api.Caller, q api.PreviewRequest) (api.Preview, error) {
 		p := api.Preview{}
@@ -28,6 +28,7 @@ func plans(b *servertest.Backend, edit func(api.Caller, *api.Preview) error) {
 		}
 		return p, err
 	})}
+	possible(b, move("db_rg", "node2"), api.Choice{Op: api.OpRestart, Groups: []string{"db_rg"}}, api.Choice{Op: api.OpSuspend, Groups: []string{"db_rg"}})
 }
 
 // post sends a form, and returns the status, where it leads, and the page.

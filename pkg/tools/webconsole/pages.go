@@ -2,6 +2,7 @@ package webconsole
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -28,6 +29,7 @@ type console struct {
 	now        func() time.Time
 	dispatcher *dispatcher
 
+	choices       memo[api.Choices]
 	explanations  memo[api.Explanation]
 	settings      memo[api.Settings]
 	timelines     memo[api.Timeline]
@@ -44,6 +46,7 @@ func newConsole(ctx context.Context, cfg Config) *console {
 	if cfg.Location == nil {
 		cfg.Location = time.Local
 	}
+	cfg.patience = cmp.Or(cfg.patience, silentAfter)
 	b := newBoard(len(cfg.Clusters))
 	return &console{Config: cfg, board: b, now: time.Now, seen: map[string]*rendering{},
 		dispatcher: &dispatcher{ctx: ctx, wake: func() { b.change(0, func(*news) {}) }}}
@@ -57,7 +60,9 @@ type page struct {
 	Several bool   // there is more than one cluster
 	Still   bool   // rendered once per request; does not follow the cluster
 	Wall    bool
-	Form    any // data for the template form, which never changes while a user fills it in
+	Filters bool   // it has a form, so it does not load itself again
+	Edits   bool   // the definition may be changed here
+	Login   string // who is logged in, and until when
 	Parts   []part
 }
 
@@ -75,6 +80,7 @@ var errNoPage = errors.New("there is no such page")
 func (c *console) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /look.css", asset("look.css", "text/css; charset=utf-8"))
+	mux.HandleFunc("GET /forms.css", asset("forms.css", "text/css; charset=utf-8"))
 	mux.HandleFunc("GET /live.js", asset("live.js", "text/javascript; charset=utf-8"))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
 		if len(c.Clusters) == 1 {
@@ -87,18 +93,45 @@ func (c *console) handler() http.Handler {
 	mux.HandleFunc("GET /wall", c.serve(c.wall))
 	for path, v := range map[string]func(*http.Request, *one) (*page, error){
 		"{$}": c.current, "group": c.group, "node": c.node, "events": c.history, "what-if": c.whatIf, "do": c.do, "result": c.result,
-		"timeline": c.timeline, "protection": c.protection, "log": c.startLog,
+		"timeline": c.timeline, "protection": c.protection, "log": c.startLog, "availability": c.availability, "outage": c.outage,
+		"setup": c.setup, "edit": c.edit,
 	} {
 		mux.HandleFunc("GET /{cluster}/"+path, c.serve(func(r *http.Request, all []news) (*page, error) {
 			i, ok := number(r, len(all))
 			if !ok {
 				return nil, errNoPage
 			}
-			return v(r, c.one(i, all[i]))
+			return v(r, c.one(r, i, all[i]))
 		}))
 	}
-	mux.HandleFunc("POST /{cluster}/do", c.order)
+	mux.HandleFunc("POST /{cluster}/do", c.receive(c.order))
+	mux.HandleFunc("POST /{cluster}/edit", c.receive(c.change))
 	return mux
+}
+
+const maxForm = 64 << 10
+
+// A receiver handles a form. It answers with a ticket that is being carried out, or else with a page and its status.
+type receiver func(*http.Request, *one) (begun *ticket, status int, p *page, err error)
+
+func (c *console) receive(handle receiver) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+		if err := r.ParseForm(); err != nil {
+			refuse(w, http.StatusBadRequest, "The form could not be read, so nothing was done.")
+			return
+		}
+		all := c.first(r)
+		i, ok := number(r, len(all))
+		if !ok {
+			c.write(w, http.StatusOK, nil, errNoPage)
+		} else if t, status, p, err := handle(r, c.one(r, i, all[i])); t == nil {
+			c.write(w, status, p, err)
+		} else {
+			w.Header().Set("Location", "result?id="+t.id)
+			w.WriteHeader(http.StatusSeeOther)
+		}
+	}
 }
 
 // number returns the index of the cluster that an address names.
@@ -133,7 +166,8 @@ func (c *console) write(w http.ResponseWriter, status int, p *page, err error) {
 	}
 	switch {
 	case errors.Is(err, errNoPage):
-		refuse(w, http.StatusNotFound, "There is no such page. It may be about a group or a node that was removed.")
+		notice{Heading: "There is no such page", Home: "Show the cluster", Path: "./", Text: "It may be about something that was removed, " +
+			"or about an operation from before the console was restarted. The events say what has happened."}.write(w, http.StatusNotFound)
 	case err != nil:
 		refuse(w, http.StatusInternalServerError, api.PrintableText(err.Error()))
 	default:

@@ -3,6 +3,7 @@ package webconsole
 import (
 	"context"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/url"
@@ -33,6 +34,18 @@ func (b *browser) shows(path string, texts ...string) (page string) {
 	}
 	b.t.Fatalf("%s lacks one of %q:\n%s", path, texts, page)
 	return ""
+}
+
+// link returns the first address on a page that begins so.
+func (b *browser) link(path, start string) string {
+	b.t.Helper()
+	_, page := b.get(path)
+	_, rest, found := strings.Cut(page, `href="`+start)
+	if !found {
+		b.t.Fatalf("%s has no link to %s:\n%s", path, start, page)
+	}
+	rest, _, _ = strings.Cut(rest, `"`)
+	return start + html.UnescapeString(rest)
 }
 
 // crashOfMany has twelve groups on node2, and after them twelve on node1, which has crashed.
@@ -81,7 +94,7 @@ func open(t *testing.T, st api.Status, prepare func(*servertest.Backend)) *brows
 
 func TestOneCrashIsOneCard(t *testing.T) {
 	br := open(t, crashOfMany(), func(*servertest.Backend) {})
-	br.shows("1/", "One cause: node1 does not answer", "Not known whether they still run: rg12 , rg13", "rg23 The cluster does not survive",
+	br.shows("1/", "It is not known whether rg12 still runs on node1; likewise 11 more groups", "Groups: rg12 , rg13", "So the cluster does not survive",
 		"Confirm that node1 is off", "Groups ? node1 does not answer, 12 groups ? rg12 not known")
 	if _, html := br.get("1/"); strings.Count(html, "<article") != 1 {
 		t.Errorf("not one card:\n%s", words(html))
@@ -90,7 +103,7 @@ func TestOneCrashIsOneCard(t *testing.T) {
 
 func TestTimelineShowsOutagesAndGaps(t *testing.T) {
 	br := open(t, shop(), func(b *servertest.Backend) { answers(b, api.CallTimeline, week(), nil) })
-	br.shows("1/timeline?last=week", "2 outages, 11.2 s in the 6 d 16 h on record", "outage for 8.2 s, then on node1 node2 stopped answering",
+	br.shows("1/timeline?last=week", "2 outages, 11.2 s in the 6 d 16 h on record", "outage for 8.2 s, then on node1 node2 stopped answering Explain",
 		"outage for at least 3.0 s", "planned interruption for 1.4 s, then on node2", "not known for 8 h", "web_rg : nothing is known")
 	for _, path := range []string{"1/timeline", "1/timeline?last=century", "1/group?n=db_rg"} {
 		if page := br.shows(path, "db_rg : 1 outage, 8.2 s node1", "online on node1 for 8 h 59 min so far"); strings.Contains(page, "planned") {
@@ -111,7 +124,7 @@ func TestGroupPageShowsSettingsAndStates(t *testing.T) {
 			{Class: "file_system", Name: "data", Attributes: []api.Setting{{Name: "CHECK", Value: "fsck", Default: true}, {Name: "MOUNT_POINT", Value: "/db"}}},
 		}}, nil)
 	})
-	br.shows("1/group?n=db_rg", "db_rg_app application, online, monitored on node1 AGENT systemd:&lt;db&gt;", "Falls back never",
+	br.shows("1/group?n=db_rg", "db_rg_app application, online, monitored on node1 AGENT systemd:&lt;db&gt;", "Fallback never fallback",
 		"! data file system, has a problem on node1", "MOUNT_POINT /db Defaults CHECK fsck")
 }
 
@@ -126,8 +139,8 @@ func TestProtectionPage(t *testing.T) {
 		answers(b, api.CallLastVerification, api.LastVerification{Time: then, DefinitionVersion: 4, Errors: 2}, nil)
 	})
 	br.shows("1/", "Votes 3 of 3 answer, 2 needed", "Repository disk votes, hosted by node2", "! Backups 1 of 2 failed or overdue",
-		"× Verification failed at 2 Mar 01:00 with 2 errors the definition has changed since")
-	br.shows("1/protection", "DEVICE /dev/sdr", "sys of node1 last good image 2 Mar 01:00, 3 kept", "the store is full", "The findings need the role operate")
+		"× Verification failed at 2020-03-02 01:00 UTC with 2 errors the definition has changed since")
+	br.shows("1/protection", "DEVICE /dev/sdr", "sys of node1 last good image 2020-03-02 01:00 UTC, 3 kept", "the store is full", "The findings need the role operate")
 	br.shows("1/node?n=node2", "hosts that of the repository disk repo")
 }
 
@@ -162,7 +175,7 @@ func TestRestartSuspendAndResume(t *testing.T) {
 	var backend *servertest.Backend
 	br := open(t, st, func(b *servertest.Backend) { backend = b; plans(b, nil) })
 	br.shows("1/group?n=db_rg", "Restart the applications of db_rg", "Suspend db_rg")
-	br.shows("1/", "online on node2, suspended", "Resume web_rg")
+	br.shows("1/", "suspended on node2", "Resume web_rg")
 	for i, tc := range []struct {
 		op    api.Op
 		group string

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/daemon/apiserver/servertest"
 	"github.com/holdfast-ha/holdfast/test/chromium"
 )
 
@@ -58,6 +59,8 @@ func TestBrowserShowsThePicture(t *testing.T) {
 	w := chromium.Open(t, *pictures)
 	b, c := daemon(t, spread(4))
 	plans(b, nil)
+	b.Own = b.Own[:1]
+	possible(b, api.Choice{Op: api.OpMove, Groups: []string{"db"}, Node: "node2", RestartChildren: true})
 	w.Size(1280, 720)
 	w.Load(<-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
 	w.Until("document.querySelector('#groups table')")
@@ -135,19 +138,14 @@ func TestBrowserFillsTheWall(t *testing.T) {
 	w.Well()
 }
 
-func TestImpossibleMovesAreNotOffered(t *testing.T) {
-	b, c := daemon(t, spread(4))
-	b.OnExplain = func(group, _ string) (api.Explanation, error) {
-		return api.Explanation{Group: group, Nodes: []api.NodeVerdict{{Node: "node2", Reason: "node2 has no room"}, {Node: "node3", Can: true}}}, nil
-	}
-	b.Change(func(st *api.Status) { st.Groups[2].Suspended = true })
-	browser := enter(t, <-serve(t, Config{Clusters: []Cluster{{Client: c}}}))
-	if _, page := browser.get("1/group?n=mail"); strings.Contains(page, "Move mail to node2") || !strings.Contains(page, "Move mail to node3") ||
-		!strings.Contains(page, "It cannot move to node2: node2 has no room") {
-		t.Error(page)
-	}
-	if _, page := browser.get("1/group?n=db"); strings.Contains(page, "Move db") || !strings.Contains(page, "web would have to stop") {
-		t.Error(page)
+func TestButtonsAreThoseOfTheGate(t *testing.T) {
+	br := open(t, spread(4), func(b *servertest.Backend) {
+		answers(b, api.CallChoices, api.Choices{Possible: []api.Choice{move("mail", "node3"), {Op: api.OpStart, Nodes: []string{"node1"}}},
+			Refused: []api.RefusedChoice{{Request: move("mail", "node2"), Why: "node2 has no room"}}}, nil)
+	})
+	br.shows("1/group?n=mail", "Move mail to node3 … Start cluster services on node1 … Not possible now Move mail to node2 node2 has no room")
+	if _, html := br.get("1/group?n=mail"); strings.Count(html, `href="do?`) != 2 {
+		t.Errorf("the page has buttons of its own:\n%s", html)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -65,7 +66,7 @@ func (d *door) handler() http.Handler {
 // enter passes a request on to the pages of its login.
 func (d *door) enter(w http.ResponseWriter, r *http.Request) {
 	if fromElsewhere(r) { // such as a link in an alert; a click on our own page brings the cookie
-		notice{Heading: "Holdfast console", Home: "Open the console"}.write(w, http.StatusOK)
+		notice{Heading: "Holdfast console", Home: "Open the console", Path: "." + r.URL.RequestURI()[strings.LastIndex(r.URL.EscapedPath(), "/"):]}.write(w, http.StatusOK)
 		return
 	}
 	secret := cookie(r, loginCookie)

@@ -43,7 +43,5 @@ func (c *console) startLog(r *http.Request, o *one) (*page, error) {
 	case err != nil:
 		shown.Not = "The logs of " + node + " are not known: " + whyUnknown(err) + "."
 	}
-	p := o.page("log of " + g.Name)
-	p.Still = true
-	return p.addAll("log", shown, "events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == g.Name && e.Node == node }))
+	return o.still("log of "+g.Name).addAll("log", shown, "events", o.eventRows(shortHistory, func(e *api.Event) bool { return e.Group == g.Name && e.Node == node }))
 }

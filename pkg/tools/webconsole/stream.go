@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,12 +14,15 @@ import (
 )
 
 const (
-	signOfLife  = 2 * time.Second
-	streamLimit = 10 * time.Second // for a browser to take a message
+	signOfLife  = 500 * time.Millisecond // live.js warns after two seconds without one
+	streamLimit = 10 * time.Second       // for a browser to take a message
 	// together is how long changes are batched: a failover causes many, and nobody reads faster.
 	together       = 100 * time.Millisecond
 	keptRenderings = 200
 )
+
+// typedIn are the parts that are never replaced, because somebody may be filling them in.
+var typedIn = []string{"filter", "search"}
 
 // A rendering is a page at one moment. It is built once for all browsers that show it, as is the message that updates
 // them to it.
@@ -36,7 +40,7 @@ type rendering struct {
 // see returns the current rendering of a page.
 func (c *console) see(r *http.Request, v view) *rendering {
 	all, changed := c.board.read()
-	key := r.URL.Path + "?" + r.URL.RawQuery
+	key := r.URL.Path + "?" + r.URL.RawQuery + " " + cookie(r, zoneCookie)
 	c.mu.Lock()
 	s := c.seen[key]
 	if s == nil || s.changed != changed {
@@ -55,7 +59,9 @@ func (c *console) see(r *http.Request, v view) *rendering {
 		}
 		s.title = api.Printable(p.Title)
 		for _, part := range p.Parts {
-			s.parts[part.ID] = part.HTML
+			if !slices.Contains(typedIn, part.ID) {
+				s.parts[part.ID] = part.HTML
+			}
 		}
 	})
 	return s

@@ -1,6 +1,7 @@
 package webconsole
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -20,7 +21,7 @@ type period struct {
 	format string // of the times below the chart
 }
 
-var periods = []period{{"hour", time.Hour, "15:04"}, {"day", 24 * time.Hour, "Mon 15:04"}, {"week", 7 * 24 * time.Hour, "Mon 2 Jan"}}
+var periods = []period{{"hour", time.Hour, "15:04 MST"}, {"day", 24 * time.Hour, "Mon 15:04 MST"}, {"week", 7 * 24 * time.Hour, "Mon 2 Jan"}}
 
 // periodOf returns the named period, or the day by default.
 func periodOf(name string) period {
@@ -36,7 +37,8 @@ type chart struct {
 	Periods []period
 	Unknown string // why there is no chart
 	Axis    []string
-	Groups  []groupChart
+	Groups  []groupChart // those with the longest outages first
+	More    string
 }
 
 // A groupChart has a track for each node on which the group ran, and for each other state that it was in.
@@ -45,6 +47,7 @@ type groupChart struct {
 	Tracks        []track
 	Interruptions []row // the newest first
 	Spans         []row // all of them, the newest first; folded away
+	Earlier       int   // interruptions that only Spans has
 }
 
 type track struct {
@@ -58,6 +61,7 @@ type bar struct{ X, Width, Title string }
 const (
 	timelineAge         = 5 * time.Second
 	listedInterruptions = 5
+	mostCharts          = 30
 	// noRecord is the state of the time between two spans.
 	noRecord api.SpanState = ""
 )
@@ -65,10 +69,14 @@ const (
 // timeline shows where each group ran, and its outages.
 func (c *console) timeline(r *http.Request, o *one) (*page, error) {
 	var groups []string
+	find := searchOf(r)
 	for i := range o.status.Groups {
-		groups = append(groups, o.status.Groups[i].Name)
+		if find.has(o.status.Groups[i].Name) {
+			groups = append(groups, o.status.Groups[i].Name)
+		}
 	}
-	return o.page("timeline").addAll("timeline", c.chart(r, o, periodOf(r.URL.Query().Get("last")), groups), "seen", o.seenBy())
+	p := periodOf(find.Last)
+	return o.page("timeline").addAll("title", "The last "+p.Name, "search", find.ifNeeded(len(o.status.Groups)), "timeline", c.chart(r, o, p, groups), "seen", o.seenBy())
 }
 
 func (c *console) chart(r *http.Request, o *one, p period, groups []string) chart {
@@ -82,7 +90,17 @@ func (c *console) chart(r *http.Request, o *one, p period, groups []string) char
 	for _, before := range []time.Duration{p.length, p.length / 2, 0} {
 		out.Axis = append(out.Axis, t.Until.Add(-before).In(o.location).Format(p.format))
 	}
+	down := map[string]time.Duration{}
 	for _, name := range groups {
+		for _, s := range t.Groups[name] {
+			if s.State == api.SpanOutage && s.To.After(t.Until.Add(-p.length)) {
+				down[name] += s.To.Sub(s.From)
+			}
+		}
+	}
+	slices.SortStableFunc(groups, func(a, b string) int { return cmp.Compare(down[b], down[a]) })
+	out.More = leftOut(len(groups), mostCharts)
+	for _, name := range groups[:min(len(groups), mostCharts)] {
 		out.Groups = append(out.Groups, o.groupChart(name, withGaps(t.Groups[name], t.Until.Add(-p.length), t.Until), p.length))
 	}
 	return out
@@ -138,10 +156,11 @@ func (o *one) groupChart(name string, spans []api.Span, length time.Duration) gr
 	for i := range spans {
 		s := &spans[i]
 		f := o.spanRow(spans, i)
-		out.Spans = append(out.Spans, f)
 		if s.State == api.SpanOutage || s.State == api.SpanPlanned || s.State == api.SpanSilent {
+			f.Buttons = []button{{"Explain", outagePage(name, s.From.Add(s.To.Sub(s.From)/2))}}
 			out.Interruptions = append(out.Interruptions, f)
 		}
+		out.Spans = append(out.Spans, f)
 		offset := max(0, s.From.Sub(start))
 		shown := s.To.Sub(start) - offset
 		width := max(shown, length/5000) // a browser draws nothing of a bar without a width
@@ -179,7 +198,8 @@ func (o *one) groupChart(name string, spans []api.Span, length time.Duration) gr
 	}
 	slices.Reverse(out.Spans)
 	slices.Reverse(out.Interruptions)
-	out.Interruptions = out.Interruptions[:min(len(out.Interruptions), listedInterruptions)]
+	out.Earlier = max(0, len(out.Interruptions)-listedInterruptions)
+	out.Interruptions = out.Interruptions[:len(out.Interruptions)-out.Earlier]
 	return out
 }
 
@@ -202,7 +222,7 @@ func (o *one) spanRow(spans []api.Span, i int) row {
 	if s.State != noRecord && (i > 0 && before.State == noRecord || !last && after.State == noRecord) {
 		length = "at least " + length
 	}
-	f := row{Sign: mark, Name: o.clock(s.From), State: text + " for " + length, Note: s.Why}
+	f := row{Sign: mark, Name: o.clock(s.From), State: text + " for " + length, Note: o.local(s.Why)}
 	switch {
 	case last && s.State != noRecord:
 		f.State += " so far"

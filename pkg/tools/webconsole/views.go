@@ -22,34 +22,30 @@ type judgement struct {
 }
 
 func (o *one) judgement(alarms []card) judgement {
-	j := judgement{Sign: signOf(o.verdict.Severity), Heading: o.heading()}
+	j := judgement{Sign: signOf(o.verdict.Severity), Heading: string(o.verdict.Summary)}
 	if !o.old {
 		j.Text = health.Counts(o.status)
 	}
-	switch {
-	case len(alarms) > 1:
-		j.Cause = fmt.Sprintf("%d causes, first: %s", len(alarms), alarms[0].What)
-	case len(alarms) == 1 && len(alarms[0].Effects) > 0:
-		j.Cause = "One cause: " + alarms[0].What
-	case len(alarms) == 1:
-		j.Cause = alarms[0].What
+	if len(alarms) > 0 {
+		j.Cause = capital(o.local(o.verdict.Brief()))
 	}
 	return j
 }
 
 // seenBy says whose view the page shows, and how old it is.
 func (o *one) seenBy() string {
-	if o.seen.IsZero() {
+	if o.knownAt().IsZero() {
 		return ""
 	}
-	at := o.seen
-	if c := &o.status.Cluster; c.Stale() {
-		if c.AgeSeconds == nil {
-			return ""
-		}
-		at = at.Add(-time.Duration(*c.AgeSeconds * float64(time.Second)))
+	return fmt.Sprintf("Seen by %s at %s", cmp.Or(o.status.Cluster.LocalNode, "the daemon"), o.clock(o.knownAt()))
+}
+
+// knownAt returns when the state that is shown was last known to be current.
+func (o *one) knownAt() time.Time {
+	if o.status.Cluster.Stale() {
+		return o.status.Heard()
 	}
-	return fmt.Sprintf("Seen by %s at %s", cmp.Or(o.status.Cluster.LocalNode, "the daemon"), o.clock(at))
+	return o.seen
 }
 
 const shortHistory = 8
@@ -65,8 +61,10 @@ func (c *console) current(r *http.Request, o *one) (*page, error) {
 		return e.Group != "" || cmp.Or(e.Severity, api.SeverityInfo) != api.SeverityInfo
 	})
 	// The groups come before the problems, so that they are on the first screen of a phone.
-	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "groups", o.grid(), "problems", alarms,
-		"graph", o.dependencies(""), "nodes", nodes, "safeguards", c.safeguards(r, o), "notes", notes, "events", events)
+	find := searchOf(r)
+	find.Filters = true
+	return o.page("").addAll("verdict", o.judgement(alarms), "seen", o.seenBy(), "search", find.ifNeeded(len(o.status.Groups)), "groups", o.grid(find), "problems", alarms,
+		"graph", o.dependencies(""), "nodes", nodes, "safeguards", c.safeguards(r, o), "work", o.work(""), "notes", notes, "events", events)
 }
 
 // A table is a list of objects with a heading.
@@ -74,6 +72,7 @@ type table struct {
 	Heading, Note string
 	Rows          []row
 	Details       []api.Setting // folded away
+	Buttons       []button
 }
 
 // A filter is the form above the events.
@@ -97,28 +96,34 @@ func (c *console) history(r *http.Request, o *one) (*page, error) {
 		return (f.Group == "" || e.Group == f.Group) && (f.Node == "" || e.Node == f.Node) && (severities == nil || slices.Contains(severities, e.Severity))
 	})
 	p := o.page("events")
-	p.Form = f
-	return p.addAll("seen", o.seenBy(), "history", events)
+	p.Filters = true
+	// Without a leader nothing is written into the history, so what is wrong now comes first.
+	var now []card
+	if !o.status.Cluster.Quorum.Have || o.old {
+		now, _ = o.cards(o.verdict.Problems)
+	}
+	return p.addAll("filter", f, "seen", o.seenBy(), "problems", now, "history", events)
 }
 
 // A failure describes what would happen if a node failed.
 type failure struct {
 	Node   string
-	Groups []row
+	Groups []row // those that would not run first
+	More   string
 }
 
 const simulationWait = 20 * time.Second
 
 // whatIf simulates the failure of each node, once for each time that the page is loaded.
 func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
-	p := o.page("what if")
-	p.Still = true
+	p := o.still("what if")
 	var answer struct {
 		Refused string
 		Nodes   []failure
 		Sites   []table
 	}
 	answer.Sites = o.siteTables()
+	find := searchOf(r)
 	effects, err := c.simulate(r.Context(), o)
 	if err != nil {
 		answer.Refused = err.Error()
@@ -136,8 +141,8 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 			w := row{Sign: well, Page: "group", Name: l.Group, State: "runs on " + strings.Join(l.To, ", "), Note: l.Why}
 			if len(l.To) == 0 {
 				w.Sign, w.State = bad, "runs on no node"
-			} else if g := o.status.Group(l.Group); g != nil && len(o.status.Failing(g, l.To[0])) > 0 {
-				w.Sign, w.State = warning, w.State+", where a condition fails"
+			} else if len(l.Failing) > 0 {
+				w.Sign, w.State, w.Note = warning, w.State+", where a condition fails", strings.Join(l.Failing, "; ")
 			}
 			f.Groups = append(f.Groups, w)
 		}
@@ -146,9 +151,12 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 				f.Groups = append(f.Groups, row{Sign: moving, Page: "group", Name: l.Group, State: "restarts on " + strings.Join(l.To, ", "), Note: l.Why})
 			}
 		}
+		f.Groups = slices.DeleteFunc(f.Groups, func(w row) bool { return !find.has(w.Name) })
+		slices.SortStableFunc(f.Groups, func(a, b row) int { return compareSigns(a.Sign, b.Sign) })
+		f.Groups, f.More = f.Groups[:min(len(f.Groups), mostListed)], leftOut(len(f.Groups), mostListed)
 		answer.Nodes = append(answer.Nodes, f)
 	}
-	return p.addAll("seen", o.seenBy(), "whatif", answer)
+	return p.addAll("title", "What if a node fails now?", "seen", o.seenBy(), "search", find.ifNeeded(len(o.status.Groups)), "whatif", answer)
 }
 
 func (c *console) simulate(ctx context.Context, o *one) (api.WhatIf, error) {
@@ -171,15 +179,13 @@ type tile struct {
 }
 
 // tiles returns all clusters, worst first.
-func (c *console) tiles(all []news) []tile {
+func (c *console) tiles(r *http.Request, all []news) []tile {
 	var out []tile
 	for i := range all {
-		o := c.one(i, all[i])
-		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: string(o.verdict.Summary) + ": " + o.verdict.Brief(),
+		o := c.one(r, i, all[i])
+		t := tile{Sign: signOf(o.verdict.Severity), Index: i + 1, Name: o.name, Headline: string(o.verdict.Summary) + ": " + o.local(o.verdict.Brief()),
 			allIsWell: o.verdict.AllIsWell()}
-		if !o.seen.IsZero() {
-			t.Seen = o.clock(o.seen)
-		}
+		t.Seen = o.seenBy()
 		t.Columns = o.wallColumns()
 		out = append(out, t)
 	}
@@ -189,8 +195,8 @@ func (c *console) tiles(all []news) []tile {
 }
 
 // all shows several clusters. The healthy ones share a line.
-func (c *console) all(_ *http.Request, all []news) (*page, error) {
-	tiles := c.tiles(all)
+func (c *console) all(r *http.Request, all []news) (*page, error) {
+	tiles := c.tiles(r, all)
 	n := slices.IndexFunc(tiles, func(t tile) bool { return t.Sign == well })
 	if n < 0 {
 		n = len(tiles)
@@ -210,8 +216,8 @@ func (c *console) all(_ *http.Request, all []news) (*page, error) {
 }
 
 // wall is for a screen that is read from across the room: signs and names.
-func (c *console) wall(_ *http.Request, all []news) (*page, error) {
-	tiles := c.tiles(all)
+func (c *console) wall(r *http.Request, all []news) (*page, error) {
+	tiles := c.tiles(r, all)
 	p := &page{Wall: true, Title: tiles[0].Sign.Mark + " Holdfast"}
 	const mostAcross = 6
 	across := min(int(math.Ceil(math.Sqrt(float64(len(tiles))))), mostAcross)

@@ -58,7 +58,7 @@ func (all *visits) begin(secret string) *visit {
 	v := &visit{ctx: ctx, end: end, pages: c.handler()}
 	all.open[secret] = v
 	all.work.Go(func() {
-		c.board.follow(ctx, 0, cluster.Client)
+		c.follow(ctx, 0)
 		c.dispatcher.end()
 		cluster.Client.Close()
 	})
@@ -106,7 +106,13 @@ func (v *visit) watch(b *board) error {
 		if api.CodeOf(news[0].err) == api.CodeForbidden {
 			return errLoginEnded
 		}
+		var expired <-chan time.Time // no node may be there to say so
+		if ends := news[0].me.LoginEnds; !ends.IsZero() {
+			expired = time.After(time.Until(ends))
+		}
 		select {
+		case <-expired:
+			return errLoginEnded
 		case <-changed:
 		case <-look.C:
 			if v.requests.Load() == 0 && !v.used.Swap(false) {

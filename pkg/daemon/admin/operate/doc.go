@@ -1,6 +1,6 @@
 // Package operate carries out operators' requests. The leader puts each through the gate, which gives a reason for any
 // refusal, and then commits it; state.Apply has the last word. Any other node forwards the request to the leader, with
-// the caller's name. Plans and advice ask the same gate without acting.
+// the caller's name. Plans, advice and the console's buttons ask the same gate without acting.
 //
 // # The gate
 //

@@ -67,7 +67,7 @@ func TestStandbyIsShownInPowerHAWords(t *testing.T) {
 
 func TestNodeWithoutLeaderKnowsNoCopy(t *testing.T) {
 	g := &mirrored(func(*state.Node, *state.Group) {}).Groups[0]
-	board(t, "n2").forgetGroup(g, api.GroupOffline, "at noon")
+	board(t, "n2").forgetGroup(g, api.GroupOffline, "at noon", nil)
 	if len(g.Copies.Where(api.CopyUnknown)) != 2 || g.On("n2").Text() != api.GroupOffline {
 		t.Errorf("%+v, %+v", g.Copies, g.Instances)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
+	"github.com/holdfast-ha/holdfast/pkg/util/unset"
 )
 
 // A status shows what was observed, and by which node. This node sees its own groups, but knows the others only from
@@ -53,7 +54,7 @@ func doubtServices(n *api.Node, caughtUp bool) {
 	stopped := n.State == api.NodeOffline || n.State == api.NodeUnmanaged
 	if !caughtUp && (running && !armed || stopped && armed) {
 		n.Reason, n.Was = "it was "+n.State+" before its daemon started, and has not caught up with the cluster yet", n.State
-		n.State, n.RawState = api.Unknown, api.Unknown
+		n.State, n.RawState, n.Since = api.Unknown, api.Unknown, nil
 	}
 }
 
@@ -66,7 +67,7 @@ func doubtEarlierBoot(s *api.Status, node string) {
 		if i == nil || i.State != api.GroupOnline {
 			continue
 		}
-		i.State, i.Was, i.Reason = api.Unknown, i.State, "it was "+i.State+" before the daemon of "+node+" started"
+		i.State, i.Was, i.Reason, i.Since = api.Unknown, i.State, "it was "+i.State+" before the daemon of "+node+" started", nil
 		forgetParts(g, func(on string) bool { return on == node })
 	}
 }
@@ -90,8 +91,9 @@ func sayApplication(a *api.Application, i state.Instance, suspended bool) {
 // forget marks as unknown everything that is known only from the log, which may have moved on without this node.
 func (bd *Board) forget(s *api.Status) {
 	when := "when the daemon of " + bd.Name() + " ended"
-	if age := s.Cluster.AgeSeconds; age != nil {
-		when = "at " + s.Time.Add(-time.Duration(*age*float64(time.Second))).UTC().Format("15:04:05 UTC") + ", when " + bd.Name() + " last heard a leader"
+	heard := unset.TimeOrNil(s.Heard())
+	if heard != nil {
+		when = "at " + heard.UTC().Format(time.RFC3339) + ", when " + bd.Name() + " last heard a leader"
 	}
 	var here map[string]string
 	if p := bd.here.Load(); p != nil {
@@ -100,7 +102,7 @@ func (bd *Board) forget(s *api.Status) {
 	for k := range s.Nodes {
 		if n := &s.Nodes[k]; n.Name != bd.Name() {
 			n.Reason, n.Was = "it was "+n.State+" "+when, n.State
-			n.State, n.RawState, n.Leader = api.Unknown, api.Unknown, false
+			n.State, n.RawState, n.Leader, n.Since = api.Unknown, api.Unknown, false, heard
 			for x := range n.Addresses {
 				n.Addresses[x].State = api.Unknown
 			}
@@ -116,7 +118,7 @@ func (bd *Board) forget(s *api.Status) {
 	}
 	for k := range s.Groups {
 		g := &s.Groups[k]
-		bd.forgetGroup(g, here[g.Name], when)
+		bd.forgetGroup(g, here[g.Name], when, heard)
 		if self := s.Node(bd.Name()); self != nil && here[g.Name] == api.GroupOffline { // it has released the addresses, but cannot report that to the log
 			for _, r := range g.Resources {
 				for x := range self.Addresses {
@@ -129,7 +131,7 @@ func (bd *Board) forget(s *api.Status) {
 	}
 }
 
-func (bd *Board) forgetGroup(g *api.Group, here, when string) {
+func (bd *Board) forgetGroup(g *api.Group, here, when string, heard *time.Time) {
 	g.Queued = nil
 	forgetCopies(g)
 	for k := range g.Instances {
@@ -144,7 +146,9 @@ func (bd *Board) forgetGroup(g *api.Group, here, when string) {
 			i.State = here
 		}
 		if i.State != was {
-			i.Reason, i.Due, i.Was = "it was "+was+" "+when, "", was
+			if i.Reason, i.Due, i.Was, i.Since = "it was "+was+" "+when, "", was, nil; i.State == api.Unknown {
+				i.Since = heard
+			}
 		}
 	}
 	online := slices.ContainsFunc(g.Instances, func(i api.Instance) bool { return i.Node == bd.Name() && i.State == api.GroupOnline })

@@ -33,7 +33,7 @@ func TestRemoteStateIsUnknownWithoutLeader(t *testing.T) {
 	}
 	s = statusOf(16)
 	m.observed(&s, view)
-	if n := s.Nodes[0]; n.State != api.Unknown || n.Reason != "it was NORMAL at 17:43:04 UTC, when node2 last heard a leader" {
+	if n := s.Nodes[0]; n.State != api.Unknown || n.Reason != "it was NORMAL at "+n.Since.Format(time.DateOnly)+"T17:43:04Z, when node2 last heard a leader" {
 		t.Errorf("node1 is %s: %s", n.State, n.Reason)
 	}
 	if s.Nodes[1].State != api.NodeNormal {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -16,7 +17,7 @@ type timeIndex struct {
 	last    uint64               // newest event read
 	newest  time.Time            // its time
 	at      map[uint64]time.Time // by index
-	stopped map[string]time.Time // when a node's services were last off, by a stop or a boot
+	stopped map[string]time.Time // when a node's services last began to stop, or were off by a stop, a boot or a quarantine
 	changed map[uint64]time.Time // when an unfinished change was first shown, by the definition's version
 }
 
@@ -40,7 +41,7 @@ func (b *timeIndex) read(view *state.State) {
 	}
 	for _, e := range view.Events(b.last + 1) {
 		b.at[e.Index], b.newest = e.At, e.At
-		if e.Name == state.EventNodeDownComplete || e.Name == state.EventNodeBoot {
+		if slices.Contains([]string{state.EventNodeDown, state.EventNodeDownComplete, state.EventNodeBoot, state.EventNodeQuarantined}, e.Name) {
 			b.stopped[e.Node] = e.At
 		}
 	}

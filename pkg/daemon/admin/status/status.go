@@ -425,7 +425,12 @@ func (bd *Board) instanceStatus(view *state.State, g *state.Group, group, node s
 	if n := view.Node(node); n != nil && n.Dead != nil && (sh.State == state.Acquiring || sh.State == state.Releasing) {
 		i.State, i.Reason = api.Unknown, node+" fell silent before its lease covered the group again" // only such an instance outlives its node
 	}
-	i.Since = bd.history.times.of(view.Instance(group, node).Since)
+	if i.Since = bd.history.times.of(view.Instance(group, node).Since); i.State == api.Unknown {
+		i.Since = nil // the instance's own time is that of the state before
+		if n := view.Node(node); n != nil && !n.Alive() {
+			i.Since = bd.history.times.ofNode(n)
+		}
+	}
 	if sh.State == state.Online || sh.State == state.Unmanaged {
 		i.Service = api.Service(g.Service(g.Instances[node]))
 	}

@@ -202,6 +202,19 @@ func tableOfDisks(s *session.Session, list []*sharedDisk) {
 	}
 }
 
+// SharedDisks lists the paths of the disks that several nodes see, and that the definition does not use. It is empty if
+// the nodes do not tell.
+func SharedDisks(ctx context.Context, s *session.Session) (paths []string) {
+	list, _, _ := askForDisks(ctx, s, "query physical_volume", nil)
+	def, _, err := s.Definition(ctx)
+	for _, d := range list {
+		if err == nil && len(d.nodes) > 1 && strings.HasPrefix(d.ID, "/") && d.VolumeGroup == "" && d.defined(def) == "" {
+			paths = append(paths, d.ID)
+		}
+	}
+	return paths
+}
+
 // SameDisks converts local disk names, such as hdisk3, into identifiers that are valid on every node.
 func SameDisks(ctx context.Context, s *session.Session, what string, disks []string) ([]string, error) {
 	short := func(d string) bool { return !strings.HasPrefix(d, "/") && !api.IsPVID(d) }

@@ -1,12 +1,14 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
@@ -28,33 +30,33 @@ func GroupAddition() grammar.Operation {
 }
 
 var serviceAttrs = []grammar.Argument{
-	{"ADDRESS", "address,...", "short form: the addresses for clients, with or without a prefix length, or host names that this node can resolve"},
-	{"START", "path", "short form: the script that starts the application, with its arguments"},
-	{"STOP", "path", "short form: the script that stops the application, with its arguments"},
-	{"MONITOR", "path|name,...", "short form: a script that exits with 0 while the application works, or the names of its processes " +
+	{"ADDRESS", "address,...", "the addresses for clients, with or without a prefix length, or host names that this node can resolve"},
+	{"START", "path", "the script that starts the application, with its arguments"},
+	{"STOP", "path", "the script that stops the application, with its arguments"},
+	{"MONITOR", "path|name,...", "a script that exits with 0 while the application works, or the names of its processes " +
 		"(default: the agent, or the processes that the start script leaves running)"},
-	{"AGENT", "agent,...", "short form: what runs the application instead of scripts, such as systemd:nginx or ocf:heartbeat:pgsql. " +
+	{"AGENT", "agent,...", "what runs the application instead of scripts, such as systemd:nginx or ocf:heartbeat:pgsql. " +
 		"Several start in this order"},
-	{"PARAMS", "name:value ...", "short form: the agent's parameters, separated by blanks"},
-	{"DEVICE", "disk,...", "short form: the shared devices with the file systems, by names that are the same on all nodes"},
-	{"MOUNT_POINT", "path,...", "short form: the directory on which each DEVICE is mounted"},
-	{"TYPE", "type,...", "short form: the type of all file systems, or of each (default: detected)"},
-	{"OPTIONS", "options", "short form: options for mount -o"},
-	{"EXPORT", "path,...", "short form: directories to export with NFS"},
-	{"CLIENTS", "host,...", "short form: hosts or networks that may mount the exports; '*' admits every host"},
-	{"EXPORT_OPTIONS", "options", "short form: options for exportfs -o (default: rw)"},
-	{"CHECK", "name,...|command", "short form: processes that must run on a node, or a program that must exit with 0 there, for the group " +
+	{"PARAMS", "name:value ...", "the agent's parameters, separated by blanks"},
+	{"DEVICE", "disk,...", "the shared devices with the file systems, by names that are the same on all nodes"},
+	{"MOUNT_POINT", "path,...", "the directory on which each DEVICE is mounted"},
+	{"TYPE", "type,...", "the type of all file systems, or of each (default: detected)"},
+	{"OPTIONS", "options", "options for mount -o"},
+	{"EXPORT", "path,...", "directories to export with NFS"},
+	{"CLIENTS", "host,...", "hosts or networks that may mount the exports; '*' admits every host"},
+	{"EXPORT_OPTIONS", "options", "options for exportfs -o (default: rw)"},
+	{"CHECK", "name,...|command", "processes that must run on a node, or a program that must exit with 0 there, for the group " +
 		"to run there. It is for something that runs on all nodes by itself, such as haproxy"},
-	{"PROMOTABLE", "true|false", "short form: AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
-	{"CONFIG", "path,...", "short form: more configuration files or directories that every standby must have as the " +
+	{"PROMOTABLE", "true|false", "AGENT keeps a standby with its own copy of the data on each other node (default: false)"},
+	{"CONFIG", "path,...", "more configuration files or directories that every standby must have as the " +
 		"holder has them"},
-	{"PORT", "port,...", "short form: TCP ports that must accept connections, or the application is restarted and then " +
+	{"PORT", "port,...", "TCP ports that must accept connections, or the application is restarted and then " +
 		"moved. Without an application, the group needs a node where they do"},
-	{"URL", "url", "short form: like PORT, for an http or https URL that must answer with a status from 200 to 399"},
-	{"ROUTED", "true|false", "short form: the platform decides where ADDRESS leads, as in a cloud (default: false)"},
-	{"ROUTED_BY", "agent", "short form: the agent that tells the platform where ADDRESS is"},
-	{"ROUTED_PARAMS", "name:value ...", "short form: the parameters of ROUTED_BY (PARAMS will do in a group without AGENT)"},
-	{"STANDBY_OF", "group", "short form: the group runs where a standby of that group follows, or else beside its primary. " +
+	{"URL", "url", "like PORT, for an http or https URL that must answer with a status from 200 to 399"},
+	{"ROUTED", "true|false", "the platform decides where ADDRESS leads, as in a cloud (default: false)"},
+	{"ROUTED_BY", "agent", "the agent that tells the platform where ADDRESS is"},
+	{"ROUTED_PARAMS", "name:value ...", "the parameters of ROUTED_BY (PARAMS will do in a group without AGENT)"},
+	{"STANDBY_OF", "group", "the group runs where a standby of that group follows, or else beside its primary. " +
 		"It is for an address for reading"},
 }
 
@@ -152,9 +154,10 @@ func (v *service) takeWords(s *session.Session, what string) error {
 func (v *service) checkWords(what string) error {
 	w := v.words
 	if w["AGENT"] != "" && w["START"]+w["STOP"] != "" {
-		return exit.Fail(exit.Incorrect, "%s: use either AGENT, or START and STOP", what)
+		return attribute.At("AGENT", exit.Fail(exit.Incorrect, "%s: use either AGENT, or START and STOP", what))
 	}
 	var missing []string
+	field := "" // where a form shows that
 	for _, a := range serviceAttrs {
 		// An empty part is more likely an unset shell variable than a wish to run without that part.
 		if value, given := w[a.Name]; given && value == "" &&
@@ -165,6 +168,7 @@ func (v *service) checkWords(what string) error {
 		if w[a.Name] != "" && len(lacks) > 0 {
 			verb := map[bool]string{true: "is", false: "are"}[len(lacks) == 1]
 			missing = append(missing, fmt.Sprintf("%s %s missing, which %s needs", console.Join(lacks), verb, a.Name))
+			field = cmp.Or(field, lacks[0])
 		}
 	}
 	if w["MONITOR"] != "" && w["AGENT"]+w["START"]+w["STOP"] == "" {
@@ -177,25 +181,25 @@ func (v *service) checkWords(what string) error {
 		missing = append(missing, "the short form needs one of "+strings.Join(serviceParts, ", "))
 	}
 	if len(missing) > 0 {
-		return exit.Fail(exit.Missing, "%s: %s", what, strings.Join(missing, "; "))
+		return attribute.At(cmp.Or(field, "AGENT"), exit.Fail(exit.Missing, "%s: %s", what, strings.Join(missing, "; ")))
 	}
 	for _, name := range []string{"MOUNT_POINT", "EXPORT"} {
 		if w[name] != "" && !strings.HasPrefix(w[name], "/") {
-			return exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /srv/data", name, console.Printable(w[name]))
+			return attribute.At(name, exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /srv/data", name, console.Printable(w[name])))
 		}
 	}
 	for _, name := range endpointWords {
 		if _, err := endpointValues(name, w[name]); err != nil {
-			return err
+			return attribute.At(name, err)
 		}
 	}
 	for _, name := range []string{"START", "STOP"} {
 		words, err := cluster.SplitCommand(w[name])
 		if err != nil {
-			return exit.Fail(exit.Incorrect, "%s=%s: %w", name, console.Printable(w[name]), err)
+			return attribute.At(name, exit.Fail(exit.Incorrect, "%s=%s: %w", name, console.Printable(w[name]), err))
 		}
 		if w[name] != "" && (len(words) == 0 || !strings.HasPrefix(words[0], "/")) {
-			return exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /opt/app/bin/start", name, console.Printable(w[name]))
+			return attribute.At(name, exit.Fail(exit.Incorrect, "%s=%s: use an absolute path, for example /opt/app/bin/start", name, console.Printable(w[name])))
 		}
 	}
 	return nil
@@ -208,12 +212,12 @@ var serviceParts = []string{"ADDRESS", "DEVICE", "AGENT", "START", "STOP", "EXPO
 func (v *service) resolve(ctx context.Context, s *session.Session) error {
 	list := cluster.SplitList(v.words["ADDRESS"])
 	if len(list) == 0 && v.words["ADDRESS"] != "" {
-		return exit.Fail(exit.Incorrect, "ADDRESS=%s: this is not an address", console.Printable(v.words["ADDRESS"]))
+		return attribute.At("ADDRESS", exit.Fail(exit.Incorrect, "ADDRESS=%s: this is not an address", console.Printable(v.words["ADDRESS"])))
 	}
 	for _, word := range list {
 		a, err := resolveAddress(ctx, s, word)
 		if err != nil {
-			return err
+			return attribute.At("ADDRESS", err)
 		}
 		v.addresses = append(v.addresses, a)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
@@ -31,8 +32,8 @@ func (v *service) checkLists(what string) error {
 		return exit.Fail(exit.Incorrect, "%s: DEVICE and AGENT may each have at most %d names", what, cluster.MaxObjects)
 	}
 	if len(devices) != len(points) {
-		return exit.Fail(exit.Incorrect, "%s: DEVICE has %s, but MOUNT_POINT has %d. Give one mount point for each device", what,
-			console.Count(len(devices), "name"), len(points))
+		return attribute.At("MOUNT_POINT", exit.Fail(exit.Incorrect, "%s: DEVICE has %s, but MOUNT_POINT has %d. Give one mount point for each device", what,
+			console.Count(len(devices), "name"), len(points)))
 	}
 	if types := cluster.SplitList(v.words["TYPE"]); len(types) > 1 && len(types) != len(devices) {
 		return exit.Fail(exit.Incorrect, "%s: give one TYPE for all devices, or one for each", what)

@@ -74,7 +74,7 @@ func (v *service) addAddresses(d *cluster.Definition) error {
 			var err error
 			network, err = attribute.NetworkFor(d, a.addr, d.Group(v.group).Nodes)
 			if err != nil && (v.words["ROUTED"]+v.words["ROUTED_BY"] == "" && d.Group(v.group).ProbePort == 0 || len(d.Networks) != 1) {
-				return fmt.Errorf("ADDRESS=%s: %w", a.addr, err)
+				return attribute.At("ADDRESS", fmt.Errorf("ADDRESS=%s: %w", a.addr, err))
 			}
 		}
 		name := v.name("ip", i)

@@ -222,6 +222,9 @@ func RestoreSnapshot(ctx context.Context, s *session.Session, t *grammar.Target)
 	if err != nil {
 		return err
 	}
+	if err := s.CheckBase(now); err != nil {
+		return err
+	}
 	if now.Staged {
 		return exit.Fail(exit.Failed, "%s: there are staged changes, and a restore would discard them. First run clmgr sync cluster or clmgr undo", what)
 	}

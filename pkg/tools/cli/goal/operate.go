@@ -397,6 +397,8 @@ func Of(r api.Request, before *api.Status) Goal {
 		return FlagGoal(r.Groups, true, "suspended")
 	case api.OpResume:
 		return ResumeGoal(before, r.Groups)
+	case api.OpManage:
+		return ManagedGoal(r.Groups, true)
 	case api.OpClear:
 		if len(r.Groups) == 0 {
 			return ClearNodeGoal(r.Node)

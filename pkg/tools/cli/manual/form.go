@@ -1,12 +1,10 @@
 package manual
 
 import (
-	"context"
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/pkg/client"
 	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/model/endpoint"
@@ -39,6 +37,8 @@ type Form struct {
 	// Subject is the class from which an object must be chosen first, or empty. Load fills in that object's values.
 	Subject string
 	Fields  []Field
+	// Usual is how many of the fields come first because most people need only those.
+	Usual int
 
 	target *grammar.Target
 	fixed  []string // words of the operation itself, before the names
@@ -52,6 +52,7 @@ type Field struct {
 	Value    string
 	Required bool
 	Choice   bool // there is a list to choose from
+	Closed   bool // the list has all possible values
 	Many     bool // a list with commas
 	Number   bool
 	Path     bool
@@ -115,7 +116,40 @@ func NewForm(operation string) (*Form, error) {
 		return 1
 	})
 	f.general()
+	f.shorten()
 	return f, nil
+}
+
+// usualFields begin the long forms, in this order.
+var usualFields = map[string]string{
+	"add resource_group":            "NAME ADDRESS AGENT PARAMS PORT DEVICE MOUNT_POINT NODES DESCRIPTION",
+	"modify resource_group":         "NAME NODES STARTUP FALLOVER FALLBACK SERVICE_LABEL APPLICATIONS FILESYSTEM DESCRIPTION",
+	"add application_controller":    "NAME AGENT PARAMS STARTSCRIPT STOPSCRIPT MONITORS",
+	"modify application_controller": "NAME AGENT PARAMS STARTSCRIPT STOPSCRIPT MONITORS START_TIMEOUT STOP_TIMEOUT",
+	"add application_monitor":       "NAME TYPE APPLICATIONS PORT URL PROCESSES MONITORMETHOD MONITORINTERVAL FAILUREACTION",
+	"modify application_monitor":    "NAME TYPE PORT URL PROCESSES MONITORMETHOD MONITORINTERVAL RESTARTCOUNT FAILUREACTION",
+	"add service_ip":                "NAME ADDRESS NETWORK PREFIX",
+	"modify service_ip":             "NAME ADDRESS NETWORK PREFIX",
+	"manage snapshot":               "NAME",
+}
+
+// shorten puts the usual fields first, and marks those for which the nodes have lists.
+func (f *Form) shorten() {
+	usual := strings.Fields(usualFields[f.Operation])
+	place := func(x Field) uint { return uint(slices.Index(usual, x.Name)) } //nolint:gosec // -1 comes last
+	slices.SortStableFunc(f.Fields, func(a, b Field) int { return cmp.Compare(place(a), place(b)) })
+	f.Usual = cmp.Or(len(usual), len(f.Fields))
+	_, class, _ := strings.Cut(f.Operation, " ")
+	for i := range f.Fields {
+		switch x := &f.Fields[i]; class + " " + x.Name {
+		case "resource_group AGENT", "application_controller AGENT", "resource_group DEVICE", "file_system DEVICE":
+			x.Choice = true
+		case "resource_group NODES":
+			if f.Operation == "add resource_group" { // the short form takes all nodes
+				x.Required, x.Doc = false, x.Doc+" (default with ADDRESS, AGENT or DEVICE: all)"
+			}
+		}
+	}
 }
 
 // names adds the words of the usage line that precede attributes and options.
@@ -133,7 +167,7 @@ func (f *Form) names() {
 		label, _, many := strings.Cut(label, "[,")
 		switch verbs := strings.Split(w, "|"); {
 		case w == "suspend|resume":
-			f.Fields = append(f.Fields, Field{Name: "ACTION", Doc: "suspend or resume", Required: true, Choice: true, Value: verbs[0], place: atName,
+			f.Fields = append(f.Fields, Field{Name: "ACTION", Doc: "suspend or resume", Required: true, Choice: true, Closed: true, Value: verbs[0], place: atName,
 				attribute: "ACTION", write: func(v string) []string { return []string{v} }, choices: func(*Completion) []string { return verbs }})
 			continue
 		case w == "NAME|ALL":
@@ -214,7 +248,7 @@ var listed = []string{"node", "node[,node]", "RG[,RG]", "group", "name[,name]", 
 
 func (f *Form) argument(x grammar.Argument) Field {
 	usage := f.target.Operation.Usage
-	return Field{Name: x.Name, Doc: x.Doc, attribute: x.Name, place: atEnd, secret: secretArgument(x.Name),
+	return Field{Name: x.Name, Doc: x.Doc, Closed: x.Values == "true|false" || x.Values == "yes|no", attribute: x.Name, place: atEnd, secret: secretArgument(x.Name),
 		Required: strings.Contains(" "+usage, " "+x.Name+"=") && !strings.Contains(usage, "|"),
 		Many:     strings.Contains(x.Values, "[,"), Choice: slices.Contains(listed, x.Values) || strings.Contains(x.Values, "|"),
 		Number: x.Values == "n" || x.Values == "SECONDS", Path: x.Values == "path" || x.Values == "FILE",
@@ -244,6 +278,7 @@ func (f *Form) attributeField(a *attribute.Attribute) Field {
 		Required: a.Required && a.Unless == "" && a.Implied == "",
 		Many:     a.Kind == attribute.KindNames || a.Kind == attribute.KindList,
 		Choice:   a.Kind == attribute.KindBool || len(a.Values) > 0 || a.Refers != "" && a.Kind != attribute.KindPairs,
+		Closed:   a.Kind == attribute.KindBool || a.Kind == attribute.KindEnum,
 		Number:   a.Kind == attribute.KindInt || a.Kind == attribute.KindSeconds, Path: a.Kind == attribute.KindPath || a.Kind == attribute.KindCommand,
 		write: func(v string) []string { return []string{a.Name + "=" + v} }}
 	x.choices = func(c *Completion) []string {
@@ -263,7 +298,7 @@ func (f *Form) attributeField(a *attribute.Attribute) Field {
 func (f *Form) general() {
 	t := f.target
 	flag := func(name, doc string) {
-		f.Fields = append(f.Fields, Field{Name: strings.ToUpper(name), Doc: doc, Value: "no", Choice: true, place: atFront,
+		f.Fields = append(f.Fields, Field{Name: strings.ToUpper(name), Doc: doc, Value: "no", Choice: true, Closed: true, place: atFront,
 			choices: func(*Completion) []string { return []string{"yes", "no"} },
 			write: func(v string) []string {
 				if on, err := cluster.ParseBool(v); err == nil && !on {
@@ -354,13 +389,13 @@ func (f *Form) command(values []string, mask bool) ([]string, error) {
 		x := &f.Fields[i]
 		v := strings.TrimSpace(values[i])
 		if x.Required && v == "" {
-			return nil, exit.Fail(exit.Missing, "%s needs a value: %s", x.Name, x.Doc)
+			return nil, attribute.At(x.Name, exit.Fail(exit.Missing, "%s needs a value: %s", x.Name, x.Doc))
 		}
 		if v == x.Value && !x.sent && (x.place != atName || v == "") {
 			continue
 		}
 		if x.place == atName && strings.HasPrefix(v, "-") {
-			return nil, exit.Fail(exit.Incorrect, "%s: %q is not a valid name, because it begins with -", x.Name, v)
+			return nil, attribute.At(x.Name, exit.Fail(exit.Incorrect, "%s: %q is not a valid name, because it begins with -", x.Name, v))
 		}
 		if mask && x.Masked(v) != v {
 			v = maskShort(x, v)
@@ -391,81 +426,4 @@ func maskShort(x *Field, v string) string {
 		m = strings.ReplaceAll(m, "****", "***")
 	}
 	return m
-}
-
-// asker asks the daemon that the menus belong to.
-func asker(ctx context.Context, m *session.Menus) (c *Completion, end func()) {
-	cl := client.Open(client.Where{Getenv: m.Env.Getenv})
-	ctx, cancel := context.WithTimeout(ctx, 3*CompletionPatience)
-	return &Completion{Ctx: ctx, Client: cl}, func() { cancel(); cl.Close() }
-}
-
-// Choices returns the possible values of a field, if the daemon answers.
-func Choices(ctx context.Context, m *session.Menus, x *Field) []string {
-	if x.choices == nil {
-		return nil
-	}
-	c, end := asker(ctx, m)
-	defer end()
-	return slices.DeleteFunc(slices.Clone(x.choices(c)), func(w string) bool { return w == FileMark })
-}
-
-// FitDialect shows PowerHA's defaults in a form, if the cluster has them.
-func FitDialect(ctx context.Context, m *session.Menus, f *Form) {
-	if !slices.ContainsFunc(f.Fields, func(x Field) bool { return x.powerHA != "" }) {
-		return
-	}
-	if d, err := definition(ctx, m); err != nil || d.Settings.Dialect != cluster.DialectPowerHA {
-		return
-	}
-	for i := range f.Fields {
-		if x := &f.Fields[i]; x.powerHA != "" {
-			x.Value, x.sent = x.powerHA, true // a service that is given by ADDRESS would get other values
-		}
-	}
-}
-
-// Subjects lists the objects of the form's class.
-func Subjects(ctx context.Context, m *session.Menus, f *Form) ([]string, error) {
-	d, err := definition(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	return f.target.Class.Names(d), nil
-}
-
-// Load returns a form for changing the object, filled with its current values.
-func Load(ctx context.Context, m *session.Menus, f *Form, object string) (*Form, error) {
-	d, err := definition(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	out := *f
-	out.fixed = []string{object}
-	out.Fields = slices.Clone(f.Fields)
-	for i := range out.Fields {
-		x := &out.Fields[i]
-		if x.place != atEnd || x.attribute == "" {
-			continue
-		}
-		if x.Value, err = f.target.Class.Get(d, object, x.attribute); err != nil {
-			return nil, err
-		}
-	}
-	return &out, nil
-}
-
-// definition returns the definition that a change would apply to, including staged changes.
-func definition(ctx context.Context, m *session.Menus) (*cluster.Definition, error) {
-	c, end := asker(ctx, m)
-	defer end()
-	text, err := c.Client.Staged(c.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	d, faults := session.DecodeStored("the definition", []byte(text.YAML))
-	if len(faults) > 0 {
-		return nil, fmt.Errorf("could not read the definition; this clmgr may be older than the daemon: %s", faults[0])
-	}
-	return d, nil
 }

@@ -62,6 +62,17 @@ func (s *Session) Edit(ctx context.Context, what string, change func(*cluster.De
 	}
 }
 
+// Edition names a state of the definition, with what is staged.
+func Edition(d api.Definition) string { return fmt.Sprint(d.Version, ".", d.StagedVersion) }
+
+// CheckBase refuses to change another definition than the one that the user has seen.
+func (s *Session) CheckBase(now api.Definition) error {
+	if s.Base != "" && s.Base != Edition(now) {
+		return exit.FailAs(api.CodeConflict, "nothing was changed, because someone else has changed the definition meanwhile (clmgr query audit shows who)")
+	}
+	return nil
+}
+
 // An edited records a change that was sent: its base definition and the intended result.
 type edited struct {
 	from, to *cluster.Definition
@@ -91,6 +102,9 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	}
 	d, now, err := s.Editable(ctx)
 	if err != nil {
+		return api.Reply{}, nil, err
+	}
+	if err := s.CheckBase(now); err != nil {
 		return api.Reply{}, nil, err
 	}
 	s.Staged = !s.Live && (now.Staged || s.Stage || d.Settings.Staged())
@@ -164,7 +178,7 @@ func (s *Session) typedFaults(d *cluster.Definition, err error) error {
 	out := *e
 	out.Faults = nil
 	for _, f := range e.Faults {
-		out.Faults = append(out.Faults, api.Fault{Message: attribute.Typed(d, cluster.Problem{Path: f.Key, Text: f.Message})})
+		out.Faults = append(out.Faults, api.Fault{Message: attribute.Typed(d, cluster.Problem{Path: f.Key, Text: f.Message}).Error()})
 	}
 	return &out
 }
@@ -238,11 +252,11 @@ func refusal(d *cluster.Definition, list []cluster.Problem) error {
 	if len(list) == 0 {
 		return nil
 	}
-	lines := make([]string, 0, len(list))
+	lines := make([]error, 0, len(list))
 	for _, p := range list {
 		lines = append(lines, attribute.Typed(d, p))
 	}
-	return exit.Fail(exit.NotFound, "nothing was changed:\n%s", strings.Join(lines, "\n"))
+	return exit.Fail(exit.NotFound, "nothing was changed:\n%w", errors.Join(lines...))
 }
 
 // A Subject is the part of the definition that a command is about.

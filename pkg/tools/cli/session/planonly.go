@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/moment"
@@ -27,6 +28,10 @@ func showEdit(ctx context.Context, s *Session, what, yaml string) error {
 
 // ShowPlanOnly prints the plan of a change of the definition, and returns ErrPlanShown.
 func ShowPlanOnly(s *Session, what string, plan api.Diff) error {
+	if s.Planned != nil {
+		s.Planned(plan)
+		return ErrPlanShown
+	}
 	if s.Form == FormJSON {
 		return planShown(s, what, console.WriteJSON(s.Out, plan))
 	}
@@ -78,12 +83,16 @@ func planShown(s *Session, what string, err error) error {
 
 // Preview asks what a request would do.
 func Preview(ctx context.Context, s *Session, r api.Request) (api.Preview, error) {
-	return s.Client.Preview(ctx, api.PreviewRequest{Op: r.Op, Groups: r.Groups, Node: r.Node, Nodes: r.Nodes, Manage: r.Manage,
-		RestartChildren: r.RestartChildren, Site: r.Site})
+	return s.Client.Preview(ctx, r.Preview())
 }
 
 // PrintPreview prints the steps of a preview, and where the groups are afterwards.
 func PrintPreview(s *Session, p api.Preview) {
+	if len(p.Steps) > health.FewSteps {
+		for _, line := range health.Summarise(p) {
+			fmt.Fprintln(s.Out, "  in short: "+console.Printable(line))
+		}
+	}
 	for _, step := range p.Steps {
 		fmt.Fprintln(s.Out, "  "+console.Printable(step.String()))
 		for w := range strings.Lines(step.Warning) {

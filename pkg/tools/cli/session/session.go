@@ -94,6 +94,10 @@ type Session struct {
 	Began time.Time
 	// At and Until are the times of the command's request; see TakeTimes.
 	At, Until time.Time
+	// Base, if it is set, is the only Edition of the definition that may be changed.
+	Base string
+	// Planned, if it is set, gets what --plan would print for a change of the definition.
+	Planned func(api.Diff)
 
 	previewed bool // the preview of the next request has been asked for
 }

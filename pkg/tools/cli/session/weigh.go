@@ -88,6 +88,11 @@ func (s *Session) AtTerminal() bool {
 func (s *Session) writePlan(w io.Writer, d api.Diff) {
 	fmt.Fprintln(w, "Plan:")
 	s.PrintDiff(w, d)
+	fmt.Fprintln(w, Summary(d))
+}
+
+// Summary says in one line what a plan changes and stops.
+func Summary(d api.Diff) string {
 	add, change, remove := counts(d)
-	fmt.Fprintf(w, "%d to add, %d to change, %d to delete; %s\n", add, change, remove, disruption(d))
+	return fmt.Sprintf("%d to add, %d to change, %d to delete; %s", add, change, remove, disruption(d))
 }
