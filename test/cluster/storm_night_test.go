@@ -250,6 +250,11 @@ func (w *shift) typeOn(node string, p *api.Problem, args ...string) string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), typingLimit)
 	defer cancel()
+	var planned *plan
+	if q, ok := health.AdvisedRequest(p.Command); ok && len(q.Applications) == 0 {
+		planned = planOf(a, q)
+	}
+	w.plan = nil
 	go func() { done <- w.clmgr(ctx, a, args...) }()
 	w.passUntil(2*typingLimit, func() bool {
 		for _, g := range slices.Sorted(maps.Keys(served)) {
@@ -267,6 +272,9 @@ func (w *shift) typeOn(node string, p *api.Problem, args ...string) string {
 	w.ledger.say("the operator types on %s: %s: exit status %d %s", node, p.Command, result.status, strings.Join(strings.Fields(result.errors), " "))
 	if result.wasRefused() {
 		w.find(deadEnd, "", "%s advises %s, which is refused: %s", node, p.Command, strings.Join(strings.Fields(result.errors), " "))
+	}
+	if result.status == 0 {
+		w.answered(planned, false)
 	}
 	failsByItself := func(n string) bool { return w.facts.has(n, opMonitor) && w.facts.has(n, opStop) } // while a command waits for its monitors
 	_, harm, _ := strings.Cut(p.Advice, "this resets")

@@ -81,10 +81,16 @@ func outcome(reply api.Reply, err error) error {
 // request reports whether the request may have taken effect.
 func (s *storm) request(q api.Request) bool {
 	q.ID = client.NewID()
+	var p *plan
+	s.plan = nil
 	err := s.command(fmt.Sprint(q.Op, " ", q.Groups, q.Nodes, " ", q.Node, " ", q.Manage), func(ctx context.Context, a *daemon.Agent) error {
+		p = planOf(a, q)
 		return outcome(ask(ctx, a, api.CallRequest, operator, q))
 	})
 	_, refused := errors.AsType[refusedError](err)
+	if err == nil || refused {
+		s.answered(p, refused)
+	}
 	return !refused && !errors.Is(err, errNobody)
 }
 

@@ -54,17 +54,19 @@ type storm struct {
 	settled       bool // the last step was given time to end
 	over          bool // a finding has ended the story
 	foretold      forecast
+	plan          *plan // of the newest command, until it has come true
 
 	result
 }
 
 // A result is what came of a story.
 type result struct {
-	found    *finding // the first, or nil
-	evidence []string
-	excused  map[string]bool
-	followed map[string]bool // the codes of the problems whose command the operator has typed
-	lasted   time.Duration
+	found     *finding // the first, or nil
+	evidence  []string
+	excused   map[string]bool
+	followed  map[string]bool // the codes of the problems whose command the operator has typed
+	lasted    time.Duration
+	plansHeld int // that were compared with what happened
 }
 
 // stormBegins is a day on which eras follow the clock. Fake time begins in 2000.
@@ -295,6 +297,7 @@ func (s *storm) passUntil(limit time.Duration, done func() bool) bool {
 		s.askServices()
 		s.glimpse()
 		s.askOrders()
+		s.askPlan()
 		if s.over {
 			runtime.Goexit()
 		}

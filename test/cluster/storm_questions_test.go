@@ -277,7 +277,7 @@ func (s *storm) calledRunningBy(group string) string {
 type forecast struct {
 	lost     []string
 	survived string            // the sentence that says so, or ""
-	next     map[string]string // by group: the node that explain names
+	next     map[string]string // by group: the node that explain or "What if" names
 }
 
 var movesTo = regexp.MustCompile(`if (\w+) fails, it moves to (\w+)`)
@@ -306,6 +306,17 @@ func (s *storm) forecastOn(asked, member string, room bool) forecast {
 		cancel()
 		if m := movesTo.FindStringSubmatch(strings.Join(e.Sentences, "\n")); m != nil && m[1] == member {
 			f.next[g] = m[2]
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	whatIf, _ := ask(ctx, a, api.CallWhatIf, operator, api.Nothing{}) // empty after an error
+	for _, l := range slices.Concat(whatIf.Losses, whatIf.Restarts) {
+		if l.Node == member && len(l.To) == 1 && slices.Contains(s.setup.groups(), l.Group) {
+			if said := f.next[l.Group]; said != "" && said != l.To[0] {
+				s.find(falseForecast, l.Group, "if %s fails, explain on %s moves %s to %s, and what-if to %s", member, asked, l.Group, said, l.To[0])
+			}
+			f.next[l.Group] = l.To[0]
 		}
 	}
 	return f

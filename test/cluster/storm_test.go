@@ -112,11 +112,11 @@ var lessons = []string{
 
 func TestStorm(t *testing.T) {
 	excused, played, lasted := map[string]int{}, 0, time.Duration(0)
-	followed := map[string]int{}
+	followed, plans := map[string]int{}, 0
 	for _, st := range chosenStories(t) {
 		t.Run(st.String(), func(t *testing.T) {
 			res := play(t, st)
-			played, lasted = played+1, lasted+res.lasted
+			played, lasted, plans = played+1, lasted+res.lasted, plans+res.plansHeld
 			for key := range res.excused {
 				excused[key]++
 			}
@@ -132,7 +132,7 @@ func TestStorm(t *testing.T) {
 			t.Errorf("%s\n%s: %s\nTo repeat it: make storm STORY=%s\n%s", st.words(), res.found.question, res.found.text, st, strings.Join(res.evidence, "\n"))
 		})
 	}
-	t.Logf("%d stories in %v of fake time", played, lasted.Round(time.Minute))
+	t.Logf("%d stories in %v of fake time; %d plans were compared with what happened", played, lasted.Round(time.Minute), plans)
 	t.Logf("the operator has typed the commands of: %v", followed)
 	for _, key := range slices.Sorted(maps.Keys(excused)) {
 		t.Logf("the exception %s has applied in %d", key, excused[key])
