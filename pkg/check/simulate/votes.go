@@ -20,6 +20,8 @@ type Votes struct {
 
 	RepositoryVotes, RepositoryAnswers bool
 
+	Bridge string // the node without which the other votes are of no use to each other, if there is one
+
 	Cuts voting.Cuts // known only with sites
 
 	Remedy string // what is missing already and how to fix it; empty if nothing is known
@@ -31,7 +33,7 @@ func VotesOf(st *api.Status) *Votes {
 	if q.Voters == 0 {
 		return nil
 	}
-	v := &Votes{Remedy: q.Risk}
+	v := &Votes{Remedy: q.Risk, Bridge: q.Bridge}
 	if !q.Have { // then nobody writes into the log who is silent
 		v.Unheard = q.Unheard
 	}
@@ -114,6 +116,9 @@ func (w *world) lack() string {
 		if w.votes.RepositoryAnswers && slices.ContainsFunc(w.def.ServingNodes(), w.answers) { // a node runs its voter
 			count.Alive++
 		}
+	}
+	if count.Bridge = w.votes.Bridge; count.Bridge != "" && !w.answers(count.Bridge) {
+		return count.Without(count.Bridge)
 	}
 	return count.Without()
 }

@@ -37,3 +37,13 @@ func Mistakes(err error) map[string]error {
 	walk(err)
 	return out
 }
+
+// Beside adds mistakes to an error, and leaves its words as they are.
+func Beside(err error, mistakes []error) error { return beside{err, mistakes} }
+
+type beside struct {
+	error
+	mistakes []error
+}
+
+func (b beside) Unwrap() []error { return append([]error{b.error}, b.mistakes...) }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
@@ -139,27 +138,25 @@ func (c *console) begun(t *ticket) bool {
 	return at != isOpen
 }
 
-// apply makes a change, and shows what clmgr says meanwhile.
+// apply makes a change, and shows what clmgr waits for meanwhile.
 func (c *console) apply(ctx context.Context, o *one, t *ticket, d *draft) {
-	said := &transcript{heard: func(text string) { c.dispatcher.set(t, isSending, text, nil) }}
-	if err := d.run(ctx, o.session(said)); err != nil {
-		c.dispatcher.set(t, isFailed, err.Error()+"\n"+said.text, nil)
+	var said strings.Builder
+	s := o.session(&said)
+	s.Waiting = waiting{c.dispatcher, t}
+	if err := d.run(ctx, s); err != nil {
+		c.dispatcher.set(t, isFailed, said.String()+err.Error(), nil)
 	} else {
-		c.dispatcher.set(t, isDone, said.text, nil)
+		c.dispatcher.set(t, isDone, said.String(), nil)
 	}
 }
 
-// A transcript passes on the output of a command as it grows.
-type transcript struct {
-	mu    sync.Mutex
-	text  string
-	heard func(text string)
+// waiting shows the newest line of a command's progress.
+type waiting struct {
+	*dispatcher
+	ticket *ticket
 }
 
-func (t *transcript) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.text += string(p)
-	t.heard(t.text)
-	return len(p), nil
+func (w waiting) Write(line []byte) (int, error) {
+	w.set(w.ticket, isSending, string(line), nil)
+	return len(line), nil
 }

@@ -147,8 +147,9 @@ func (r *Recorder) Outage(ctx context.Context, who api.Caller, q api.OutageQuery
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	audit, err := r.needs.Audit(ctx, api.MaxAudit)
+	listsDisks := (&api.RemoteRequest{Disks: &api.DiskQuery{}}).Record() // forms ask for that, and it changes nothing
 	o.Commands = slices.DeleteFunc(audit.Records, func(c api.AuditRecord) bool {
-		return c.Time.Before(o.From.Add(-availability.ChangesBefore)) || c.Time.After(o.To) || c.Index == 0 && c.Call != api.CallRemote.String()
+		return c.What == listsDisks || c.Time.Before(o.From.Add(-availability.ChangesBefore)) || c.Time.After(o.To) || c.Index == 0 && c.Call != api.CallRemote.String()
 	})
 	return o, err
 }

@@ -3,6 +3,7 @@ package define
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/model/attribute"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/console"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/exit"
 	"github.com/holdfast-ha/holdfast/pkg/tools/cli/session"
@@ -75,7 +77,13 @@ func reportSteps(s *session.Session, what string, steps []api.PreflightStep) err
 		message += ". -f does not apply to a disk that is in use"
 	}
 	writeSteps(s.Env.Stderr, steps)
-	return exit.Fail(exit.Failed, "%s", message)
+	var mistakes []error // only a form prints them again, at their fields
+	for _, x := range steps {
+		if name, _, ok := strings.Cut(x.Command, "="); ok && x.Node == "" {
+			mistakes = append(mistakes, attribute.At(name, errors.New(x.Problem+": "+x.Command)))
+		}
+	}
+	return attribute.Beside(exit.Fail(exit.Failed, "%s", message), mistakes)
 }
 
 // advise shows the steps that do not prevent the change. Those without a command are plain warnings.

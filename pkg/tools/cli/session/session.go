@@ -96,6 +96,8 @@ type Session struct {
 	At, Until time.Time
 	// Base, if it is set, is the only Edition of the definition that may be changed.
 	Base string
+	// Waiting, if it is set, gets the progress in place of the standard error.
+	Waiting io.Writer
 	// Planned, if it is set, gets what --plan would print for a change of the definition.
 	Planned func(api.Diff)
 

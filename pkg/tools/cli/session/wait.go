@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -291,5 +292,5 @@ func (s *Session) timeUp(ctx context.Context, what string, lacks []string) error
 
 // Progress creates the line that shows what the command is waiting for.
 func (s *Session) Progress() *console.Progress {
-	return &console.Progress{W: s.Env.Stderr, Terminal: s.Env.Terminal, Width: s.Env.Width, Began: s.Began}
+	return &console.Progress{W: cmp.Or(s.Waiting, s.Env.Stderr), Terminal: s.Env.Terminal, Width: s.Env.Width, Began: s.Began}
 }
