@@ -24,6 +24,7 @@ type platform struct {
 	away, late atomic.Bool
 	lies       atomic.Bool // it accepts a change, and does nothing
 	calls      atomic.Int32
+	blind      atomic.Bool // its monitor sees only the node, as that of gcp-vpc-move-route does
 
 	mu     sync.Mutex
 	routes map[string]string // the node, by the name of the address
@@ -56,6 +57,9 @@ func (a routingAgent) Route(ctx context.Context, r executor.Resource, action exe
 	api.calls.Add(1)
 	if err := a.h.pass(ctx, "route", r); err != nil {
 		return err
+	}
+	if api.blind.Load() && action == executor.RouteCheck {
+		return nil
 	}
 	if api.away.Load() {
 		return errors.Join(p.sleep(ctx, apiTimeout), errNoAPI)

@@ -233,3 +233,26 @@ func TestNewAddressThatIsNeverRoutedIsCritical(t *testing.T) {
 		r.keepsG1("n1", 2*time.Minute)
 	})
 }
+
+func TestOtherParametersCountOnlyAfterAStart(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		withRouteAgent(t, "n1 n2", func(r *rig) {
+			r.platform.blind.Store(true)
+			r.platform.away.Store(true)
+			r.platform.set("g1_ip", "")
+			_, err := r.edit(func(d *cluster.Definition) { d.ServiceIPs[0].Params = map[string]string{"table": "other"} })
+			must(t, err)
+			r.awaitKind("n2", problem.RouteNotSet, time.Minute)
+			if restart {
+				r.machines["n1"].kill9()
+				r.machines["n1"].startAgent()
+			}
+			r.keepsG1("n1", time.Minute)
+			if r.problem("n2", problem.RouteNotSet.Code) == nil {
+				r.fatal("a monitor's word has ended the alarm")
+			}
+			r.platform.away.Store(false)
+			r.awaitRoute("n1", time.Minute)
+		})
+	}
+}

@@ -238,7 +238,7 @@ func (t *tx) install(d *cluster.Definition) {
 	for i := range d.ResourceGroups {
 		t.fitGroup(&d.ResourceGroups[i])
 		fitRanOn(t.group(d.ResourceGroups[i].Name), d, &d.ResourceGroups[i])
-		fitRoute(t, d.ResourceGroups[i].Name)
+		fitRoute(t, old, d.ResourceGroups[i].Name)
 	}
 	t.fitTimers(old, d)
 	fitRebuilds(t)

@@ -1,5 +1,11 @@
 package state
 
+import (
+	"maps"
+
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+)
+
 // Events of routed addresses.
 const (
 	EventRouteSet    = "route_set"
@@ -18,7 +24,7 @@ type Routed struct {
 // A Route says what is known of where a platform leads a group's addresses. Its methods accept nil.
 type Route struct {
 	// Node is where the agents have succeeded last, and Generation is the group's generation then. A group that gets its
-	// first agent while it runs is taken to be reachable where it is, with the generation 0.
+	// first agent or other parameters while it runs is taken to be reachable where it is, with the generation 0.
 	Node       string `json:"node,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
 	// Failed is the last generation whose holder has kept failing, unless there was a success since.
@@ -66,16 +72,26 @@ func applyRouted(t *tx, c *Routed) {
 	}
 }
 
-// fitRoute gives a Route to exactly those groups that have an address with ROUTED_BY.
-func fitRoute(t *tx, group string) {
+// fitRoute gives a Route to exactly those groups that have an address with ROUTED_BY. A success with another agent or
+// other parameters no longer counts.
+func fitRoute(t *tx, old *cluster.Definition, group string) {
 	d, g := t.s.Definition, t.s.Groups[group]
-	routed := false
+	routed, changed := false, false
 	for _, label := range d.Group(group).ServiceIPs {
-		routed = routed || d.ServiceIP(label) != nil && d.ServiceIP(label).RoutedBy != ""
+		if s := d.ServiceIP(label); s != nil && s.RoutedBy != "" {
+			routed = true
+			if old != nil {
+				was := old.ServiceIP(label)
+				changed = changed || was != nil && (was.RoutedBy != s.RoutedBy || !maps.Equal(was.Params, s.Params))
+			}
+		}
 	}
-	if holder, _ := g.Holder(); routed && g.Route == nil {
+	switch holder, _ := g.Holder(); {
+	case routed && g.Route == nil:
 		t.group(group).Route = &Route{Node: holder}
-	} else if !routed && g.Route != nil {
+	case !routed && g.Route != nil:
 		t.group(group).Route = nil
+	case changed && t.s.Upgraded(): // the former release would keep it
+		t.group(group).Route = &Route{Node: g.Route.Node}
 	}
 }

@@ -24,10 +24,19 @@ const (
 	leasePoll    = 100 * time.Millisecond
 )
 
-// keepRoute calls an address's agent. An address that has just arrived is routed at once, and any other is checked first.
-// hasLed says that the agent has succeeded for this holder before.
-func (rt *Routes) keepRoute(ctx context.Context, j *job, arrived, hasLed bool) {
-	if arrived && rt.setRoute(ctx, j, true, hasLed) {
+// An origin is what is known of a route when its job begins.
+type origin int
+
+const (
+	arrived   origin = iota // the address has just come up
+	unproven                // it was up, but start has not succeeded with these parameters
+	confirmed               // start has succeeded
+)
+
+// keepRoute calls an address's agent. It begins with start unless that is known to have succeeded for this holder and
+// these parameters, because many a monitor sees only this node. hasLed says that the agent has succeeded here before.
+func (rt *Routes) keepRoute(ctx context.Context, j *job, from origin, hasLed bool) {
+	if from != confirmed && rt.setRoute(ctx, j, from == arrived, hasLed) && from == arrived {
 		rt.needs.Connections.Acquired(j.address.Name) // the answers of the old clients get here only now
 	}
 	for ctx.Err() == nil {

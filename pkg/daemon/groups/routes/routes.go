@@ -112,7 +112,7 @@ func (rt *Routes) Arrived(address executor.Resource) {
 	defer rt.mu.Unlock()
 	k := key{address.Group, address.Name}
 	hasLed := rt.jobs[k] != nil && rt.jobs[k].set && rt.isConfirmed(rt.View(), k.group) // it was lost, and is put back
-	rt.begin(k, task{address: address}, func(ctx context.Context, j *job) { rt.keepRoute(ctx, j, true, hasLed) })
+	rt.begin(k, task{address: address}, func(ctx context.Context, j *job) { rt.keepRoute(ctx, j, arrived, hasLed) })
 }
 
 // Withdraw implements resources.Routes.
@@ -214,9 +214,11 @@ func (rt *Routes) want(view *state.State, g *cluster.ResourceGroup, busy bool, w
 			wanted[k] = true // Arrived is called once the address is up
 			continue
 		}
-		rt.ensure(k, task{address: addressOf(g.Name, s)}, busy, wanted, func(ctx context.Context, j *job) {
-			rt.keepRoute(ctx, j, false, rt.isConfirmed(view, g.Name))
-		})
+		t, hasLed, from := task{address: addressOf(g.Name, s)}, rt.isConfirmed(view, g.Name), unproven
+		if j := rt.jobs[k]; hasLed && (j == nil || j.set && j.is(t)) {
+			from = confirmed
+		}
+		rt.ensure(k, t, busy, wanted, func(ctx context.Context, j *job) { rt.keepRoute(ctx, j, from, hasLed) })
 	}
 }
 
@@ -265,7 +267,7 @@ func (rt *Routes) report(view *state.State, g *cluster.ResourceGroup, i *state.I
 	c := &state.Routed{Node: rt.Name(), Incarnation: rt.Shared.Incarnation, Group: g.Name, Generation: i.Generation}
 	open := 0
 	for _, s := range addresses {
-		if j := rt.jobs[key{g.Name, s.Name}]; j == nil || j.ended {
+		if j := rt.jobs[key{g.Name, s.Name}]; j == nil || j.ended || !j.is(task{address: addressOf(g.Name, s)}) {
 			return
 		} else if !j.set {
 			open++
