@@ -1,5 +1,5 @@
 #!/bin/bash
-# A STAND-IN for two cloud agents of resource-agents 4.12, written from their source. It calls only the lab's router.
+# A STAND-IN for two cloud agents of resource-agents 4.14, written from their source. It calls only the lab's router.
 #
 #   ocf:cllab:move-ip  like aws-vpc-move-ip: removes and adds the address itself, and checks the route only in a start
 #                      or in a monitor with interval 0, unless monapi is set
@@ -10,7 +10,18 @@ agent=${0##*/} action=$1 node=$(</etc/hostname)
 ip=${OCF_RESKEY_ip:-} interface=${OCF_RESKEY_interface:-eth0}
 success=0 failed=1 unimplemented=3 not_running=7
 
+# Whoever names a routing table gets the real CLI's login: a profile below HOME, or a role and a region.
+logged_in() {
+	[ -z "${OCF_RESKEY_routing_table:-}" ] && return
+	case ${OCF_RESKEY_auth_type:-key} in
+	key) [ -e "$HOME/.aws/config" ] || { echo "The config profile (default) could not be found" >&2 && false; } ;;
+	role) [ -n "${OCF_RESKEY_region:-}" ] || { echo "a role needs a region" >&2 && false; } ;;
+	*) false ;;
+	esac
+}
+
 api() (
+	logged_in || exit 255
 	exec 3<>/dev/tcp/@API@ && echo "$*" >&3 && read -rt 60 result text <&3 && [ "$result" = ok ] && echo "$text" && exit
 	echo "the call $1 failed: ${text:-no answer}" >&2
 	exit 255
@@ -71,7 +82,9 @@ if [ "$action" = meta-data ]; then
 <shortdesc lang="en">Stand-in for a cloud's agent</shortdesc>
 <parameters>
 <parameter name="ip" required="1"><shortdesc lang="en">The address</shortdesc><content type="string"/></parameter>
-<parameter name="routing_table"><shortdesc lang="en">Ignored: the router has one</shortdesc><content type="string"/></parameter>
+<parameter name="routing_table"><shortdesc lang="en">Asks for a login; the router has one table</shortdesc><content type="string"/></parameter>
+<parameter name="auth_type"><shortdesc lang="en">key or role</shortdesc><content type="string" default="key"/></parameter>
+<parameter name="region"><shortdesc lang="en">Needed with a role</shortdesc><content type="string"/></parameter>
 <parameter name="interface"><shortdesc lang="en">move-ip: its interface</shortdesc><content type="string" default="eth0"/></parameter>
 <parameter name="monapi"><shortdesc lang="en">move-ip: always check the route</shortdesc><content type="boolean" default="false"/></parameter>
 <parameter name="api_delay"><shortdesc lang="en">vip: seconds of rest after a change</shortdesc><content type="integer" default="3"/></parameter>

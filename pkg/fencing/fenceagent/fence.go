@@ -214,7 +214,7 @@ func (f *Fencer) callAs(ctx context.Context, role Role, d *cluster.FenceDevice, 
 	if err != nil {
 		return executor.Outcome{}, err
 	}
-	c := executor.Command{Scope: ScopeOf(d), Op: action, Path: d.Agent, Stdin: input, Redact: secrets,
+	c := executor.Command{Scope: ScopeOf(d), Op: action, Path: d.Agent, Env: executor.AgentEnvironment(), Stdin: input, Redact: secrets,
 		Timeout: timeout(d), Unrecorded: action != "off" && action != "on"}
 	out := f.run.Run(ctx, c)
 	if !out.Executed {

@@ -44,8 +44,7 @@ func (r refusal) Error() string      { return string(r) }
 func (refusal) Is(target error) bool { return target == ErrRefused }
 
 // networkVariables are the environment variables that Go's HTTP and TLS clients read.
-var networkVariables = strings.Fields("HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy " +
-	"SSL_CERT_FILE SSL_CERT_DIR GODEBUG")
+var networkVariables = append([]string{"SSL_CERT_FILE", "SSL_CERT_DIR", "GODEBUG"}, executor.ProxyVariables...)
 
 const (
 	// maxWorkers bounds the processes that send at once. The queue sends only one message of each method at a time.

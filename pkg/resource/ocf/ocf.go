@@ -200,7 +200,7 @@ func (x *Applications) environment(r executor.Resource, a *agent, c call, limit 
 	for _, k := range slices.Sorted(maps.Keys(r.App.Params)) {
 		env = append(env, "OCF_RESKEY_"+k+"="+r.App.Params[k])
 	}
-	return append(env, a.env...)
+	return slices.Concat(env, executor.AgentEnvironment(), a.env)
 }
 
 // limit returns the timeout for one action: the definition's, else the agent's, else DefaultTimeout.
