@@ -23,7 +23,12 @@ func openDiskCheck(dir string) *diskCheck {
 	if unix.Statfs(dir, &fs) != nil || !slices.Contains(readsDirectly, uint32(fs.Type)) {
 		return nil
 	}
-	fd, err := unix.Open(filepath.Join(dir, boltName), unix.O_RDWR|unix.O_DIRECT|unix.O_NOATIME|unix.O_CLOEXEC, 0)
+	file := filepath.Join(dir, boltName)
+	var about unix.Statx_t // ext4 with data=journal accepts O_DIRECT, but reads from memory
+	if unix.Statx(unix.AT_FDCWD, file, 0, unix.STATX_DIOALIGN, &about) == nil && about.Mask&unix.STATX_DIOALIGN != 0 && about.Dio_offset_align == 0 {
+		return nil
+	}
+	fd, err := unix.Open(file, unix.O_RDWR|unix.O_DIRECT|unix.O_NOATIME|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil
 	}

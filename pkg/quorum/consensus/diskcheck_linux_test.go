@@ -43,6 +43,21 @@ func TestDiskCheckWritesNothingButWaitsForAFrozenFileSystem(t *testing.T) {
 	}
 }
 
+func TestNoDiskCheckWhereReadsComeFromMemory(t *testing.T) {
+	dir, image := t.TempDir(), filepath.Join(t.TempDir(), "image")
+	run := func(line string) error { return exec.Command("sh", "-ec", line, dir, image).Run() }
+	if os.Geteuid() != 0 || run(`truncate -s 16M "$1"; mkfs.ext4 -qF "$1"; mount -o loop,data=journal "$1" "$0"`) != nil {
+		t.Skip("needs root, mkfs.ext4 and a loop device")
+	}
+	defer func() { must(t, run(`umount -l "$0"`)) }()
+	must(t, run(`head -c 8192 /dev/zero >"$0"/`+boltName))
+	check := openDiskCheck(dir)
+	defer check.close()
+	if check != nil {
+		t.Error("a read that the journal's pages answer counts as a check of the disk")
+	}
+}
+
 func aThreadWaitsIn(call int) bool {
 	files, _ := filepath.Glob("/proc/self/task/*/syscall")
 	for _, f := range files {

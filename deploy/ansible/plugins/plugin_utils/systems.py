@@ -14,7 +14,7 @@ if [ "$(uname -s)" = AIX ]; then
     printf 'aix\nppc64\n'
     # install.sh makes this entry late, so an installation that broke off counts as none.
     lsitab hfresume >/dev/null 2>&1 && clmgr --version 2>/dev/null | sed 's/.* //'
-elif command -v apt-get >/dev/null; then
+elif command -v apt-get >/dev/null && command -v dpkg >/dev/null; then  # SUSE may have an apt-get too
     echo apt; dpkg --print-architecture
     dpkg-query -W -f '${db:Status-Status} ${Version}\n' holdfast 2>/dev/null | sed -n 's/^installed //p'
 elif manager=$(command -v dnf || command -v zypper); then

@@ -41,6 +41,7 @@ type Machine struct {
 
 const (
 	script    = "boot.ipxe"
+	httpPort  = 6197 // fixed, so that a firewall can be opened beforehand
 	httpGrace = 2 * time.Second
 )
 
@@ -51,9 +52,9 @@ func Serve(ctx context.Context, m Machine, say func(string)) error {
 			return err
 		}
 	}
-	web, err := net.Listen("tcp4", netip.AddrPortFrom(m.Own, 0).String())
+	web, err := net.Listen("tcp4", netip.AddrPortFrom(m.Own, httpPort).String())
 	if err != nil {
-		return fmt.Errorf("HTTP: %w", err)
+		return fmt.Errorf("HTTP: %w. Another network boot may run on this node", err)
 	}
 	defer web.Close()
 	files, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(netip.AddrPortFrom(m.Own, 69)))
