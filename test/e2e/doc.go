@@ -2,12 +2,26 @@
 // on the network that never stops asking, and an independent watcher that looks many times a second who holds which address,
 // mount and lock, and fails a test on any overlap.
 //
-// The tests assert safety and outcomes, never speed: speed is printed. They use the careful profile unless they are about timing
-// (docs/development/testing.md). CI runs those in ci.txt. With -short the long ones are left out; without it all run
+// The tests assert safety and outcomes, never speed: speed is printed.
+// CI runs those in ci.txt. With -short the long ones are left out; without it all run
 // that need no flag of their own. What a flag asks for is said in its help (go test ./test/e2e -args -h).
 //
 // The lab shares one kernel, one clock and one disk. Clock steps, skew between nodes, a disk that hangs below one node only,
 // and pauses of a whole machine are out of its reach; packages consensus, deadman and lease test those in fake time.
+//
+// # Rules
+//
+//   - Use the careful profile, unless the test is about timing.
+//   - Hold no stopwatch. Wait for a condition, and print how long it took. served judges what the client saw.
+//   - Ask the node that you disturbed, because the cluster does not notice a daemon's short absence. killDaemons waits for
+//     the new daemons.
+//   - A failure is repeated only if the machine stalled for half of the profile's silence limit. test/runner then runs the
+//     test once more, and prints REPEATED. An overlap is never repeated or excused.
+//
+// LABS=n sets how many labs run at once (default 3). On two cores, more labs or other heavy work make tests fail.
+//
+// The recipe tests type the pages in docs/guides/recipes, and then move, kill and reinstall each service under a writing
+// client. They are skipped without the service's package.
 //
 // # Tests with seeded faults
 //
