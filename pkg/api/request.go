@@ -222,6 +222,8 @@ type Diff struct {
 	// Untried names the new or edited conditions of running groups that have not been tried. Disruptive lacks what
 	// their failure would do.
 	Untried []string `json:"untried,omitempty"`
+	// FailingMonitors names the new or edited monitors that failed their trial. Effects says why.
+	FailingMonitors []string `json:"failing_monitors,omitempty"`
 	// Stops has the entries of Disruptive, for programs.
 	Stops []Stop `json:"stops,omitempty"`
 	// Refused says why the change would be refused without force. Only a trial asks the nodes for their reasons.

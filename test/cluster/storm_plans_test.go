@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/daemon"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // A plan is a forecast too, so it belongs to question 5. It must come true, unless something else happens meanwhile.
@@ -26,8 +27,10 @@ var plannedEvents = []string{"node_up", "node_up_complete", "node_down", "node_d
 	"rg_move", "rg_move_acquire", "rg_move_release", "rg_move_complete", "external_resource_state_change", "verification", "route_set", "problem_solved",
 	"reconfig_configuration_complete"} // no change of the storm moves a group
 
+// atRest is false during a restart too, because no plan can know whether that succeeds.
 func atRest(st *api.Status) bool {
-	return st.Cluster.Quorum.Have && len(st.Pending) == 0 && slices.Contains([]string{api.ClusterStable, api.ClusterError, api.ClusterOffline}, st.Cluster.State)
+	return !slices.ContainsFunc(st.Problems, func(p api.Problem) bool { return p.Code == problem.ApplicationRestarting.Code }) &&
+		st.Cluster.Quorum.Have && len(st.Pending) == 0 && slices.Contains([]string{api.ClusterStable, api.ClusterError, api.ClusterOffline}, st.Cluster.State)
 }
 
 // planOf asks what a request would do. It returns nil if there is no plan, or none that could be held to.

@@ -209,7 +209,7 @@ func Counts(st *api.Status) string {
 
 func numbers(st *api.Status) string {
 	n := Count(st)
-	stopped := phrase.If(n.Groups < len(st.Groups), fmt.Sprintf(" (%d stopped on purpose)", len(st.Groups)-n.Groups))
+	stopped := phrase.If(n.Groups < len(st.Groups), fmt.Sprintf(" (%d stopped)", len(st.Groups)-n.Groups))
 	return fmt.Sprintf("%d of %d groups online%s, %d of %d nodes up", n.Online, len(st.Groups), stopped, n.Up, n.Nodes) + witnesses(st)
 }
 

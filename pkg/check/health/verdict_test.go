@@ -103,7 +103,7 @@ var scenarios = []scenario{
 	{"start that never begins", func(st *api.Status) { waits(st, 4*time.Minute) }, api.SeverityError, "group_slow",
 		"app_rg waits for its start on node2, for more than 180 s", "clmgr explain app_rg"},
 	{"taken offline by the operator", func(st *api.Status) { offline(&st.Groups[0]); st.Groups[0].Wanted = api.GroupOffline }, api.SeverityOK, "group_offline",
-		"No problems: 1 of 2 groups online (1 stopped on purpose), 3 of 3 nodes up, one more failure is survived; app_rg is offline", "clmgr online resource_group app_rg"},
+		"No problems: 1 of 2 groups online (1 stopped), 3 of 3 nodes up, one more failure is survived; app_rg is offline", "clmgr online resource_group app_rg"},
 	{"no node can take it", func(st *api.Status) { offline(&st.Groups[0]); st.Groups[0].Why = "no node has net2" }, api.SeverityError, "group_nowhere", "app_rg runs on no node",
 		"clmgr explain app_rg"},
 	{"dead application", func(st *api.Status) { st.Groups[0].Applications[0].State = api.AppFailed }, api.SeverityError, "application_failed",

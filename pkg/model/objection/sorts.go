@@ -18,7 +18,7 @@ var facts = []*problem.Kind{
 var (
 	aboutNode = []*problem.Kind{problem.StandbyDiffers, problem.ConfigDiffers, problem.PortBlocked, problem.NotReloaded,
 		problem.ProgramGone, problem.ScriptSyntax, problem.VolumeNameTaken, problem.RunsTwice}
-	aboutGroup = []*problem.Kind{problem.DataOutside, problem.StartInDoubt}
+	aboutGroup = []*problem.Kind{problem.DataOutside, problem.StartInDoubt, problem.MonitorUntried}
 )
 
 func has(list []*problem.Kind, code string) bool {

@@ -72,7 +72,9 @@ var (
 	MonitorUnproven = NotMonitored.variant(Kind{What: "monitor {monitor} of {object} fails on {node}, but restarts nothing, because its script may be at fault",
 		Advice:  "Correct the script on every node. If it is right, and the application has really failed",
 		Command: "clmgr restart application_controller {object}"})
-	MonitorUntried = NotMonitored.variant(Kind{What: "the new or changed monitor {monitor} of {object} has never passed on {node}, so it restarts nothing",
+	MonitorUntried = declare(Kind{Code: "monitor_untried", Severity: Warning, Class: "application_controller",
+		Meaning: "A new or changed monitor has never passed. After a move or a takeover, it would restart the application.",
+		What:    "the new or changed monitor {monitor} of {object} has never passed on {node}, so it restarts nothing",
 		Advice: "If the application serves, correct the monitor with clmgr modify application_monitor {monitor}, because its failure would " +
 			"count after a takeover. To see its settings",
 		Command: "clmgr query application_monitor {monitor}"})

@@ -24,7 +24,7 @@ func TestCheck(t *testing.T) {
 		status int
 		out    string
 	}{
-		{"check", well, check.CheckOK, "HOLDFAST OK - c1: No problems: 1 of 2 groups online (1 stopped on purpose), 3 of 3 nodes up, one more failure is survived; rg2 is offline because an operator stopped it | nodes_up=3;;;0;3 groups_online=1;;;0;1 quorum_spare=1"},
+		{"check", well, check.CheckOK, "HOLDFAST OK - c1: No problems: 1 of 2 groups online (1 stopped), 3 of 3 nodes up, one more failure is survived; rg2 is offline because an operator stopped it | nodes_up=3;;;0;3 groups_online=1;;;0;1 quorum_spare=1"},
 		{"check", func(st *api.Status) { st.Groups = st.Groups[:1] }, check.CheckOK, "HOLDFAST OK - c1: All is well: 1 of 1 groups online"},
 		{"chec resource_group rg1 NODE=node1", well, check.CheckOK, "HOLDFAST OK - c1: rg1 is ONLINE on node1"},
 		{"CHECK rg rg1 node=node2", well, check.CheckWarning, "HOLDFAST WARNING - c1: rg1 is ONLINE on node1, but not on node2"},

@@ -50,6 +50,9 @@ func newDraft(inv *manual.Inventory, operation, object string, typed url.Values)
 	for i := range f.Fields {
 		x := &f.Fields[i]
 		y := field{Name: x.Name, Doc: capitalWord(x.Doc), Value: x.Value, Was: x.Value, Required: x.Required}
+		if x.Seconds {
+			y.Doc += " (in seconds)"
+		}
 		switch was := typed.Get("was." + x.Name); {
 		case !typed.Has(x.Name) && x.Name == "NAME" && f.Subject == "":
 			y.Value = object

@@ -28,6 +28,7 @@ type report struct {
 type reportRow struct {
 	Name    string
 	Cells   []string
+	Without string // the time that its bars stand for
 	Longest string // the page of that outage
 	Bars    []reportBar
 }
@@ -66,6 +67,9 @@ func (c *console) availability(r *http.Request, o *one) (*page, error) {
 					[]sign{bad, moving, unknown}[k].Class})
 			}
 			left += seconds
+		}
+		if f.Without = "none"; left > 0 {
+			f.Without = overview.Lasting(left)
 		}
 		if g.LongestAt != nil {
 			f.Longest = outagePage(g.Group, g.LongestAt.Add(time.Duration(g.LongestSeconds*float64(time.Second))/2))

@@ -58,7 +58,7 @@ func TestPlannedStopSaysWhoAndLeadsOn(t *testing.T) {
 	st.Nodes[0].State, st.Groups[0].Wanted = api.NodeOffline, api.GroupOffline
 	st.Groups[0].Instances[0].State, st.Groups[0].Applications = api.GroupOffline, nil
 	st.Works = []api.Work{{Kind: "stopped", Node: "node1", By: "anna [CHG-1: new kernel]", Since: time.Date(2020, 3, 2, 1, 0, 0, 0, time.UTC)}}
-	open(t, st, func(*servertest.Backend) {}).shows("1/", "No problems 1 of 2 groups online (1 stopped on purpose), 2 of 3 nodes up",
+	open(t, st, func(*servertest.Backend) {}).shows("1/", "No problems 1 of 2 groups online (1 stopped), 2 of 3 nodes up",
 		"node1 stopped since 2020-03-02 01:00 UTC, by anna [CHG-1: new kernel]", "Start db_rg …", "Start cluster services on node1 …")
 	st.Nodes[1].State, st.Nodes[2].State = api.NodeOffline, api.NodeOffline
 	if page := open(t, st, func(*servertest.Backend) {}).shows("1/", "0 of 3 nodes up", "Start cluster services on all nodes …"); strings.Contains(page, "is survived") {

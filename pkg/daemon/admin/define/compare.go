@@ -52,7 +52,7 @@ func (defs *Definitions) Trial(ctx context.Context, who api.Caller, q api.TrialR
 	if out.Same || out.Refused != "" {
 		return out, nil
 	}
-	out.Effects = append(out.Effects, defs.tryMonitors(ctx, view, d)...)
+	defs.tryMonitors(ctx, view, d, &out)
 	d = d.Clone()
 	err = defs.needs.KeepVolumeIDs(view.Definition, d)
 	if err == nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/groups/resources"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -36,11 +37,11 @@ func newMonitors(view *state.State, d *cluster.Definition) (list []resources.New
 
 // tryMonitors has the holders run the new monitors once, and describes the results. Scripts run as root, so only an
 // audited call may lead here.
-func (defs *Definitions) tryMonitors(ctx context.Context, view *state.State, d *cluster.Definition) []string {
+func (defs *Definitions) tryMonitors(ctx context.Context, view *state.State, d *cluster.Definition, out *api.Diff) {
 	ctx, cancel := context.WithTimeout(ctx, trialLimit)
 	defer cancel()
 	list := newMonitors(view, d)
-	results := make([]string, len(list))
+	results, failing := make([]string, len(list)), make([]string, len(list))
 	var all sync.WaitGroup
 	for i, m := range list {
 		all.Go(func() {
@@ -50,12 +51,13 @@ func (defs *Definitions) tryMonitors(ctx context.Context, view *state.State, d *
 			case err != nil:
 				results[i] = subject + " could not be tried on " + holder + ": " + err.Error()
 			case why != "":
-				results[i] = subject + " fails on " + holder + " (" + why + ")"
+				results[i], failing[i] = subject+" fails on "+holder+" ("+why+")", m.Monitor.Name
 			default:
 				results[i] = subject + " passes on " + holder
 			}
 		})
 	}
 	all.Wait()
-	return results
+	out.Effects = append(out.Effects, results...)
+	out.FailingMonitors = slices.DeleteFunc(failing, func(name string) bool { return name == "" })
 }

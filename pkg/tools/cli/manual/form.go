@@ -55,6 +55,7 @@ type Field struct {
 	Closed   bool // the list has all possible values
 	Many     bool // a list with commas
 	Number   bool
+	Seconds  bool // the number's unit
 	Path     bool
 
 	secret    bool // the whole value is secret
@@ -279,6 +280,7 @@ func (f *Form) attributeField(a *attribute.Attribute) Field {
 		Many:     a.Kind == attribute.KindNames || a.Kind == attribute.KindList,
 		Choice:   a.Kind == attribute.KindBool || len(a.Values) > 0 || a.Refers != "" && a.Kind != attribute.KindPairs,
 		Closed:   a.Kind == attribute.KindBool || a.Kind == attribute.KindEnum,
+		Seconds:  a.Kind == attribute.KindSeconds,
 		Number:   a.Kind == attribute.KindInt || a.Kind == attribute.KindSeconds, Path: a.Kind == attribute.KindPath || a.Kind == attribute.KindCommand,
 		write: func(v string) []string { return []string{a.Name + "=" + v} }}
 	x.choices = func(c *Completion) []string {

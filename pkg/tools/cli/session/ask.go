@@ -67,6 +67,9 @@ func disruption(d api.Diff) string {
 		if len(d.Untried) > 0 {
 			return "a service may stop if a new condition fails"
 		}
+		if len(d.FailingMonitors) > 0 {
+			return "no service stops now, but monitor " + d.FailingMonitors[0] + " fails, and would restart one after a takeover"
+		}
 		return "no service stops"
 	case 1:
 		return "1 service stops (!!)"
