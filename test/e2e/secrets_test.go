@@ -51,7 +51,7 @@ application_controllers:
   - {name: assisted, start_script: /bin/true, stop_script: /bin/true, assistant: /run/tell/assistant, assistant_args: [zebraassistantargs],
      standby_assistant: /run/tell/standby, standby_assistant_args: [zebrastandbyargs]}
 application_monitors:
-  - {name: custom, type: custom, monitor_method: /run/tell/monitor, monitor_interval: 1s, stabilization: 1s, restart_count: 0}
+  - {name: custom, type: custom, monitor_method: /run/tell/monitor, monitor_args: [zebramonitorargs], monitor_interval: 1s, stabilization: 1s, restart_count: 0}
   - {name: web, type: url, url: "http://zebralogin@127.0.0.1:9/zebrapath?q=zebraquery", monitor_interval: 1s, stabilization: 1s, restart_count: 0}
 conditions:
   - {name: script, script: /run/tell/condition, args: [zebraconditionargs]}

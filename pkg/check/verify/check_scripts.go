@@ -115,7 +115,8 @@ func uses(d *cluster.Definition) []use {
 					continue
 				}
 				object := "application_monitor " + m.Name
-				for _, p := range []string{m.MonitorMethod, m.NotifyMethod, m.CleanupMethod, m.RestartMethod} {
+				addCommand(m.MonitorMethod, m.MonitorArgs, false, object, g, g.Nodes)
+				for _, p := range []string{m.NotifyMethod, m.CleanupMethod, m.RestartMethod} {
 					add(p, object, g, g.Nodes)
 				}
 			}

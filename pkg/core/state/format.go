@@ -54,7 +54,7 @@ func isNew(value any) bool {
 			})
 		}) || slices.ContainsFunc(v.ApplicationControllers, func(a cluster.ApplicationController) bool {
 			return a.NamesForeignRepMode() || a.ReloadScript != "" || a.ReloadArgs != nil
-		}) ||
+		}) || slices.ContainsFunc(v.ApplicationMonitors, func(m cluster.ApplicationMonitor) bool { return m.MonitorArgs != nil }) ||
 			slices.ContainsFunc(v.ResourceGroups, func(g cluster.ResourceGroup) bool {
 				return g.Description != "" || g.NFSState != "" || g.WritesReach == cluster.WritesReachAny || g.OnReleaseFailure == cluster.OnReleaseFailureAuto
 			}))

@@ -11,6 +11,7 @@ import (
 var otherSpelling = map[string]string{
 	"network.private":                               "PUBLIC",
 	"service_ip.no_connection_reset":                "RESET_CONNECTIONS",
+	"application_monitor.monitor_args":              "MONITORMETHOD",
 	"application_controller.start_args":             "STARTSCRIPT",
 	"application_controller.stop_args":              "STOPSCRIPT",
 	"application_controller.reload_args":            "RELOADSCRIPT",

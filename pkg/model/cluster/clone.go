@@ -36,7 +36,7 @@ func (d *Definition) Clone() *Definition {
 		a.StartArgs, a.StopArgs, a.Monitors = slices.Clone(a.StartArgs), slices.Clone(a.StopArgs), slices.Clone(a.Monitors)
 	})
 	c.ApplicationMonitors = cloneEach(d.ApplicationMonitors, func(m *ApplicationMonitor) {
-		m.Processes, m.RestartCount = slices.Clone(m.Processes), clonePointer(m.RestartCount)
+		m.Processes, m.MonitorArgs, m.RestartCount = slices.Clone(m.Processes), slices.Clone(m.MonitorArgs), clonePointer(m.RestartCount)
 	})
 	c.Repositories = slices.Clone(d.Repositories)
 	c.FenceDevices = cloneEach(d.FenceDevices, func(f *FenceDevice) {

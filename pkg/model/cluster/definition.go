@@ -231,7 +231,8 @@ type ApplicationMonitor struct {
 	Owner         string   `json:"owner,omitempty"`          // process monitor: user name
 	InstanceCount int      `json:"instance_count,omitempty"` // default 1
 
-	MonitorMethod   string        `json:"monitor_method,omitempty"`   // custom monitor: absolute path, exit 0 = healthy
+	MonitorMethod   string        `json:"monitor_method,omitempty"` // custom monitor: absolute path, exit 0 = healthy
+	MonitorArgs     []string      `json:"monitor_args,omitempty"`
 	MonitorInterval time.Duration `json:"monitor_interval,omitempty"` // custom monitor: both interval and timeout; default 60 s
 	HungSignal      int           `json:"hung_signal,omitempty"`      // default 9
 	// Depth is how thoroughly an agent checks (OCF_CHECK_LEVEL): 0 (the default), 10, 20, ... as described in its

@@ -59,6 +59,10 @@ func (d *Definition) secretPlaces() (out []secretPlace) {
 	for i := range d.ApplicationControllers {
 		out = append(out, d.ApplicationControllers[i].secretPlaces()...)
 	}
+	for i := range d.ApplicationMonitors {
+		m := &d.ApplicationMonitors[i]
+		out = append(out, commandPlace("the method of application_monitor "+m.Name, m.MonitorMethod, m.MonitorArgs))
+	}
 	for i := range d.Conditions {
 		c := &d.Conditions[i]
 		out = append(out, commandPlace("the script of condition "+c.Name, c.Script, c.Args))

@@ -4,6 +4,10 @@ import (
 	"cmp"
 )
 
+// InsteadOfPromotion is the advice for a replicating server that Holdfast cannot promote. Scripts that promote it would
+// not know which copy is current, and so would lose writes.
+const InsteadOfPromotion = "run one instance of it, with its data on a mirrored or shared disk, so that a takeover loses no writes: see clmgr help add mirrored_disk"
+
 // The promotable agents that Holdfast can run. In both, the primary judges its standbys.
 const (
 	AgentPgsql   = "ocf:heartbeat:pgsql"

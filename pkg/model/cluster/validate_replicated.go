@@ -12,7 +12,7 @@ func (v resourceRules) promotable(p string, a *ApplicationController) {
 		v.add(p+".copy_method", "promotable: true, or leave it out", "only a promotable application has a copy_method")
 	case !a.Promotable:
 	case a.Agent != AgentPgsql && a.Agent != AgentPgsqlms:
-		v.add(p+".promotable", "the agent "+AgentPgsql+" or "+AgentPgsqlms+", or put the application on a mirrored disk",
+		v.add(p+".promotable", "the agent "+AgentPgsql+" or "+AgentPgsqlms+", or "+InsteadOfPromotion,
 			"Holdfast cannot tell which copy of this application is current")
 	default:
 		v.oneOf(p+".params.rep_mode", a.RepMode(), "sync", "async")

@@ -276,6 +276,9 @@ func (v resourceRules) monitor(p string, m *ApplicationMonitor) {
 
 // monitorType checks the fields that are specific to one type of monitor.
 func (v resourceRules) monitorType(p string, m *ApplicationMonitor) {
+	if len(m.MonitorArgs) > 0 && m.MonitorMethod == "" {
+		v.add(p+"monitor_args", "leave them out, or give monitor_method", "there is no monitor_method that could get them")
+	}
 	if m.Type == "agent" {
 		v.inRange(p+"depth", m.Depth, 0, 100)
 		if m.MonitorMethod != "" {

@@ -107,7 +107,7 @@ func runMethodOnce(ctx context.Context, c Config, m *cluster.ApplicationMonitor,
 		return Unhealthy, fmt.Sprintf("internal error: monitor %s cannot run its method", m.Name)
 	}
 	signal := cmp.Or(m.HungSignal, DefaultHungSignal)
-	out, doubt := c.runProving(ctx, m, Method{Op: "monitor", Path: m.MonitorMethod, Timeout: timeout, Signal: signal})
+	out, doubt := c.runProving(ctx, m, Method{Op: "monitor", Path: m.MonitorMethod, Args: m.MonitorArgs, Timeout: timeout, Signal: signal})
 	switch {
 	case doubt != "":
 		return unproven, fmt.Sprintf("monitor %s: %s: %v", m.Name, doubt, out.Err)

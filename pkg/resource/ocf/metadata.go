@@ -213,7 +213,7 @@ func refusePromotable(name cluster.AgentName, m *Meta, params map[string]string)
 	if !m.Has("promote") {
 		return nil
 	}
-	const then = "; run it with start and stop scripts, which start its full role, or leave the promotion to its own replication manager"
+	const then = "; " + cluster.InsteadOfPromotion
 	if name.String() == cluster.AgentPgsqlms || name.String() == cluster.AgentPgsql && slices.Contains([]string{"sync", "async"}, params["rep_mode"]) {
 		return fmt.Errorf("%s is a promotable agent here; set PROMOTABLE=true to run it with standbys", name)
 	}
@@ -224,7 +224,7 @@ func refusePromotable(name cluster.AgentName, m *Meta, params map[string]string)
 	for _, k := range hot {
 		if v := params[k]; v != "" && v != "none" {
 			return fmt.Errorf("with %s=%s, %s is a promotable agent. Its instances start in a lesser role until one of them is promoted, but "+
-				"Holdfast does not promote instances; remove %s to run one plain instance%s", k, shown(k, v), name, k, then)
+				"Holdfast does not promote instances; remove %s%s", k, shown(k, v), name, k, then)
 		}
 	}
 	return nil

@@ -24,6 +24,7 @@ func TestFileKeysAreAttributes(t *testing.T) {
 		"dependency same_site":              "see below",
 		"dependency same_node":              "see below",
 		"application_controller start_args": "see below", "application_controller stop_args": "see below",
+		"application_monitor monitor_args":      "see below",
 		"application_controller reload_args":    "see below",
 		"application_controller assistant_args": "see below", "application_controller standby_assistant_args": "see below",
 	}

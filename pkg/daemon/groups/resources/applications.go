@@ -198,7 +198,7 @@ func (wk *Worker) restarter(ctx context.Context, generation uint64, r executor.R
 
 func (wk *Worker) runMethod(ctx context.Context, r executor.Resource, method monitor.Method) monitor.Outcome {
 	o := wk.needs.Runner.Run(ctx, executor.Command{Scope: executor.ScopeOf(r), Op: method.Op, Path: method.Path, Args: method.Args,
-		Timeout: method.Timeout, KillSignal: method.Signal, Unrecorded: method.Op == "monitor" || method.Op == "notify",
+		Redact: cluster.SecretsOfCommand(method.Path, method.Args), Timeout: method.Timeout, KillSignal: method.Signal, Unrecorded: method.Op == "monitor" || method.Op == "notify",
 		Keep: method.Op == "restart", Env: []string{"HOLDFAST_GROUP=" + r.Group, "HOLDFAST_NODE=" + wk.Name(), "HOLDFAST_RESOURCE=" + r.Name}})
 	wk.needs.Metrics.ExecutorRun("method")
 	return monitor.Outcome{Exit: o.Exit, Hung: IsTimeout(o.Err), Err: o.Err,

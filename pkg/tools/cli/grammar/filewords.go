@@ -42,7 +42,7 @@ func InTable(c *attribute.Class, a attribute.Assignment) attribute.Assignment {
 	}
 	key := strings.ToLower(a.Attribute)
 	x := c.Spelled(key)
-	if x == nil || c.Name == "application_controller" && strings.HasSuffix(key, "_args") { // FileSpelling appends the arguments to their script
+	if x == nil || strings.HasSuffix(key, "_args") { // FileSpelling appends the arguments to their script
 		return a
 	}
 	a.Attribute = x.Name
@@ -72,6 +72,8 @@ func FileSpelling(s *session.Session, t *Target) {
 		scriptArguments(s, "RELOADSCRIPT", "RELOAD_ARGS")
 		scriptArguments(s, "ASSISTANT", "ASSISTANT_ARGS")
 		scriptArguments(s, "STANDBY_ASSISTANT", "STANDBY_ASSISTANT_ARGS")
+	case "application_monitor":
+		scriptArguments(s, "MONITORMETHOD", "MONITOR_ARGS")
 	case "dependency":
 		for _, scope := range []string{"NODE", "SITE"} {
 			if groups, ok := s.Take("SAME_" + scope); ok {

@@ -40,7 +40,7 @@ var (
 	migrating    = strings.Fields("VirtualDomain Xen ManageVE")
 	watchers     = strings.Fields("ClusterMon SysInfo NodeUtilization lxd-info machine-info")
 	// tiedToPacemaker are agents that do not work without its attributes, tickets or notifications.
-	tiedToPacemaker = strings.Fields(`attribute rabbitmq-cluster rabbitmq-server-ha galera redis mariadb conntrackd Stateful
+	tiedToPacemaker = strings.Fields(`attribute rabbitmq-cluster rabbitmq-server-ha conntrackd Stateful
 		sg_persist mpathpersist SAPHana SAPHanaController SAPHanaTopology SAPHanaFilesystem azure-events azure-events-az
 		openstack-info openstack-cinder-volume openstack-floating-ip openstack-virtual-ip NovaEvacuate nova-compute-wait
 		booth-site geostore drbd-attr ovsmonitor ifspeed storage-mon`)
@@ -67,7 +67,9 @@ func classify(r *cib.Resource, properties cib.Values) (k kind, refusal string) {
 		return application, noRemoteNodes
 	case slices.Contains(lockManagers, r.Type):
 		return application, noClusterFS
-	case r.Class == "ocf" && slices.Contains(tiedToPacemaker, r.Type) && (standard || r.Type != "redis" && r.Type != "mariadb"):
+	case r.Class == "ocf" && r.Type == "galera", standard && (r.Type == "redis" || r.Type == "mariadb"):
+		return application, needsPacemaker + "; " + cluster.InsteadOfPromotion
+	case r.Class == "ocf" && slices.Contains(tiedToPacemaker, r.Type):
 		return application, needsPacemaker
 	case r.Meta.Bool("allow-migrate", false) && canMigrate(r):
 		return application, noLiveMigration
@@ -95,7 +97,7 @@ func promotable(r *cib.Resource) (kind, string) {
 		}
 		return mirror, ""
 	case agent != cluster.AgentPgsql && agent != cluster.AgentPgsqlms:
-		return database, "Holdfast cannot promote " + agent + "; the promotable agents that it runs are pgsql, pgsqlms and DRBD"
+		return database, "Holdfast cannot promote " + agent + "; " + cluster.InsteadOfPromotion
 	case r.Top().Meta.Int(1, "promoted-max") > 1:
 		return database, "Holdfast promotes one instance, not several"
 	}

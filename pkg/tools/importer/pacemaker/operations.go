@@ -93,20 +93,23 @@ func operationOptionChange(op *cib.Op, name string, v cib.Value) string {
 func (w *writer) monitor(m *member, op *cib.Op, a *cluster.ApplicationController) string {
 	var changes []string
 	restarts, action, change := reaction(m, op)
-	monitor := cluster.ApplicationMonitor{Name: w.b.NewName("application_monitor", a.Name+"_monitor"), Type: "process",
+	monitor := cluster.ApplicationMonitor{Name: w.b.NewName("application_monitor", a.Name+"_monitor"),
 		RestartCount: &restarts, FailureAction: action}
-	round := cluster.DefaultProcessStabilization
-	if a.Agent == "" {
-		changes = append(changes, "the monitor watches the processes that the start has left running")
-	} else {
-		monitor.Type, monitor.MonitorInterval = "agent", min(op.Interval, maxMonitorInterval)
-		monitor.Depth = min(max(0, op.Params.Int(0, "OCF_CHECK_LEVEL")), 100)
-		a.MonitorTimeout = max(a.MonitorTimeout, min(op.Timeout(), maxTimeout))
-		round = cluster.DefaultCustomStabilization
-		if op.Interval > maxMonitorInterval {
-			changes = append(changes, "the interval is shortened to "+cluster.FormatDuration(maxMonitorInterval))
-		}
+	monitor.MonitorInterval = min(op.Interval, maxMonitorInterval)
+	if op.Interval > maxMonitorInterval {
+		changes = append(changes, "the interval is shortened to "+cluster.FormatDuration(maxMonitorInterval))
 	}
+	if a.Agent == "" {
+		monitor.Type = "custom"
+		monitor.MonitorMethod, monitor.MonitorArgs = statusCommand(m, a)
+		if op.Timeout() > monitor.MonitorInterval {
+			changes = append(changes, "the script's status must answer within the interval")
+		}
+	} else {
+		monitor.Type, monitor.Depth = "agent", min(max(0, op.Params.Int(0, "OCF_CHECK_LEVEL")), 100)
+		a.MonitorTimeout = max(a.MonitorTimeout, min(op.Timeout(), maxTimeout))
+	}
+	round := cluster.DefaultCustomStabilization
 	if delay := min(cib.ParseDuration(op.Meta.Text("start-delay")), time.Hour); delay > round {
 		monitor.Stabilization, round = delay, delay
 	}
@@ -126,6 +129,18 @@ func (w *writer) monitor(m *member, op *cib.Op, a *cluster.ApplicationController
 		changes = append(changes, change)
 	}
 	return strings.Join(changes, "; ")
+}
+
+// heartbeatStatus runs a script of Heartbeat, which may end with 0 and only print that its service is stopped.
+const heartbeatStatus = `said=$("$0" "$@") && case $said in *[Ss]topped*|*[Nn]ot*[Rr]unning*) exit 3;; esac`
+
+// statusCommand returns the command that asks an application's script for its status, as Pacemaker does.
+func statusCommand(m *member, a *cluster.ApplicationController) (program string, args []string) {
+	args = append(slices.Clone(a.StartArgs[:len(a.StartArgs)-1]), "status")
+	if m.Class == "heartbeat" {
+		return "/bin/sh", append([]string{"-c", heartbeatStatus, a.StartScript}, args...)
+	}
+	return a.StartScript, args
 }
 
 // reaction returns what follows a failed monitor, and how that differs from Pacemaker.

@@ -180,14 +180,12 @@ func (w *writer) application(m *member) importer.Object {
 			script = "/etc/init.d/" + script
 		}
 		a.StartScript, a.StartArgs, a.StopScript, a.StopArgs = script, []string{"start"}, script, []string{"stop"}
-		w.log.changed(m.Element, into, "its init script is called with start and stop, but not with status. If systemd runs it, use agent: systemd:%s", path.Base(m.Type))
 	case "heartbeat":
 		script := "/etc/ha.d/resource.d/" + m.Type
 		for i := 1; m.Params[strconv.Itoa(i)].From != nil; i++ {
 			a.StartArgs = append(a.StartArgs, m.Params.Text(strconv.Itoa(i)))
 		}
 		a.StartScript, a.StartArgs, a.StopScript, a.StopArgs = script, append(a.StartArgs, "start"), script, append(slices.Clone(a.StartArgs), "stop")
-		w.log.changed(m.Element, into, "its script is called with start and stop, but not with status")
 	case "service":
 		w.log.changed(m.Element, into, "it is taken to be a systemd unit")
 		fallthrough
