@@ -34,11 +34,11 @@ var netNumbers = map[string]uint16{"verify-alg": 4, "protocol": 6, "connect-int"
 
 // connect replaces the connection with one that waits for a peer that knows the secret. With discard, this node's own
 // changes give way to the peer's.
-func (m mirror) connect(ctx context.Context, st status, secret string, discard bool) error {
+func (m mirror) connect(ctx context.Context, st status, ids numbers, secret string, discard bool) error {
 	if err := m.disconnect(ctx, st); err != nil {
 		return err
 	}
-	if err := m.publish(st.minor); err != nil {
+	if err := m.publish(st.minor, ids); err != nil {
 		return err
 	}
 	if err := m.setFencing(ctx, st, fencingOn); err != nil { // a daemon may have died during a promotion
@@ -47,17 +47,16 @@ func (m mirror) connect(ctx context.Context, st status, secret string, discard b
 	if !m.host.nine() {
 		return m.send(ctx, m.connectRequest(secret, discard))
 	}
-	if err := m.renewPeer(ctx); err != nil {
+	if err := m.renewPath(ctx, st); err != nil {
 		return err
 	}
-	if err := m.send(ctx, m.secretRequest(secret)); err != nil {
+	if err := m.send(ctx, m.secretRequest(ids.peer, secret)); err != nil {
 		return err
 	}
-	_, peer := m.nodeIDs()
 	if discard {
-		return m.setup(ctx, "connect", m.resource(), peer, "--discard-my-data")
+		return m.setupPeer(ctx, "connect", ids.peer, "--discard-my-data")
 	}
-	return m.setup(ctx, "connect", m.resource(), peer)
+	return m.setupPeer(ctx, "connect", ids.peer)
 }
 
 func (m mirror) send(ctx context.Context, request []byte) error {
@@ -99,9 +98,8 @@ func (k kernel) connectRequest(secret string, discard bool) []byte {
 }
 
 // secretRequest is version 9's "drbdsetup net-options".
-func (k kernel) secretRequest(secret string) []byte {
-	_, peer := k.nodeIDs()
-	return k.request(opNetOptions, 2, field(contextPeerID, number(uint32(peer[0]-'0'))), password(secret))
+func (k kernel) secretRequest(peer int, secret string) []byte {
+	return k.request(opNetOptions, 2, field(contextPeerID, number(uint32(peer))), password(secret)) //nolint:gosec // below maxNumbers
 }
 
 func (k kernel) request(op, version byte, connection, options []byte) []byte {

@@ -28,7 +28,7 @@ func TestRequestsAreThoseOfDrbdsetup(t *testing.T) {
 		"0a010000ffffffff0000000058000280" + name + "200003400a001e6c00000000fd00000000000000000000000000000100000000" +
 			"200004400a001e6c00000000fd00000000000000000000000000000200000000" +
 			"60000580" + options + secret: on("fd00::1", "fd00::2").connectRequest("SECRET", false),
-		"1d020000ffffffff0000000020000280" + name + "08000640010000001c000580" + secret: on("", "").secretRequest("SECRET"),
+		"1d020000ffffffff0000000020000280" + name + "08000640010000001c000580" + secret: on("", "").secretRequest(1, "SECRET"),
 	} {
 		if text := hex.EncodeToString(got); text != want {
 			t.Errorf("got  %s\nwant %s", text, want)

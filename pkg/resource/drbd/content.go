@@ -3,7 +3,6 @@ package drbd
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
@@ -33,20 +32,6 @@ type Content struct {
 
 	dataBytes int64 // the size that the data claims; 0 if unknown
 	zeros     bool  // the first edge has nothing else
-}
-
-// Metadata is DRBD's record at the end of a disk.
-type Metadata struct {
-	Format string `json:"format"` // v08 or v09
-	// New means that no data was ever mirrored with it. Whole means that the copy is not half copied.
-	New   bool `json:"new,omitempty"`
-	Whole bool `json:"whole,omitempty"`
-	// Current identifies this generation of the data. Parent is the one that it had when it lost its peer, or 0.
-	Current uint64 `json:"current"`
-	Parent  uint64 `json:"parent,omitempty"`
-
-	history [2]uint64 // the parents before that; only in format v08
-	inUse   bool      // it was primary or connected when it was last written; likewise
 }
 
 // MetadataBytes returns how much DRBD takes from the end of a disk: a bit for each block, the activity log and a header.
@@ -130,25 +115,6 @@ func endIsBlank(path string, size int64) (bool, error) {
 		}
 	}
 	return true, nil
-}
-
-// parseMetadata reads the last block of a disk.
-func parseMetadata(b []byte) *Metadata {
-	const justCreated, consistentFlag, primaryFlag, connectedFlag = 4, 1, 2, 4
-	be := binary.BigEndian
-	// The lowest bit of a generation only says whether the node was primary.
-	m := &Metadata{Current: be.Uint64(b[8:]) &^ 1, Whole: be.Uint32(b[56:])&consistentFlag != 0}
-	switch be.Uint32(b[60:]) {
-	case 0x8374026b, 0x8374026c: // the second while the activity log is not applied
-		m.Format, m.Parent, m.history = "v08", be.Uint64(b[16:])&^1, [2]uint64{be.Uint64(b[24:]) &^ 1, be.Uint64(b[32:]) &^ 1}
-		m.inUse = be.Uint32(b[56:])&(primaryFlag|connectedFlag) != 0
-	case 0x8374026d:
-		m.Format = "v09"
-	default:
-		return nil
-	}
-	m.New = m.Current == justCreated
-	return m
 }
 
 // erase overwrites both ends of a disk, so that nothing recognises its old data.

@@ -89,8 +89,8 @@ type memory struct {
 	formatting atomic.Bool
 	// vouched means that Peer has called the peer current since the last Stale, so the log may be about to say so.
 	vouched atomic.Bool
-	// invitation is the newest secret from the holder, and heard announces it.
-	invitation atomic.Pointer[string]
+	// invitation is the newest from the holder, and heard announces it.
+	invitation atomic.Pointer[invitation]
 	heard      chan struct{}
 	// trouble is why the holder cannot invite its peer.
 	trouble atomic.Pointer[string]
@@ -320,7 +320,7 @@ func (m mirror) reattach(ctx context.Context, st status) (status, error) {
 	if err := m.admit(ctx, found); err != nil {
 		return status{}, err
 	}
-	if err := m.up(ctx); err != nil {
+	if err := m.up(ctx, found); err != nil {
 		return status{}, err
 	}
 	return m.status(ctx)

@@ -51,7 +51,8 @@ func TestWritesGoOnAtOnceAfterTheStandbyIsStale(t *testing.T) {
 }
 
 func TestMirrorInStepIsRarelyAskedButAFailedDiskIsSeenAtOnce(t *testing.T) {
-	playMirrored(t, func(g *rig, a, b *node) {
+	playOn(t, false, func(g *rig, a, b *node) { // version 9 has no file with its state
+		g.mirror()
 		var programs atomic.Int32
 		for _, n := range []*node{a, b} {
 			n.Before(func(string) { programs.Add(1) })
@@ -175,7 +176,7 @@ func TestPolicyIsRestoredAfterAnInterruptedPromotion(t *testing.T) {
 		a.crash()
 		b.mustAcquire()
 		b.newDaemon()
-		b.Type("drbdsetup disk-options 7788 --fencing=dont-care")
+		b.Type("drbdsetup " + g.byVersion("disk-options 7788", "net-options holdfast-shop 0") + " --fencing=dont-care")
 		b.lead()
 		a.boot()
 		g.awaitCurrent("a", "b")
@@ -209,7 +210,7 @@ func TestConnectionEndedByHandIsRepaired(t *testing.T) {
 		t.Run("disconnect"+option, func(t *testing.T) {
 			playMirrored(t, func(g *rig, a, b *node) {
 				before := a.View("").Copies.Version
-				b.Type("drbdsetup disconnect ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788" + option)
+				g.disconnectB(option)
 				// The copy may be stale for less than the pause between two looks.
 				g.await("the copy has been stale", func() bool { return a.View("").Copies.Version > before })
 				g.awaitCurrent("a", "b")
@@ -294,7 +295,7 @@ func TestChosenCopyLeavesItsKeptPeer(t *testing.T) {
 func TestOnlyAChosenCopyIsForced(t *testing.T) {
 	playMirrored(t, func(g *rig, a, b *node) {
 		a.end()
-		b.Type("drbdsetup disconnect ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788")
+		g.disconnectB("")
 		a.crash()
 		g.expectError(b.acquire().Err, "clmgr confirm data_loss rg NODE=b")
 		g.expect(b.View("").Copies.IsCurrent("a"), "the good copy was made stale for nothing")
@@ -434,7 +435,7 @@ func TestDifferencesAreShownUntilTheyAreCopied(t *testing.T) {
 		a.FindDifferences()
 		g.await("a warning", func() bool { return len(a.x.Risks(a.r)) == 1 })
 		before := a.View("").Copies.Version
-		b.Type("drbdsetup disconnect ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788")
+		g.disconnectB("")
 		// The copy may be stale and current again between two looks, but the version tells of it.
 		g.await("a stale copy", func() bool { return a.View("").Copies.Version > before })
 		g.awaitCurrent("a", "b")
@@ -453,7 +454,7 @@ func TestConnectionToAnOldAddressDoesNotCount(t *testing.T) {
 		g.expect(!a.x.Peer(context.Background(), a.r, "b").Current, "it vouches for whoever has the old address")
 		a.lead()
 		b.follow()
-		g.await("the new port", func() bool { return b.ran("drbdsetup connect", "10.0.0.2:7800") })
+		g.await("the new port", func() bool { return b.ran(g.byVersion("drbdsetup connect", "drbdsetup new-path"), "10.0.0.2:7800") })
 		g.awaitCurrent("a", "b")
 	})
 }

@@ -31,7 +31,7 @@ func (k kernel) configFile() string { return k.host.path(runDir + "/" + k.Name +
 func (k kernel) bell() string { return k.host.path(runDir + "/" + k.Name + ".bell") }
 
 // config describes the mirror to drbdadm.
-func (k kernel) config(minor int) ([]byte, error) {
+func (k kernel) config(minor int, ids numbers) ([]byte, error) {
 	hostname, err := os.Hostname()
 	if err != nil {
 		return nil, fmt.Errorf("read the host's name: %w", err)
@@ -49,8 +49,7 @@ func (k kernel) config(minor int) ([]byte, error) {
 	here, there := []string{"address=" + endpoint(own, " ")}, []string{"address=" + endpoint(peer, " ")}
 	fencing := []string{"fencing=" + fencingOn}
 	if k.host.nine() {
-		ownID, peerID := k.nodeIDs()
-		here, there = append(here, "node-id="+ownID), append(there, "node-id="+peerID)
+		here, there = append(here, "node-id="+strconv.Itoa(ids.own)), append(there, "node-id="+strconv.Itoa(ids.peer))
 		section("options", resourceOptions9)
 		section("net", netOptions, fencing)
 		section("disk", diskOptions, rateOptions)
@@ -67,8 +66,8 @@ func (k kernel) config(minor int) ([]byte, error) {
 }
 
 // publish adds the mirror to DRBD's configuration.
-func (k kernel) publish(minor int) error {
-	text, err := k.config(minor)
+func (k kernel) publish(minor int, ids numbers) error {
+	text, err := k.config(minor, ids)
 	if err != nil {
 		return err
 	}
@@ -119,7 +118,7 @@ func (k kernel) checkConfig(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		text, err := k.config(minor)
+		text, err := k.config(minor, k.numbersFor(&Metadata{}))
 		if err != nil {
 			return err
 		}

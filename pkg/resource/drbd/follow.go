@@ -40,14 +40,24 @@ type follower struct {
 	registrar
 }
 
+// An invitation has what the standby needs to connect to the holder.
+type invitation struct {
+	secret string
+	ids    numbers
+}
+
 // Hear takes the holder's invitation to connect.
 func (x *Mirrors) Hear(_ context.Context, r executor.Resource, n replica.Notice) error {
 	list := n.Lists[secretList]
 	if len(list) != 1 || list[0] == "" {
 		return errors.New("the invitation has no secret")
 	}
-	m := x.mirror(r)
-	if old := m.invitation.Swap(&list[0]); old == nil || *old != list[0] {
+	ids, err := parseNumbers(n.Lists[numbersList])
+	if err != nil {
+		return err
+	}
+	m, now := x.mirror(r), invitation{list[0], ids}
+	if old := m.invitation.Swap(&now); old == nil || *old != now {
 		syncs.Wake(m.heard)
 	}
 	return nil
@@ -197,7 +207,7 @@ func (f *follower) permit(ctx context.Context, view replica.View, empty bool) er
 }
 
 // giveUp returns nil once the disk may be overwritten from the primary. DRBD knows nothing of what a foreign one lacks,
-// so that is made an empty copy.
+// or one with other node numbers than the holder's, so that is made an empty copy.
 func (f *follower) giveUp(ctx context.Context, st status, view replica.View) (status, error) {
 	if !view.Copies.IsPartial(f.Node) { // somebody may have promoted it by hand
 		found, err := readMetadata(f.Disk)
@@ -208,8 +218,12 @@ func (f *follower) giveUp(ctx context.Context, st status, view replica.View) (st
 			return st, err
 		}
 	}
-	err := f.permit(ctx, f.cluster.View(f.group), false)
-	if r, _ := f.recorded(); err != nil || !r.foreign {
+	if err := f.permit(ctx, f.cluster.View(f.group), false); err != nil {
+		return st, err
+	}
+	ids, err := f.numbersInUse(st)
+	fits := ids == f.offered || ids.none() || f.offered.none()
+	if r, _ := f.recorded(); err != nil || !r.foreign && fits {
 		return st, err
 	}
 	if err := f.down(ctx, st); err != nil {
@@ -226,15 +240,12 @@ func (f *follower) accept(ctx context.Context, st status, view replica.View) err
 	if f.apart.IsZero() {
 		f.apart = time.Now()
 	}
-	secret := f.invitation.Load()
-	if secret != nil && (*secret != f.secret || st.alone()) && f.connects.due() {
+	invited := f.invitation.Load()
+	if invited != nil && (invited.secret != f.secret || st.alone()) && f.connects.due() {
 		f.connects.tried()
-		f.invitation.CompareAndSwap(secret, nil) // the holder repeats it for as long as it is valid
-		if st, f.refusal = f.giveUp(ctx, st, view); f.refusal == nil {
-			f.refusal = f.connect(ctx, st, *secret, true)
-		}
-		if f.refusal == nil {
-			f.secret, f.refusal = *secret, f.checkAfterFailures(ctx)
+		f.invitation.CompareAndSwap(invited, nil) // the holder repeats it for as long as it is valid
+		if f.refusal = f.answer(ctx, st, view, *invited); f.refusal == nil {
+			f.secret, f.refusal = invited.secret, f.checkAfterFailures(ctx)
 		}
 	}
 	switch {
@@ -248,6 +259,20 @@ func (f *follower) accept(ctx context.Context, st status, view replica.View) err
 	}
 	own, peer := f.endpoints()
 	return fmt.Errorf("there is no connection between %s and %s; check network %s, and that no firewall blocks the port", own, peer, f.Network)
+}
+
+// answer gives this copy up, and opens the connection.
+func (f *follower) answer(ctx context.Context, st status, view replica.View, invited invitation) error {
+	f.offered = invited.ids
+	st, err := f.giveUp(ctx, st, view)
+	if err != nil {
+		return err
+	}
+	ids, err := f.numbersInUse(st)
+	if err != nil {
+		return err
+	}
+	return f.connect(ctx, st, ids, invited.secret, true)
 }
 
 // checkAfterFailures looks for a fault in DRBD's configuration, which makes the kernel end each connection.

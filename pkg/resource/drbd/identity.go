@@ -15,7 +15,8 @@ import (
 // each node records DRBD's generation of its copy, which shows whether it still has that disk.
 //
 // DRBD begins a generation when it goes on without its peer, and remembers the old one until the peer has caught up
-// twice. The record is renewed at each change of the connection, so it is never that old.
+// twice. The record is renewed at each change of the connection, so it is never that old. Version 9 may begin a
+// generation only at the next write, which no state shows. So there the record is renewed at each look.
 //
 // A generation may last for months, and a snapshot from that time has the same. But its metadata says that it is in use.
 // After an orderly stop that proves it to be old. After a crash it proves nothing, so the copies are compared.
@@ -65,7 +66,7 @@ type registrar struct {
 	at moment // of the last record
 }
 
-// A moment is what must change before a disk gets another generation.
+// A moment is what must change before version 8 gives a disk another generation.
 type moment struct {
 	version               uint64
 	current, primary      bool
@@ -80,7 +81,7 @@ func (r *registrar) record(m mirror, st status, view replica.View) {
 		return
 	}
 	now := moment{view.Copies.Version, current, st.primary, st.disk, st.replication, st.connection, st.peerDisk}
-	if now == r.at {
+	if now == r.at && !m.host.nine() {
 		return
 	}
 	was, _ := m.recorded()
@@ -109,7 +110,7 @@ func (m mirror) recordDetached() {
 // admit judges a disk before it is used. One that is not what this node had does not count as current, unless an
 // operator has named the node as the source. Otherwise it is kept, and becomes the disk that a discard is about.
 func (m mirror) admit(ctx context.Context, found *Metadata) error {
-	if found.Format != "v08" || m.formatting.Load() {
+	if m.formatting.Load() {
 		return nil
 	}
 	view := m.cluster.View(m.group)
@@ -120,7 +121,7 @@ func (m mirror) admit(ctx context.Context, found *Metadata) error {
 	case !known, view.Copies != nil && view.Copies.Chosen == m.Node:
 		r.foreign = false
 	case view.Copies.IsCurrent(m.Node): // it may have crashed before a new generation was recorded
-		if setBack || r.generation != 0 && !slices.Contains([]uint64{found.Current, found.Parent, found.history[0], found.history[1]}, r.generation) {
+		if setBack || r.generation != 0 && !found.stemsFrom(r.generation) {
 			return fmt.Errorf("%s. Put the right one back, or accept this one: clmgr confirm data_loss %s NODE=%s", other, m.group, m.Node)
 		}
 	case found.New || !found.Whole: // it has nothing to lose

@@ -51,6 +51,8 @@ type kernel struct {
 	*executor.Mirror
 	host  *host
 	scope executor.Scope
+	// offered are the numbers in the holder's last invitation.
+	offered numbers
 }
 
 // ResourceName returns DRBD's name for a mirrored disk. The prefix keeps it apart from resources that are not ours.
@@ -65,6 +67,11 @@ func (k kernel) run(ctx context.Context, op, tool string, args ...string) error 
 
 func (k kernel) setup(ctx context.Context, op string, args ...string) error {
 	return k.run(ctx, op, "drbdsetup", append([]string{op}, args...)...)
+}
+
+// setupPeer runs one of version 9's commands about the peer.
+func (k kernel) setupPeer(ctx context.Context, op string, peer int, args ...string) error {
+	return k.setup(ctx, op, append([]string{k.resource(), strconv.Itoa(peer)}, args...)...)
 }
 
 // query runs a command that changes nothing. Its output may contain the secret.
@@ -131,14 +138,6 @@ func (k kernel) loadModule(ctx context.Context) error {
 	return nil
 }
 
-// nodeIDs returns the numbers by which version 9 knows this node and the peer.
-func (k kernel) nodeIDs() (own, peer string) {
-	if k.Node < k.Peer {
-		return "0", "1"
-	}
-	return "1", "0"
-}
-
 // target names the resource in a change of its role.
 func (k kernel) target(st status) string {
 	if k.host.nine() {
@@ -174,28 +173,32 @@ func (k kernel) createMetadata(ctx context.Context) error {
 }
 
 // up attaches the disk as a secondary without a connection. The resource must be down, and is down again after a failure.
-func (k kernel) up(ctx context.Context) error {
+func (k kernel) up(ctx context.Context, found *Metadata) error {
 	if err := k.loadModule(ctx); err != nil {
 		return err
 	}
+	if format := k.host.metadataFormat(); found.Format != format {
+		return fmt.Errorf("%s has DRBD metadata of format %s, but the loaded module needs %s. Holdfast does not convert it; "+
+			"install the version of the module that wrote it, and reboot", k.Disk, found.Format, format)
+	}
+	ids := k.numbersFor(found)
 	minor, err := k.freeMinor(ctx)
 	if err != nil {
 		return err
 	}
-	if err := k.publish(minor); err != nil {
+	if err := k.publish(minor, ids); err != nil {
 		return err
 	}
-	if err := k.attach(ctx, minor); err != nil {
+	if err := k.attach(ctx, minor, ids); err != nil {
 		return errors.Join(fmt.Errorf("attach %s: %w", k.Disk, err), k.setup(ctx, "down", k.resource()))
 	}
 	return nil
 }
 
-func (k kernel) attach(ctx context.Context, minor int) error {
-	own, _ := k.nodeIDs()
+func (k kernel) attach(ctx context.Context, minor int, ids numbers) error {
 	resource, options := []string{k.resource()}, flags(diskOptions, rateOptions, []string{"fencing=" + fencingOn})
 	if k.host.nine() {
-		resource, options = append([]string{k.resource(), own}, flags(resourceOptions9)...), flags(diskOptions)
+		resource, options = append([]string{k.resource(), strconv.Itoa(ids.own)}, flags(resourceOptions9)...), flags(diskOptions)
 	}
 	if err := k.setup(ctx, "new-resource", resource...); err != nil {
 		return err
@@ -204,7 +207,7 @@ func (k kernel) attach(ctx context.Context, minor int) error {
 		return err
 	}
 	if k.host.nine() {
-		if err := k.addPeer(ctx); err != nil {
+		if err := k.addPeer(ctx, ids.peer); err != nil {
 			return err
 		}
 	}
@@ -215,17 +218,16 @@ func (k kernel) attach(ctx context.Context, minor int) error {
 }
 
 // addPeer describes the peer to version 9, without connecting.
-func (k kernel) addPeer(ctx context.Context) error {
-	_, peer := k.nodeIDs()
+func (k kernel) addPeer(ctx context.Context, peer int) error {
 	own, other := k.endpoints()
 	options := flags(netOptions, []string{"_name=" + peerHost, "fencing=" + fencingOn})
-	if err := k.setup(ctx, "new-peer", append([]string{k.resource(), peer}, options...)...); err != nil {
+	if err := k.setupPeer(ctx, "new-peer", peer, options...); err != nil {
 		return err
 	}
-	if err := k.setup(ctx, "new-path", k.resource(), peer, endpoint(own, ":"), endpoint(other, ":")); err != nil {
+	if err := k.setupPeer(ctx, "new-path", peer, endpoint(own, ":"), endpoint(other, ":")); err != nil {
 		return err
 	}
-	return k.setup(ctx, "peer-device-options", append([]string{k.resource(), peer, "0"}, flags(rateOptions)...)...)
+	return k.setupPeer(ctx, "peer-device-options", peer, append([]string{"0"}, flags(rateOptions)...)...)
 }
 
 // down removes a secondary from the kernel.
@@ -243,22 +245,33 @@ func (k kernel) down(ctx context.Context, st status) error {
 }
 
 func (k kernel) setFencing(ctx context.Context, st status, policy string) error {
-	if _, peer := k.nodeIDs(); k.host.nine() {
-		return k.setup(ctx, "net-options", k.resource(), peer, "--fencing="+policy)
+	if k.host.nine() {
+		return k.setupPeer(ctx, "net-options", st.peerNumber, "--fencing="+policy)
 	}
 	return k.setup(ctx, "disk-options", strconv.Itoa(st.minor), "--fencing="+policy)
 }
 
-// renewPeer gives version 9 the definition's addresses.
-func (k kernel) renewPeer(ctx context.Context) error {
-	if moved, err := k.moved(ctx); err != nil || !moved {
+// renewPath gives version 9 the definition's addresses. The peer itself stays, so that no crash can leave a disk without one.
+func (k kernel) renewPath(ctx context.Context, st status) error {
+	now, err := k.endpointsInUse(ctx)
+	own, other := k.endpoints()
+	if err != nil || slices.Equal(now, []netip.AddrPort{own, other}) {
 		return err
 	}
-	_, peer := k.nodeIDs()
-	if err := k.setup(ctx, "del-peer", k.resource(), peer); err != nil {
-		return err
+	for path := range slices.Chunk(now, 2) {
+		if err := k.setupPeer(ctx, "del-path", st.peerNumber, endpoint(path[0], ":"), endpoint(path[len(path)-1], ":")); err != nil {
+			return err
+		}
 	}
-	return k.addPeer(ctx)
+	return k.setupPeer(ctx, "new-path", st.peerNumber, endpoint(own, ":"), endpoint(other, ":"))
+}
+
+// startVerify begins a comparison of the copies.
+func (k kernel) startVerify(ctx context.Context, st status) error {
+	if k.host.nine() {
+		return k.setupPeer(ctx, "verify", st.peerNumber, "0", "--start=0")
+	}
+	return k.setup(ctx, "verify", strconv.Itoa(st.minor), "--start=0")
 }
 
 // disconnect cuts the connection, so that a primary on either side freezes.
@@ -266,8 +279,8 @@ func (k kernel) disconnect(ctx context.Context, st status) error {
 	if st.alone() {
 		return nil
 	}
-	if _, peer := k.nodeIDs(); k.host.nine() {
-		return k.setup(ctx, "disconnect", k.resource(), peer, "--force")
+	if k.host.nine() {
+		return k.setupPeer(ctx, "disconnect", st.peerNumber, "--force")
 	}
 	own, other := k.endpoints()
 	if k.setup(ctx, "disconnect", endpoint(own, ":"), endpoint(other, ":"), "--force") == nil {

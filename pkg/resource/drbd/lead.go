@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// secretList is the key of the secret in a Notice.
-	secretList = "secret"
+	// secretList and numbersList are the keys of an invitation in a Notice.
+	secretList, numbersList = "secret", "numbers"
 	// tellLimit bounds one invitation. The next look repeats it.
 	tellLimit = 2 * time.Second
 )
@@ -42,8 +42,9 @@ func (b *backoff) tried() {
 // A leader watches the peer from the node that holds the group.
 type leader struct {
 	mirror
-	// secret is that of the connection that this leader has opened.
+	// secret and ids are those of the connection that this leader has opened.
 	secret string
+	ids    numbers
 	// addressed means that the connection is known to have the definition's addresses.
 	addressed bool
 	connects  backoff
@@ -77,7 +78,7 @@ func (x *Mirrors) Lead(ctx context.Context, r executor.Resource) {
 		l.trouble.Store(&trouble)
 		if invite {
 			call, cancel := context.WithTimeout(ctx, tellLimit)
-			l.cluster.Tell(call, l.group, []string{l.Peer}, replica.Notice{Lists: map[string][]string{secretList: {l.secret}}})
+			l.cluster.Tell(call, l.group, []string{l.Peer}, replica.Notice{Lists: map[string][]string{secretList: {l.secret}, numbersList: l.ids.words()}})
 			cancel()
 		}
 		l.pause(ctx, l.seen, changed, rung)
@@ -137,7 +138,10 @@ func (l *leader) open(ctx context.Context, st status) (invite bool, err error) {
 	l.connects.tried()
 	secret := cmp.Or(l.secret, rand.Text())
 	l.secret = ""
-	if err := l.connect(ctx, st, secret, false); err != nil {
+	if l.ids, err = l.numbersInUse(st); err != nil {
+		return false, err
+	}
+	if err := l.connect(ctx, st, l.ids, secret, false); err != nil {
 		return false, err
 	}
 	l.secret, l.addressed = secret, true

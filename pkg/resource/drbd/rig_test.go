@@ -24,6 +24,7 @@ type rig struct {
 	t    *testing.T
 	pair *fake.Pair
 	a, b *node
+	nine bool
 
 	mu    sync.Mutex
 	set   *copies.Set
@@ -31,6 +32,8 @@ type rig struct {
 	// stalled means that the log commits nothing. diskFails allows for the moment before a failed disk is recorded.
 	stalled, diskFails, handsOff bool
 	changed                      chan struct{}
+	// oldRelease means that invitations have only the secret.
+	oldRelease bool
 }
 
 type node struct {
@@ -44,10 +47,20 @@ type node struct {
 	report copies.Standby
 }
 
+// play tells a story with each version of DRBD.
 func play(t *testing.T, story func(g *rig, a, b *node)) {
 	t.Parallel()
+	t.Run("8.4", func(t *testing.T) { playOn(t, false, story) })
+	t.Run("9", func(t *testing.T) { playOn(t, true, story) })
+}
+
+func playOn(t *testing.T, nine bool, story func(g *rig, a, b *node)) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		g := &rig{t: t, pair: fake.NewPair(t, "a", "b"), changed: make(chan struct{})}
+		g := &rig{t: t, pair: fake.NewPair(t, "a", "b"), changed: make(chan struct{}), nine: nine}
+		if nine {
+			g.pair.UseNine()
+		}
 		g.facts = copies.Facts{Group: &cluster.ResourceGroup{Name: "rg", Nodes: []string{"a", "b"}},
 			Resource: &cluster.Replicated{Class: "mirrored_disk", Name: "shop"}}
 		g.a, g.b = g.newNode(0, "10.0.0.1", "10.0.0.2"), g.newNode(1, "10.0.0.2", "10.0.0.1")
@@ -68,15 +81,35 @@ func play(t *testing.T, story func(g *rig, a, b *node)) {
 // playMirrored begins with a as the primary, and both copies current.
 func playMirrored(t *testing.T, story func(g *rig, a, b *node)) {
 	play(t, func(g *rig, a, b *node) {
-		g.format()
-		a.follow()
-		b.follow()
-		a.mustAcquire()
-		g.awaitCurrent("a", "b")
-		a.Commands()
-		b.Commands()
+		g.mirror()
 		story(g, a, b)
 	})
+}
+
+func (g *rig) mirror() {
+	g.format()
+	g.a.follow()
+	g.b.follow()
+	g.a.mustAcquire()
+	g.awaitCurrent("a", "b")
+	g.a.Commands()
+	g.b.Commands()
+}
+
+// byVersion chooses between the words of DRBD 8.4 and 9.
+func (g *rig) byVersion(eight, nine string) string {
+	if g.nine {
+		return nine
+	}
+	return eight
+}
+
+// disconnectB ends the connection by hand.
+func (g *rig) disconnectB(option string) {
+	g.t.Helper()
+	if out, exit := g.b.Type("drbdsetup disconnect " + g.byVersion("ipv4:10.0.0.2:7788 ipv4:10.0.0.1:7788", "holdfast-shop 0") + option); exit != 0 {
+		g.t.Fatal(out)
+	}
 }
 
 func (g *rig) newNode(i int, address, peerAddress string) *node {
@@ -183,6 +216,9 @@ func (n *node) SetAttribute(_, node, name string, v *copies.Value) error {
 func (n *node) Tell(ctx context.Context, _ string, nodes []string, notice replica.Notice) []string {
 	n.mu.Lock()
 	x, r := n.other().x, n.other().r
+	if n.oldRelease {
+		delete(notice.Lists, numbersList)
+	}
 	n.mu.Unlock()
 	if x.Hear(ctx, r, notice) != nil {
 		return nil

@@ -27,6 +27,7 @@ type status struct {
 	connection, replication string
 	peerPrimary             bool
 	peerDisk                string
+	peerNumber              int // only with version 9
 	sizeKiB, outOfSyncKiB   int64
 }
 
@@ -108,6 +109,7 @@ func parseEvents(text string) (map[string]status, []int, error) {
 			s.exists, s.primary, s.frozen = true, field["role"] == "Primary", strings.Contains(field["suspended"], "fencing")
 		case "connection":
 			s.connection, s.peerPrimary = field["connection"], field["role"] == "Primary"
+			s.peerNumber = int(number("peer-node-id"))
 		case "device":
 			s.minor, s.disk, s.sizeKiB = int(number("minor")), field["disk"], number("size")
 			minors = append(minors, s.minor)

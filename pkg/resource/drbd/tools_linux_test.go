@@ -64,19 +64,23 @@ func sortedWords(line string) string {
 	return strings.Join(words, " ")
 }
 
-// This is all that checks the commands for version 9.
 func TestCommandsAreThoseOfDrbdadm(t *testing.T) {
 	for _, version := range []string{"8.4.11", "9.1.0"} {
 		run := &recorder{answer: "exists -\n"}
 		k := kernelOf(t, version, run)
-		if err := k.up(t.Context()); err != nil {
+		if err := k.up(t.Context(), &Metadata{Format: k.host.metadataFormat(), numbers: numbers{5, 2}}); err != nil {
 			t.Fatal(err)
 		}
-		dry := program(t, "drbdadm", "--dry-run", "--config-file", k.host.path(includeFile), "up", "holdfast-shop")
-		dry.Env = append(os.Environ(), "DRBD_DRIVER_VERSION_OVERRIDE="+version)
+		if err := k.startVerify(t.Context(), status{minor: 7788, peerNumber: 2}); err != nil {
+			t.Fatal(err)
+		}
 		var theirs []string
-		for line := range strings.Lines(mustRun(t, dry)) {
-			theirs = append(theirs, sortedWords(line))
+		for _, args := range [][]string{{"up"}, {"-W--start=0", "verify"}} {
+			dry := program(t, "drbdadm", slices.Concat([]string{"--dry-run", "--config-file", k.host.path(includeFile)}, args, []string{"holdfast-shop"})...)
+			dry.Env = append(os.Environ(), "DRBD_DRIVER_VERSION_OVERRIDE="+version)
+			for line := range strings.Lines(mustRun(t, dry)) {
+				theirs = append(theirs, sortedWords(line))
+			}
 		}
 		for _, line := range run.lines[1:] {
 			if !slices.Contains(theirs, sortedWords(line)) {
@@ -126,7 +130,7 @@ func TestContentOfRealDisks(t *testing.T) {
 
 func TestHandlerWakesTheDaemonAndFails(t *testing.T) {
 	k := kernelOf(t, "8.4.11", nil)
-	text, err := k.config(1)
+	text, err := k.config(1, numbers{})
 	_, handler, _ := strings.Cut(string(text), `fence-peer "`)
 	handler, _, _ = strings.Cut(handler, `";`)
 	rung := make(chan struct{}, 1)

@@ -3,7 +3,6 @@ package drbd
 import (
 	"context"
 	"fmt"
-	"strconv"
 )
 
 // DRBD sends a returning peer only what was written while it was away. A disk that went back with a snapshot lacks more,
@@ -18,7 +17,7 @@ func (f *follower) verify(ctx context.Context, st status) error {
 		f.verifying = false
 	case st.replication != "Established": // it is under way
 	case !f.verifying:
-		if err := f.setup(ctx, "verify", strconv.Itoa(st.minor), "--start=0"); err != nil { // the standby works without it
+		if err := f.startVerify(ctx, st); err != nil { // the standby works without it
 			f.log.Warn("cannot compare the copies", "error", err)
 			return nil
 		}

@@ -1,6 +1,7 @@
 package drbd
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -88,6 +89,10 @@ func (m *Machine) play(words []string) (string, int) {
 	case "drbdmeta":
 		return m.meta(args)
 	}
+	known, arguments, setup := known, arguments, m.setup
+	if m.pair.nine {
+		known, arguments, setup = knownNine, argumentsNine, m.setupNine
+	}
 	for name := range options {
 		if !slices.Contains(strings.Fields(known[args[0]]), name) {
 			return "drbdsetup: unrecognized option '--" + name + "'\n", 20
@@ -96,7 +101,7 @@ func (m *Machine) play(words []string) (string, int) {
 	if want, ok := arguments[args[0]]; !ok || want != len(args)-1 {
 		return "invalid command\n", 20
 	}
-	return m.setup(args[0], args[1:], options)
+	return setup(args[0], args[1:], options)
 }
 
 func (m *Machine) makeFileSystem(device string) (string, int) {
@@ -116,17 +121,22 @@ func Ext4(bytes uint32) []byte {
 }
 
 func (m *Machine) meta(args []string) (string, int) {
+	nine := len(args) > 4 && args[1] == "v09"
+	want := 5
+	if nine && args[4] == "create-md" {
+		want++ // the number of peers
+	}
 	switch {
-	case len(args) != 5 || args[1] != "v08" || args[2] != m.Disk || args[3] != "internal":
+	case len(args) != want || args[1] != "v08" && !nine || args[2] != m.Disk || args[3] != "internal":
 		return "USAGE: drbdmeta [--force] DEVICE FORMAT [FORMAT ARGS...] COMMAND [CMD ARGS...]\n", 20
 	case m.attached():
 		return "Device '" + args[0] + "' is configured!\n", 20
 	case m.broken:
 		return "pread(5,...,4096,33550336) in v08_md_open failed: Input/output error\n", 10
 	case args[4] == "create-md":
-		m.change(func(md *metadata) { *md = metadata{current: justCreated} })
+		m.change(func(md *metadata) { *md = metadata{current: justCreated, nine: nine} })
 		return "New drbd meta data block successfully created.\n", 0
-	case m.metadata().current == 0:
+	case m.metadata().current == 0 || m.metadata().nine != nine:
 		return "No valid meta data found\n", 1
 	}
 	m.change(func(md *metadata) { md.unclean = false })
@@ -141,7 +151,9 @@ func (m *Machine) configured() bool {
 	_, rival := os.Stat(m.Root + "/etc/drbd.d/rival.res")
 	return rival != nil && slices.ContainsFunc(files, func(name string) bool {
 		text, _ := os.ReadFile(name)
-		return strings.Contains(string(text), "device minor "+m.minor+";")
+		here, there, _ := strings.Cut(string(text), "on holdfast-peer")
+		return strings.Contains(here, "device minor "+m.minor+";") &&
+			(!m.pair.nine || strings.Contains(here, "node-id "+m.number+";") && strings.Contains(there, "node-id "+m.peerNumber+";"))
 	})
 }
 
@@ -222,7 +234,7 @@ func (m *Machine) attach(options map[string]string) (string, int) {
 		return m.minor + ": Failure: (124) Device is attached to a disk (use detach first)\n", 10
 	case m.broken:
 		return m.minor + ": Failure: (118) IO error(s) occurred during initial access to meta-data.\n", 10
-	case md.current == 0:
+	case md.current == 0, md.nine != m.pair.nine, md.nine && !m.claimMetadata():
 		return m.minor + ": Failure: (119) No valid meta-data signature found.\n\n\t==> Use 'drbdadm create-md res' to initialize meta-data area. <==\n\n", 10
 	case md.unclean:
 		return m.minor + ": Failure: (165) Unclean meta-data found.\nYou need to 'drbdadm apply-al res'\n\n", 10
@@ -233,7 +245,9 @@ func (m *Machine) attach(options map[string]string) (string, int) {
 	default:
 		m.disk = "Consistent"
 	}
-	m.fencing = options["fencing"] == "resource-and-stonith"
+	if !m.pair.nine {
+		m.fencing = options["fencing"] == "resource-and-stonith"
+	}
 	m.change(func(md *metadata) { md.unclean = true })
 	return "", 0
 }
@@ -249,6 +263,8 @@ func (m *Machine) promote(force bool) (string, int) {
 		return m.minor + ": State change failed: (-2) Need access to UpToDate data\n", 17
 	case !m.connected() && m.fencing && m.peerDisk == "DUnknown" && !force:
 		return m.minor + ": State change failed: (-7) Refusing to be Primary while peer is not outdated\n", 11
+	case m.pair.nine && m.disk == "UpToDate":
+		m.due = true
 	default:
 		m.setDisk("UpToDate")
 		m.diverge()
@@ -279,7 +295,7 @@ func (m *Machine) events() string {
 		return "exists -\n"
 	}
 	role := map[bool]string{true: "Primary", false: "Secondary"}
-	peerRole, behind := "Unknown", 0
+	peer, peerRole, behind := cmp.Or(m.peerNumber, "0"), "Unknown", 0
 	if m.connected() {
 		peerRole = role[m.peer.primary]
 	}
@@ -287,11 +303,11 @@ func (m *Machine) events() string {
 		behind = usableKiB / 4
 	}
 	text := fmt.Sprintf("exists resource name:%s role:%s suspended:%s write-ordering:flush\n", m.name, role[m.primary], map[bool]string{true: "fencing", false: "no"}[m.frozen]) +
-		fmt.Sprintf("exists connection name:%s peer-node-id:0 connection:%s role:%s congested:no\n", m.name, m.connection, peerRole)
+		fmt.Sprintf("exists connection name:%s peer-node-id:%s connection:%s role:%s congested:no\n", m.name, peer, m.connection, peerRole)
 	if m.minor != "" {
 		text += fmt.Sprintf("exists device name:%s volume:0 minor:%s disk:%s size:%d read:0 written:0 al-suspended:no blocked:no\n", m.name, m.minor, m.disk, usableKiB) +
-			fmt.Sprintf("exists peer-device name:%s peer-node-id:0 volume:0 replication:%s peer-disk:%s resync-suspended:no out-of-sync:%d pending:0\n",
-				m.name, m.replication, m.peerDisk, behind)
+			fmt.Sprintf("exists peer-device name:%s peer-node-id:%s volume:0 replication:%s peer-disk:%s resync-suspended:no out-of-sync:%d pending:0\n",
+				m.name, peer, m.replication, m.peerDisk, behind)
 	}
 	return text + "exists -\n"
 }
@@ -302,7 +318,9 @@ func (m *Machine) summarise() {
 		return
 	}
 	text := "version: 8.4.11 (api:1/proto:86-101)\nsrcversion: 38031647EEF756E2E7AF5CF \n"
-	if m.resource != nil && m.minor != "" {
+	if m.pair.nine {
+		text = "version: 9.2.19 (api:2/proto:118-124)\n"
+	} else if m.resource != nil && m.minor != "" {
 		role := map[bool]string{true: "Primary", false: "Secondary"}
 		connection, peerRole := "WFConnection", "Unknown"
 		if m.connected() {
@@ -318,6 +336,9 @@ func (m *Machine) summarise() {
 }
 
 func (m *Machine) show() string {
+	if m.pair.nine {
+		return m.showNine()
+	}
 	if m.connection == "StandAlone" {
 		return "resource " + m.name + " {\n    _this_host {\n    }\n}\n"
 	}

@@ -11,5 +11,10 @@
 //   - No copy starts unless drbdadm's configuration has the device.
 //   - A disk does not attach until its activity log is applied.
 //
+// With UseNine it plays DRBD 9 instead, from its source alone. That adds these traps:
+//
+//   - The metadata keeps the node's number and the peer's. Other numbers fail to attach, and to connect.
+//   - An up-to-date disk that is promoted alone begins its generation only at the first write.
+//
 // The metadata is in the last block of each disk's file. The data is only a list of numbered writes.
 package drbd

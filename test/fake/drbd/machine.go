@@ -24,6 +24,7 @@ type Pair struct {
 	mu       sync.Mutex
 	Machines [2]*Machine
 	cut      bool
+	nine     bool
 	// slow keeps a copy from ending.
 	slow        bool
 	generations uint64
@@ -67,6 +68,7 @@ type resource struct {
 	differs         bool
 	byBitmap        bool // the copy that it is getting
 	pending         []int
+	peering
 }
 
 // NewPair returns two machines with blank disks, on which the module is not loaded yet.
@@ -178,6 +180,9 @@ func (m *Machine) Write() (write int) {
 		if m.resource == nil || !m.primary || m.disk != "UpToDate" && m.peerDisk != "UpToDate" {
 			return
 		}
+		if m.due && !m.connected() {
+			m.diverge()
+		}
 		m.store(write)
 		if m.connected() {
 			m.peer.store(write)
@@ -249,10 +254,13 @@ type metadata struct {
 	current, parent       uint64
 	whole, fresh, unclean bool // fresh: not outdated
 	primary, connected    bool
+	// Only format v09 has numbers, from its first attach.
+	nine, numbered     bool
+	number, peerNumber int
 }
 
 func (m *Machine) metadata() metadata {
-	b, be := make([]byte, 64), binary.BigEndian
+	b, be := make([]byte, 4096), binary.BigEndian
 	f, err := os.Open(m.Disk)
 	if err == nil {
 		defer f.Close()
@@ -260,16 +268,25 @@ func (m *Machine) metadata() metadata {
 	}
 	m.pair.check(err)
 	magic, flags := be.Uint32(b[60:]), be.Uint32(b[56:])
+	if magic == magicNine {
+		return decodeNine(b)
+	}
 	if magic != 0x8374026b && magic != 0x8374026c {
 		return metadata{}
 	}
-	return metadata{be.Uint64(b[8:]), be.Uint64(b[16:]), flags&1 != 0, flags&16 != 0, magic == 0x8374026c, flags&2 != 0, flags&4 != 0}
+	return metadata{current: be.Uint64(b[8:]), parent: be.Uint64(b[16:]), whole: flags&1 != 0, fresh: flags&16 != 0, unclean: magic == 0x8374026c,
+		primary: flags&2 != 0, connected: flags&4 != 0}
 }
 
 func (m *Machine) change(edit func(*metadata)) {
 	md := m.metadata()
 	edit(&md)
-	b, be := make([]byte, 64), binary.BigEndian
+	b, be := make([]byte, 4096), binary.BigEndian
+	if md.nine {
+		md.encodeNine(b)
+		m.writeAt(b, DiskBytes-4096)
+		return
+	}
 	bit := map[bool]uint32{true: 1}
 	be.PutUint64(b[8:], md.current)
 	be.PutUint64(b[16:], md.parent)
@@ -317,6 +334,7 @@ func (m *Machine) setDisk(state string) {
 
 // diverge begins a generation that the peer does not have.
 func (m *Machine) diverge() {
+	m.due = false
 	if m.attached() && m.metadata().parent == 0 {
 		m.pair.generations += 16
 		m.change(func(md *metadata) { md.current, md.parent = m.pair.generations, md.current })
@@ -387,7 +405,8 @@ func source(a, b *Machine) (*Machine, bool) {
 
 func (p *Pair) handshake(a, b *Machine) {
 	from, ok := source(a, b)
-	if !ok || a.secret != b.secret || a.primary && b.primary || from != nil && (from.peer.primary || !from.configured() || !from.peer.configured()) {
+	known := a.number == b.peerNumber && b.number == a.peerNumber && a.secret == b.secret
+	if !ok || !known || a.primary && b.primary || from != nil && (from.peer.primary || !from.configured() || !from.peer.configured()) {
 		a.connection, b.connection = "StandAlone", "StandAlone"
 		return
 	}

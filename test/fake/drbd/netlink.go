@@ -10,17 +10,23 @@ import (
 	"syscall"
 )
 
-// Netlink implements the executor's System. It plays only the request for a connection, and lists that among the
+// Netlink implements the executor's System. It plays only the request that has the secret, and lists that among the
 // commands as drbdsetup's.
 func (m *Machine) Netlink(_ context.Context, family string, request []byte) ([]byte, error) {
-	const opConnect, noError = 10, 101
-	if family != "drbd" || request[0] != opConnect {
+	const opConnect, opNetOptions, noError = 10, 29, 101
+	var nine bool
+	if m.pair.do(func() { nine = m.pair.nine }); family != "drbd" || request[0] != map[bool]byte{false: opConnect, true: opNetOptions}[nine] {
 		return nil, syscall.EOPNOTSUPP
 	}
 	nests := attributes(request[12:])
 	context, options := attributes(nests[2]), attributes(nests[5])
 	text := func(b []byte) string { return strings.TrimSuffix(string(b), "\x00") }
-	line := fmt.Sprintf("drbdsetup connect %s %s %s", text(context[2]), endpoint(context[3]), endpoint(context[4]))
+	var line string
+	if nine {
+		line = fmt.Sprintf("drbdsetup net-options %s %d", text(context[2]), binary.NativeEndian.Uint32(context[6]))
+	} else {
+		line = fmt.Sprintf("drbdsetup connect %s %s %s", text(context[2]), endpoint(context[3]), endpoint(context[4]))
+	}
 	if options[25] != nil {
 		line += " --discard-my-data"
 	}

@@ -81,7 +81,7 @@
 // current, it is kept. The node also records which copy it has while that lasts, and a Discard covers no other.
 //
 // The record has gaps. With synchronous PostgreSQL it misses a copy that lacks only the last ten seconds before a
-// crash; the other copy is then kept. With DRBD it needs version 8.4, and after a crash it sees an older copy only if
+// crash; the other copy is then kept. With DRBD, after a crash it sees an older copy only if
 // DRBD has run without its peer since. Such a standby is verified and repaired once it follows a primary.
 //
 // # Limits
