@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -25,11 +26,12 @@ type disk struct {
 	executor.Executor
 	content         drbd.Content
 	image           string // a real file, which the guard against erasing a repository volume reads
+	format          string
 	refusal, defect error
 	tasks           []drbd.Task
 }
 
-func (d *disk) MetadataFormat() string { return "v08" }
+func (d *disk) MetadataFormat() string { return cmp.Or(d.format, "v08") }
 
 func (d *disk) Inspect(context.Context, executor.Resource, string) (drbd.Content, error) {
 	return d.content, d.refusal
@@ -107,6 +109,21 @@ func TestFormatErasesBothDisksAndMakesTheFileSystemOnTheSmaller(t *testing.T) {
 	}
 	if set := l.copies(); !slices.Equal(set.Current, []string{"b"}) || set.IsKept("a") {
 		t.Errorf("%+v", set)
+	}
+}
+
+func TestUntriedUsesOfVersionNineAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		formatOnA, from, want string
+		peers                 int
+	}{{"v08", "", "Install the same version", 1}, {"v09", "b", "drbdadm forget-peer", 2}, {"v09", "b", "", 1}, {"v09", "", "", 2}} {
+		l := newLab(t)
+		l.a.format, l.b.format = c.formatOnA, "v09"
+		l.b.content.Metadata = &drbd.Metadata{Format: "v09", Whole: true, Current: 32, Peers: c.peers}
+		_, err := l.format(c.from, func() {})
+		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want) || len(l.a.tasks)+len(l.b.tasks) > 0) {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 

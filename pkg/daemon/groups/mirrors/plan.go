@@ -64,6 +64,9 @@ func (s situation) plan() (plan, error) {
 		source, peer = peer, source
 	}
 	p := plan{Group: s.group.Name, Source: source, peer: peer}
+	if err := s.checkUntried(source, peer); err != nil {
+		return p, err
+	}
 	keep, related := s.from != "", false
 	if keep {
 		own, other := s.mirrored(source), s.mirrored(peer)
@@ -105,6 +108,22 @@ func (s situation) describe(node string) string {
 		return "has " + holds
 	}
 	return "looks blank"
+}
+
+// checkUntried refuses the uses of DRBD 9 that the argument in package drbd does not cover. A mirror that already runs is
+// never asked.
+func (s situation) checkUntried(source, peer string) error {
+	if here, there := s.found[source].Format, s.found[peer].Format; here != there {
+		return fmt.Errorf("DRBD's module needs metadata of format %s on %s, but %s on %s. Such a mirror is untested, and could lose data. "+
+			"Install the same version on both nodes; see cat /proc/drbd", here, source, there, peer)
+	}
+	for _, node := range []string{source, peer} {
+		if m := s.mirrored(node); s.from != "" && m != nil && m.Peers > 1 {
+			return fmt.Errorf("%s on %s is one of %d DRBD copies, and Holdfast cannot tell which is its peer. "+
+				"With its old DRBD file, remove each other node first: drbdadm forget-peer RESOURCE:NODE", s.disk.Disk, node, m.Peers+1)
+		}
+	}
+	return nil
 }
 
 // checkSource refuses data that cannot be kept, or that is probably not the data that the operator means.
