@@ -275,6 +275,15 @@ func TestDaemonWaitsForNoOtherService(t *testing.T) {
 	}
 }
 
+func TestShutdownStopsTheClusterBeforeDRBD(t *testing.T) {
+	after := strings.Fields(strings.Join(unit(t, "systemd/holdfast-prerequisites.target")["Unit.After"], " "))
+	for _, name := range []string{"shutdown", "down", "disconnect"} { // the first until drbd-utils 9.34, then the others
+		if name = "drbd-graceful-" + name + ".service"; !slices.Contains(after, name) {
+			t.Errorf("%s may end a mirror's connection while the cluster uses it", name)
+		}
+	}
+}
+
 func TestScriptsParse(t *testing.T) {
 	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "package/aix-selftest.sh",
 		"package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",

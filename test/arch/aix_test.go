@@ -65,6 +65,7 @@ var speaksOfBoth = map[string]string{
 	"pkg/resource/postgres/pgserver/survey.go":  "the same",
 	"pkg/resource/drbd/files.go":                "mirrored disks are refused on AIX",
 	"pkg/resource/drbd/kernel.go":               "the same",
+	"pkg/resource/drbd/examine.go":              "the same",
 	"pkg/daemon/admin/inspect/mirrors.go":       "the same",
 }
 

@@ -17,6 +17,8 @@ type Mirror struct {
 	// Service means that drbd.service is enabled, and AutoPromotes that opening the device would make it primary.
 	Service      bool `json:"service,omitempty"`
 	AutoPromotes bool `json:"auto_promotes,omitempty"`
+	// Stoppers lists the units of drbd-utils that end all connections when they stop, unless they are masked.
+	Stoppers []string `json:"stoppers,omitempty"`
 	// SeenByLVM means that LVM scans the disk below the mirror. It is only checked for a group with volume groups.
 	SeenByLVM bool `json:"seen_by_lvm,omitempty"`
 	// BootLine is the line of the system's table that mounts the disk below the mirror, or 0.
@@ -33,7 +35,7 @@ var mirrorChecks = []Check{
 		Why: "this node cannot keep a copy", Fix: "repair the cause that the finding names",
 		run: eachMirror(func(m Mirror, _ *cluster.MirroredDisk) string { return m.Unusable })},
 	{ID: "V0421", Severity: api.SeverityWarning, Title: "Holdfast is tested with this version of DRBD", Needs: []string{"mirrors"},
-		Why: "only DRBD 8.4 is tested; the commands for other versions follow their manual",
+		Why: "only DRBD 8.4 is tested; version 9 follows its source, but has run only on a stand-in",
 		Fix: "use the module of Linux itself, or try a move and a power cut of each node before you rely on it, and add a waiver",
 		run: eachMirror(func(m Mirror, _ *cluster.MirroredDisk) string {
 			return phrase.If(m.Version != "" && !strings.HasPrefix(m.Version, testedDRBD), "the module has version "+m.Version)
@@ -57,6 +59,12 @@ var mirrorChecks = []Check{
 	{ID: "V0426", Severity: api.SeverityError, Title: "no system file, log or swap space is on a mirrored disk", Needs: []string{"mirrors"}, run: checkMirrorUse,
 		Why: "a mirror freezes until the cluster has recorded the loss of the other copy, and the node must keep working to record it",
 		Fix: "keep only the application's own directories on the mirror, and swap to a local disk"},
+	{ID: "V0427", Severity: api.SeverityWarning, Title: "DRBD's graceful units are masked", Needs: []string{"mirrors"},
+		Why: "if a package upgrade or a restart of the network stops one, the primary goes on alone before the cluster knows",
+		Fix: "systemctl mask UNIT (without --now, which would stop the devices)",
+		run: eachMirror(func(m Mirror, _ *cluster.MirroredDisk) string {
+			return phrase.If(len(m.Stoppers) > 0, "not masked: "+strings.Join(m.Stoppers, ", "))
+		})},
 }
 
 // eachMirrorOn calls f for every mirrored disk on every node of its group.

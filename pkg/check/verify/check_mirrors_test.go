@@ -22,7 +22,7 @@ func withMirror(in *verify.Input, onN2 verify.Mirror) {
 func init() {
 	for id, m := range map[string]verify.Mirror{"V0420": {Unusable: "the program drbdsetup is not installed"}, "V0421": {Version: "9.2.8"},
 		"V0422": {Service: true}, "V0423": {AutoPromotes: true}, "V0424": {SeenByLVM: true}, "V0425": {BootLine: 3},
-		"V0426": {Swaps: []string{"/app/swap"}}} {
+		"V0426": {Swaps: []string{"/app/swap"}}, "V0427": {Stoppers: []string{"drbd-graceful-down.service"}}} {
 		plants[id] = plant{"n2", func(in *verify.Input, _ *cluster.Definition, _ *verify.Facts) { withMirror(in, m) }}
 	}
 }

@@ -2,7 +2,10 @@ package drbd
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
@@ -16,6 +19,8 @@ type Setup struct {
 	Version string
 	// AutoPromotes means that opening the device would make it primary.
 	AutoPromotes bool
+	// Stoppers lists the units that end all connections politely when they stop, unless they are masked.
+	Stoppers []string
 	// Device is the kernel's name for the mirror, if it is up.
 	Device string
 	// SeenByLVM lists the devices that LVM scans, if that was asked for.
@@ -34,7 +39,7 @@ func (x *Mirrors) Examine(ctx context.Context, r executor.Resource, withLVM bool
 	if err != nil {
 		return Setup{Err: err}
 	}
-	var s Setup
+	s := Setup{Stoppers: m.host.stoppers()}
 	if s.Version, s.Err = m.host.version(); s.Version != "" { // without the module, drbdadm may expect another version's syntax
 		s.Err = m.checkConfig(ctx)
 	}
@@ -54,4 +59,19 @@ func (x *Mirrors) Examine(ctx context.Context, r executor.Resource, withLVM bool
 		}
 	}
 	return s
+}
+
+// stoppers finds the units that udev starts with any DRBD device since drbd-utils 9.26. At a shutdown,
+// holdfast-prerequisites.target makes them wait.
+func (h *host) stoppers() (units []string) {
+	for _, dir := range []string{"/usr/lib", "/lib"} {
+		files, _ := filepath.Glob(h.path(dir + "/systemd/system/drbd-graceful-*.service")) // the pattern is valid
+		for _, file := range files {
+			unit := filepath.Base(file)
+			if target, _ := os.Readlink(h.path("/etc/systemd/system/" + unit)); target != os.DevNull && !slices.Contains(units, unit) {
+				units = append(units, unit)
+			}
+		}
+	}
+	return units
 }

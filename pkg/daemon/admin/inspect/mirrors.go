@@ -60,6 +60,7 @@ func (ins *Inspection) inspectMirror(ctx context.Context, d *cluster.Definition,
 	enabled, _ := filepath.Glob("/etc/systemd/system/*.wants/drbd.service") // the pattern is valid
 	backing := collect.DeviceNumber(r.Mirror.Disk)
 	m := verify.Mirror{Version: setup.Version, AutoPromotes: setup.AutoPromotes, Service: len(enabled) > 0, Swaps: swapsOn(d, g, setup.Device),
+		Stoppers:  setup.Stoppers,
 		SeenByLVM: backing != "" && slices.ContainsFunc(setup.SeenByLVM, func(name string) bool { return collect.DeviceNumber(name) == backing })}
 	if setup.Err != nil {
 		m.Unusable = strings.ReplaceAll(setup.Err.Error(), "\n", "; ")
