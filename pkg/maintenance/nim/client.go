@@ -6,11 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
-// Client finds a machine that NIM can install.
+// Client finds a machine that NIM can install or initialise.
 func (m *Machine) Client(ctx context.Context, name string) (*Object, error) {
 	o, err := m.object(ctx, name)
 	switch {
@@ -18,10 +19,54 @@ func (m *Machine) Client(ctx context.Context, name string) (*Object, error) {
 		return nil, err
 	case o == nil || o.Get("class") != ClassMachines:
 		return nil, because(ErrNotFound, "NIM has no client called %s. clmgr query nim_client shows them, and clmgr add nim_client defines one", name)
-	case o.Get("type") != TypeStandalone:
-		return nil, bad("%s is a %s. Only standalone clients are supported", name, o.Get("type"))
+	case !o.IsClient():
+		return nil, bad("%s is a %s. Only standalone and diskless clients are supported", name, o.Get("type"))
 	}
 	return o, nil
+}
+
+// standalone finds a client that has its own disks.
+func (m *Machine) standalone(ctx context.Context, name string) (*Object, error) {
+	c, err := m.Client(ctx, name)
+	if err == nil && c.Diskless() {
+		err = bad("%s is diskless, and runs the software of its SPOT. On the NIM master, use clmgr install nim_client %[1]s SPOT=name ROOT=name PAGING=name", name)
+	}
+	return c, err
+}
+
+// idle refuses a client on which NIM is working.
+func idle(c *Object) error {
+	if c.Ready() {
+		return nil
+	}
+	return fmt.Errorf("the state of %s is %q. Wait until that has ended, or end it with clmgr clear nim_client %[1]s", c.Name, c.Get("Cstate"))
+}
+
+// allocated returns the resources that a client has.
+func (m *Machine) allocated(ctx context.Context, client string) ([]Object, error) {
+	text, err := m.query(ctx, "lsnim", "-c", "resources", client)
+	if err != nil {
+		return nil, err
+	}
+	var has []Object
+	for _, name := range firstWords(text) {
+		r, err := m.Resource(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		has = append(has, *r)
+	}
+	return has, nil
+}
+
+// firstWords returns the names in a short listing of lsnim.
+func firstWords(text string) (names []string) {
+	for line := range strings.Lines(text) {
+		if f := strings.Fields(line); len(f) > 0 {
+			names = append(names, f[0])
+		}
+	}
+	return names
 }
 
 // Addresses returns the addresses of a client's host name, so that callers can identify the machine.
@@ -32,6 +77,15 @@ func (m *Machine) Addresses(ctx context.Context, c *Object) (string, error) {
 
 // AddClient defines a client. Its host name must resolve in both directions, because NIM exports to names.
 func (m *Machine) AddClient(ctx context.Context, name, host, mac string) error {
+	return m.addClient(ctx, TypeStandalone, "nimsh", name, host, mac)
+}
+
+// AddDiskless defines a diskless client, like AddClient.
+func (m *Machine) AddDiskless(ctx context.Context, name, host, mac string) error {
+	return m.addClient(ctx, TypeDiskless, "", name, host, mac)
+}
+
+func (m *Machine) addClient(ctx context.Context, kind, connect, name, host, mac string) error {
 	if err := m.newName(ctx, name); err != nil {
 		return err
 	}
@@ -42,8 +96,8 @@ func (m *Machine) AddClient(ctx context.Context, name, host, mac string) error {
 	}
 	mac = cmp.Or(mac, "0") // IBM: the address is needed only where a client is found by broadcast
 	// IBM: defining clients; public notes use the same arguments (rbvppc).
-	err := m.operate(ctx, append(append([]string{"-o", "define", "-t", TypeStandalone}, words([]Attr{{"platform", "chrp"}, {"netboot_kernel", "64"},
-		{"if1", "find_net " + host + " " + mac}, {"cable_type1", "N/A"}, {"connect", "nimsh"}})...), name)...)
+	err := m.operate(ctx, append(append([]string{"-o", "define", "-t", kind}, words([]Attr{{"platform", "chrp"}, {"netboot_kernel", "64"},
+		{"if1", "find_net " + host + " " + mac}, {"cable_type1", "N/A"}, {"connect", connect}})...), name)...)
 	if err == nil {
 		_, err = m.Client(ctx, name)
 	}
@@ -55,7 +109,11 @@ func (m *Machine) AddClient(ctx context.Context, name, host, mac string) error {
 
 // DeleteClient removes a client's definition.
 func (m *Machine) DeleteClient(ctx context.Context, name string) error {
-	if _, err := m.Client(ctx, name); err != nil {
+	c, err := m.Client(ctx, name)
+	if err == nil && c.Diskless() {
+		err = m.uninitialised(ctx, name)
+	}
+	if err != nil {
 		return err
 	}
 	return m.operate(ctx, "-o", "remove", name)
@@ -98,9 +156,9 @@ func (m *Machine) Install(ctx context.Context, i Installation) (spot string, err
 
 // installation checks everything and builds the command.
 func (m *Machine) installation(ctx context.Context, i *Installation) (args []string, spot string, err error) {
-	c, err := m.Client(ctx, i.Client)
-	if err == nil && !c.Ready() {
-		err = fmt.Errorf("the state of %s is %q. Wait until that has ended, or end it with clmgr clear nim_client %s", c.Name, c.Get("Cstate"), c.Name)
+	c, err := m.standalone(ctx, i.Client)
+	if err == nil {
+		err = idle(c)
 	}
 	if err != nil {
 		return nil, "", err
@@ -109,10 +167,7 @@ func (m *Machine) installation(ctx context.Context, i *Installation) (args []str
 	if i.Source != "" {
 		from, kind = i.Source, TypeSource
 	}
-	source, err := m.Resource(ctx, from, kind)
-	if err == nil {
-		err = usable(source)
-	}
+	source, err := m.usableResource(ctx, from, kind)
 	if err == nil && kind == TypeSource && source.Get("simages") != "yes" {
 		err = bad("the lpp_source %s does not have all images that an installation needs (simages=yes)", from)
 	}
@@ -121,10 +176,7 @@ func (m *Machine) installation(ctx context.Context, i *Installation) (args []str
 	}
 	var answers *Object
 	for _, a := range i.Configuration {
-		r, err := m.Resource(ctx, a.Value, a.Name)
-		if err == nil {
-			err = usable(r)
-		}
+		r, err := m.usableResource(ctx, a.Value, a.Name)
 		if err != nil {
 			return nil, "", err
 		}
@@ -164,10 +216,7 @@ func (m *Machine) installation(ctx context.Context, i *Installation) (args []str
 // being installed.
 func (m *Machine) chooseSPOT(ctx context.Context, name string, level Level, from string) (*Object, error) {
 	if name != "" {
-		s, err := m.Resource(ctx, name, TypeSPOT)
-		if err == nil {
-			err = usable(s)
-		}
+		s, err := m.usableResource(ctx, name, TypeSPOT)
 		if err == nil && level.Newer(s.Level()) {
 			err = bad("%s has level %s, but the SPOT %s has only %s. The installation would fail after the disk was overwritten", from, level, name, s.Level())
 		}
@@ -206,18 +255,14 @@ type Update struct {
 
 // Update updates a client, or a copy of its system on another disk, and waits for it to finish.
 func (m *Machine) Update(ctx context.Context, u Update) error {
-	c, err := m.Client(ctx, u.Client)
-	if err == nil && !c.Ready() {
-		err = fmt.Errorf("the state of %s is %q. Wait until that has ended, or end it with clmgr clear nim_client %s", c.Name, c.Get("Cstate"), c.Name)
+	c, err := m.standalone(ctx, u.Client)
+	if err == nil {
+		err = idle(c)
 	}
 	if err != nil {
 		return err
 	}
-	source, err := m.Resource(ctx, u.Source, TypeSource)
-	if err == nil {
-		err = usable(source)
-	}
-	if err != nil {
+	if _, err := m.usableResource(ctx, u.Source, TypeSource); err != nil {
 		return err
 	}
 	args := append([]string{"-o", "cust"}, words(append(fixes(u.Source, u.Filesets), licences))...)
@@ -263,8 +308,8 @@ func firstOf(list ...string) string {
 }
 
 // release frees a client after a failure, so that nothing stays prepared for it. It does not touch a client that
-// another operation holds, nor anything that may still be running there unless the client is idle.
-func (m *Machine) release(ctx context.Context, client string, idle bool, cause error) error {
+// another operation holds, nor anything that may still be running there unless the operation has not started.
+func (m *Machine) release(ctx context.Context, client string, unstarted bool, cause error) error {
 	if t, ok := errors.AsType[*Trouble](cause); ok && t.busy() {
 		return cause
 	}
@@ -275,7 +320,7 @@ func (m *Machine) release(ctx context.Context, client string, idle bool, cause e
 	case err != nil:
 	case c.Ready():
 		err = m.operate(end, "-o", "deallocate", "-a", "subclass=all", client)
-	case idle:
+	case unstarted:
 		err = m.Reset(end, client)
 	default:
 		err = fmt.Errorf("its state is %q", c.Get("Cstate"))
@@ -287,13 +332,24 @@ func (m *Machine) release(ctx context.Context, client string, idle bool, cause e
 }
 
 // Reset ends the operation that NIM believes is running on a client. It also frees the client's resources, which a
-// reset alone does not do (IBM: reset).
+// reset alone does not do (IBM: reset). A diskless client would lose its files, so it needs Uninitialise.
 func (m *Machine) Reset(ctx context.Context, client string) error {
-	if _, err := m.Client(ctx, client); err != nil {
+	if _, err := m.standalone(ctx, client); err != nil {
 		return err
 	}
+	return m.deallocate(ctx, client)
+}
+
+func (m *Machine) deallocate(ctx context.Context, client string) error {
 	if err := m.operate(ctx, "-F", "-o", "reset", client); err != nil {
 		return err
 	}
-	return m.operate(ctx, "-F", "-o", "deallocate", "-a", "subclass=all", client)
+	if err := m.operate(ctx, "-F", "-o", "deallocate", "-a", "subclass=all", client); err != nil {
+		return err
+	}
+	left, err := m.allocated(ctx, client)
+	if err == nil && len(left) > 0 {
+		err = fmt.Errorf("nim reported success, but %s still has %s. Read /var/adm/ras/nim.log", client, left[0].Name)
+	}
+	return err
 }

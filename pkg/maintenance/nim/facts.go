@@ -32,6 +32,7 @@ type Facts struct {
 	Boots   []string          // hosts in /etc/bootptab, if it was seen
 	Missed  map[string]string // by subject: why it could not be checked
 
+	Diskless map[string]DisklessFacts // by client
 	SawBoots bool
 }
 
@@ -61,7 +62,8 @@ const (
 
 func newFacts() *Facts {
 	return &Facts{Daemons: map[string]bool{}, Ports: map[string]error{}, Names: map[string]Name{},
-		Reads: map[string]error{}, Mounts: map[string]error{}, Free: map[string]int64{}, Missed: map[string]string{}}
+		Reads: map[string]error{}, Mounts: map[string]error{}, Free: map[string]int64{}, Missed: map[string]string{},
+		Diskless: map[string]DisklessFacts{}}
 }
 
 // Look gathers all the facts that it can in about a minute.
@@ -81,6 +83,7 @@ func (m *Machine) Look(ctx context.Context) (*Facts, error) {
 		return nil, errors.New("lsnim does not show a master with an interface. Set one up with clmgr add nim_master")
 	}
 	m.lookHere(ctx, f)
+	m.lookDiskless(ctx, f)
 	m.lookNames(ctx, f)
 	m.lookPorts(ctx, f)
 	m.lookBootImages(ctx, f)
@@ -121,6 +124,10 @@ func (m *Machine) lookHere(ctx context.Context, f *Facts) {
 			f.Free[where] = free
 		}
 	}
+	m.lookBoots(f)
+}
+
+func (m *Machine) lookBoots(f *Facts) {
 	table, err := os.ReadFile(filepath.Join(m.o.Root, "/etc/bootptab"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		f.Missed["/etc/bootptab"] = err.Error()
@@ -194,11 +201,11 @@ func (m *Machine) resolve(ctx context.Context, name string) Name {
 	return n
 }
 
-// Clients returns the machines that NIM can install.
+// Clients returns the machines that NIM can install or initialise.
 func (f *Facts) Clients() []*Object {
 	var out []*Object
 	for i := range f.Objects {
-		if o := &f.Objects[i]; o.Get("type") == TypeStandalone {
+		if o := &f.Objects[i]; o.IsClient() {
 			out = append(out, o)
 		}
 	}
@@ -236,7 +243,7 @@ func (m *Machine) lookPorts(ctx context.Context, f *Facts) {
 	knock("NFS", f.Master, portNFS)
 	if f.Here {
 		for _, c := range f.Clients() {
-			if strings.HasPrefix(c.Get("connect"), "nimsh") && c.Get("Mstate") == "currently running" {
+			if strings.HasPrefix(c.Get("connect"), "nimsh") && c.running() {
 				knock("nimsh", c.Host(), portShell)
 			}
 		}

@@ -34,6 +34,7 @@ const (
 	ClassResources = "resources"
 	TypeMaster     = "master"
 	TypeStandalone = "standalone"
+	TypeDiskless   = "diskless"
 	TypeSource     = "lpp_source"
 	TypeSPOT       = "spot"
 	TypeImage      = "mksysb"
@@ -52,6 +53,12 @@ func (o *Object) Ready() bool {
 	}
 	return o.Get("Rstate") == readyResource
 }
+
+// IsClient reports whether the object is a client of a supported type.
+func (o *Object) IsClient() bool { return o.Get("type") == TypeStandalone || o.Diskless() }
+
+// running reports what NIM last found out about a machine (powercampus).
+func (o *Object) running() bool { return o.Get("Mstate") == "currently running" }
 
 // Host returns the host name of a machine: the second word of its first interface, as in "net1 aix01.example.com 0"
 // (powercampus).

@@ -57,6 +57,15 @@ func usable(o *Object) error {
 	return nil
 }
 
+// usableResource finds a resource like Resource, and refuses one that is not ready.
+func (m *Machine) usableResource(ctx context.Context, name string, types ...string) (*Object, error) {
+	o, err := m.Resource(ctx, name, types...)
+	if err == nil {
+		err = usable(o)
+	}
+	return o, err
+}
+
 // unused refuses to change a resource that clients are using. NIM refuses too, but does not name the clients (IBM:
 // allocate).
 func (m *Machine) unused(ctx context.Context, o *Object) error {
@@ -76,11 +85,13 @@ func (m *Machine) unused(ctx context.Context, o *Object) error {
 		if err != nil {
 			return err
 		}
-		for line := range strings.Lines(text) {
-			if f := strings.Fields(line); len(f) > 0 && f[0] == o.Name {
-				users = append(users, machines[i].Name)
-			}
+		if !slices.Contains(firstWords(text), o.Name) {
+			continue
 		}
+		if machines[i].Diskless() { // it never frees the resource, and a reset would delete its files
+			return because(ErrInUse, "the diskless client %s runs from %s. Leave it as it is, and make another one with clmgr add nim_resource", machines[i].Name, o.Name)
+		}
+		users = append(users, machines[i].Name)
 	}
 	return because(ErrInUse, "%s is in use by %s. Wait until the operation there has ended, or end it with clmgr clear nim_client", o.Name, cmp.Or(strings.Join(users, ", "), "a client"))
 }
@@ -88,8 +99,8 @@ func (m *Machine) unused(ctx context.Context, o *Object) error {
 // A NewResource says what to define on the master.
 type NewResource struct {
 	Name, Type string
-	Location   string // the file, the lpp_source's directory, or the parent of the SPOT's directory
-	Source     string // for an lpp_source, a directory or ISO file to copy; for a SPOT, an lpp_source or image
+	Location   string // the file or directory, or the parent of the SPOT's directory
+	Source     string // for an lpp_source, a directory or ISO file to copy; for a SPOT, an lpp_source or image; for a shared_root, a SPOT
 	Comments   string
 }
 
@@ -103,7 +114,11 @@ func (m *Machine) Define(ctx context.Context, r NewResource) (*Object, error) {
 		return nil, err
 	}
 	define := func(source, packages string) error {
-		attrs := []Attr{{"server", "master"}, {"location", r.Location}, {"source", source}, {"packages", packages}, {"comments", r.Comments}}
+		from := "source"
+		if r.Type == TypeSharedRoot { // IBM: defining a shared_root resource
+			from = TypeSPOT
+		}
+		attrs := []Attr{{"server", "master"}, {"location", r.Location}, {from, source}, {"packages", packages}, {"comments", r.Comments}}
 		return m.operate(ctx, slices.Concat([]string{"-o", "define", "-t", r.Type}, words(attrs), []string{r.Name})...)
 	}
 	if r.Type == TypeSource && r.Source != "" {
@@ -136,6 +151,8 @@ func (m *Machine) prepare(ctx context.Context, r *NewResource) (made string, err
 		if serr != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 			return "", bad("LOCATION=%s is not a file with content. Copy the %s to the master first", r.Location, r.Type)
 		}
+	case slices.Contains(DisklessTypes, r.Type):
+		return m.prepareDirectory(ctx, r)
 	case r.Type == TypeSource && r.Source == "":
 		if files, err := os.ReadDir(r.Location); err != nil || len(files) == 0 {
 			return "", bad("LOCATION=%s has no installation images. Name a directory that has some, or copy them from one with SOURCE=", r.Location)
@@ -146,10 +163,7 @@ func (m *Machine) prepare(ctx context.Context, r *NewResource) (made string, err
 		}
 		made = r.Location
 	case r.Type == TypeSPOT:
-		from, err := m.Resource(ctx, r.Source, TypeSource, TypeImage)
-		if err == nil {
-			err = usable(from)
-		}
+		from, err := m.usableResource(ctx, r.Source, TypeSource, TypeImage)
 		if err == nil && from.Get("type") == TypeSource && from.Get("simages") != "yes" { // IBM: using an lpp_source resource
 			err = bad("the lpp_source %s does not have all images that a SPOT needs (simages=yes). Use one that was made from installation media", from.Name)
 		}
@@ -164,7 +178,7 @@ func (m *Machine) prepare(ctx context.Context, r *NewResource) (made string, err
 		}
 		made = filepath.Join(r.Location, r.Name)
 	default:
-		return "", bad("TYPE=%s: use one of %s", r.Type, strings.Join(append([]string{TypeSource, TypeSPOT}, FileTypes...), ", "))
+		return "", bad("TYPE=%s: use one of %s", r.Type, strings.Join(slices.Concat([]string{TypeSource, TypeSPOT}, FileTypes, DisklessTypes), ", "))
 	}
 	return made, nil
 }
@@ -455,7 +469,7 @@ func restorable(image *Object, all []Object, but string) bool {
 }
 
 // Delete removes a resource that Deletable has allowed. Its files are kept unless files is set or the resource is a
-// SPOT.
+// SPOT. IBM does not say what happens to the directories for diskless clients.
 func (m *Machine) Delete(ctx context.Context, o *Object, files bool) error {
 	args := []string{"-o", "remove", o.Name}
 	if files && o.Get("type") == TypeImage { // powercampus: remove

@@ -33,6 +33,8 @@ var Checks = []Check{
 	{"N08", "there is free room", "NIM breaks off when a file system is full, and leaves half a resource", "make the file system larger: chfs -a size=+10G", checkRoom},
 	{"N09", "clients are ready", "NIM begins nothing on a client while an earlier operation counts as running", "if nothing runs there any more: clmgr clear nim_client NAME", checkClients},
 	{"N10", "no old entries in /etc/bootptab", "a machine that boots from the network by mistake would be installed again", "clmgr clear nim_client NAME", checkBoots},
+	{"N11", "diskless clients can boot", "a diskless client mounts its root and its paging file from the master",
+		"restore a lost directory from a backup. Initialise a new client with clmgr install nim_client NAME SPOT=name ROOT=name PAGING=name", checkDiskless},
 }
 
 // notSeen lists the things that only the machine being installed could check.
@@ -61,11 +63,15 @@ func Judge(f *Facts, now time.Time) api.VerifyReport {
 			Checks[i].report(f, &r, "")
 		}
 	}
-	for _, what := range slices.Sorted(maps.Keys(f.Missed)) {
-		r.NotChecked = append(r.NotChecked, what+": "+f.Missed[what])
-	}
-	r.NotChecked = append(r.NotChecked, notSeen...)
+	r.NotChecked = append(f.missed(), notSeen...)
 	return r
+}
+
+func (f *Facts) missed() (list []string) {
+	for _, what := range slices.Sorted(maps.Keys(f.Missed)) {
+		list = append(list, what+": "+f.Missed[what])
+	}
+	return list
 }
 
 // report runs the check and adds its findings. node is the node that gathered the facts, or empty if the report covers
@@ -95,6 +101,8 @@ func (f *Facts) sees(check string) bool {
 		return len(f.Free) > 0
 	case "N10":
 		return f.SawBoots
+	case "N11":
+		return f.Here
 	}
 	return true
 }
@@ -227,6 +235,9 @@ func checkRoom(f *Facts, h *found) {
 
 func checkClients(f *Facts, h *found) {
 	for _, c := range f.Clients() {
+		if c.Diskless() { // N11 judges it. The advice here would delete its files
+			continue
+		}
 		if !c.Ready() {
 			h.add(api.SeverityWarning, c.Name, "its state is %q", c.Get("Cstate"))
 		} else if c.Get("Cstate_result") == "failure" {
@@ -241,7 +252,7 @@ func checkBoots(f *Facts, h *found) {
 		switch {
 		case i < 0:
 			h.add(api.SeverityWarning, host, "it is in /etc/bootptab, but NIM has no such client")
-		case f.Clients()[i].Ready():
+		case f.Clients()[i].Ready() && !f.Clients()[i].Diskless(): // a diskless client needs its entry for each boot
 			h.add(api.SeverityWarning, host, "it is in /etc/bootptab, but no installation is prepared")
 		}
 	}

@@ -41,7 +41,8 @@ func nimCommands() commands {
 	one, list := grammar.NamesOne, grammar.NamesList
 	return commands{
 		"verify": {
-			{Class: "nim", Names: grammar.NamesNone, Run: verifyNIM, Attrs: []grammar.Argument{grammar.TimeoutAttr},
+			{Class: "nim", Names: grammar.NamesNone, Run: verifyNIM, Attrs: []grammar.Argument{grammar.TimeoutAttr,
+				{"CLIENT", "name", "on the master: check only this client, and let NIM find out whether it runs"}},
 				Doc: "check whether AIX machines can be installed over the network: daemons, ports, names, levels, free room, a real read by TFTP. It also lists what it cannot check. " +
 					anywhere + ". The exit status is 1 if there is an error"},
 		},
@@ -57,13 +58,14 @@ func nimCommands() commands {
 			{Class: "nim_resource", Usage: "NAME FROM=AIX.iso | NAME TYPE=type LOCATION=path [SOURCE=source]", Names: one, Run: addNIMResource,
 				Doc: "define a resource. FROM= makes an lpp_source and a SPOT (NAME_spot) of installation media, after checking their level and the free room. If a step fails, nothing is left" + on,
 				Attrs: []grammar.Argument{{"FROM", "path[,path]", "ISO files of AIX, the first volume first"},
-					{"TYPE", "lpp_source|spot|" + strings.Join(nim.FileTypes, "|"), "the type of a resource that is made of something else"},
-					{"LOCATION", "path", "the file, or the directory of an lpp_source. With FROM= or TYPE=spot, the directory below which new ones are made (default " + nim.DefaultDir + ")"},
-					{"SOURCE", "path|name", "for an lpp_source: a directory or ISO file whose images are copied to LOCATION. For a SPOT: an lpp_source or mksysb"},
+					{"TYPE", "lpp_source|spot|" + strings.Join(slices.Concat(nim.FileTypes, nim.DisklessTypes), "|"), "the type of a resource that is made of something else. Those from root on are directories for diskless clients"},
+					{"LOCATION", "path", "the file or directory (for diskless clients, by default " + nim.DefaultDir + "/TYPE/NAME). With FROM= or TYPE=spot, the directory below which new ones are made (default " + nim.DefaultDir + ")"},
+					{"SOURCE", "path|name", "for an lpp_source: a directory or ISO file whose images are copied to LOCATION. For a SPOT: an lpp_source or mksysb. For a shared_root: a SPOT"},
 					{"COMMENTS", "text", "a remark, which NIM shows"}, endAttr}},
-			{Class: "nim_client", Usage: "NAME [HOST=name] [MAC=address]", Names: one, Run: addNIMClient,
-				Doc:   "define a machine that NIM can install. Its host name must resolve in both directions" + on,
-				Attrs: []grammar.Argument{{"HOST", "name", "its host name (default: NAME)"}, {"MAC", "address", "of its network adapter, for example 0A1B2C3D4E5F; only needed if it boots by broadcast"}, endAttr}},
+			{Class: "nim_client", Usage: "NAME [HOST=name] [MAC=address] [TYPE=diskless]", Names: one, Run: addNIMClient,
+				Doc: "define a machine that NIM can install. Its host name must resolve in both directions" + on,
+				Attrs: []grammar.Argument{{"HOST", "name", "its host name (default: NAME)"}, {"MAC", "address", "of its network adapter, for example 0A1B2C3D4E5F; only needed if it boots by broadcast"},
+					{"TYPE", "standalone|diskless", "diskless: it mounts all its file systems from the master (default standalone)"}, endAttr}},
 		},
 		"modify": {
 			{Class: "nim_resource", Usage: "NAME SOURCE=directory | LPP_SOURCE=name [FILESETS=name,...] | COMMENTS=text", Names: one, Run: modifyNIMResource,
@@ -81,7 +83,8 @@ func nimCommands() commands {
 		},
 		"clear": {
 			{Class: "nim_client", Usage: "NAME", Names: one, Run: clearNIMClient, Attrs: []grammar.Argument{nodeAttr, memberAttr, endAttr},
-				Doc: "end what NIM believes to run on a machine, and free its resources. Also takes back a prepared installation. Refused if the machine holds resource groups" + on},
+				Doc: "end what NIM believes to run on a machine, and free its resources. Also takes back a prepared installation. " +
+					"For a diskless client, this deletes its root and its other directories (asks, or needs --yes). Refused if the machine holds resource groups" + on},
 		},
 		"update": {
 			{Class: "nim_client", Usage: "NAME LPP_SOURCE=name [FILESETS=name,...] [DISK=hdiskN]", Names: one, Run: updateNIMClient,
@@ -90,14 +93,14 @@ func nimCommands() commands {
 					{"DISK", "hdiskN", "copy the system to this free disk and update the copy. The boot list stays as it is"}, nodeAttr, memberAttr, endAttr}},
 		},
 		"install": {
-			{Class: "nim_client", Usage: "NAME IMAGE=mksysb | LPP_SOURCE=name [SPOT=name] [BOSINST_DATA=name] ...", Names: one, Run: installNIMClient,
+			{Class: "nim_client", Usage: "NAME IMAGE=mksysb | LPP_SOURCE=name [SPOT=name] [BOSINST_DATA=name] ... | NAME SPOT=name ROOT=name PAGING=name ...", Names: one, Run: installNIMClient,
 				Doc: "prepare the installation of a machine. It begins when the machine next boots from the network, and overwrites its system disk. Refused if the machine holds resource groups, " +
-					"or if the SPOT is older than the image (asks, or needs -f)" + on,
-				Attrs: []grammar.Argument{{"IMAGE", "name", "restore this mksysb"}, {"LPP_SOURCE", "name", "install a new system from this lpp_source"},
+					"or if the SPOT is older than the image (asks, or needs -f)" + on + ". With ROOT=, initialise a diskless client, on the master only",
+				Attrs: append([]grammar.Argument{{"IMAGE", "name", "restore this mksysb"}, {"LPP_SOURCE", "name", "install a new system from this lpp_source"},
 					{"SPOT", "name", "boot with this SPOT (default: the oldest that is new enough)"},
 					{"BOSINST_DATA", "name", "the answers for the installer. A node of the cluster needs it, and it must name the disk by PVID or SAN_DISKID"}, {"RESOLV_CONF", "name", "the name servers"},
 					{"SCRIPT", "name", "a script that runs after the installation"}, {"FB_SCRIPT", "name", "a script that runs at the first boot"},
-					{"DISK", "hdiskN", "restore the image to this free disk of the running machine instead. The boot list stays as it is"}, nodeAttr, memberAttr, endAttr}},
+					{"DISK", "hdiskN", "restore the image to this free disk of the running machine instead. The boot list stays as it is"}, nodeAttr, memberAttr, endAttr}, disklessAttrs...)},
 		},
 	}
 }
@@ -162,9 +165,17 @@ func nimError(t *grammar.Target, err error) error {
 }
 
 func verifyNIM(ctx context.Context, s *session.Session, t *grammar.Target) error {
-	began := time.Now()
-	return withNIM(ctx, s, t, false, func(ctx context.Context, m nim.Master) error {
-		r, err := m.Verify(ctx)
+	began, client := time.Now(), take(s, "CLIENT")
+	return withNIM(ctx, s, t, client != "", func(ctx context.Context, m nim.Master) error {
+		verify := m.Verify
+		if client != "" {
+			here, err := onMaster(t, m, "CLIENT=")
+			if err != nil {
+				return err
+			}
+			verify = func(ctx context.Context) (api.VerifyReport, error) { return here.VerifyClient(ctx, client) }
+		}
+		r, err := verify(ctx)
 		if err != nil {
 			return err
 		}
@@ -181,7 +192,7 @@ func queryNIM(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		}
 		clients := t.Operation.Class == "nim_client"
 		all = slices.DeleteFunc(all, func(o nim.Object) bool {
-			return clients && o.Get("type") != nim.TypeStandalone || !clients && o.Get("class") != nim.ClassResources
+			return clients && !o.IsClient() || !clients && o.Get("class") != nim.ClassResources
 		})
 		var names []string
 		for i := range all {
@@ -200,12 +211,12 @@ func queryNIM(ctx context.Context, s *session.Session, t *grammar.Target) error 
 		}
 		rows := [][]string{{"NAME", "TYPE", "LEVEL", "STATE", "LOCATION"}}
 		if clients {
-			rows = [][]string{{"NAME", "HOST", "STATE", "LAST RESULT"}}
+			rows = [][]string{{"NAME", "HOST", "STATE", "LAST RESULT", "TYPE"}}
 		}
 		for i := range all {
 			o := &all[i]
 			if clients {
-				rows = append(rows, []string{o.Name, o.Host(), cmp.Or(o.Get("info"), o.Get("Cstate")), cmp.Or(o.Get("Cstate_result"), "-")})
+				rows = append(rows, []string{o.Name, o.Host(), cmp.Or(o.Get("info"), o.Get("Cstate")), cmp.Or(o.Get("Cstate_result"), "-"), o.Get("type")})
 				continue
 			}
 			level := "-"
@@ -276,6 +287,8 @@ func addNIMResource(ctx context.Context, s *session.Session, t *grammar.Target) 
 		return exit.Fail(exit.Missing, "%s needs FROM= (installation media) or TYPE= (anything else)", t.What())
 	case r.Type == nim.TypeSPOT && r.Source == "":
 		return exit.Fail(exit.Missing, "%s: a SPOT needs SOURCE=, an lpp_source or a mksysb", t.What())
+	case r.Location == "" && slices.Contains(nim.DisklessTypes, r.Type):
+		r.Location = nim.DefaultDir + "/" + r.Type + "/" + r.Name
 	case from == "" && r.Location == "" && r.Type != nim.TypeSPOT:
 		return exit.Fail(exit.Missing, "%s: TYPE=%s needs LOCATION=; usage: %s", t.What(), r.Type, t.Usage())
 	case r.Location == "" && r.Type == nim.TypeSPOT:
@@ -339,6 +352,9 @@ func deleteNIMResources(ctx context.Context, s *session.Session, t *grammar.Targ
 		} else {
 			what += "Their files stay, except those of a SPOT."
 		}
+		if slices.ContainsFunc(list, func(o *nim.Object) bool { return slices.Contains(nim.DisklessTypes, o.Get("type")) }) {
+			what += " NIM may also delete a directory for diskless clients, with its files."
+		}
 		if err := s.Sure("These are deleted:\n"+what, t.What()); err != nil {
 			return err
 		}
@@ -359,11 +375,23 @@ func addNIMClient(ctx context.Context, s *session.Session, t *grammar.Target) er
 	if strings.ContainsAny(host, " \t'\"") || strings.HasPrefix(host, "-") {
 		return exit.Fail(exit.Incorrect, "%s: HOST=%s is not a host name", t.What(), host)
 	}
+	kind := strings.ToLower(cmp.Or(take(s, "TYPE"), nim.TypeStandalone))
+	if kind != nim.TypeStandalone && kind != nim.TypeDiskless {
+		return exit.Fail(exit.Incorrect, "%s: TYPE=%s: use standalone or diskless", t.What(), kind)
+	}
 	return withNIM(ctx, s, t, true, func(ctx context.Context, m nim.Master) error {
-		if err := m.AddClient(ctx, t.Name(), host, mac); err != nil {
+		add, next := m.AddClient, "IMAGE=name"
+		if kind == nim.TypeDiskless {
+			here, err := onMaster(t, m, "diskless clients")
+			if err != nil {
+				return err
+			}
+			add, next = here.AddDiskless, "SPOT=name ROOT=name PAGING=name MEMBER=no"
+		}
+		if err := add(ctx, t.Name(), host, mac); err != nil {
 			return err
 		}
-		return done(s, t, "%s is defined. To install it, run: clmgr install nim_client %s IMAGE=name", t.Name(), t.Name())
+		return done(s, t, "%s is defined. To install it, run: clmgr install nim_client %[1]s %s", t.Name(), next)
 	})
 }
 
@@ -388,7 +416,16 @@ func deleteNIMClients(ctx context.Context, s *session.Session, t *grammar.Target
 
 func clearNIMClient(ctx context.Context, s *session.Session, t *grammar.Target) error {
 	return onNIMClient(ctx, s, t, false, func(ctx context.Context, m nim.Master, _ *api.Node) error {
-		if err := m.Reset(ctx, t.Name()); err != nil {
+		c, err := m.Client(ctx, t.Name())
+		if err != nil {
+			return err
+		}
+		if c.Diskless() {
+			err = uninitialiseNIMClient(ctx, s, t, m)
+		} else {
+			err = m.Reset(ctx, c.Name)
+		}
+		if err != nil {
 			return err
 		}
 		return done(s, t, "%s is ready for a NIM operation, and has no resources", t.Name())
@@ -437,6 +474,9 @@ func goodDisk(t *grammar.Target, disk string) error {
 }
 
 func installNIMClient(ctx context.Context, s *session.Session, t *grammar.Target) error {
+	if i := takeInitialisation(s); i != nil {
+		return initialiseNIMClient(ctx, s, t, *i)
+	}
 	i := nim.Installation{Client: t.Name(), Image: take(s, "IMAGE"), Source: take(s, "LPP_SOURCE"), SPOT: take(s, "SPOT"), Disk: take(s, "DISK")}
 	for _, kind := range []string{"bosinst_data", "resolv_conf", "script", "fb_script"} {
 		if v := take(s, strings.ToUpper(kind)); v != "" {
@@ -445,7 +485,7 @@ func installNIMClient(ctx context.Context, s *session.Session, t *grammar.Target
 	}
 	switch {
 	case (i.Image == "") == (i.Source == ""):
-		return exit.Fail(exit.Missing, "%s needs either IMAGE= (restore a mksysb) or LPP_SOURCE= (install a new system)", t.What())
+		return exit.Fail(exit.Missing, "%s needs either IMAGE= (restore a mksysb) or LPP_SOURCE= (install a new system). A diskless client needs SPOT=, ROOT= and PAGING=", t.What())
 	case i.Disk != "" && (i.Image == "" || i.SPOT != ""):
 		return exit.Fail(exit.Incorrect, "%s: DISK= restores an IMAGE= to a disk of the running machine, without a SPOT", t.What())
 	}

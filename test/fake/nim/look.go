@@ -9,6 +9,12 @@ import (
 )
 
 func lsnim(c *call) int {
+	if op := c.flag('q'); op != "" { // IBM's page on nim: the valid attributes of an operation. The form is the emulator's own
+		for attr := range strings.FieldsSeq(attributes[op]) {
+			c.say("	-a %s=<value>", attr)
+		}
+		return 0
+	}
 	if len(c.f['c']) > 0 && c.target() != "" { // the objects that belong to another object
 		for _, r := range c.Allocated[c.target()] {
 			c.say("%-15s %s", r, c.Object(r).Get("type"))

@@ -34,7 +34,7 @@ func init() {
 	commands = map[string]command{
 		"nim": {play: nim, flags: "o:t:a:F", master: true, writes: true, from: ibmOperations + "; " + powercampus +
 			"; its exit status is the number of the message (IBM's NIM guide, error messages)"},
-		"lsnim":      {play: lsnim, flags: "lc:t:", master: true, from: "IBM's page on lsnim; " + powercampus},
+		"lsnim":      {play: lsnim, flags: "lc:t:q:", master: true, from: "IBM's page on lsnim; " + powercampus},
 		"nimclient":  {play: nimclient, flags: "l:o:a:", client: true, from: "IBM's page on nimclient; " + kristijan},
 		"lssrc":      {play: lssrc, flags: "s:t:", from: "IBM's pages on lssrc and on SRC commands for TCP/IP"},
 		"oslevel":    {play: oslevel, flags: "s", from: "IBM's page on oslevel"},

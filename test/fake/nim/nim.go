@@ -10,17 +10,21 @@ import (
 
 // attributes lists the attributes that each operation accepts (lsnim -q, and IBM's pages on the operations).
 var attributes = map[string]string{
-	"define lpp_source": "server location source packages comments use_source_simages force verbose group arch show_progress multi_volume nfs_vers nfs_sec",
-	"define spot":       "server location source installp_flags auto_expand comments force verbose debug show_progress nfs_vers nfs_sec",
-	"define mksysb":     "server location source mk_image mksysb_flags exclude_files comments force verbose size_preview nfs_vers nfs_sec",
-	"define standalone": "platform if1 cable_type1 netboot_kernel connect comments",
-	"define":            "server location source comments nfs_vers nfs_sec",
-	"remove":            "rm_image",
-	"check":             "force",
-	"reset":             "force",
-	"change":            "comments if1 connect platform",
-	"update":            "packages source rm_images show_progress gencopy_flags",
-	"cust":              "lpp_source fixes filesets installp_flags installp_bundle script accept_licenses async",
+	"define lpp_source":  "server location source packages comments use_source_simages force verbose group arch show_progress multi_volume nfs_vers nfs_sec",
+	"define spot":        "server location source installp_flags auto_expand comments force verbose debug show_progress nfs_vers nfs_sec",
+	"define mksysb":      "server location source mk_image mksysb_flags exclude_files comments force verbose size_preview nfs_vers nfs_sec",
+	"define standalone":  "platform if1 cable_type1 netboot_kernel connect comments",
+	"define diskless":    "platform if1 cable_type1 netboot_kernel comments",
+	"define directory":   "server location comments",
+	"define shared_root": "server location spot comments",
+	"dkls_init":          "spot root shared_root paging size dump home shared_home tmp resolv_conf",
+	"define":             "server location source comments nfs_vers nfs_sec",
+	"remove":             "rm_image",
+	"check":              "force",
+	"reset":              "force",
+	"change":             "comments if1 connect platform",
+	"update":             "packages source rm_images show_progress gencopy_flags",
+	"cust":               "lpp_source fixes filesets installp_flags installp_bundle script accept_licenses async",
 	"bos_inst": "source spot lpp_source mksysb bosinst_data image_data resolv_conf script fb_script installp_bundle accept_licenses boot_client " +
 		"no_client_boot set_bootlist force_push filesets installp_flags async",
 	"alt_disk_install": "source disk mksysb lpp_source fixes filesets installp_flags set_bootlist boot_client image_data",
@@ -30,7 +34,8 @@ var attributes = map[string]string{
 }
 
 // types lists the supported resource types.
-var types = []string{"lpp_source", "spot", "mksysb", "bosinst_data", "image_data", "script", "fb_script", "resolv_conf", "installp_bundle", "exclude_files", "standalone"}
+var types = append([]string{"lpp_source", "spot", "mksysb", "bosinst_data", "image_data", "script", "fb_script", "resolv_conf", "installp_bundle", "exclude_files", "standalone", "diskless"},
+	directories...)
 
 // no prints a refusal, with the wrapper message that all refusals have.
 func (c *call) no(id int, format string, args ...any) int {
@@ -53,6 +58,9 @@ func nim(c *call) int {
 		}
 		if key = op + " " + kind; attributes[key] == "" {
 			key = op
+			if slices.Contains(directories, kind) {
+				key = "define directory"
+			}
 		}
 	}
 	known, ok := attributes[key]
@@ -86,7 +94,7 @@ func nim(c *call) int {
 }
 
 func (c *call) define(kind, name string, a map[string]string) int {
-	if kind == "standalone" {
+	if kind == "standalone" || kind == "diskless" {
 		if a["platform"] == "" || len(strings.Fields(a["if1"])) != 3 {
 			return c.lacks("if1")
 		}
@@ -116,10 +124,12 @@ func (c *call) define(kind, name string, a map[string]string) int {
 	o.Set("prev_state", "unavailable for use")
 	o.Set("location", a["location"])
 	status := 0
-	switch kind {
-	case "lpp_source":
+	switch {
+	case slices.Contains(directories, kind):
+		status = c.makeDirectory(o, a)
+	case kind == "lpp_source":
 		status = c.makeSource(o, a)
-	case "spot":
+	case kind == "spot":
 		status = c.makeSpot(o, a)
 	default:
 		text, err := os.ReadFile(a["location"])
@@ -281,7 +291,11 @@ func (c *call) resource(op string, o *Object, a map[string]string) int {
 // machine emulates the operations on clients.
 func (c *call) machine(op string, o *Object, a map[string]string) int {
 	ready := "ready for a NIM operation"
-	if op != "reset" && op != "deallocate" && op != "change" && o.Get("Cstate") != ready {
+	diskless := o.Get("type") == "diskless"
+	if diskless && slices.Contains([]string{"bos_inst", "cust", "alt_disk_install"}, op) || !diskless && op == "dkls_init" {
+		return c.no(19, `nim: the operation "%s" is not valid for "%s"`, op, o.Name)
+	}
+	if !slices.Contains([]string{"reset", "deallocate", "change", "check"}, op) && o.Get("Cstate") != ready {
 		return c.no(83, `m_%s: the control state of "%s" does not allow this operation: %s`, op, o.Name, o.Get("Cstate")) // the emulator's own wording
 	}
 	allocate := func() int {
@@ -325,7 +339,22 @@ func (c *call) machine(op string, o *Object, a map[string]string) int {
 		o.Set("Cstate", ready)
 		o.Set("Cstate_result", "reset")
 		delete(c.Busy, o.Name)
+	case "dkls_init":
+		return c.initialise(o, a)
+	case "check": // a ping
+		o.Set("Mstate", "not running")
+		if slices.Contains(c.Running, o.Name) {
+			o.Set("Mstate", "currently running")
+		}
 	case "deallocate":
+		if diskless && o.Get("Cstate") != ready { // IBM's procedures reset first
+			return c.no(83, `m_deallocate: the control state of "%s" does not allow this operation: %s`, o.Name, o.Get("Cstate"))
+		}
+		if diskless {
+			if status := c.uninitialise(o); status != 0 {
+				return status
+			}
+		}
 		delete(c.Allocated, o.Name)
 		c.count()
 	case "change":

@@ -27,6 +27,7 @@ type State struct {
 	FreeMiB                map[string]int64  // by directory; all others have 100000
 	Mounts                 map[string]string // mount points to what is mounted there
 	Busy                   map[string]int    // clients with a running operation, and for how many more lsnim calls; -1 for ever
+	Running                []string          // clients that answer a ping
 	Faults                 []*Fault
 	Calls                  []string // all calls of commands that change something
 

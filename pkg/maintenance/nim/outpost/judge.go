@@ -1,6 +1,7 @@
 package outpost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,14 @@ func (j judge) changesResources() error {
 	return nil
 }
 
+// notDiskless keeps peers away from the directories of diskless clients, which write there as root.
+func notDiskless(kind string) error {
+	if slices.Contains(nim.DisklessTypes, kind) {
+		return bad("the outpost does not offer diskless clients, or their resources. Run the command on the NIM master")
+	}
+	return nil
+}
+
 func (j judge) clients(list ...string) error {
 	if err := names(list...); err != nil {
 		return err
@@ -91,7 +100,7 @@ func (j judge) resources(ctx context.Context, list ...string) error {
 	for _, name := range list {
 		o, err := j.master.Resource(ctx, name)
 		if err == nil {
-			err = j.files(o.Get("location"))
+			err = cmp.Or(notDiskless(o.Get("type")), j.files(o.Get("location")))
 		}
 		if err != nil {
 			return err

@@ -95,7 +95,7 @@ func address(ctx context.Context, j judge, name string) (string, error) {
 }
 
 func addResource(ctx context.Context, j judge, r nim.NewResource) (*nim.Object, error) {
-	err := cmp.Or(j.changesResources(), names(r.Name, r.Type), texts(r.Comments), j.files(r.Location))
+	err := cmp.Or(j.changesResources(), names(r.Name, r.Type), notDiskless(r.Type), texts(r.Comments), j.files(r.Location))
 	switch {
 	case err != nil || r.Source == "":
 	case r.Type != nim.TypeSource && r.Type != nim.TypeSPOT:
