@@ -368,6 +368,8 @@ if [ -n "$client" ]; then
 else
     not_captured "lsnim -c resources CLIENT" "lsnim shows no client"
 fi
+for client in $(words bounded lsnim -t diskless | sed 1q); do run lsnim -c resources "$client"; done
+KEEP='{sub(/=.*/, ""); print}' run lsnim -q dkls_init -t diskless # what follows root= would be hidden as a host's name
 
 # resource TYPE FILE sets name and place to the first NIM resource of a type in whose location this user can read FILE.
 resource() {
