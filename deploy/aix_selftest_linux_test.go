@@ -177,6 +177,9 @@ func TestSelftestOnNIMMaster(t *testing.T) {
 	for name, kind := range map[string]string{"media": "lpp_source", "system": "mksysb", "data": "savevg"} {
 		objects.Add(name, "class", "resources", "type", kind, "location", filepath.Join(s.dir, name))
 	}
+	objects.Add("thin1", "class", "machines", "type", "diskless", "if1", "net1 thin1 0")
+	objects.Add("roots", "class", "resources", "type", "root", "location", "/export/roots")
+	objects.Allocated = map[string][]string{"thin1": {"aix730202spot", "roots"}}
 	for name, text := range map[string]string{"no-toc/installp/ppc/bos": "7.2.0.0", "media/installp/ppc/bos": "7.3.2.0",
 		"media/installp/ppc/.toc": "0", "system": "rootvg", "data": "datavg"} {
 		write(t, filepath.Join(s.dir, name), text, 0o644)
@@ -200,6 +203,7 @@ func TestSelftestOnNIMMaster(t *testing.T) {
 	for line, want := range map[string]string{
 		"nim -o showres -a installp_flags=L media":  ":bos.rte:7.3.2.0::I:C:::::N:", // a level is not mistaken for an address
 		"installp -L -d /export/media/installp/ppc": ":bos.rte:7.3.2.0::I:C:::::N:",
+		"lsnim -q dkls_init -t diskless":            "-a shared_root\n",
 		"lsmksysb -l -f /export/system":             "rootvg",
 		"lsmksysb -s -l -f /export/data":            "datavg",
 	} {
@@ -210,6 +214,9 @@ func TestSelftestOnNIMMaster(t *testing.T) {
 	text := read(t, s.file)
 	if strings.Contains(text, "aix01") || strings.Count(text, "# not captured") != 4 {
 		t.Errorf("the file names a client, or leaves out more than the commands that write and the dead uplink:\n%s", text)
+	}
+	if !strings.Contains(text, "O roots           root\n") || strings.Contains(text, "thin1") {
+		t.Errorf("the file lacks the resources of the diskless client, or names it:\n%s", text)
 	}
 	if *update {
 		write(t, "../pkg/resource/aix/testdata/emulator.capture", text, 0o644)

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/test/fake/aix"
@@ -40,6 +42,21 @@ func TestCaptures(t *testing.T) {
 	}
 	readers := map[string]func(m *Machine, text string) error{
 		"lsnim -l": objects, "nimclient -l -l": objects, "nim -o showres": images, "installp -L": images,
+		"lsnim -q dkls_init": func(_ *Machine, text string) error {
+			valid := strings.FieldsFunc(text, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) })
+			for _, a := range append([]string{TypeSPOT, "size", "resolv_conf"}, DisklessTypes...) {
+				if !slices.Contains(valid, a) {
+					return fmt.Errorf("NIM does not know the attribute %s", a)
+				}
+			}
+			return nil
+		},
+		"lsnim -c resources": func(_ *Machine, text string) error {
+			if i := slices.IndexFunc(firstWords(text), func(n string) bool { return !objectName.MatchString(n) }); i >= 0 {
+				return fmt.Errorf("%q is not a name", firstWords(text)[i])
+			}
+			return nil
+		},
 		"oslevel -s": func(_ *Machine, text string) error { _, err := ParseLevel(text); return err },
 		"lspv -u":    func(m *Machine, _ string) error { _, err := System{m}.Disks(ctx); return err },
 		"emgr -l":    func(m *Machine, _ string) error { _, err := System{m}.InterimFixes(ctx); return err },
