@@ -17,6 +17,7 @@ type Description struct {
 	Starting  bool       `json:"starting,omitempty"`
 	Accounts  []Account  `json:"accounts,omitempty"`
 	Disks     []Disk     `json:"disks,omitempty"`
+	Images    []Image    `json:"images,omitempty"`
 	Hosts     []Host     `json:"hosts,omitempty"`
 	Loads     []Load     `json:"loads,omitempty"`
 	Variables []Variable `json:"variables,omitempty"`
@@ -33,7 +34,7 @@ type Description struct {
 func (d *Description) Equal(o *Description) bool {
 	return slices.Equal(d.Files, o.Files) && slices.Equal(d.Trees, o.Trees) && slices.Equal(d.Lists, o.Lists) && d.Started == o.Started && d.Starting == o.Starting &&
 		slices.Equal(d.Accounts, o.Accounts) && d.Services == o.Services && slices.Equal(d.PortNames, o.PortNames) &&
-		slices.Equal(d.Disks, o.Disks) && slices.Equal(d.Hosts, o.Hosts) && slices.Equal(d.Locales, o.Locales) &&
+		slices.Equal(d.Disks, o.Disks) && slices.Equal(d.Images, o.Images) && slices.Equal(d.Hosts, o.Hosts) && slices.Equal(d.Locales, o.Locales) &&
 		slices.Equal(d.Variables, o.Variables) && slices.Equal(d.Loads, o.Loads) && slices.Equal(d.Unchecked, o.Unchecked)
 }
 
@@ -131,6 +132,16 @@ type Disk struct {
 	// Used is the size of the mounted file system, and Format its kind, if they are known.
 	Used   int64  `json:"used,omitempty"`
 	Format string `json:"format,omitempty"`
+}
+
+// An Image is that of a container. Place is where the engine keeps it, if it must be told.
+type Image struct {
+	Engine string `json:"engine"`
+	Place  string `json:"place,omitempty"`
+	Name   string `json:"name"`
+	// ID is for people. The nodes compare the digest of its layers and settings.
+	ID     string `json:"id"`
+	Digest string `json:"digest"`
 }
 
 // A Difference is one way in which this node is not like the holder.

@@ -42,6 +42,9 @@ func (l *Look) Compare(ctx context.Context, d *drift.Description, holder string)
 	for _, a := range d.Accounts {
 		c.add(l.compareAccount(ctx, a, holder))
 	}
+	for _, image := range d.Images {
+		c.add(c.compareImage(ctx, image))
+	}
 	for _, h := range d.Hosts {
 		c.add(c.compareHost(ctx, h))
 	}

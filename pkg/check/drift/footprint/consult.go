@@ -76,7 +76,15 @@ var longOption, commentLine = regexp.MustCompile(`--([A-Za-z][\w-]*)`), regexp.M
 
 // mentionedOptions lists the names of the long options in all that may add to an application's command line.
 func (l *Look) mentionedOptions(a *drift.Application) (names []string) {
-	texts, roots := append([]string{a.CommandLine}, a.Hints...), slices.Concat(a.Settings, a.Declared, a.Read)
+	for _, m := range longOption.FindAllStringSubmatch(l.startText(a, a.Read), -1) {
+		names = append(names, m[1])
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// startText joins an application's command line, parameters, scripts and settings, and some more files, without comments.
+func (l *Look) startText(a *drift.Application, more []string) string {
+	texts, roots := append([]string{a.CommandLine}, a.Hints...), slices.Concat(a.Settings, a.Declared, more)
 	l.walkScripts(slices.Concat(a.Scripts, a.Programs), func(path, _ string, _ *shellscript.Script) { roots = append(roots, path) })
 	for _, root := range roots {
 		if l.at(root).place != onSystem {
@@ -90,10 +98,7 @@ func (l *Look) mentionedOptions(a *drift.Application) (names []string) {
 			}
 		}
 	}
-	for _, m := range longOption.FindAllStringSubmatch(strings.Join(texts, "\n"), -1) {
-		names = append(names, m[1])
-	}
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	return strings.Join(texts, "\n")
 }
 
 // assist runs a job as a process does, or else as the report's user.

@@ -222,6 +222,7 @@ func (d *describer) application(ctx context.Context, a *drift.Application, user 
 	d.unwatched(ctx, a)
 	d.mentioned(ctx, a, user)
 	d.locales(a)
+	d.images(ctx, a)
 	compared := false
 	for path, f := range d.files {
 		compared = compared || d.usedBy[path] == d.current && f.Role == drift.Config && !f.Script && !f.Optional && f.Digest != ""

@@ -80,6 +80,8 @@ type Look struct {
 	users  map[string]user
 	listed map[string][]string // by directory
 	named  map[accountID]string
+	// inStores lets it enter those of container engines.
+	inStores bool
 }
 
 // Begin begins a look at the machine as it is now.

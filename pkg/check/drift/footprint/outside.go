@@ -32,7 +32,7 @@ var (
 	// noData matches what is dispensable, and the places for copies. A table may lie in one of those too.
 	noData = regexp.MustCompile(dispensable.String() + `|(^|[/._-])(backups?|dumps|archives?|archivelog)[0-9]*([/._-]|$)`)
 	// dispensable matches what a program can do without or make again, what configures it, and the files that are copies.
-	dispensable = regexp.MustCompile(`(?i)^/(run|dev|proc|sys|var/lib/(containers|docker))(/|$)|^/(home/[^/]+|root)/\.|` +
+	dispensable = regexp.MustCompile(`(?i)^/(run|dev|proc|sys)(/|$)|^/(home/[^/]+|root)/\.|` +
 		`(^|[/._-])(te?mp(dir|files?)?|scratch|caches?|pid|locks?|lck|sock(et)?|sessions?)[0-9]*([/._-]|$)|cache(/|\.|$)|` +
 		`/(etc|conf|config|ssl|tls|certs?|keys|secrets|wallet|diag|[abcu]dump|lost\+found)(/|$)|/dbs/(hc_|lk|snapcf_|orapw)|` +
 		`/(ibtmp[0-9]+|t[0-9]+_[0-9][^/]*|core(\.[0-9]+)?|[wbu]tmp|(last|fail|tally)log)$|` +

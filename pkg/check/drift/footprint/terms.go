@@ -1,5 +1,5 @@
 // Package footprint describes what a running group uses of its node, and compares another node with that: files,
-// accounts and disks. It runs in a child of the daemon, and answers the calls of package drift. It changes nothing, and
+// accounts, images and disks. It runs in a child of the daemon, and answers the calls of package drift. It changes nothing, and
 // does not know the cluster.
 //
 // A description holds keyed digests, and never content. Many of its paths come from an application, which root must not

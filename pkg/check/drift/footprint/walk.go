@@ -95,6 +95,9 @@ func (l *Look) follow(path string, links int) *entry {
 			e.moved = max(e.moved, e.changed)
 		}
 	}
+	if l.isStore(e) {
+		e = &entry{real: e.real, place: away}
+	}
 	if e.is(unix.S_IFLNK) {
 		l.seen[path] = &entry{real: e.real, place: e.place, link: true} // a loop ends here
 		e = l.behind(e, links)

@@ -226,7 +226,7 @@ func summary(d *drift.Description, holder string) string {
 	for _, part := range []struct {
 		n    int
 		noun string
-	}{{len(d.Files), "file"}, {len(d.Accounts), "account"}, {len(d.Disks), "disk"}} {
+	}{{len(d.Files), "file"}, {len(d.Accounts), "account"}, {len(d.Images), "image"}, {len(d.Disks), "disk"}} {
 		if part.n > 0 {
 			parts = append(parts, phrase.Count(part.n, part.noun))
 		}
