@@ -26,6 +26,7 @@ missing_tools() {
   tool exportfs nfs-kernel-server "NFS exports"
   tool mariadbd mariadb-server "the recipe for MariaDB"
   tool redis-server redis-server "the recipe for Redis"
+  tool podman "podman crun busybox-static" "the recipe for a container"
   tool haproxy haproxy "an address in front of haproxy, and the page on two nodes without a shared disk"
   tool keepalived keepalived "the comparison with keepalived (make compare)"
   tool crm "crmsh corosync pacemaker" "the move from a running Pacemaker"

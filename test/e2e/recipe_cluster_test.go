@@ -95,12 +95,15 @@ func (s *recipeCluster) readPage() {
 		s.text = postgresMajor.ReplaceAllString(s.text, s.version)
 	}
 	add, apt := addCommand.FindStringSubmatch(s.text), aptCommand.FindStringSubmatch(s.text)
-	if add == nil || apt == nil {
+	if add == nil || apt == nil && !s.image {
 		s.t.Fatalf("%s does not add a group with a mount point, or does not reinstall a package", s.page)
 	}
 	s.group, s.mountPoint = add[1], add[2]
 	if before, _, _ := strings.Cut(s.text, "Test the failover"); strings.Count(before, "# clmgr ") != 1 {
 		s.t.Errorf("%s must need exactly one clmgr command", s.page)
+	}
+	if s.image {
+		return
 	}
 	// The machines cannot reach a mirror, so dpkg gets the files that apt-get would fetch.
 	s.reinstall = "dpkg -i"

@@ -25,6 +25,7 @@ type recipe struct {
 	unit    string
 	port    int
 	hangs   bool // the test also lets the server hang, which takes most of a minute to notice
+	image   bool // the service comes in one, so the page reinstalls no package
 
 	// fresh brings a machine to the state after "apt-get install": enabled, running, and with empty data.
 	fresh string
