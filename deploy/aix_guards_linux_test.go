@@ -17,10 +17,12 @@ func TestRestartOnAIX(t *testing.T) {
 		{"a bad node file", "echo node.yaml: unknown key; exit 2", "", "the old one still runs: node.yaml: unknown key", false, true},
 		{"a finding that does not keep the daemon down", "exit 1", `rm "$HOLDFAST_ROOT/down"`, "the new daemon runs", true, false},
 		{"a daemon that ends at once", "", "", "the new daemon has ended", true, true},
+		{"a daemon that ends and is respawned", "", `rm "$HOLDFAST_ROOT/down"; : >"$HOLDFAST_ROOT/respawning"`, "the new daemon has ended", true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bin, calls := fakeBin(t, map[string]string{"clstrmgrd": c.check, "startsrc": c.start, "stopsrc": `: >"$HOLDFAST_ROOT/down"`, "sleep": "",
-				"lssrc": `if [ "$1" = -S ]; then echo clstrmgrES::/sbin/clstrmgrd:; elif [ ! -e "$HOLDFAST_ROOT/down" ]; then echo active; fi`})
+				"lssrc": `if [ "$1" = -S ]; then echo clstrmgrES::/sbin/clstrmgrd:; elif [ ! -e "$HOLDFAST_ROOT/down" ]; then echo active; fi
+[ ! -e "$HOLDFAST_ROOT/respawning" ] || echo $$`})
 			l := &lpar{t: t, shell: ksh(t), bin: bin, root: t.TempDir()}
 			out := l.run(c.fails, "aix/install.sh", "restart", bin)
 			ran := read(t, calls)

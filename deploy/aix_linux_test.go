@@ -223,7 +223,7 @@ func TestInstallOnEmulator(t *testing.T) {
 			if err := os.MkdirAll(bin, 0o755); err != nil {
 				t.Fatal(err)
 			}
-			for _, p := range []string{"cldeadman", "clstrmgrd", "holdfast_errnotify"} {
+			for _, p := range []string{"cldeadman", "clstrmgrd", "holdfast_errnotify", "holdfast_respawn"} {
 				if err := os.WriteFile(filepath.Join(bin, p), []byte("#!/bin/sh\n"), 0o755); err != nil {
 					t.Fatal(err)
 				}
@@ -261,7 +261,8 @@ func installed(t *testing.T, cfg fake.Config, bin string) {
 	change(t, cfg, func(w *fake.World) {
 		for name, want := range map[string]struct{ program, group string }{"hfdeadman": {"cldeadman", "holdfast"}, "clstrmgrES": {"clstrmgrd", "cluster"}} {
 			s := w.ODM.Subsystems[name]
-			if s == nil || s.Path != filepath.Join(bin, want.program) || !s.Respawn || !s.Signals || s.Wait != 30 || s.Group != want.group {
+			if s == nil || s.Path != filepath.Join(bin, want.program) || !s.Respawn || !s.Signals || s.Wait != 30 || s.Group != want.group ||
+				s.Notify != filepath.Join(bin, "holdfast_respawn") {
 				t.Errorf("subsystem %s: %+v", name, s)
 			}
 		}

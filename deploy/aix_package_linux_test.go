@@ -25,7 +25,11 @@ type lpar struct {
 func newLPAR(t *testing.T, shell string) *lpar {
 	t.Helper()
 	dir, cfg := emulator(t)
-	return &lpar{t: t, shell: shell, bin: dir, root: t.TempDir(), cfg: cfg}
+	cfg.Root = t.TempDir()
+	if err := fake.Reconfigure(dir, func(c *fake.Config) { c.Root = cfg.Root }); err != nil {
+		t.Fatal(err)
+	}
+	return &lpar{t: t, shell: shell, bin: dir, root: cfg.Root, cfg: cfg}
 }
 
 // pack builds archives with the `make packages` script, from programs that print their version.

@@ -285,7 +285,7 @@ func TestShutdownStopsTheClusterBeforeDRBD(t *testing.T) {
 }
 
 func TestScriptsParse(t *testing.T) {
-	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "package/aix-selftest.sh",
+	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "aix/holdfast_respawn", "package/aix-selftest.sh",
 		"package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",
 		"examples/notify/syslog", "examples/notify/snmptrap", "examples/notify/icinga", "examples/events/nsupdate"} {
 		shell := "sh"
@@ -348,7 +348,7 @@ func TestPackageFixesNodeFilePermissions(t *testing.T) {
 // The installer is tested against emulated AIX commands. It has not been run on AIX.
 func TestInstallerWithEmulatedSRC(t *testing.T) {
 	program := map[string]string{"mkssys": "", "chssys": "", "rmssys": "", "mkitab": "", "rmitab": "", "stopsrc": "", "lssrc": "exit 1", "lsitab": "exit 1", "cldeadman": "", "clstrmgrd": "",
-		"mkdir": "", "chmod": "", "odmget": "", "odmadd": "", "holdfast_errnotify": ""}
+		"mkdir": "", "chmod": "", "odmget": "", "odmadd": "", "holdfast_errnotify": "", "holdfast_respawn": "", "mknotify": "", "rmnotify": ""}
 	dir, calls := fakeBin(t, program)
 	root := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(root, "var/lib/holdfast"), 0o755); err != nil {

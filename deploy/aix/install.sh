@@ -235,6 +235,7 @@ choose_name() {
         if active holdfast; then
             DAEMON=holdfast GROUP=holdfast SYNONYM=
         else
+            rmnotify -n holdfast >/dev/null 2>&1
             rmssys -s holdfast >/dev/null || die "rmssys -s holdfast failed"
         fi
     fi
@@ -242,8 +243,8 @@ choose_name() {
 
 # subsystem NAME GROUP PROGRAM ARGUMENTS NICE OUTPUT [-t SYNONYM] defines a subsystem, or changes the one that is there.
 #   -S -n 15 -f 9   controlled by signals: SIGTERM to stop, SIGKILL to force
-#   -R              respawned when it ends
-#   -w 30           seconds between SIGTERM and SIGKILL
+#   -R              respawned when it ends, but only twice within the time of -w
+#   -w 30           also the seconds between SIGTERM and SIGKILL
 #   -E              scheduling priority (nice), 0 is the most favoured
 # AIX's ksh is ksh88. Under set -u it takes an empty "$@" for an error.
 subsystem() {
@@ -254,6 +255,12 @@ subsystem() {
     ! defined "$name" || how=chssys
     $how -s "$name" -p "$program" -a "$arguments" -u "${uid:-0}" -S -n 15 -f 9 -R -Q -w 30 -E "$nice" -i /dev/null -o "$output" -e "$output" -G "$group" ${1+"$@"} >/dev/null ||
         die "$how -s $name failed"
+}
+
+# respawn NAME starts a subsystem again after SRC has given up on it. mknotify refuses to replace a method.
+respawn() {
+    rmnotify -n "$1" >/dev/null 2>&1
+    mknotify -n "$1" -m "$BIN/holdfast_respawn" >/dev/null || die "mknotify -n $1 failed"
 }
 
 # boot IDENTIFIER AFTER COMMAND runs a command at each boot, behind another entry of the inittab.
@@ -307,6 +314,8 @@ define() {
     subsystem hfdeadman holdfast "$BIN/cldeadman" "--backend halt --socket $RUN/deadman.sock" 0 "$LOG/log/cldeadman.out"
     # shellcheck disable=SC2086 # SYNONYM is two words, or none
     subsystem $DAEMON $GROUP "$BIN/clstrmgrd" "--config $CONFIG/node.yaml --services-script $BIN/holdfast_shutdown" 10 "$LOG/log/clstrmgrd.out" $SYNONYM
+    respawn hfdeadman
+    respawn "$DAEMON"
     boot hfdeadman rctcpip "/usr/bin/startsrc -s hfdeadman"
     boot holdfast hfdeadman "/usr/bin/startsrc -s $DAEMON"
     boot hfresume holdfast "$BIN/holdfast_shutdown resume"
@@ -358,6 +367,7 @@ undefine() {
                 sleep 1
             done
         fi
+        rmnotify -n $name >/dev/null 2>&1 # it may have none
         rmssys -s $name >/dev/null || die "rmssys -s $name failed"
     done
     unhook_shutdown
@@ -391,7 +401,9 @@ install() {
         say "installed: the commands, for a machine that is not a node of the cluster"
         return
     fi
-    [ -x "$BIN/holdfast_errnotify" ] || die "$BIN/holdfast_errnotify is missing or not executable"
+    for method in holdfast_errnotify holdfast_respawn; do
+        [ -x "$BIN/$method" ] || die "$BIN/$method is missing or not executable"
+    done
     directories
     [ -n "$given" ] || snapshots
     [ -n "$given" ] || node_file
@@ -422,8 +434,9 @@ restart() {
         i=$((i + 1))
     done
     startsrc -s "$DAEMON" >/dev/null || startsrc -s "$DAEMON" || die "startsrc -s $DAEMON failed. Repeat it AT ONCE: this node is halted when its lease runs out"
+    started=$(lssrc -s "$DAEMON") # it names the process, so a daemon that ends and is respawned shows too
     sleep 1
-    active "$DAEMON" || die "the new daemon has ended. This node is halted when its lease runs out. See why with: $BIN/clstrmgrd --check"
+    { active "$DAEMON" && [ "$(lssrc -s "$DAEMON")" = "$started" ]; } || die "the new daemon has ended. This node is halted when its lease runs out. See why with: $BIN/clstrmgrd --check"
     say "the new daemon runs"
 }
 

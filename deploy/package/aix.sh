@@ -33,7 +33,7 @@ for package in holdfast holdfast-client; do
     chmod 644 "$top/third-party-licenses"
     if [ $package = holdfast ]; then
         put 755 "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" deploy/aix/holdfast_errnotify deploy/fence/fence_hmc deploy/aix/capture.sh "$top/sbin"
-        put 755 deploy/aix/holdfast_shutdown deploy/aix/holdfast_migrate deploy/systemd/holdfast-services "$top/sbin"
+        put 755 deploy/aix/holdfast_shutdown deploy/aix/holdfast_migrate deploy/aix/holdfast_respawn deploy/systemd/holdfast-services "$top/sbin"
         put 644 deploy/aix/node.yaml "$top"
         put 644 deploy/snmp/* "$top/snmp"
         for section in 5 8; do

@@ -112,10 +112,12 @@ func init() {
 		"lssrc":    {play: lssrc, flags: "h:s:g:lSap:tTK", from: []Belief{{"group and process may be missing, each by itself", monitoring, Proven}, {"0513-085 and status 1 for one that is not on file", "the same page", Proven}}},
 		"startsrc": {play: startsrc, flags: "s:g:a:e:h:", from: []Belief{{"it comes back before the subsystem is ready", "Puppet's provider waits for it", Likely}}},
 		"stopsrc":  {play: stopsrc, flags: "s:g:afch:p:", from: []Belief{{"0513-044 was requested to stop; 0513-004 is currently inoperative", "several terminals", Proven}, {"-c ends in SIGKILL", ibmPage, Proven}}},
-		"mkssys":   {play: mkssys, flags: "s:p:u:a:e:i:o:t:ORQqKI:m:Sn:f:E:G:w:dDF", from: []Belief{{"0513-071; signals need -n and -f", ibmPage, Proven}}},
-		"chssys":   {play: mkssys, flags: "s:p:u:a:e:i:o:t:ORQqKI:m:Sn:f:E:G:w:dDF", from: []Belief{{"0513-077", fromMemory, Likely}}},
-		"rmssys":   {play: rmssys, flags: "s:", from: []Belief{{"0513-083", fromMemory, Likely}}},
-		"mknotify": {play: mknotify, flags: "n:m:", from: []Belief{{"the method runs when the subsystem ends by itself", fromMemory, Likely}}},
+		"mkssys": {play: mkssys, flags: "s:p:u:a:e:i:o:t:ORQqKI:m:Sn:f:E:G:w:dDF", from: []Belief{{"0513-071; signals need -n and -f", ibmPage, Proven},
+			{"-w is also the period of the limit on respawns", "IBM's Files Reference", Proven}, {"the limit is two", fromMemory, Likely}}},
+		"chssys": {play: mkssys, flags: "s:p:u:a:e:i:o:t:ORQqKI:m:Sn:f:E:G:w:dDF", from: []Belief{{"0513-077", fromMemory, Likely}}},
+		"rmssys": {play: rmssys, flags: "s:", from: []Belief{{"0513-083", fromMemory, Likely}}},
+		"mknotify": {play: mknotify, flags: "n:m:", from: []Belief{{"the method gets subsystem and group, has an absolute path, and is not replaced", ibmPage, Proven},
+			{"it runs when the subsystem has ended by itself, and is not respawned", fromMemory, Likely}}},
 		"rmnotify": {play: rmnotify, flags: "n:", from: []Belief{{"the opposite", fromMemory, Likely}}},
 
 		// The rest of the system.

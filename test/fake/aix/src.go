@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -186,6 +187,9 @@ func mknotify(c *call) int {
 	if s == nil {
 		return c.fail(1, "0513-085 The %s Subsystem is not on file.", f['n'])
 	}
+	if s.Notify != "" || !filepath.IsAbs(f['m']) {
+		return c.fail(1, "0513-095 %s has a Notify method already, or the new one has no absolute path.", f['n']) // the wording is the emulator's own
+	}
 	s.Notify = f['m']
 	c.say("0513-106 The Notify method has been added.")
 	return 0
@@ -219,7 +223,7 @@ func Master(dir string) int {
 		if _, err := os.Stat(filepath.Join(dir, ConfigName)); err != nil {
 			return 0
 		}
-		if err := Change(cfg, func(w *World) { w.reconcile() }); err != nil {
+		if err := Change(cfg, func(w *World) { w.reconcile(dir) }); err != nil {
 			fmt.Fprintln(os.Stderr, "srcmstr:", err)
 			return 1
 		}
@@ -227,7 +231,7 @@ func Master(dir string) int {
 	}
 }
 
-func (w *World) reconcile() {
+func (w *World) reconcile(dir string) {
 	for _, n := range keys(w.Run.Running) {
 		p := w.Run.Running[n]
 		if name, due := strings.CutPrefix(n, "#kill "); due {
@@ -237,17 +241,41 @@ func (w *World) reconcile() {
 		s := w.ODM.Subsystems[n]
 		switch {
 		case s == nil || p.PID < 0: // set by a test
-		case p.PID == 0 && p.Status == "starting", p.PID > 0 && p.Status == "active" && !alive(p.PID) && s.Respawn:
+		case p.PID == 0 && p.Status == "starting", p.PID > 0 && p.Status == "active" && !alive(p.PID) && w.mayRespawn(n, s):
 			w.spawn(n, s)
 		case p.PID > 0 && !alive(p.PID):
 			delete(w.Run.Running, n)
 			if p.Status == "active" && s.Notify != "" {
-				_, _ = spawn(s.Notify, []string{n}, "", "")
+				_, _ = spawn("/usr/bin/env", append(w.Config.scriptEnvironment(dir), s.Notify, n, s.Group), "", "")
 			}
 		case p.PID > 0 && p.Status == "starting":
 			w.Run.Running[n] = Process{PID: p.PID, Status: "active"}
 		}
 	}
+}
+
+// respawnLimit is how often SRC restarts a subsystem within its wait time.
+const respawnLimit = 2
+
+// mayRespawn counts a restart, if the limit allows one. startsrc does not reset the count, which is the less friendly
+// reading.
+func (w *World) mayRespawn(name string, s *Subsystem) bool {
+	recent := slices.DeleteFunc(slices.Clone(w.Run.Respawns[name]), func(at time.Time) bool {
+		return time.Since(at) > time.Duration(s.Wait)*time.Second
+	})
+	if !s.Respawn || len(recent) >= respawnLimit {
+		return false
+	}
+	if w.Run.Respawns == nil {
+		w.Run.Respawns = map[string][]time.Time{}
+	}
+	w.Run.Respawns[name] = append(recent, time.Now())
+	return true
+}
+
+// scriptEnvironment is the environment of a script that the system runs. dir has the emulator's commands.
+func (c Config) scriptEnvironment(dir string) []string {
+	return []string{"PATH=" + dir + ":/usr/sbin:/usr/bin:/sbin:/bin", "HOLDFAST_ROOT=" + c.Root}
 }
 
 func (w *World) kill(name, key string, due Process) {

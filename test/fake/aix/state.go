@@ -29,6 +29,9 @@ type Config struct {
 	Proc string `json:"proc,omitempty"`
 	// Devices is the node's own /dev, in which cfgmgr creates the disk devices.
 	Devices string `json:"devices,omitempty"`
+	// Root goes before the directories into which installp installs. Package scripts and notify methods get it as
+	// HOLDFAST_ROOT.
+	Root string `json:"root,omitempty"`
 	// Level is the AIX level: "7.1", "7.2" or "7.3" (the default). Output layouts differ between levels.
 	Level string `json:"level,omitempty"`
 	// Answers overrides the default answers to Questions.
@@ -186,7 +189,7 @@ type Subsystem struct {
 	Args    string `json:"args,omitempty"`
 	Respawn bool   `json:"respawn,omitempty"`
 	Signals bool   `json:"signals,omitempty"`
-	Wait    int    `json:"wait"` // seconds from SIGTERM to SIGKILL
+	Wait    int    `json:"wait"` // seconds from SIGTERM to SIGKILL, and the period of the limit on respawns
 	Stdout  string `json:"stdout,omitempty"`
 	Stderr  string `json:"stderr,omitempty"`
 	Nice    string `json:"nice,omitempty"`
@@ -221,6 +224,8 @@ type Volatile struct {
 	LVM        []string           `json:"lvm,omitempty"`        // LVM commands that run here, for ps
 	SyncWidth  string             `json:"sync_width,omitempty"` // -P of the last syncvg
 	Counter    int                `json:"counter,omitempty"`
+
+	Respawns map[string][]time.Time `json:"respawns,omitempty"` // by subsystem
 }
 
 // A Process is a process that SRC has started.
