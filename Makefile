@@ -60,7 +60,7 @@ PACKAGE_LDFLAGS = -s -w -X main.version=$(if $(filter file,$(origin VERSION)),$(
 package_programs = $(have_release_go); mkdir -p $(3); [ -e $(3)/clmgr ] || echo "Building the programs for $(1)/$(2): 2 to 7 minutes the first time."; \
   (umask 022; cd $(PACKAGE_SOURCE); GOTOOLCHAIN=$(RELEASE_GO) GOOS=$(1) GOARCH=$(2) CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(PACKAGE_LDFLAGS)' -o $(3)/ $(addprefix ./cmd/,$(4)))
 
-packages: $(if $(LINUX_FORMATS),$(NFPM)) ## packages into dist/: FORMATS="deb rpm ansible" or aix, PACKAGE_PLATFORMS="amd64 ppc64le" (default: this machine's), PACKAGE_VERSION
+packages: $(if $(filter-out ansible,$(FORMATS)),$(NFPM)) ## packages into dist/: FORMATS="deb rpm ansible" or aix, PACKAGE_PLATFORMS="amd64 ppc64le" (default: this machine's), PACKAGE_VERSION
 ifneq ($(LINUX_FORMATS),)
 	@for a in $(PACKAGE_PLATFORMS); do \
 	  $(call package_programs,linux,$$a,$(CACHE)/package/$$a,$(CMDS)) && \
@@ -68,7 +68,8 @@ ifneq ($(LINUX_FORMATS),)
 endif
 ifneq ($(filter aix,$(FORMATS)),)
 	@$(call package_programs,aix,ppc64,$(CACHE)/package/aix,$(filter-out cllab,$(CMDS))) && \
-	  LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION)
+	  LINKS='$(LINKS)' PLACES='$(PLACES)' ./deploy/package/aix.sh $(CACHE)/package/aix $(DIST) $(PACKAGE_VERSION) && \
+	  NFPM=$(NFPM) ./deploy/package/aix-rpm.sh $(DIST) $(PACKAGE_VERSION)
 endif
 ifneq ($(filter ansible,$(FORMATS)),)
 	@./deploy/package/ansible.sh $(DIST) $(PACKAGE_VERSION)

@@ -286,7 +286,7 @@ func TestShutdownStopsTheClusterBeforeDRBD(t *testing.T) {
 
 func TestScriptsParse(t *testing.T) {
 	for _, path := range []string{"aix/install.sh", "aix/capture.sh", "aix/holdfast_errnotify", "aix/holdfast_shutdown", "aix/holdfast_migrate", "aix/holdfast_respawn", "package/aix-selftest.sh",
-		"package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",
+		"aix/layout.sh", "aix/mkfilesets.sh", "package/aix-rpm.sh", "package/aix.sh", "package/build.sh", "package/release.sh", "package/sbom.sh", "systemd/holdfast-services",
 		"examples/notify/syslog", "examples/notify/snmptrap", "examples/notify/icinga", "examples/events/nsupdate"} {
 		shell := "sh"
 		if strings.Contains(strings.SplitN(read(t, path), "\n", 2)[0], "ksh") {

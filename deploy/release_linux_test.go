@@ -74,8 +74,11 @@ func TestReleaseBuildIsReproducible(t *testing.T) {
 	c.must(`diff -r -x '*.asc' -x repository dist/holdfast-1.2.3 other/dist/holdfast-1.2.3`)
 
 	c.must(`cd dist/holdfast-1.2.3/repository; gpg --verify apt/dists/stable/InRelease; gpg --verify dnf/repodata/repomd.xml.asc dnf/repodata/repomd.xml`)
+	if found := c.must(`find dist/holdfast-1.2.3/repository -name '*aix*'`); found != "" {
+		t.Errorf("the repository for Linux has %s", found)
+	}
 	checked := c.must(`cd dist/holdfast-1.2.3; gpg --verify SHA256SUMS.asc SHA256SUMS; sha256sum -c SHA256SUMS`)
-	for _, file := range []string{".deb", ".rpm", "holdfast-1.2.3.aix.ppc64.tar.gz", "aix.ppc64.cdx.json", "source.tar.gz", "holdfast-ha-1.2.3.tar.gz"} {
+	for _, file := range []string{".deb", ".rpm", "holdfast-1.2.3.aix.ppc64.tar.gz", "aix7.2.ppc.rpm", "aix.ppc64.cdx.json", "source.tar.gz", "holdfast-ha-1.2.3.tar.gz"} {
 		if !strings.Contains(checked, file+": OK") {
 			t.Errorf("the checksums cover no %s:\n%s", file, checked)
 		}

@@ -533,6 +533,21 @@ if [ -n "$DISK" ]; then
     fi
 fi
 
+# Filesets, from the self-test's archive with empty programs. installp only lists them and previews their installation.
+if [ -x "$TESTS/../package/mkfilesets.sh" ]; then
+    if [ "$ME" = 0 ] && command -v mkinstallp >/dev/null; then
+        LIMIT=300
+        (
+            cd "$TESTS/../package" && TMPDIR=$WORK && export TMPDIR && run ./mkfilesets.sh "$WORK"
+            cd "$WORK" || exit
+            run installp -l -d holdfast.0.0.1.0.bff
+            run installp -pag -d holdfast.0.0.1.0.bff holdfast.server
+        )
+    else
+        not_captured mkinstallp "it needs root, and the fileset bos.adt.insttools"
+    fi
+fi
+
 # Holdfast's own tests. They use the loopback interface, and files below WORK.
 LIMIT=1000
 [ "$ME" != 0 ] || chmod 711 "$WORK" # the cluster of the takeover then runs as nobody
@@ -664,6 +679,6 @@ user_names() {
 { host_names; user_names; } >"$WORK/names" 2>/dev/null
 awk "$REPLACE" "$WORK/names" "$WORK/records" >"$FILE" || give_up
 rm -rf "$WORK"
-failed=$(awk '/^@ / {name = $2} name ~ /\.test$|^spare_test$/ && /^O @rc [1-9]/ {printf " %s", name}' "$FILE")
+failed=$(awk '/^@ / {name = $2} name ~ /\.test$|^spare_test$|mkfilesets/ && /^O @rc [1-9]/ {printf " %s", name}' "$FILE")
 [ -z "$failed" ] || echo "${0##*/}: these tests have failed, which is just what we need to know:$failed"
 echo "${0##*/}: $FILE is written: $(grep -c '^@ ' "$FILE") commands. Read it before you give it away."

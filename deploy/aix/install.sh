@@ -8,8 +8,10 @@
 #   ./install.sh remove     stop the subsystems and remove all that was installed; configuration and state stay
 #   ./install.sh snmp USER  define the subsystem that shows the cluster to SNMP, under a user without rights. It starts by hand
 #   ./install.sh check      say what is installed, change nothing
+#   ./install.sh verify     compare the unpacked files with the archive's list
 #
-# "install DIRECTORY" copies nothing: it defines the subsystems for programs that lie in DIRECTORY already.
+# "install DIRECTORY" copies nothing: it defines the subsystems for programs that lie in DIRECTORY already. The filesets and the RPMs
+# run the same steps through "package"; see layout.sh.
 #
 # HOLDFAST_ROOT goes before all directories, for tests. This script has been run against an emulator of AIX's commands, not on AIX.
 # Read it before you do.
@@ -49,6 +51,14 @@ verify() {
     [ -z "$wrong" ] || die "missing or damaged:" "$wrong- nothing was changed. Copy the archive again, in binary mode, and unpack it again"
 }
 
+# drop OLD NEW removes the files that the list OLD names, and the list NEW does not.
+drop() {
+    [ -f "$1" ] || return 0
+    while read -r _ name; do
+        grep -q " $name\$" "$2" || rm -f "$PREFIX/$name"
+    done <"$1"
+}
+
 # copy LIST puts the files below PREFIX. A running program cannot be written over, so each comes under another name first. The
 # list stays there: remove and the next upgrade go by it.
 copy() {
@@ -64,12 +74,23 @@ copy() {
     while read -r _ name; do
         mv -f "$PREFIX/$name.new" "$PREFIX/$name" || die "cannot rename $PREFIX/$name.new"
     done <"$list"
-    if [ -f "$kept" ]; then # what an older version had and no list names any more
-        while read -r _ name; do
-            grep -q " $name\$" "$list" || rm -f "$PREFIX/$name"
-        done <"$kept"
-    fi
+    drop "$kept" "$list"
     cp "$list" "$kept" || die "cannot write $kept"
+}
+
+# sole_owner INSTALLER refuses if a package manager other than INSTALLER owns the files. Its records would become wrong.
+sole_owner() {
+    [ "$1" = installp ] || [ ! -f "$PREFIX/installp.list" ] ||
+        die "Holdfast is installed as filesets, so nothing was changed. Upgrade it with installp, or remove it: installp -ug holdfast.client"
+    [ "$1" = rpm ] || [ ! -f "$PREFIX/rpm.list" ] ||
+        die "Holdfast is installed as RPMs, so nothing was changed. Upgrade it with rpm -U, or remove it: rpm -e \$(rpm -qa holdfast holdfast-client)"
+}
+
+# detach gives running programs a file of their own, so that installp can write over those that install.sh has installed.
+detach() {
+    for file; do
+        [ ! -f "$file" ] || { cp -p "$file" "$file.new" && mv -f "$file.new" "$file"; } || die "cannot copy $file. Is there room? See: df $PREFIX"
+    done
 }
 
 # leads FILE prints where a symbolic link leads. AIX has no readlink command everywhere.
@@ -382,31 +403,14 @@ undefine() {
 
 # --- What is asked for ---------------------------------------------------------------------------------------------------------------
 
-install() {
-    given=${1:-}
-    node=yes
-    if [ -z "$given" ] && [ "$HERE" != "$PREFIX" ]; then
-        set -- "$HERE"/*.sha256
-        [ -f "$1" ] || die "no archive is unpacked in $HERE; make one with: make packages FORMATS=aix"
-        [ -f "$HERE/sbin/clstrmgrd" ] || node=
-        verify "$1"
-        "$HERE/preinstall" aix "$PREFIX" "$(lssrc -s hfdeadman 2>/dev/null | awk '$1 == "hfdeadman" && NF > 2 && $(NF - 1) ~ /^[0-9]+$/ { print $(NF - 1) }')" || exit 1
-        [ -z "$node" ] || choose_name
-        copy "$1"
-        links
-    else
-        choose_name
-    fi
-    if [ -z "$node" ]; then
-        say "installed: the commands, for a machine that is not a node of the cluster"
-        return
-    fi
+# set_up_node [DIRECTORY] makes a node of a machine that has the files.
+set_up_node() {
     for method in holdfast_errnotify holdfast_respawn; do
         [ -x "$BIN/$method" ] || die "$BIN/$method is missing or not executable"
     done
     directories
-    [ -n "$given" ] || snapshots
-    [ -n "$given" ] || node_file
+    [ -n "${1:-}" ] || snapshots
+    [ -n "${1:-}" ] || node_file
     define
     if active "$DAEMON"; then
         say "installed. The old daemon still runs. Start the new one; the applications keep running: $HERE/install.sh restart"
@@ -414,6 +418,32 @@ install() {
         say "installed. Check whether this machine has what a node needs: $BIN/clstrmgrd --check"
         say "start with: startsrc -s hfdeadman && startsrc -s $DAEMON"
     fi
+}
+
+# archive_list sets list to the archive's list of files, and verifies them.
+archive_list() {
+    set -- "$HERE"/*.sha256
+    [ -f "$1" ] || die "no archive is unpacked in $HERE; make one with: make packages FORMATS=aix"
+    list=$1
+    verify "$list"
+}
+
+install() {
+    if [ -z "${1:-}" ] && [ "$HERE" != "$PREFIX" ]; then
+        sole_owner install.sh
+        archive_list
+        "$HERE/preinstall" aix || exit 1
+        [ ! -f "$HERE/sbin/clstrmgrd" ] || choose_name
+        copy "$list"
+        links
+        if [ ! -f "$HERE/sbin/clstrmgrd" ]; then
+            say "installed: the commands, for a machine that is not a node of the cluster"
+            return
+        fi
+    else
+        choose_name
+    fi
+    set_up_node "${1:-}"
 }
 
 # restart is quick on purpose, and no job for typing: the node's lease lasts for seconds only.
@@ -453,19 +483,66 @@ snmp() {
     say "write the password for SMUX to $CONFIG/snmp.password, let only $1 read it, and start with: startsrc -s hfsnmp"
 }
 
-remove() {
+# removable refuses while the programs are needed.
+removable() {
     for mark in "$STATE"/break-glass/*.json; do
         [ ! -f "$mark" ] || die "a group was started here without the cluster. Stop it first: clmgr stop resource_group $(basename "$mark" .json) --break-glass"
     done
     offline
+}
+
+remove() {
+    sole_owner install.sh
+    removable
     undefine
     remove_files
     say "removed. $STATE and $CONFIG are kept"
 }
 
+# package STEP MANAGER PART runs a step for installp or rpm, which copy and remove the files themselves. PART is client or server.
+package() {
+    HERE=$PREFIX BIN=$PREFIX/sbin
+    case $1:$3 in
+    admit:client)
+        sole_owner "$2"
+        [ "$2" = rpm ] || detach "$PREFIX"/bin/*
+        ;;
+    admit:server)
+        sole_owner "$2"
+        choose_name
+        [ "$2" = rpm ] || detach "$PREFIX"/sbin/*
+        ;;
+    configure:client)
+        drop "$PREFIX/holdfast-client.sha256" "$PREFIX/$2.list"
+        rm -f "$PREFIX/holdfast-client.sha256"
+        links
+        ;;
+    configure:server)
+        drop "$PREFIX/holdfast.sha256" "$PREFIX/$2.list"
+        rm -f "$PREFIX/holdfast.sha256"
+        choose_name
+        set_up_node
+        ;;
+    release:*) removable ;;
+    # installp also unconfigures to clean up after a failed upgrade, and then it has not asked.
+    unconfigure:client)
+        removable
+        unlink_all
+        return 0 # other software may keep the directories
+        ;;
+    unconfigure:server)
+        removable
+        undefine
+        ;;
+    esac
+}
+
 check() {
     for list in "$PREFIX"/*.sha256; do
         [ ! -f "$list" ] || echo "$(basename "$list" .sha256) is installed in $PREFIX"
+    done
+    for manager in installp rpm; do
+        [ ! -f "$PREFIX/$manager.list" ] || echo "$manager has installed Holdfast in $PREFIX"
     done
     for name in hfdeadman clstrmgrES holdfast hfsnmp; do
         lssrc -s $name 2>&1
@@ -488,8 +565,10 @@ restart) restart ;;
 remove) remove ;;
 snmp) snmp "${2:-}" ;;
 check) check ;;
+verify) archive_list ;;
+package) package "$2" "$3" "$4" ;;
 *)
-    say "usage: install.sh install [DIRECTORY] | restart | remove | snmp USER | check"
+    say "usage: install.sh install [DIRECTORY] | restart | remove | snmp USER | check | verify"
     exit 2
     ;;
 esac

@@ -18,6 +18,12 @@ for package in ${PACKAGES:-platform/host util/durable quorum/consensus quorum/re
 done
 ${GO:-go} test -c -vet=off -trimpath -o "$work/$name/tests/takeover.test" ./test/takeover
 ${GO:-go} build -trimpath -ldflags "-X main.version=$2" -o "$work/$name/bin/" ./cmd/clstrmgrd ./cmd/cldeadman ./cmd/clmgr ./cmd/clworker
+# The archive from which it makes filesets. Empty scripts take the place of the programs, to keep it small.
+mkdir "$work/empty"
+for program in clmgr clstat clstrmgrd clworker cldeadman clsnmp fence_powervs; do echo '#!/bin/sh' >"$work/empty/$program"; done
+(unset GOOS GOARCH && LINKS=clRGinfo ./deploy/package/aix.sh "$work/empty" "$work" 0.0.1 2>"$work/said") || { cat "$work/said" >&2; exit 1; }
+tar -C "$work" -xzf "$work/holdfast-0.0.1.aix.ppc64.tar.gz"
+mv "$work/holdfast-0.0.1" "$work/$name/package"
 install -m 755 deploy/aix/capture.sh "$work/$name/selftest.sh"
 install -m 644 LICENSE docs/guides/aix-first-run.md "$work/$name/"
 archive=$out/$name.${target%/*}.${target#*/}.tar.gz

@@ -1,5 +1,6 @@
 #!/bin/sh
-# aix.sh BIN OUT VERSION: archives of the aix/ppc64 programs in BIN: one for a node, one with the commands alone. Each has an install.sh.
+# aix.sh BIN OUT VERSION: archives of the aix/ppc64 programs in BIN: one for a node, one with the commands alone. Each has an install.sh,
+# and the first can make filesets.
 # LINKS names the names under which clmgr is called as well, PLACES those below PowerHA's directory,
 # GZIP_LEVEL how hard to compress (1 to 9).
 set -eu
@@ -34,7 +35,9 @@ for package in holdfast holdfast-client; do
     if [ $package = holdfast ]; then
         put 755 "$bin/clstrmgrd" "$bin/clworker" "$bin/cldeadman" "$bin/clsnmp" "$bin/fence_powervs" deploy/aix/holdfast_errnotify deploy/fence/fence_hmc deploy/aix/capture.sh "$top/sbin"
         put 755 deploy/aix/holdfast_shutdown deploy/aix/holdfast_migrate deploy/aix/holdfast_respawn deploy/systemd/holdfast-services "$top/sbin"
-        put 644 deploy/aix/node.yaml "$top"
+        put 755 deploy/aix/mkfilesets.sh deploy/aix/layout.sh "$top"
+        echo "$version" >"$work/version"
+        put 644 deploy/aix/node.yaml deploy/aix/filesets.template "$work/version" "$top"
         put 644 deploy/snmp/* "$top/snmp"
         for section in 5 8; do
             put 644 deploy/man/*."$section" "$top/man/man$section"

@@ -11,5 +11,6 @@ lintian --allow-root --fail-on error,warning --tag-display-limit 0 "$1"/*.deb ||
 cpio=$(command -v cpio)
 printf '#!/bin/sh\nexec "%s" --no-absolute-filenames "$@"\n' "$cpio" >"$work/cpio"
 chmod +x "$work/cpio"
-PATH=$work:$PATH rpmlint --strict --config "$here/rpmlint.toml" "$1"/*.rpm || status=1
+# The rules of rpmlint are those of Linux.
+PATH=$work:$PATH find "$1/" -maxdepth 1 -name '*.rpm' ! -name '*.aix*.ppc.rpm' -exec rpmlint --strict --config "$here/rpmlint.toml" {} + || status=1
 exit $status

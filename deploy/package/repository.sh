@@ -39,6 +39,7 @@ top=$work/repository
 mkdir -p "$top/apt/pool" "$top/dnf"
 for package; do
     case $package in
+    *.aix*.ppc.rpm) ;; # the repository is for Linux
     *.deb) install -m 644 "$package" "$top/apt/pool/" ;;
     *.rpm) install -m 644 "$package" "$top/dnf/" ;;
     *) fail "$package is neither a deb nor an rpm" ;;

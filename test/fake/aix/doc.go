@@ -23,6 +23,9 @@
 // answers without changing anything (docs/guides/aix-first-run.md), and the tests parse every capture in
 // pkg/resource/aix/testdata.
 //
+// InstallPackagers adds stand-ins for mkinstallp and installp. They check the template and run a fileset's scripts, but
+// their packages are not in AIX's backup format.
+//
 // # The AIX laboratory
 //
 // Tests run the Linux programs on nodes with `system: aix` in the node file. These have an empty /proc, and no /sys,

@@ -118,7 +118,8 @@ func Names() []string {
 
 // Called reports whether the program was invoked as one of the commands.
 func Called(argv0 string) bool {
-	if _, ok := commands[filepath.Base(argv0)]; !ok {
+	name := filepath.Base(argv0)
+	if _, ok := commands[name]; !ok && packagers[name] == nil {
 		return false
 	}
 	_, err := os.Stat(filepath.Join(directory(argv0), ConfigName))
@@ -145,6 +146,9 @@ func Main(argv []string) int {
 	}
 	if cfg.Node == "" {
 		cfg.Node, _ = os.Hostname()
+	}
+	if packagers[name] != nil {
+		return runPackager(cfg, directory(argv[0]), name, argv[1:])
 	}
 	return play(cfg, name, argv[1:])
 }
