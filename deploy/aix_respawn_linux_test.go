@@ -26,7 +26,8 @@ func (l *lpar) runSRC() {
 // awaitSubsystem waits until the subsystem's process fits. That is 0 while it is inoperative.
 func (l *lpar) awaitSubsystem(name, what string, fits func(pid int) bool) (pid int) {
 	l.t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	tick := time.Tick(20 * time.Millisecond)
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); <-tick {
 		change(l.t, l.cfg, func(w *fake.World) { pid = w.Run.Running[name].PID })
 		if fits(pid) {
 			return pid
