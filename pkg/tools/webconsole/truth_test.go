@@ -142,7 +142,7 @@ func availabilityOfShop(b *servertest.Backend) {
 
 func TestAvailabilityLeadsToTheCause(t *testing.T) {
 	br := open(t, shop(), availabilityOfShop)
-	br.shows("1/availability", "web_rg 99.9900 % 99.9900 % 4 min 6 s - 9.0 s 1 4 min 6 s - Explain the longest db_rg")
+	br.shows("1/availability", "web_rg Explain the longest 99.9900 % 99.9900 % 4 min 6 s - 9.0 s 1 4 min 6 s - db_rg")
 	br.shows("1/"+br.link("1/availability", "outage?"), "web_rg did not serve for 4 min 6 s, from 2020-03-02 01:00:00 UTC", "node2 &lt;lost&gt; its power", "the cluster had no quorum")
 }
 
