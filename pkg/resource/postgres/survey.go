@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
@@ -48,7 +49,7 @@ func (a app) survey(ctx context.Context, s pgserver.Server) {
 	a.watch.with(func(l *standbyTracker) { seen = l.seen })
 	found := slices.Concat(configurationRisk(own), addressRisk(s.Layout, true), nextAddressRisk(ctx, s.Layout, own),
 		primaryProfileRisks(s.Layout, own), readOnlyRisk(a.r.Group, own))
-	if err := s.FitSlots(ctx, v.Nodes); err != nil {
+	if err := s.FitSlots(ctx, v.Nodes, present(v)...); err != nil {
 		found = append(found, replica.RiskOf(problem.SlotFailed.New().From(err)))
 	}
 	var forClients []replica.Risk
@@ -103,6 +104,13 @@ func differenceRisk(node string, own, theirs pgserver.Profile) []replica.Risk {
 		return nil
 	}
 	return []replica.Risk{replica.RiskOf(problem.SettingsDiffer.New().On(node).With("settings", strings.Join(names, ", ")))}
+}
+
+// present lists the nodes that run a standby, or try to.
+func present(v replica.View) []string {
+	return slices.DeleteFunc(slices.Clone(v.Alive), func(node string) bool {
+		return v.Copies == nil || v.Copies.Standbys[node].State == "" || v.Copies.Standbys[node].State == copies.Stopped
+	})
 }
 
 // foreignSlots lists the primary's slots that do not serve the group's own standbys.

@@ -3,7 +3,6 @@ package pgserver
 import (
 	"context"
 	"slices"
-	"strings"
 )
 
 // A Profile is what a running server has outside its WAL, so that no standby gets it.
@@ -119,28 +118,4 @@ func (p Profile) Differences(other Profile) (names []string) {
 // HasSlot reports whether the server has a slot of that name.
 func (p Profile) HasSlot(name string) bool {
 	return slices.ContainsFunc(p.Slots, func(s Slot) bool { return s.Name == name })
-}
-
-// SlotOf returns the name of the slot that the cluster keeps for a node's standby, or "" if it keeps none.
-func (l Layout) SlotOf(node string) string {
-	if l.Params["replication_slot_name"] == "" {
-		return ""
-	}
-	return l.Params["replication_slot_name"] + "_" + strings.NewReplacer(".", "_", "-", "_").Replace(strings.ToLower(node))
-}
-
-// FitSlots gives a primary the cluster's slots for the other nodes, and takes them from a standby.
-func (s Server) FitSlots(ctx context.Context, nodes []string) error {
-	for _, node := range nodes {
-		if s.SlotOf(node) == "" || node == s.Self {
-			continue
-		}
-		name := literal(s.SlotOf(node))
-		if _, err := s.query(ctx, queryLimit, `select case when pg_is_in_recovery() then pg_drop_replication_slot(`+name+`)::text
-			else pg_create_physical_replication_slot(`+name+`)::text end
-			where pg_is_in_recovery() = exists (select from pg_replication_slots where slot_name = `+name+`)`); err != nil {
-			return err
-		}
-	}
-	return nil
 }
