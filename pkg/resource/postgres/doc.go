@@ -55,6 +55,9 @@
 // it needs, or if it has not followed for a minute. A promotion, or the start of a current copy, waits one second for
 // each call of restore_command, or 30 s if the copy is not synchronous.
 //
+// A copy that has only fallen behind is not replaced while the primary refuses its login or its slot. Its report quotes
+// the refusal. After two copies that have not led to a connection, each further one waits longer (stuck.go).
+//
 // A panic in this executor fails its application. The call's result is unknown, a primary's monitor fails, a standby is
 // reported as failed, and no copy becomes current. A stop goes on, and succeeds only if a look at the processes does.
 //

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,6 +64,8 @@ type follower struct {
 	reception  pgserver.Reception
 	stuckSince time.Time // since when the copy has not followed a reachable primary; zero while it does
 	copiedIn   uint64    // the generation in which it was last copied for no visible reason
+	tried      attempts
+	obstacle   string // why it does not follow the primary, if that is known
 	wasKept    bool
 	surplus    string // why the copy may have the only instance of a confirmed write
 }
@@ -124,6 +127,7 @@ func (f *follower) pass(ctx context.Context, v replica.View) {
 	losses, pending := f.holderLosses(v)
 	if now := fmt.Sprint(v.Generation, v.Online, v.Copies.IsCurrent(v.Self), kept, chosen, losses, pending); now != f.circumstances {
 		f.circumstances, f.retryAt, f.retry, f.stuckSince = now, time.Time{}, 0, time.Time{}
+		f.tried, f.obstacle = attempts{}, ""
 	}
 	s, err := f.sight(ctx)
 	if err == nil && s.Role != pgserver.Primary {
@@ -206,7 +210,7 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight pgserver.Sigh
 		}
 	}
 	if !sight.Ready {
-		f.report(copies.Starting, err.Error())
+		f.report(copies.Starting, cmp.Or(f.obstacle, err.Error()))
 	} else if !behind(v) || f.reported.State != copies.Running {
 		f.report(copies.Running, "")
 	}
@@ -224,18 +228,29 @@ func (f *follower) tend(ctx context.Context, v replica.View, sight pgserver.Sigh
 		if now.Receiver != 0 {
 			f.stuckSince = time.Time{}
 		}
+		if now.Receiver != 0 && now.Receiver == before.Receiver {
+			f.tried = attempts{}
+		}
+		f.obstacle = ""
 		f.report(copies.Running, "")
 		return nil
 	}
 	d, err := f.diagnose(ctx, v, s, now.Replayed)
 	switch {
 	case err != nil:
-		f.report(f.reported.State, "it cannot follow the primary: "+err.Error())
+		f.obstacle = "it cannot follow the primary: " + err.Error()
 	case d.Need != pgserver.Nothing:
 		f.report(copies.Starting, d.Why)
 		return f.Rest(ctx, f.r)
+	case f.tried.refusal != nil:
+		f.obstacle = "it cannot follow the primary: " + f.tried.refusal.Error()
 	case time.Since(f.stuckSince) > patience/6:
-		f.report(f.reported.State, "it does not follow the primary"+lastError(s))
+		f.obstacle = "it does not follow the primary" + lastError(s)
+	default:
+		f.obstacle = ""
+	}
+	if sight.Ready || f.obstacle != "" {
+		f.report(f.reported.State, f.obstacle)
 	}
 	return nil
 }
@@ -310,7 +325,7 @@ func (f *follower) bringUp(ctx context.Context, v replica.View) error {
 		}
 		return err
 	}
-	f.stretch, f.reception = 0, pgserver.Reception{}
+	f.stretch, f.reception, f.obstacle = 0, pgserver.Reception{}, ""
 	f.forgetServer()
 	if now, err := s.Reception(ctx); err == nil && mayBeNext(v) {
 		if err := f.canServe(v, now.Replayed); err != nil {

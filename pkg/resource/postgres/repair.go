@@ -38,6 +38,10 @@ func (f *follower) diagnose(ctx context.Context, v replica.View, s pgserver.Serv
 	if f.stuckSince.IsZero() {
 		f.stuckSince = time.Now()
 	}
+	if d.Need == pgserver.Nothing && f.slotRefusal(ctx, s) != nil { // a new copy would be refused too
+		f.stuckSince = time.Time{}
+		return d, err
+	}
 	// A new copy may not help, so this is tried once with each primary.
 	if d.Need == pgserver.Nothing && time.Since(f.stuckSince) > patience<<f.stretch && f.copiedIn != v.Generation &&
 		f.r.App.CopyMethod != cluster.NoCopyMethod {
@@ -108,6 +112,11 @@ func (f *follower) replace(ctx context.Context, v replica.View, s pgserver.Serve
 		return err
 	}
 	f.archive(ctx, s) // a failure stays on show, and must not leave the group with one copy
+	if d == pgserver.WALRemoved {
+		if err := f.futile(ctx, v, s); err != nil {
+			return err
+		}
+	}
 	err := f.rejoin(ctx, s, d, examined, func() { f.report(copies.Starting, "it is being copied from the primary, because "+d.Why) })
 	if err != nil {
 		return fmt.Errorf("%s, and it cannot be copied from the primary on %s: %w", d.Why, v.Holder, err)
@@ -115,7 +124,7 @@ func (f *follower) replace(ctx context.Context, v replica.View, s pgserver.Serve
 	if f.spendShown(v); d == unexplained {
 		f.copiedIn = v.Generation
 	}
-	f.stuckSince = time.Time{}
+	f.stuckSince, f.tried = time.Time{}, attempts{copies: f.tried.copies + 1, copied: time.Now()}
 	return nil
 }
 

@@ -19,6 +19,7 @@ type Replicator interface {
 	// Follow keeps the standby up until ctx ends, and calls report with each change of its state. It runs while cluster
 	// services run and this node does not hold the group, and has returned before Start is called. It leaves the standby
 	// running when it returns, and never touches a primary. It is called again when the definition changes r.
+	// While a primary serves, the report of a running standby has a sentence only if it cannot follow.
 	Follow(ctx context.Context, r executor.Resource, report func(copies.Standby))
 	// Rest stops the standby, and succeeds only if nothing of the resource is left. It is called after Follow has
 	// returned, also after the Stop that follows a failed promotion. It fails if it finds a primary, and leaves that alone.

@@ -34,10 +34,11 @@ func putCopies(view *state.State, def *cluster.ResourceGroup, shared *member.Sha
 		case view.Instance(def.Name, node).Held:
 		case credible(s, view.Node(node), g.Suspended):
 			c.Standby, c.Detail, c.StandbySince = string(s.State), s.Sentence, unset.TimeOrNil(set.Reported[node].At)
-			if s.State == copies.Running {
+			refused := s.State == copies.Running && s.Sentence != "" && c.State == api.CopyStale && health.Holder(g) != ""
+			if s.State == copies.Running && !refused { // of a refusal, the primary knows only that nothing is connected
 				c.Detail = cmp.Or(shared.Behind(view, def.Name, node), c.Detail)
 			}
-			c.Stalled = hasStalled(&c, shared.ProgressOf(view, def.Name, node), replicas.IsSpare(view, def.Name, node))
+			c.Stalled = refused || hasStalled(&c, shared.ProgressOf(view, def.Name, node), replicas.IsSpare(view, def.Name, node))
 		default:
 			c.Standby = api.StandbyUnknown
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/health"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
 	"github.com/holdfast-ha/holdfast/pkg/core/state/copies"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
@@ -61,6 +62,17 @@ func TestStandbyIsShownInPowerHAWords(t *testing.T) {
 		// Older clients take every state but OFFLINE for a holder.
 		if in, got := g.On("n2"), g.Copies.On("n2"); in.Text() != c.text || in.State != api.GroupOffline || got.State != c.copy || got.Standby != c.standby {
 			t.Errorf("%s: %s, %+v", name, in.Text(), got)
+		}
+	}
+}
+
+func TestRefusedStandbyIsNotCatchingUp(t *testing.T) {
+	for refusal, want := range map[string]string{"": "its copy is catching up", "no entry": "its copy does not catch up (no entry)"} {
+		s := mirrored(func(_ *state.Node, g *state.Group) {
+			g.Copies.Current, g.Copies.Standbys["n2"] = []string{"n1"}, copies.Standby{State: copies.Running, Sentence: refusal}
+		})
+		if got := health.CopyIs(s, &s.Groups[0], "n2"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -28,6 +28,9 @@ type Diagnosis struct {
 	Why  string
 }
 
+// WALRemoved is the diagnosis of every copy that has not followed a busy primary for long enough.
+var WALRemoved = Diagnosis{NewCopy, "the primary no longer has the WAL that it needs"}
+
 // A position is the end of a copy's WAL.
 type position struct {
 	timeline uint32
@@ -109,7 +112,7 @@ func diagnose(at position, history History, oldest string) Diagnosis {
 	}
 	var high, number LSN
 	if _, err := fmt.Sscanf(oldest, "%08X%08X", &high, &number); err == nil && at.end < high<<32+number*at.segment {
-		return Diagnosis{NewCopy, "the primary no longer has the WAL that it needs"}
+		return WALRemoved
 	}
 	return d
 }
