@@ -96,9 +96,34 @@ lab() {
   elif ! can_namespace; then
     left_out "test/e2e: this kernel or user may not make namespaces (try as root)"
   else
-    make -s build
+    make -s build || return
     each=yes tests "$1" ./test/e2e -count=1 -timeout 2h -parallel "${LABS:-3}" "${@:2}"
   fi
+}
+
+# The oldest and the newest PostgreSQL whose standbys are tested, and the tests that depend on the version.
+postgres_versions=${POSTGRES_VERSIONS:-15 18}
+standby_tests='^Test(Standby(Faults|CopiesAreRepaired|ReturnsAfterItsSlotWasLost|ShowsItsRefusal)|Pgsql(ms)?MoveCrashReturn)$'
+
+# standbys VERSION: the faults of standbys with that PostgreSQL. A version that Debian lacks is installed below /opt,
+# because the database's user must be able to read it in each lab.
+standbys() {
+  local bin=/usr/lib/postgresql/$1/bin home=/opt/holdfast-test/postgresql-$1 failed=
+  if [ "$(id -u)" != 0 ] || ! id postgres >/dev/null 2>&1; then
+    left_out "standbys with PostgreSQL $1: they need root, and the user postgres (Debian: postgresql)"
+    return
+  fi
+  [ -x "$bin/postgres" ] || bin=$home/bin
+  if [ ! -x "$bin/postgres" ]; then
+    if ! command -v micromamba >/dev/null; then
+      left_out "standbys with PostgreSQL $1: there is neither the package postgresql-$1, nor micromamba to get it"
+      return
+    fi
+    (umask 022 && micromamba create -y -q -p "$home" -c conda-forge "postgresql=$1") || return
+  fi
+  HOLDFAST_TEST_PGCTL=$bin/pg_ctl tests "all-postgres-$1" -count=1 -timeout 30m ./pkg/resource/postgres/pgserver || failed=yes
+  lab "all-postgres-$1-lab" -run "$standby_tests" -postgres "$bin" || failed=yes
+  [ -z "$failed" ]
 }
 
 # changed_packages COMMIT: the packages whose files or test data differ from the commit.
@@ -187,7 +212,7 @@ all) # It is long, so it goes on after a failure.
   missing_releases
   failed=
   # The lab is first: it depends most on real time and on this machine, so its failures should be known early.
-  for part in all-lab all-packages all-cross all-bigendian all-firmware all-simulation all-storm all-race; do
+  for part in all-lab all-postgres all-packages all-cross all-bigendian all-firmware all-simulation all-storm all-race; do
     test/run.sh $part || failed="$failed $part"
     echo "=== $part has ended, $SECONDS s after the start"
   done
@@ -208,6 +233,11 @@ all-firmware)
 all-simulation) make -s sim STEPS=3000000 ;;
 all-storm) make -s storm; make -s storm STORIES=1000 ;;
 all-lab) lab all-lab ;;
+all-postgres)
+  failed=
+  for version in $postgres_versions; do standbys "$version" || failed="$failed $version"; done
+  [ -z "$failed" ] || { echo "FAILED with PostgreSQL$failed"; exit 1; }
+  ;;
 all-race) if command -v gcc >/dev/null; then race all; else left_out "the race detector: it needs a C compiler (Debian: gcc)"; fi ;;
 race) race "${2:-}" ;;
 fuzz)

@@ -211,7 +211,7 @@ func TestUnreadableFileIsNamedAndCostsNoCopy(t *testing.T) {
 func TestSitesTimeoutsDoNotApply(t *testing.T) {
 	p, ctx := realPair(t), t.Context()
 	p.crashAndPromote(t)
-	const timeouts = `from pg_settings where name ~ '^(statement|transaction|lock|idle_.*)_timeout$'`
+	const timeouts = `from pg_settings where context = 'user' and name ~ '^(statement|transaction|lock|idle_.*)_timeout$'`
 	for name := range strings.FieldsSeq(p.standby.answer(t, "select name "+timeouts)) {
 		p.standby.answer(t, "alter role "+p.standby.User+" set "+name+" = '1h'")
 	}
