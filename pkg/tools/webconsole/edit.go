@@ -55,7 +55,7 @@ type changePlan struct {
 // plan asks what a draft would do. The second result identifies the plan.
 func (d *draft) plan(ctx context.Context, o *one) (p *changePlan, seen string, err error) {
 	var said strings.Builder
-	p = &changePlan{draft: d, Diff: api.Diff{Same: true}}
+	p = &changePlan{draft: d, Same: true}
 	s := o.session(&said)
 	s.Planned = func(plan api.Diff) { p.Diff = plan }
 	if d.form.Operation == activate {

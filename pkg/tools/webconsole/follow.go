@@ -63,35 +63,35 @@ func (b *board) change(i int, edit func(*news)) {
 var errSilent = errors.New("the daemon has not answered for " + silentAfter.String())
 
 // follow polls the state of a cluster until the context ends.
-func (con *console) follow(ctx context.Context, i int) {
-	b, c := con.board, con.client(i)
-	late := time.AfterFunc(con.patience, func() { b.change(i, func(n *news) { n.err = cmp.Or(n.err, errSilent) }) })
+func (c *console) follow(ctx context.Context, i int) {
+	b, cl := c.board, c.client(i)
+	late := time.AfterFunc(c.patience, func() { b.change(i, func(n *news) { n.err = cmp.Or(n.err, errSilent) }) })
 	defer late.Stop()
 	var last *api.Status
 	var newest uint64 // ID of the newest event
 	publish := func(st *api.Status) {
 		if last == nil || last.Instance != st.Instance {
-			b.askRole(ctx, i, c)
+			b.askRole(ctx, i, cl)
 		}
 		changed := last == nil || last.Version != st.Version || last.Instance != st.Instance
 		if last = st; st.Cluster.Stale() { // that says already that nothing is known, and why
 			late.Stop()
 		} else {
-			late.Reset(con.patience)
+			late.Reset(c.patience)
 		}
 		b.change(i, func(n *news) { n.status, n.seen, n.err = st, time.Now(), nil })
 		if changed {
-			newest = b.hear(ctx, i, c, newest)
+			newest = b.hear(ctx, i, cl, newest)
 		}
 	}
 	for ctx.Err() == nil {
-		st, err := next(ctx, c, last)
+		st, err := next(ctx, cl, last)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
 			last = nil
-			c.Close() // a new connection goes to whichever node answers
+			cl.Close() // a new connection goes to whichever node answers
 			b.change(i, func(n *news) { n.err = err })
 		case !st.Cluster.Stale():
 			publish(&st)
@@ -99,9 +99,9 @@ func (con *console) follow(ctx context.Context, i int) {
 		case last == nil || last.Cluster.Stale() || last.Instance == st.Instance: // otherwise another node has just known more
 			publish(&st)
 		}
-		if err == nil && c.OverNetwork() {
+		if err == nil && cl.OverNetwork() {
 			others, cancel := context.WithTimeout(ctx, pollLimit)
-			if st, err := c.Newest(others); err == nil {
+			if st, err := cl.Newest(others); err == nil {
 				publish(&st)
 			}
 			cancel()

@@ -131,16 +131,22 @@ func (w *writer) monitor(m *member, op *cib.Op, a *cluster.ApplicationController
 	return strings.Join(changes, "; ")
 }
 
-// heartbeatStatus runs a script of Heartbeat, which may end with 0 and only print that its service is stopped.
-const heartbeatStatus = `said=$("$0" "$@") && case $said in *[Ss]topped*|*[Nn]ot*[Rr]unning*) exit 3;; esac`
+// The shell lines that ask a script, which is their $0.
+const (
+	// An init script may pass the question on to systemd. Its unit then stays "active (exited)" when the service has died,
+	// so only the script's own code can tell.
+	initStatus = `"$0" "$@" && { [ "$(systemctl show -p SubState --value "${0##*/}" 2>&1)" != exited ] || SYSTEMCTL_SKIP_REDIRECT=1 "$0" "$@"; }`
+	// A script of Heartbeat may end with 0, and only print that its service is stopped.
+	heartbeatStatus = `said=$("$0" "$@") && case $said in *[Ss]topped*|*[Nn]ot*[Rr]unning*) exit 3;; esac`
+)
 
 // statusCommand returns the command that asks an application's script for its status, as Pacemaker does.
 func statusCommand(m *member, a *cluster.ApplicationController) (program string, args []string) {
-	args = append(slices.Clone(a.StartArgs[:len(a.StartArgs)-1]), "status")
+	line := initStatus
 	if m.Class == "heartbeat" {
-		return "/bin/sh", append([]string{"-c", heartbeatStatus, a.StartScript}, args...)
+		line = heartbeatStatus
 	}
-	return a.StartScript, args
+	return "/bin/sh", slices.Concat([]string{"-c", line, a.StartScript}, a.StartArgs[:len(a.StartArgs)-1], []string{"status"})
 }
 
 // reaction returns what follows a failed monitor, and how that differs from Pacemaker.
