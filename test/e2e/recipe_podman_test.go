@@ -63,7 +63,7 @@ func TestRecipePodman(t *testing.T) {
 	s.settled("the service was added", node1)
 
 	s.imageIsNamed("podman image prune -a -f", "the image localhost/shop:latest is missing")
-	s.imageIsNamed("podman load -i "+sharedDir+"/shop-2.tar", "on node1: where it is the wrong one")
+	s.imageIsNamed("podman load -i "+sharedDir+"/shop-2.tar", "on node1, which runs it")
 
 	s.typeSection("Test the failover")
 	s.settled("a move", node2)

@@ -6,7 +6,8 @@ import (
 
 // InsteadOfPromotion is the advice for a replicating server that Holdfast cannot promote. Scripts that promote it would
 // not know which copy is current, and so would lose writes.
-const InsteadOfPromotion = "run one instance of it, with its data on a mirrored or shared disk, so that a takeover loses no writes: see clmgr help add mirrored_disk"
+const InsteadOfPromotion = "run its systemd unit instead (AGENT=systemd:UNIT), with the data on a mirrored or shared disk, so that a " +
+	"takeover loses no writes. The manual has recipes for both"
 
 // The promotable agents that Holdfast can run. In both, the primary judges its standbys.
 const (

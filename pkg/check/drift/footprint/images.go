@@ -95,7 +95,7 @@ func (c *comparison) compareImage(ctx context.Context, want drift.Image) drift.D
 	case err != nil:
 		c.unchecked = append(c.unchecked, d.Subject+": "+err.Error())
 	case digest != want.Digest:
-		d.Fault = fmt.Sprintf("is %.12s, but %.12s on %s: where it is the wrong one, %s", here.ID, want.ID, c.holder, remedy)
+		d.Fault = fmt.Sprintf("is %.12s, but %.12s on %s, which runs it. On the node whose version you do not want, %s", here.ID, want.ID, c.holder, remedy)
 		d.ID = min(digest, want.Digest) + max(digest, want.Digest)
 	}
 	return d

@@ -46,13 +46,14 @@ func TestFindingSpeaksOnlyAgainstItsOwnSteps(t *testing.T) {
 		step  Step
 		want  int
 	}{
-		"another standby":           {about(problem.ConfigDiffers, "db", "n3"), Step{Group: "db", From: "n1", To: "n2"}, 0},
-		"another group":             {about(problem.ConfigDiffers, "web", "n2"), Step{Group: "db", From: "n1", To: "n2"}, 0},
-		"data that stays behind":    {about(problem.DataOutside, "db", "n1"), Step{Group: "db", From: "n1", To: "n2"}, 1},
-		"the same, and a mere stop": {about(problem.DataOutside, "db", "n1"), Step{Group: "db", From: "n1"}, 0},
-		"a loss, and a mere stop":   {about(problem.WALMissing, "db", "n1"), Step{Group: "db", From: "n1"}, 1},
-		"a loss on another node":    {about(problem.WALMissing, "db", "n3"), Step{Group: "db", From: "n1", To: "n2"}, 0},
-		"one that is seen twice":    {append(about(problem.ConfigDiffers, "db", "n2"), about(problem.ConfigDiffers, "db", "n2")...), Step{Group: "db", From: "n1", To: "n2"}, 1},
+		"another standby":             {about(problem.ConfigDiffers, "db", "n3"), Step{Group: "db", From: "n1", To: "n2"}, 0},
+		"another group":               {about(problem.ConfigDiffers, "web", "n2"), Step{Group: "db", From: "n1", To: "n2"}, 0},
+		"data that stays behind":      {about(problem.DataOutside, "db", "n1"), Step{Group: "db", From: "n1", To: "n2"}, 1},
+		"a monitor that never passed": {about(problem.MonitorUntried, "db", "n1"), Step{Group: "db", From: "n1", To: "n2"}, 1},
+		"the same, and a mere stop":   {about(problem.DataOutside, "db", "n1"), Step{Group: "db", From: "n1"}, 0},
+		"a loss, and a mere stop":     {about(problem.WALMissing, "db", "n1"), Step{Group: "db", From: "n1"}, 1},
+		"a loss on another node":      {about(problem.WALMissing, "db", "n3"), Step{Group: "db", From: "n1", To: "n2"}, 0},
+		"one that is seen twice":      {append(about(problem.ConfigDiffers, "db", "n2"), about(problem.ConfigDiffers, "db", "n2")...), Step{Group: "db", From: "n1", To: "n2"}, 1},
 	} {
 		if got := c.board.Against(objection.Operator, c.step); len(got) != c.want {
 			t.Errorf("%s: got %d objections, want %d", name, len(got), c.want)
