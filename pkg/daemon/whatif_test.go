@@ -28,6 +28,10 @@ func TestAnswerFollowsTheVotes(t *testing.T) {
 	status := &api.Status{Nodes: []api.Node{{Name: "a", Voter: true}, {Name: "b", Voter: true}}}
 	status.Cluster.Quorum, status.Cluster.Repository = api.Quorum{Have: true, Voters: 3}, &api.Repository{Voter: true, Alive: true}
 	simulator := newSimulator()
+	if got, err := simulator.Run(t.Context(), started.After, status); err == nil {
+		t.Errorf("a node without news foretells %+v", got)
+	}
+	status.Cluster.AgeSeconds = new(0.0)
 	got, err := simulator.Run(t.Context(), started.After, status)
 	if err != nil || len(got.Losses) != 1 || len(got.Losses[0].To) != 1 {
 		t.Fatalf("with three votes: %+v, %v", got, err)
