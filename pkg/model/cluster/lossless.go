@@ -42,7 +42,7 @@ func (d *Definition) SafeDefaults(onAIX bool, stored ...*Definition) (notes []st
 // defaultRepMode also keeps a stored application silent if the mode that it has is spelt out, because new parameters
 // would restart it.
 func (a *ApplicationController) defaultRepMode(stored []*Definition) {
-	if !a.Promotable || a.Agent != AgentPgsqlms { // pgsql is synchronous if silent, and other agents are refused
+	if !a.hasUnsafeSilence() {
 		return
 	}
 	wasSilent := slices.ContainsFunc(stored, func(s *Definition) bool {

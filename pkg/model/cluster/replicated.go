@@ -71,6 +71,11 @@ func (a *ApplicationController) silentRepMode() string {
 	return RepAsync
 }
 
+// hasUnsafeSilence reports whether it runs with standbys, and would be asynchronous without ParamRepMode.
+func (a *ApplicationController) hasUnsafeSilence() bool {
+	return a.Promotable && a.Agent == AgentPgsqlms
+}
+
 // NamesForeignRepMode reports whether a promotable application has ParamRepMode, although its agent does not know that.
 func (a *ApplicationController) NamesForeignRepMode() bool {
 	return a.Promotable && a.Agent != AgentPgsql && a.Params[ParamRepMode] != ""
