@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"reflect"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -10,6 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/api"
 	"github.com/holdfast-ha/holdfast/pkg/check/simulate"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // This file simulates the failure of each node for callers who may not read the state, because it has secrets.
@@ -39,6 +42,11 @@ func (s *Simulator) Run(ctx context.Context, view *state.State, status *api.Stat
 	}
 	defer s.turn.Release(1)
 	votes := simulate.VotesOf(status)
+	if votes != nil && slices.ContainsFunc(view.Concerns, func(r concern.Raised) bool {
+		return r.Code == problem.VolumeUnreached.Code && r.Object == votes.Bridge
+	}) {
+		votes.RepositoryAnswers = false // no node could take over the volume's vote, whichever fails
+	}
 	if s.view == view && reflect.DeepEqual(s.votes, votes) && time.Since(s.made) < keptFor {
 		return s.answer, nil
 	}

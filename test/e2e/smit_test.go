@@ -15,7 +15,7 @@ script -qefc 'clsmit add resource_group' /run/screen </run/keys >/dev/null & she
 exec 3>/run/keys
 shows() { n=0; until grep -aq "$1" /run/screen 2>/dev/null; do n=$((n+1)); [ $n -lt 300 ] || { cat -v /run/screen >&2; exit 9; }; sleep 0.1; done; }
 shows 'Press Enter AFTER'
-printf 'menu_rg\033[Bnode1\r' >&3
+printf 'menu_rg\033[B\033[B\033[B\033[B\033[B\033[B\033[Bnode1\r' >&3
 shows 'status:'
 printf '\0330' >&3
 wait $shell`
