@@ -150,6 +150,7 @@ func (p *Peer) admit(t *tracked) {
 	}
 	switch unnamed(state.NegotiatedProtocol) {
 	case ProtoPeer:
+		p.callBack(node)
 		p.serveCalls(c, node)
 	case ProtoRaft:
 		p.hand(c, ProtoRaft)

@@ -36,6 +36,7 @@ type link struct {
 	mu      sync.Mutex
 	up      *clientConn
 	dialing bool
+	hurries bool // see callBack
 	used    time.Time
 	upAt    time.Time
 	err     error         // why it is not up
@@ -176,6 +177,40 @@ func (l *link) dial(pause time.Duration) {
 	}
 }
 
+// callBack dials a node that has just connected, beside any round that has begun while it was away. That round waits for the
+// answer to a lost SYN, and a voter that has returned is not admitted before it is asked.
+func (p *Peer) callBack(node string) {
+	p.mu.Lock()
+	links := []*link{p.links[node], p.quickLinks[node]}
+	p.mu.Unlock()
+	for _, l := range links {
+		if l != nil {
+			l.hurry()
+		}
+	}
+}
+
+func (l *link) hurry() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.up != nil || !l.dialing || l.err == nil || l.hurries || l.p.ctx.Err() != nil {
+		return
+	}
+	l.hurries = true
+	l.p.wg.Go(func() {
+		c, err := l.connect()
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		switch l.hurries = false; {
+		case err != nil:
+		case l.up != nil || l.ended:
+			closeNow(c.w.conn)
+		default:
+			l.use(c)
+		}
+	})
+}
+
 // doubt starts dialling beside a connection that is silent, but stays in use.
 func (l *link) doubt(c *clientConn) {
 	l.mu.Lock()
@@ -273,11 +308,16 @@ func (l *link) dialled(c *clientConn, err error) (again bool) {
 		l.dialing = time.Since(l.used) < wanted
 		return l.dialing
 	}
-	l.dialing, l.err = false, nil
-	l.up, l.upAt = c, time.Now()
+	l.dialing = false
+	l.use(c)
+	return false
+}
+
+// use makes a connection the link's own. The caller must hold the lock.
+func (l *link) use(c *clientConn) {
+	l.up, l.upAt, l.err = c, time.Now(), nil
 	l.p.wg.Go(c.read)
 	l.wake()
-	return false
 }
 
 // down records that a connection has closed.

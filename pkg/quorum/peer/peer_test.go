@@ -342,6 +342,24 @@ func TestReconnectAfterHeal(t *testing.T) {
 	}
 }
 
+// A voter that had returned was not asked, and so not admitted, until a round of dialling from before had timed out.
+func TestNodeThatReturnsIsReachedAtOnce(t *testing.T) {
+	for away := time.Second; away < 2*time.Second; away += 70 * time.Millisecond {
+		onLAN(t, nil, func(t *testing.T, c *cluster) {
+			c.lan.Isolate("n2")
+			if _, err := c.call("n1", "n2", "echo", nil, away); err == nil {
+				t.Fatal("a call passed the cut")
+			}
+			c.lan.Heal()
+			c.mustCall("n2", "n1", "echo", "back")
+			start := time.Now()
+			if c.mustCall("n1", "n2", "echo", "welcome"); time.Since(start) > 20*time.Millisecond {
+				t.Errorf("after %v away, the node was reached %v after its own call", away, time.Since(start))
+			}
+		})
+	}
+}
+
 func TestUnreachableErrorNamesCause(t *testing.T) {
 	onLAN(t, nil, func(t *testing.T, c *cluster) {
 		c.peers["n2"].Close()
