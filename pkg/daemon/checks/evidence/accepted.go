@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/daemon/member"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/util/durable"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 const acceptanceFormat = 1
@@ -23,9 +24,10 @@ type acceptance struct {
 	m    *member.Member
 	path string
 
-	mu    sync.Mutex
-	saved time.Time
-	shown map[pairFile]sighting
+	mu     sync.Mutex
+	saved  time.Time
+	shown  map[pairFile]sighting
+	others map[string][]string // the other nodes of each group's Pairs
 	record
 }
 
@@ -55,8 +57,9 @@ type lastRun struct {
 func pairOf(group, node string) string { return group + "/" + node }
 
 func newAcceptance(m *member.Member, dir string) *acceptance {
-	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, Accepted: map[string][]string{},
-		Starts: map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}
+	return &acceptance{m: m, path: filepath.Join(dir, "accepted-differences.json"), shown: map[pairFile]sighting{}, others: map[string][]string{},
+		Accepted: map[string][]string{},
+		Starts:   map[string][]drift.Start{}, Missed: map[string][]drift.Load{}, Pairs: map[string]drift.Pair{}, Runs: map[string]lastRun{}}
 }
 
 // open reads the file. Its empty maps are left out, so decoding keeps those that exist.
@@ -68,6 +71,11 @@ func (l *acceptance) open(wasMember bool) {
 		l.save()
 	} else if err != nil {
 		l.m.Log().Warn("accepted differences will be reported again", "file", l.path, "error", err)
+	}
+	clear(l.others)
+	for name := range l.Pairs {
+		group, node, _ := strings.Cut(name, "/")
+		l.others[group] = append(l.others[group], node)
 	}
 }
 
@@ -102,10 +110,9 @@ func (l *acceptance) accept(group, holder string, ids []string) {
 	if holder != l.m.Name() {
 		l.Accepted[pairOf(group, holder)] = slices.Concat(l.Accepted[pairOf(group, holder)], ids)
 	}
-	for name, p := range l.Pairs {
-		if strings.HasPrefix(name, group+"/") {
-			l.Pairs[name] = p.Accept(ids)
-		}
+	for _, node := range l.others[group] {
+		p := l.Pairs[pairOf(group, node)]
+		l.Pairs[pairOf(group, node)] = p.Accept(ids)
 	}
 	l.save()
 }
@@ -129,16 +136,26 @@ func (l *acceptance) setStarts(group string, starts []drift.Start) {
 	l.save()
 }
 
-// save needs the lock. The lists are replaced and never changed, so a shallow copy is enough.
+// save needs the lock. The first round of a large cluster changes the record once for each group, so a write waits for more.
 func (l *acceptance) save() {
-	r := l.record
-	r.Accepted, r.Starts, r.Missed = maps.Clone(r.Accepted), maps.Clone(r.Starts), maps.Clone(r.Missed)
-	r.Pairs, r.Runs, l.saved = maps.Clone(r.Pairs), maps.Clone(r.Runs), time.Now()
+	l.saved = time.Now()
+	gather := time.Duration(len(l.Pairs)+len(l.Runs)-4*fullRound) * time.Millisecond
 	l.m.Save("evidence", func() {
-		if err := durable.Save(l.path, acceptanceFormat, r); err != nil {
+		_ = sleep.For(l.m.Context(), min(gather, time.Second))
+		if err := durable.Save(l.path, acceptanceFormat, l.copy()); err != nil {
 			l.m.Log().Warn("the next daemon will report accepted differences again", "file", l.path, "error", err)
 		}
 	})
+}
+
+// copy is shallow, because the lists are replaced and never changed.
+func (l *acceptance) copy() record {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.record
+	r.Accepted, r.Starts, r.Missed = maps.Clone(r.Accepted), maps.Clone(r.Starts), maps.Clone(r.Missed)
+	r.Pairs, r.Runs = maps.Clone(r.Pairs), maps.Clone(r.Runs)
+	return r
 }
 
 // inherit marks the groups that exist at the upgrade.

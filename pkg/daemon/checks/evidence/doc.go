@@ -150,7 +150,8 @@
 //
 // # Cost
 //
-// With more than 20 groups, all intervals grow in proportion. Nothing is written to the log unless a concern changes. A
+// With more than 20 groups, all intervals grow in proportion, and a change or a move has only its own groups looked at
+// early. Nothing is written to the log unless a concern changes. A
 // file is read again only when its inode, size, mode or change time differs. A description travels only when it has
 // changed. At most 24 processes of an application are read, every two minutes or when a port opens. For a group with
 // storage they are read every 15 s, with at most 200 of its directories. A path of 4,096 bytes or more, or with more

@@ -3,7 +3,6 @@ package evidence
 import (
 	"context"
 	"errors"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -26,12 +25,8 @@ import (
 const (
 	source = "evidence"
 
-	// The pauses hold for up to fullRound groups. With more they grow, so that the rounds take the same share of the processor.
-	fullRound = 20
-	// With more, the round after a change or a start waits a little for each.
-	settlePerGroup, longestSettling = 20 * time.Millisecond, 5 * time.Second
-	oldAfter                        = time.Minute
-	askLimit                        = 20 * time.Second // the first description reads the group's programs
+	oldAfter = time.Minute
+	askLimit = 20 * time.Second // the first description reads the group's programs
 )
 
 // Needs lists this package's dependencies on the rest of the daemon.
@@ -103,13 +98,6 @@ type Evidence struct {
 	compared chan struct{} // see compareNow; nil if nobody waits for the next round
 }
 
-// A lane is one of the goroutines.
-type lane struct {
-	wake  chan struct{}             // ends its pause; may be nil
-	began atomic.Pointer[time.Time] // nil between two rounds
-	ended atomic.Bool               // it has ended a round with nothing left to wait for
-}
-
 // New begins to answer the other nodes. It looks at nothing before Start.
 func New(own *member.Member, needs Needs) *Evidence {
 	e := &Evidence{needs: needs, facts: map[key]*fact{}, holder: holder{turn: make(chan struct{}, 1), groups: map[string]*holding{}},
@@ -143,7 +131,7 @@ func (e *Evidence) Start() {
 	}
 	e.acceptance.open(e.needs.Member)
 	s := &standby{Evidence: e, groups: map[string]*watched{}, shut: map[string]map[uint16]drift.Treatment{}}
-	rounds := []func(context.Context, *state.State) (pause time.Duration, waits bool){e.holderRound, s.round, e.storageRound}
+	rounds := []round{e.holderRound, s.round, e.storageRound}
 	e.lanes = []*lane{{}, {wake: e.wakeStandby}, {}}
 	for i, round := range rounds {
 		go e.repeat(e.Context(), e.lanes[i], round) // a daemon that stops does not wait for a disk that hangs
@@ -155,71 +143,15 @@ func (e *Evidence) Start() {
 	})
 }
 
-// repeat runs a round after the pause that the last one has asked for, and soon after a group has started or stopped.
-func (e *Evidence) repeat(ctx context.Context, l *lane, round func(context.Context, *state.State) (time.Duration, bool)) {
-	defer e.Recover()
-	for ctx.Err() == nil {
-		view, pause := e.View(), time.Second
-		if d := view.Definition; d != nil && d.Node(e.Name()) != nil {
-			l.began.Store(new(time.Now()))
-			var waits bool
-			if pause, waits = round(ctx, view); !waits {
-				l.ended.Store(true)
-			}
-			l.began.Store(nil)
-			pause = max(pause, pause*time.Duration(len(d.ResourceGroups))/fullRound)
-			e.raise()
-		}
-		e.wait(ctx, l, view, pause)
-	}
-}
-
-func (e *Evidence) wait(ctx context.Context, l *lane, view *state.State, pause time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, pause)
-	defer cancel()
-	before := places(view)
-	for {
-		news, now := e.News(), e.View()
-		if now != view && (now.DefinitionVersion != view.DefinitionVersion || !maps.Equal(before, places(now))) {
-			select { // changes and starts often come in a row, and a round of many groups would slow the next
-			case <-time.After(min(time.Duration(len(now.Groups)-fullRound)*settlePerGroup, longestSettling)):
-			case <-l.wake:
-			case <-ctx.Done():
-			}
-			return
-		}
-		select {
-		case <-news:
-		case <-l.wake:
-			return
-		case <-ctx.Done():
-		}
-		if sleep.For(ctx, time.Second/2) != nil {
-			return
-		}
-	}
-}
-
-type place struct{ group, node string }
-
-// places returns the generation of each instance that is at rest.
-func places(view *state.State) map[place]uint64 {
-	out := map[place]uint64{}
-	for name, g := range view.Groups {
-		for node, i := range g.Instances {
-			if atRest(view, name, node) {
-				out[place{name, node}] = i.Generation
-			}
-		}
-	}
-	return out
-}
-
 // atRest reports whether a group runs on a node, and neither the cluster nor an administrator is at work on it.
 func atRest(view *state.State, group, node string) bool {
 	i, n := view.Instance(group, node), view.Node(node)
-	troubled := slices.ContainsFunc(slices.Collect(maps.Values(i.Apps)), func(a *state.AppState) bool { return a.Trouble != state.TroubleUnwatched })
-	return i.Held && i.State == state.Online && !i.Failed && !troubled && i.Restart == nil && len(i.Changes) == 0 &&
+	for _, a := range i.Apps {
+		if a.Trouble != state.TroubleUnwatched {
+			return false
+		}
+	}
+	return i.Held && i.State == state.Online && !i.Failed && i.Restart == nil && len(i.Changes) == 0 &&
 		!view.Group(group).Suspended && n != nil && n.Lost == nil
 }
 

@@ -197,6 +197,12 @@ func (e *Evidence) fail(k key, why string, expected bool) {
 	e.facts[k] = &f
 }
 
+func (e *Evidence) forget(k key) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	delete(e.facts, k)
+}
+
 // keepOnly drops the facts of a kind about the groups for which keep is false.
 func (e *Evidence) keepOnly(kind api.FactKind, keep func(group string) bool) {
 	e.mu.Lock()

@@ -60,7 +60,7 @@ type holding struct {
 	since      time.Time
 
 	// Only the holder's goroutine uses these.
-	defined   definedAs
+	defined   *cluster.Definition // at the last inspection
 	inspected time.Time
 	unsure    bool // an executor has not said what the group consists of
 	restarted bool // an application has ended, and the group has not listened since
@@ -92,7 +92,7 @@ type holding struct {
 	at          int64 // of the description, by the clock of the files
 }
 
-func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
+func (e *Evidence) holderRound(ctx context.Context, view *state.State, due scope) (pause time.Duration, waits bool) {
 	held := e.holdings(view)
 	e.keepOnly(api.FactAnswers, func(group string) bool { return held[group] != nil || e.stillDown(view, group) })
 	e.noteEnded(held)
@@ -107,15 +107,23 @@ func (e *Evidence) holderRound(ctx context.Context, view *state.State) (pause ti
 		for _, l := range listeners {
 			e.holder.explained[l.Inode] = s.err == nil
 		}
+		for name, h := range held {
+			if !due.has(name) { // the port may be its own
+				h.inspected = time.Time{}
+			}
+		}
 	}
 	e.askServices(ctx, held)
 	for name, h := range held {
+		if !due.has(name) {
+			continue
+		}
 		if rest := leftAlone - time.Since(h.since); rest > 0 {
 			pause, waits = min(pause, rest), true
 			continue
 		}
 		g := view.Definition.Group(name)
-		if opened || !h.defined.still(view.Definition, g) || time.Since(h.inspected) > inspectEvery || e.restarted(h) || h.starting() {
+		if opened || h.redefined(view.Definition) || time.Since(h.inspected) > inspectEvery || e.restarted(h) || h.starting() {
 			s.inspect(view, g, h)
 		}
 		switch k := (key{api.FactAnswers, name}); {
@@ -197,6 +205,15 @@ func (h *holding) forgetEnded(uses *drift.Group) {
 	}
 }
 
+// redefined reports whether the group consists of other things than at the last inspection.
+func (h *holding) redefined(d *cluster.Definition) bool {
+	if d.Touches(h.defined, h.group) {
+		return true
+	}
+	h.defined = d // the old one may be large
+	return false
+}
+
 // starting reports whether the start of an application was still being watched at the last look.
 func (h *holding) starting() bool {
 	return h.uses != nil && slices.ContainsFunc(h.uses.Applications, func(a drift.Application) bool { return a.Starting })
@@ -217,7 +234,7 @@ func (e *Evidence) restarted(h *holding) bool {
 func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding) {
 	uses, unlearned := h.uses, h.unlearned
 	h.restarted = h.restarted || s.restarted(h)
-	if uses == nil || !h.defined.still(view.Definition, g) || h.restarted || h.unsure || h.starting() {
+	if uses == nil || h.redefined(view.Definition) || h.restarted || h.unsure || h.starting() {
 		uses, unlearned, h.unsure = s.consistsOf(s.ctx, view.Definition, g)
 	}
 	uses = &drift.Group{Applications: slices.Clone(uses.Applications), Devices: uses.Devices, Storage: uses.Storage}
@@ -243,7 +260,7 @@ func (s *sight) inspect(view *state.State, g *cluster.ResourceGroup, h *holding)
 	}
 	s.acceptance.started(g.Name, lastRun{h.generation, began})
 	servers, shared := s.serversOf(uses)
-	h.defined, h.inspected = definedAs{view.Definition}, time.Now()
+	h.defined, h.inspected = view.Definition, time.Now()
 	s.holder.mu.Lock()
 	defer s.holder.mu.Unlock()
 	h.uses, h.unlearned, h.servers, h.shared = uses, unlearned, servers, shared

@@ -62,7 +62,7 @@ func (s *standby) knock(ctx context.Context, d *cluster.Definition, groups map[s
 		switch {
 		case !w.current:
 		case len(ports) == 0:
-			s.keepOnly(k.kind, func(group string) bool { return group != name })
+			s.forget(k)
 		case d.Settings.NoPortProbes:
 			s.set(k, fact{unchecked: []string{"the firewalls, because of PORT_PROBES=false"}})
 		case s.needs.Ports.Knock == nil:

@@ -34,6 +34,9 @@ func (l *acceptance) keepPair(group, node string, p drift.Pair) {
 	if known && p.Revision < old.Revision || len(p.Looked) == 0 {
 		return
 	}
+	if !known {
+		l.others[group] = append(l.others[group], node)
+	}
 	if l.Pairs[pairOf(group, node)] = p; !known || p.Revision != old.Revision || time.Since(l.saved) > lookedKept {
 		l.save()
 	}
@@ -48,8 +51,8 @@ func (l *acceptance) records(group string) map[string][]drift.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	out := map[string][]drift.Record{}
-	for name, p := range l.Pairs {
-		if node, ok := strings.CutPrefix(name, group+"/"); ok && len(p.Records) > 0 {
+	for _, node := range l.others[group] {
+		if p := l.Pairs[pairOf(group, node)]; len(p.Records) > 0 {
 			out[node] = p.Records
 		}
 	}

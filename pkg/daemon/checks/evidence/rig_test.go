@@ -42,6 +42,7 @@ type rig struct {
 	cluster    *membertest.Cluster
 	definition *cluster.Definition
 	generation uint64
+	version    uint64   // of the definition, less one
 	first      []string // the concerns that are there from the beginning
 
 	mu     sync.Mutex
@@ -65,6 +66,7 @@ type machine struct {
 	bound             bool // it listens at the service address
 	options           string
 	asked             int
+	looks             int // of its child
 	knocks, doubts    int
 	routing           executor.Routing
 	hang              chan struct{}
@@ -137,7 +139,7 @@ func (r *rig) show() {
 	for _, g := range r.definition.ResourceGroups {
 		groups[g.Name] = &state.Group{Name: g.Name, Instances: map[string]*state.Instance{r.holder: {State: state.Online, Held: true, Generation: r.generation}}}
 	}
-	r.cluster.Show(&state.State{Definition: r.definition.Clone(), DefinitionVersion: 1, Nodes: map[string]*state.Node{"n1": {Incarnation: 1}, "n2": {Incarnation: 1}},
+	r.cluster.Show(&state.State{Definition: r.definition.Clone(), DefinitionVersion: 1 + r.version, Nodes: map[string]*state.Node{"n1": {Incarnation: 1}, "n2": {Incarnation: 1}},
 		Groups: groups})
 }
 
@@ -196,6 +198,7 @@ func (c child) Look(ctx context.Context, call string, site drift.Site, q json.Ra
 	if err := c.trouble(); err != nil {
 		return nil, err
 	}
+	c.change(func() { c.looks++ })
 	return c.looker.Look(ctx, call, site, q)
 }
 

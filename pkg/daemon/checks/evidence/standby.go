@@ -69,14 +69,14 @@ type watched struct {
 	assisted        map[string]answerOf
 }
 
-func (s *standby) round(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
+func (s *standby) round(ctx context.Context, view *state.State, due scope) (pause time.Duration, waits bool) {
 	d := view.Definition
 	s.acceptance.inherit(d)
 	s.mute = map[string]error{}
 	maps.DeleteFunc(s.groups, func(name string, _ *watched) bool { return d.Group(name) == nil })
 	maps.DeleteFunc(s.shut, func(name string, _ map[uint16]drift.Treatment) bool { return d.Group(name) == nil })
 	sight, ordered := s.sight(ctx, d), s.takeOrders()
-	all := ordered || time.Since(s.full) >= compareEvery-compareSoon/2
+	all := ordered || due.all && time.Since(s.full) >= compareEvery-compareSoon/2
 	if all {
 		s.full = time.Now()
 	}
@@ -96,7 +96,7 @@ func (s *standby) round(ctx context.Context, view *state.State) (pause time.Dura
 				w = &watched{holder: holder, generation: inst.Generation, assisted: map[string]answerOf{}}
 				s.groups[g.Name] = w
 			}
-			if standing[g.Name] = w; all || w.Version == 0 || w.untold || s.unsettled(k, soonFor) {
+			if standing[g.Name] = w; all || due.changed[g.Name] || w.Version == 0 || w.untold || s.unsettled(k, soonFor) {
 				waits = s.compare(sight, d, g.Name, w, ordered) || waits
 			}
 			soon = soon || w.untold || s.unsettled(k, soonFor)

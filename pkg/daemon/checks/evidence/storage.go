@@ -34,12 +34,16 @@ type stored struct {
 
 // storageRound looks at what the groups that run here have beside their ports: scripts, storage and assistants. It has a
 // goroutine of its own, so that a slow disk does not delay the look at the ports.
-func (e *Evidence) storageRound(ctx context.Context, view *state.State) (pause time.Duration, waits bool) {
+func (e *Evidence) storageRound(ctx context.Context, view *state.State, due scope) (pause time.Duration, waits bool) {
 	pause = storageEvery
 	has, s := map[string]bool{}, e.sight(ctx, view.Definition)
 	mounts := sync.OnceValues(func() ([]mtab.Mount, error) { return e.readMounts(ctx) })
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
+		if !due.has(g.Name) {
+			has[g.Name] = true
+			continue
+		}
 		if !view.Instance(g.Name, e.Name()).Held {
 			e.acceptance.setStarts(g.Name, nil)
 		}
