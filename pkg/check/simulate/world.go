@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -31,6 +32,9 @@ type world struct {
 	proves bool
 	// stuck is set if planning did not terminate. Nothing more is done then.
 	stuck bool
+	// whole makes each plan anew, for the test of scheduler.Sequel.
+	whole bool
+	draft *state.Draft // while nobody keeps the states
 }
 
 // machine is a simulated node: what it really runs, whatever the log says.
@@ -98,7 +102,12 @@ func (w *world) apply(c state.Command) state.Result {
 	w.index++
 	c.At = w.now
 	var r state.Result
-	w.s, r = state.Apply(w.s, state.Entry{Index: w.index, Term: 1, Command: &c})
+	if e := (state.Entry{Index: w.index, Term: 1, Command: &c}); w.draft != nil {
+		r = w.draft.Apply(e)
+		w.s = w.draft.State
+	} else {
+		w.s, r = state.Apply(w.s, e)
+	}
 	return r
 }
 
@@ -267,18 +276,24 @@ func (w *world) wait(d time.Duration) {
 // that.
 func (w *world) settle() time.Time {
 	limit := 100 + 10*len(w.def.ResourceGroups)*(1+len(w.def.Nodes)) // far beyond what any chain needs
+	var sequel scheduler.Sequel
+	w.draft = &state.Draft{State: w.s}
+	defer func() { w.draft = nil }()
 	for range limit {
+		if w.whole {
+			sequel = scheduler.Sequel{}
+		}
 		if w.lack() != "" {
 			w.expireLeases()
 			return time.Time{} // no decisions are made
 		}
 		w.chooseVoters()
 		w.resumeConditions()
-		acted := w.nodesAct()
+		acted := w.nodesAct(sequel.Busy(w.def))
 		if w.lack() != "" { // a node has reset itself
 			continue
 		}
-		plan := scheduler.Plan(w.s, w.now)
+		plan := sequel.Plan(w.s, w.now)
 		if !acted && len(plan.Decisions) == 0 {
 			return plan.Next
 		}
@@ -305,7 +320,7 @@ func (w *world) decide(d scheduler.Decision) {
 }
 
 // nodesAct lets each node do what the log says about its instances, and report.
-func (w *world) nodesAct() bool {
+func (w *world) nodesAct(groups iter.Seq[int]) bool {
 	acted := false
 	for i := range w.def.Nodes {
 		name := w.def.Nodes[i].Name
@@ -318,7 +333,7 @@ func (w *world) nodesAct() bool {
 			acted = true
 			continue
 		}
-		for j := range w.def.ResourceGroups {
+		for j := range groups {
 			g := &w.def.ResourceGroups[j]
 			if w.s.Groups[g.Name].Instances[name] != nil {
 				acted = w.act(name, m, g) || acted

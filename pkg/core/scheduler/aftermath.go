@@ -30,14 +30,18 @@ func afterDeaths(v *state.State, now time.Time, nodes []*state.Node, prepare fun
 			a.refused = rehearsedRefusal(r.State, proof, now)
 		}
 	}
-	for range r.Rounds() {
-		a.last = newModel(r.State, now)
-		if a.last.checks.hasty = true; prepare != nil {
-			prepare(a.last)
+	r.sequel.prepare = func(m *model) {
+		if m.checks.hasty = true; prepare != nil {
+			prepare(m)
 		}
-		a.last.decide()
-		a.dropAwaited()
-		a.remember()
+	}
+	defer r.series()()
+	for range r.Rounds() {
+		var whole bool
+		if a.last, whole = r.sequel.next(r.State, now); whole {
+			a.dropAwaited()
+			a.remember()
+		}
 		if a.isFinal() {
 			break
 		}

@@ -52,7 +52,12 @@ func (p pairs) index() {
 
 // destination returns the node on which the group is or will be, or -1.
 func (p pairs) destination(g *group) int {
+	lost := func(i int) bool {
+		return p.m.groups[i].status == free && p.m.v.StartsBesideChildren(p.m.groups[i].def.Name)
+	}
 	switch {
+	case p.m.isStopping(g) && slices.ContainsFunc(g.parents, lost): // it is placed anew after that parent
+		return -1
 	case g.leave.cause != "":
 		return g.leave.to
 	case g.status == free:

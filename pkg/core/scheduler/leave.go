@@ -99,9 +99,11 @@ func (m *model) forced(g *group, k int, inst *state.Instance) leaving {
 		return leaving{cause: state.CauseEvacuate, to: -1, why: n.name + " will be reset, because a group could not be released there"}
 	}
 	for _, p := range g.parents {
-		// A parent that is being acquired while its child runs is being adopted: it would not have been started otherwise.
+		// A parent that is being acquired while its child runs is being adopted, unless the child has outlived it.
 		if up := &m.groups[p]; !m.isOnline(up) && !m.isUnknown(up) && up.status != acquiring {
 			return leaving{cause: state.CauseParent, to: k, dueTo: state.DueToParentOffline, why: "its parent " + up.def.Name + " is not online"}
+		} else if up.def.Name == inst.Outlived {
+			return leaving{cause: state.CauseParent, to: k, dueTo: state.DueToParentOffline, why: "its parent " + up.def.Name + " has been taken over"}
 		}
 	}
 	return leaving{}

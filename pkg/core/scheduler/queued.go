@@ -24,7 +24,7 @@ func Queued(v *state.State, now time.Time) map[string]RehearsedStart {
 		plan = hastyPlan(v, now)
 	}
 	r := Rehearsal{State: v, Now: now}
-	return r.Starts(plan.Decisions, waits, func(next *state.State) []Decision { return hastyPlan(next, now).Decisions })
+	return r.Starts(plan.Decisions, waits)
 }
 
 // hastyPlan is like Plan, but no start waits for the report of a condition.

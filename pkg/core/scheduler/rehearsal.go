@@ -18,7 +18,8 @@ type Rehearsal struct {
 	State *state.State
 	Now   time.Time
 
-	draft *state.Draft // during a series of commands whose states nobody keeps
+	draft  *state.Draft // during a series of commands whose states nobody keeps
+	sequel Sequel
 }
 
 // Apply reports whether the state accepted the command.
@@ -32,6 +33,9 @@ func (r *Rehearsal) Apply(c state.Command) bool {
 
 // series spares the copy of all groups for each command, until the result is called.
 func (r *Rehearsal) series() (end func()) {
+	if r.draft != nil {
+		return func() {}
+	}
 	r.draft = &state.Draft{State: r.State}
 	return func() { r.draft = nil }
 }
@@ -46,7 +50,8 @@ func rehearsedRefusal(v *state.State, c state.Command, now time.Time) string {
 // Finish completes every start and stop in progress on a responsive node, and the start of each current standby.
 func (r *Rehearsal) Finish() {
 	defer r.series()()
-	for _, g := range r.State.Definition.ResourceGroups {
+	for i := range r.sequel.Busy(r.State.Definition) {
+		g := &r.State.Definition.ResourceGroups[i]
 		for _, node := range g.Nodes {
 			if n := r.State.Node(node); n.Up() && replicas.Of(r.State.Groups[g.Name], node) == replicas.Starting {
 				r.Apply(state.Command{Copy: &copies.Command{Group: g.Name, From: copies.Sender{Node: node, Incarnation: n.Incarnation},
@@ -104,22 +109,23 @@ type RehearsedStart struct {
 	Reason string // what it waits for, or else why it starts there
 }
 
-// Starts carries out the decisions, and then those of plan until nothing changes. It returns the first start of each
-// group. waits says what the groups wait for now.
-func (r *Rehearsal) Starts(decisions []Decision, waits map[string]string, plan func(*state.State) []Decision) map[string]RehearsedStart {
+// Starts carries out the decisions, and then those of further plans until nothing changes. It returns the first start of
+// each group. waits says what the groups wait for now. No start waits for the report of a condition.
+func (r *Rehearsal) Starts(decisions []Decision, waits map[string]string) map[string]RehearsedStart {
+	r.sequel.prepare = func(m *model) { m.checks.hasty = true }
 	out := map[string]RehearsedStart{}
+	defer r.series()()
 	for range r.Rounds() {
-		before, end := r.State, r.series()
+		before := r.State
 		for _, d := range decisions {
 			if _, known := out[d.Group]; r.Apply(d.Command()) && d.Op == OpAcquire && !known {
 				out[d.Group] = RehearsedStart{Node: d.Node, Reason: cmp.Or(waits[d.Group], d.Reason)}
 			}
 		}
-		end()
 		if r.Finish(); r.State == before {
 			break
 		}
-		decisions = plan(r.State)
+		decisions = r.sequel.Plan(r.State, r.Now).Decisions
 	}
 	return out
 }

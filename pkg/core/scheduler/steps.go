@@ -244,7 +244,7 @@ func (m *model) startsAfter(g *group, k int) string {
 		}
 	}
 	for _, c := range g.children {
-		if ch := &m.groups[c]; m.isActive(ch) && !ch.st.Suspended && !m.isOnline(g) {
+		if ch := &m.groups[c]; m.isActive(ch) && !ch.st.Suspended && !m.isOnline(g) && !m.v.StartsBesideChildren(g.def.Name) {
 			return "it starts after its child " + ch.def.Name + " has stopped"
 		}
 	}

@@ -52,6 +52,31 @@ func (t *tx) acquire(c *Acquire) {
 		return
 	}
 	t.begins(d, c)
+	t.markOutlived(d.Name)
+}
+
+// markOutlived makes the running children of a parent restart that has not waited for their stop.
+func (t *tx) markOutlived(parent string) {
+	if !t.s.StartsBesideChildren(parent) {
+		return
+	}
+	for i := range t.s.Definition.Dependencies {
+		if x := &t.s.Definition.Dependencies[i]; x.Parent == parent && t.s.Groups[x.Child] != nil && !t.s.Groups[x.Child].Suspended {
+			for node, inst := range t.s.Groups[x.Child].Instances {
+				if inst.Held && (inst.State == Online || inst.State == Acquiring) && t.s.Node(node).Alive() {
+					t.instance(x.Child, node).Outlived = parent
+				}
+			}
+		}
+	}
+}
+
+// StartsBesideChildren reports whether a group's start need not wait for its children to stop, because its node has died.
+// They have lost it already, and their stop may be waiting for it. That gives no group to a second node, because the proof
+// of that death has freed this one, and a child starts again only after its own release.
+func (s *State) StartsBesideChildren(group string) bool {
+	g := s.Groups[group]
+	return g != nil && g.Unreleased != "" && s.Upgraded()
 }
 
 // startForbidden returns why the group must not start on the node, or "" if it may.
@@ -170,6 +195,9 @@ func (t *tx) giveUp(c *GiveUp) {
 
 // turn changes an instance's state and clears the fields that belonged to the old one.
 func (t *tx) turn(i *Instance, s InstanceState, sentence string) {
+	if i.State != Acquiring || s != Online {
+		i.Outlived = ""
+	}
 	i.State, i.Sentence, i.Since = s, bounded(sentence), t.e.Index
 	i.DueTo, i.Cause, i.Failed, i.Retry = "", "", false, false
 	i.Apps, i.Restart, i.Starting, i.Down = nil, nil, false, false

@@ -197,6 +197,11 @@ func (t *tx) suspendGroup(group string, suspend bool) {
 		return
 	}
 	t.group(group).Suspended = suspend
+	for node, i := range g.Instances {
+		if i.Outlived != "" { // the operator has taken over, and a resume stops nothing
+			t.instance(group, node).Outlived = ""
+		}
+	}
 	words := "resumed"
 	if suspend {
 		words = "suspended: the cluster watches it and does not touch it"

@@ -20,9 +20,13 @@ func (t *tx) folds(e *Event) bool {
 	if !slices.Contains(retryEvents, e.Name) {
 		return false
 	}
+	groups := t.s.Groups
+	if e.Group != "" { // events of other groups are always recorded
+		groups = map[string]*Group{e.Group: groups[e.Group]}
+	}
 	tiresome := false
-	for name, g := range t.s.Groups {
-		if e.Group != "" && e.Group != name { // events of other groups are always recorded
+	for _, g := range groups {
+		if g == nil {
 			continue
 		}
 		tiresome = tiresome || g.Retry.tiresome()
