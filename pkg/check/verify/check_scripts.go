@@ -329,16 +329,14 @@ func checkUnused(in *Input, h *hits) {
 	if d == nil {
 		return
 	}
-	used := func(class, name string) bool {
-		return slices.ContainsFunc(d.Users(class, name), func(u string) bool { return !strings.HasPrefix(u, "waiver ") })
-	}
 	for _, class := range []string{"service_ip", "volume_group", "file_system", "raw_disk", "nfs_export", "application_controller", "application_monitor"} {
 		c, err := attribute.FindClass(class)
 		if err != nil {
 			continue
 		}
+		users := d.UsersByName(class)
 		for _, n := range c.Names(d) {
-			if !used(class, n) {
+			if !slices.ContainsFunc(users[n], func(u string) bool { return !strings.HasPrefix(u, "waiver ") }) {
 				h.add("", class+" "+n, "no group uses it")
 			}
 		}

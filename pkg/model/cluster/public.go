@@ -79,10 +79,10 @@ func eachTextOf(v reflect.Value, class string, f func(*text)) {
 			t.name = name.String()
 		}
 		for i := range v.NumField() {
-			field := v.Type().Field(i)
-			if !field.IsExported() || v.Field(i).IsZero() {
+			if !v.Field(i).CanInterface() || v.Field(i).IsZero() {
 				continue
 			}
+			field := v.Type().Field(i)
 			t.field, _, _ = strings.Cut(field.Tag.Get("json"), ",")
 			if t.harmless = slices.Contains(listed, field.Name); !t.visit(v.Field(i), v.Field(i).Set, f) {
 				eachTextOf(v.Field(i), strings.TrimSuffix(t.field, "s"), f)

@@ -140,13 +140,22 @@ func (d *Definition) references(visit func(reference)) {
 
 // Users lists the objects that refer to an object, each once, in definition order: "resource_group app_rg".
 func (d *Definition) Users(class, name string) []string {
-	var out []string
+	return d.usersOf(func(r reference) bool { return r.class == class && *r.name == name })[name]
+}
+
+// UsersByName is Users for all objects of a class.
+func (d *Definition) UsersByName(class string) map[string][]string {
+	return d.usersOf(func(r reference) bool { return r.class == class })
+}
+
+func (d *Definition) usersOf(wanted func(reference) bool) map[string][]string {
+	users, listed := map[string][]string{}, map[[2]string]bool{}
 	d.references(func(r reference) {
-		if r.class == class && *r.name == name && !slices.Contains(out, r.owner) {
-			out = append(out, r.owner)
+		if use := [2]string{*r.name, r.owner}; wanted(r) && !listed[use] {
+			users[*r.name], listed[use] = append(users[*r.name], r.owner), true
 		}
 	})
-	return out
+	return users
 }
 
 // RenameReferences updates every reference to the object to its new name.

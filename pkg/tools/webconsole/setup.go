@@ -76,12 +76,13 @@ func (c *console) setup(r *http.Request, o *one) (*page, error) {
 	for _, e := range editables {
 		t := table{Heading: e.heading, Buttons: []button{{titleOf("add "+e.class, ""), formPage("add "+e.class, "")}}}
 		names := slices.DeleteFunc(grammar.ClassNamed(e.class).Names(inv.Definition), func(name string) bool { return !find.has(name) })
+		users := inv.Definition.UsersByName(e.class)
 		for _, name := range names[:min(len(names), mostListed)] {
 			f := row{Name: name, Buttons: o.editButtons(e.class, name)}
 			if e.class == "resource_group" {
 				f.Page = "group"
 			} else {
-				f.State = "used by " + cmp.Or(strings.Join(inv.Definition.Users(e.class, name), ", "), "nothing")
+				f.State = "used by " + cmp.Or(strings.Join(users[name], ", "), "nothing")
 			}
 			t.Rows = append(t.Rows, f)
 		}

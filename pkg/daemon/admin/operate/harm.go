@@ -3,6 +3,7 @@ package operate
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -54,14 +55,16 @@ func strandsGroup(view *state.State, concerns concern.Board, nodes []string, now
 			after = p.After
 		}
 		gaps := scheduler.Gaps(view, now, concerns.Unready())
-		known := scheduler.Gaps(view, now, func(string, string) string { return "" })
+		known := sync.OnceValue(func() map[string]scheduler.Gap {
+			return scheduler.Gaps(view, now, func(string, string) string { return "" })
+		})
 		for _, name := range slices.Sorted(maps.Keys(gaps)) {
 			gap, g := gaps[name], view.Definition.Group(name)
 			if gap.Node != node || !othersRun(view, g.Nodes, nodes) {
 				continue
 			}
 			// A gap is about a crash. A planned move needs no proof of death, and the policy BO allows it.
-			_, foreseen := known[name]
+			_, foreseen := known()[name]
 			stays := g.Fallover == cluster.FalloverBringOffline
 			stranded := len(api.Online(places(after, name))) == 0
 			if stranded && stays {

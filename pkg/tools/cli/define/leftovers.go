@@ -21,8 +21,9 @@ func leftovers(before, after *cluster.Definition) []string {
 	for _, className := range resourceClasses {
 		class := grammar.ClassNamed(className)
 		var names []string
+		used, still := before.UsersByName(className), rest.UsersByName(className)
 		for _, name := range class.Names(rest) {
-			if len(before.Users(className, name)) > 0 && class.Delete(rest, name, false) == nil {
+			if len(used[name]) > 0 && len(still[name]) == 0 && class.Delete(rest, name, false) == nil {
 				names = append(names, name)
 			}
 		}

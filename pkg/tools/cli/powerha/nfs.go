@@ -176,8 +176,12 @@ func deleteUnused(d *cluster.Definition, class string, names []string) {
 
 // mountsGroup returns the group that mounts a group's exports, or nil.
 func mountsGroup(d *cluster.Definition, group string) *cluster.ResourceGroup {
-	for _, x := range d.Dependencies {
-		if g := d.Group(x.Start); g != nil && x.After == group && strings.HasSuffix(g.Name, mountsSuffix) && g.Concurrent() && len(g.Applications) == 0 &&
+	for i := range d.Dependencies {
+		x := &d.Dependencies[i]
+		if x.After != group {
+			continue
+		}
+		if g := d.Group(x.Start); g != nil && strings.HasSuffix(g.Name, mountsSuffix) && g.Concurrent() && len(g.Applications) == 0 &&
 			len(g.FileSystems) > 0 && !slices.ContainsFunc(g.FileSystems, func(name string) bool { return d.FileSystem(name) == nil || d.FileSystem(name).Type != "nfs" }) &&
 			strings.HasPrefix(g.FileSystems[0], g.Name+"_") {
 			return g
