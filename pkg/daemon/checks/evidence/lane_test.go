@@ -22,10 +22,10 @@ func TestChangeAmongManyGroupsHasOnlyItsOwnLookedAt(t *testing.T) {
 		r.show()
 	}, func(r *rig, n1, n2 *machine) {
 		looks := func(during time.Duration) (count int) {
-			r.change(func() { n1.looks, n2.looks = 0, 0 })
+			r.change(func() { n2.looks = 0 })
 			time.Sleep(during)
 			synctest.Wait()
-			r.change(func() { count = n1.looks + n2.looks })
+			r.change(func() { count = n2.looks })
 			return count
 		}
 		looks(10 * time.Minute)
@@ -37,9 +37,11 @@ func TestChangeAmongManyGroupsHasOnlyItsOwnLookedAt(t *testing.T) {
 		r.definition.ApplicationControllers[0].Config = []string{"/etc/shop2"}
 		r.version++
 		r.show()
+		n1.Changed()
+		n2.Changed()
 		if count := looks(35 * time.Second); count == 0 || count >= others {
 			t.Errorf("a change of one group among %d has caused %d looks", others, count)
 		}
-		r.after(0, "n2 standby_differs")
+		r.after(0, "n2 config_differs")
 	})
 }
