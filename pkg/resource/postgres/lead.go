@@ -15,14 +15,18 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/resource/postgres/pgserver"
 	"github.com/holdfast-ha/holdfast/pkg/resource/replica"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
+	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
 
 const (
 	tick = 250 * time.Millisecond // between queries of the primary
 	// recordEvery is the pause between entries of the confirmed position in the log.
 	recordEvery = 10 * time.Second
-	// stallLimit is how long a silent node may hold up writes. wal_sender_timeout applies to all other nodes.
-	stallLimit = time.Second
+	// stallLimit is how long a standby must have held up writes, if the cluster calls its node silent too. That takes longer
+	// in every profile but the fast one. wal_sender_timeout applies to all other nodes.
+	stallLimit = 3 * tick / 2
+	// afterNews is the pause before a query that news has brought forward, and enough for a sender to end.
+	afterNews = 20 * time.Millisecond
 	// blindLimit is how long a primary may refuse the cluster's queries before its processes are consulted instead.
 	blindLimit = 3 * time.Second
 	// nearby is the WAL that a standby may lack when the primary begins to wait for it.
@@ -38,6 +42,7 @@ type leader struct {
 	last     pgserver.Replication // the last answer of a server that is known not to be set back
 	ordered  order
 	stalls   map[int]stall // by sender
+	dropped  chan struct{} // a sender was told to end
 }
 
 // An order is the last choice of a standby that has not taken effect yet.
@@ -50,6 +55,7 @@ type order struct {
 type stall struct {
 	at    pgserver.LSN
 	since time.Time
+	ended bool
 }
 
 // Lead watches the primary and its standbys until ctx ends. Each of its tasks can hang without holding up the others:
@@ -57,7 +63,7 @@ type stall struct {
 func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	ctx, a := x.enter(ctx, r)
 	defer pgserver.CatchPanic(ctx, nil)
-	l := &leader{app: a}
+	l := &leader{app: a, dropped: make(chan struct{}, 1)}
 	l.watch.restart(l.synchronous())
 	defer l.primaryRisks.clear()
 	if l.readServer(ctx) != nil {
@@ -67,11 +73,7 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 	var synced pgserver.Tail
 	_ = together(ctx, // the monitor reports a panic
 		func(ctx context.Context) { l.foresee(ctx, pgserver.Primary, &l.primaryRisks) },
-		repeated(tick, func(ctx context.Context) {
-			if l.observe(ctx, *l.current.Load()) == nil && len(answers) == 0 {
-				answers <- struct{}{}
-			}
-		}),
+		func(ctx context.Context) { l.keepObserving(ctx, answers) },
 		repeated(surveyEvery, func(ctx context.Context) {
 			if l.serves(ctx) && l.readServer(ctx) == nil {
 				l.survey(ctx, *l.current.Load())
@@ -88,8 +90,26 @@ func (x *Applications) Lead(ctx context.Context, r executor.Resource) {
 
 func repeated(pause time.Duration, task func(context.Context)) func(context.Context) {
 	return func(ctx context.Context) {
-		for task(ctx); sleep.For(ctx, pause) == nil; task(ctx) {
+		for task(ctx); sleep.For(ctx, sleep.UntilTick(pause)) == nil; task(ctx) {
 		}
+	}
+}
+
+// keepObserving asks at once after news, because writes may be waiting for a standby whose node has just been lost.
+func (l *leader) keepObserving(ctx context.Context, answers chan struct{}) {
+	for ctx.Err() == nil {
+		news := l.view().Changed
+		if l.observe(ctx, *l.current.Load()) == nil {
+			syncs.Wake(answers)
+		}
+		select {
+		case <-sleep.Tick(tick):
+			continue
+		case <-news:
+		case <-l.dropped:
+		case <-ctx.Done():
+		}
+		_ = sleep.For(ctx, afterNews)
 	}
 }
 
@@ -332,12 +352,17 @@ func (l *leader) dropStalled(v replica.View, r pgserver.Replication) {
 			}
 			st, known := l.stalls[s.PID]
 			if !known || st.at != s.Flushed {
-				st = stall{s.Flushed, time.Now()}
+				st = stall{at: s.Flushed, since: time.Now()}
 			}
-			if stalls[s.PID] = st; time.Since(st.since) >= stallLimit && (!slices.Contains(v.Alive, n) || len(own) > 1) {
+			if time.Since(st.since) >= stallLimit && (!slices.Contains(v.Alive, n) || len(own) > 1) {
 				l.log.Warn("ending the connection of a standby that does not answer", "application", l.r.Name, "node", n)
 				l.dir.Signal(s.PID, syscall.SIGTERM)
+				if !st.ended {
+					syncs.Wake(l.dropped)
+				}
+				st.ended = true
 			}
+			stalls[s.PID] = st
 		}
 	}
 	l.stalls = stalls
