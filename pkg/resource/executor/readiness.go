@@ -72,6 +72,9 @@ func WithMonitorInterval(ctx context.Context, interval time.Duration) context.Co
 	return context.WithValue(ctx, intervalKey{}, interval)
 }
 
+// IsMonitor reports whether a monitor's routine check makes the call.
+func IsMonitor(ctx context.Context) bool { return ctx.Value(intervalKey{}) != nil }
+
 // MonitorTimeout returns how long an agent may take to check its application: the definition's timeout, or else the
 // longer of the agent's own timeout and the calling monitor's interval.
 func MonitorTimeout(ctx context.Context, r Resource, own time.Duration) time.Duration {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
+	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/util/phrase"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
@@ -67,7 +68,10 @@ func (w *Watcher) watchHealth(ctx context.Context, m *cluster.ApplicationMonitor
 		if !well && !doubted { // check more often during startup, to notice success soon
 			next = began.Add(startupPause(m, began.Sub(first)))
 		}
-		if !processes.sleepUntil(ctx, onBeat(next)) {
+		if next = onBeat(next); well && m.Type == TypeAgent && executor.KindOf(&w.c.App) == executor.KindSystemd { // units share a query
+			next = time.Now().Add(min(time.Until(began.Add(interval(m))), sleep.UntilTick(interval(m))))
+		}
+		if !processes.sleepUntil(ctx, next) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/opens"
@@ -51,6 +52,9 @@ type Units struct {
 	o      Options
 	log    *slog.Logger
 	starts *executor.Holdings[opens.Record] // by the unit's name
+
+	mu        sync.Mutex
+	gathering *sharedQuery // which has not begun
 }
 
 var (

@@ -89,6 +89,11 @@ func (x *Units) show(ctx context.Context, r executor.Resource) (unit, error) {
 	if err != nil {
 		return unit{}, err
 	}
+	if executor.IsMonitor(ctx) {
+		if u, ok := x.showTogether(ctx, name); ok {
+			return u, nil
+		}
+	}
 	list, err := x.showAll(ctx, executor.ScopeOf(r), executor.MonitorTimeout(ctx, r, askTimeout), []string{name})
 	if err != nil {
 		return unit{name: name}, err
