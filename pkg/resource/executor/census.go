@@ -22,7 +22,7 @@ type markedProcess struct {
 type census struct {
 	marks  syncs.Reading[[]markedProcess]
 	slacks syncs.Reading[map[uint64][]int]
-	table  syncs.Reading[[]listed]
+	table  syncs.Reading[*seekTable]
 }
 
 // A search says which processes are wanted.

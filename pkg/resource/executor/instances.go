@@ -85,13 +85,9 @@ func (r *Runner) Seek(s Scope, known []Likeness, clues Clues) (found []Instance)
 	if len(known) == 0 && len(clues.Filed) == 0 {
 		return nil
 	}
-	table, _ := r.census.table.Within(clues.Age, func() ([]listed, error) { return on().table(nil) }) // without it, nothing is seen
-	graded, best := map[int]Instance{}, make([]Kinship, len(known))
-	candidates := r.strays(s, table, 0, func(p listed) bool {
-		_, filed := clues.Filed[p.pid]
-		if program := p.program(); !filed && !slices.ContainsFunc(known, func(l Likeness) bool { return l.Program == program }) {
-			return false
-		}
+	shared, _ := r.census.table.Within(clues.Age, readSeekTable)
+	table, graded, best := shared.all, map[int]Instance{}, make([]Kinship, len(known))
+	candidates := r.strays(s, shared.suspects(r, s, known, clues.Filed), 0, func(p listed) bool {
 		if heirOf := r.presumed.scopeOf(p.pid); heirOf != "" && heirOf != scopePath(s) {
 			return false
 		}
