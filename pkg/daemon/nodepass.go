@@ -78,7 +78,8 @@ func (m *member) nodePass(view *state.State, now lease.Instant) {
 		m.groups.Prepare(view)
 	}
 	m.fencing.ReconcileRegistration(view, now)
-	grant, _, _ := m.watchdog.Lease()
+	grant, requested, _ := m.watchdog.Lease()
+	n.throttle.leaseLate = now.Sub(requested) > 2*m.Params().Renew
 	m.Shared.CaughtUp = m.Shared.CaughtUp || nodeplan.CaughtUp(view, grant)
 	if !m.recovery.KnowsBetter() { // the log must first learn what this node knows of the copies
 		m.standbys.Pass(view)

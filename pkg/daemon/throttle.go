@@ -9,7 +9,7 @@ import (
 
 // Hundreds of jobs that work at once crowd out the loop, and a node whose loop is late loses its lease. But a job may
 // also just wait for a program, for minutes, and must not hold back others then. So beyond freeJobs they begin in
-// batches, which are rare while passes are slow.
+// batches, which are rare while passes are slow. While the lease is late, no jobs are free either.
 const (
 	freeJobs   = 64
 	jobBatch   = 8
@@ -21,6 +21,7 @@ const (
 type throttle struct {
 	batchAt, slowUntil lease.Instant
 	holdsBack          bool // in the last pass
+	leaseLate          bool
 }
 
 // passed takes the duration of a pass of the loop.
@@ -35,6 +36,9 @@ func (t *throttle) admit(wanted, working int, now lease.Instant) int {
 	room, pause := max(freeJobs-working, 0), quickBatch
 	if now < t.slowUntil {
 		pause = slowBatch
+	}
+	if t.leaseLate {
+		room, pause = max(jobBatch-working, 0), slowBatch
 	}
 	if wanted > room && now.Sub(t.batchAt) >= pause {
 		room, t.batchAt = room+jobBatch, now

@@ -11,9 +11,10 @@ import (
 func TestThrottleFollowsThePassesAndNeverCloses(t *testing.T) {
 	for _, c := range []struct {
 		pass  time.Duration
+		late  bool
 		begun int // after five seconds in which no job has ended
-	}{{time.Millisecond, freeJobs + 50*jobBatch}, {2 * slowPass, freeJobs + 5*jobBatch}} {
-		var th throttle
+	}{{time.Millisecond, false, freeJobs + 50*jobBatch}, {2 * slowPass, false, freeJobs + 5*jobBatch}, {time.Millisecond, true, 6 * jobBatch}} {
+		th := throttle{leaseLate: c.late}
 		working, began := 0, lease.Instant(time.Hour)
 		for now := began; now.Sub(began) < 5*time.Second; now = now.Add(10 * time.Millisecond) {
 			th.passed(now, c.pass)
