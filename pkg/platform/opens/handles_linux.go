@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -16,6 +17,10 @@ type handles struct {
 	*listener
 	queue  queue
 	points map[unix.Fsid][]string
+
+	// A database opens the same files thousands of times a second. Only the reader uses these.
+	recent      map[string]string // paths, by the event's records
+	recentSince time.Time
 }
 
 func (h *handles) mark(m mtab.Mount) (err error) {
@@ -75,9 +80,21 @@ func (h *handles) begin() {
 	}
 	go func() {
 		for buf, ok := make([]byte, 16<<10), true; ok; {
-			_, ok = h.read(h.queue, buf, h.path)
+			_, ok = h.read(h.queue, buf, h.recentPath)
 		}
 	}()
+}
+
+func (h *handles) recentPath(fd int, records []byte) string {
+	if time.Since(h.recentSince) > time.Second {
+		h.recent, h.recentSince = map[string]string{}, time.Now()
+	}
+	path, known := h.recent[string(records)]
+	if !known {
+		path = h.path(fd, records)
+		h.recent[string(records)] = path
+	}
+	return path
 }
 
 // path reads the records of struct fanotify_event_info_fid. A file's own handle follows it through a rename. Its directory

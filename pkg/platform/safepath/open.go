@@ -16,22 +16,40 @@ func Open(path string, flags int) (*os.File, error) {
 	if path == filepath.Dir(path) {
 		return os.OpenFile(path, flags, 0)
 	}
-	parent, err := Open(filepath.Dir(path), searchOnly|unix.O_DIRECTORY)
+	parent, err := openDirectory(filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
-	defer parent.Close()
-	return openIn(parent, path, flags)
+	defer unix.Close(parent)
+	fd, err := openAt(parent, path, flags)
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), path), nil
 }
 
-func openIn(parent *os.File, path string, flags int) (*os.File, error) {
+// openDirectory makes no os.File of the steps on its way, which would triple their system calls.
+func openDirectory(path string) (int, error) {
+	if path == filepath.Dir(path) {
+		return openAt(unix.AT_FDCWD, path, searchOnly|unix.O_DIRECTORY)
+	}
+	parent, err := openDirectory(filepath.Dir(path))
+	if err != nil {
+		return -1, err
+	}
+	defer unix.Close(parent)
+	return openAt(parent, path, searchOnly|unix.O_DIRECTORY)
+}
+
+// openAt opens the last component of the path.
+func openAt(parent int, path string, flags int) (int, error) {
 	for {
-		fd, err := unix.Openat(int(parent.Fd()), filepath.Base(path), flags|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+		fd, err := unix.Openat(parent, filepath.Base(path), flags|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 		if err == nil {
-			return os.NewFile(uintptr(fd), path), nil
+			return fd, nil
 		}
 		if !errors.Is(err, unix.EINTR) {
-			return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+			return -1, &fs.PathError{Op: "open", Path: path, Err: err}
 		}
 	}
 }
@@ -85,10 +103,11 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	} else if err != nil {
 		return &fs.PathError{Op: "mkdir", Path: path, Err: err}
 	}
-	dir, err := openIn(parent, path, os.O_RDONLY|unix.O_DIRECTORY)
+	fd, err := openAt(int(parent.Fd()), path, os.O_RDONLY|unix.O_DIRECTORY)
 	if err != nil {
 		return err
 	}
+	dir := os.NewFile(uintptr(fd), path)
 	defer dir.Close()
 	return dir.Chmod(mode)
 }

@@ -43,9 +43,10 @@ func (ks *Keys) followMemberKeys(view *state.State) {
 // untold returns the command that reports this node's certificate, or nil if the log is up to date. Call it only from
 // the loop goroutine.
 func (ks *Keys) untold(view *state.State) *state.Command {
-	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number(), Key: ks.id.KeyDigest()}
+	c := &state.CertInUse{Node: ks.Name(), Number: ks.id.Number()}
 	if keys, _ := view.MemberKeys(); c.Number <= view.CertFloor(ks.Name()) && keys[ks.Name()] != "" {
 		return nil
 	}
+	c.Key = ks.id.KeyDigest()
 	return &state.Command{CertInUse: c}
 }
