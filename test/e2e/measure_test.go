@@ -263,6 +263,7 @@ func BenchmarkColdStart(b *testing.B) {
 
 // usage is the resource usage of the product's processes on a node.
 type usage struct {
+	wakeUps          int64 // of the threads that still live
 	cpu              time.Duration
 	pss, locked      int64 // KiB
 	written, packets int64 // bytes to disks, and packets that the whole machine has sent
@@ -297,6 +298,10 @@ func useIn(t testing.TB, pid int, programs ...string) usage {
 		for _, ticks := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+2:]))[11:15] {
 			n, _ := strconv.ParseInt(ticks, 10, 64)
 			u.cpu += time.Duration(n) * 10 * time.Millisecond
+		}
+		threads, _ := filepath.Glob(dir + "/task/*/status")
+		for _, thread := range threads {
+			u.wakeUps += field(thread, "voluntary_ctxt_switches:")
 		}
 		pss := field(dir+"/smaps_rollup", "Pss:")
 		u.pss += pss

@@ -62,7 +62,7 @@ func BenchmarkQuiet(b *testing.B) {
 		all = append(all, idlePacemaker(b))
 	}
 	_ = sleep.For(b.Context(), *settleFor)
-	sums := make([]struct{ cpu, written, packets, lines, pss float64 }, len(all))
+	sums := make([]struct{ cpu, written, packets, lines, pss, wakeUps float64 }, len(all))
 	add := func(sign float64) {
 		for i, c := range all {
 			s, share := &sums[i], sign/float64(c.nodes)
@@ -70,7 +70,7 @@ func BenchmarkQuiet(b *testing.B) {
 			for node := range c.nodes {
 				u, lines := c.look(node)
 				s.cpu, s.written, s.packets = s.cpu+share*u.cpu.Seconds(), s.written+share*float64(u.written), s.packets+share*float64(u.packets)
-				s.lines, s.pss = s.lines+share*float64(lines), s.pss+share*float64(u.pss)
+				s.lines, s.pss, s.wakeUps = s.lines+share*float64(lines), s.pss+share*float64(u.pss), s.wakeUps+share*float64(u.wakeUps)
 			}
 		}
 	}
@@ -82,9 +82,9 @@ func BenchmarkQuiet(b *testing.B) {
 	span := time.Since(began)
 	add(1)
 	sayLoad()
-	figure("| Mean of the nodes | Share of a core | Memory | Written an hour | Packets a second | Lines of log an hour |\n|---|---|---|---|---|---|")
+	figure("| Mean of the nodes | Share of a core | Memory | Written an hour | Packets a second | Wake-ups a second | Lines of log an hour |\n|---|---|---|---|---|---|---|")
 	for i, s := range sums {
-		figure("| %s | %.2f %% | %.0f MiB | %.1f MB | %.0f | %.0f |", all[i].name, 100*s.cpu/span.Seconds(), s.pss/1024, s.written/1e6/span.Hours(),
-			s.packets/span.Seconds(), s.lines/span.Hours())
+		figure("| %s | %.2f %% | %.0f MiB | %.1f MB | %.0f | %.0f | %.0f |", all[i].name, 100*s.cpu/span.Seconds(), s.pss/1024, s.written/1e6/span.Hours(),
+			s.packets/span.Seconds(), s.wakeUps/span.Seconds(), s.lines/span.Hours())
 	}
 }
