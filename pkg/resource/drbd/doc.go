@@ -1,6 +1,6 @@
 // Package drbd is the executor of mirrored disks. It drives the kernel's DRBD with drbdsetup and drbdmeta, and lets the
-// cluster's log decide which copy counts. It was tested with DRBD 8.4. Version 9 follows the source of 9.2, and has run only
-// on a stand-in, and on metadata that the real drbdmeta wrote. numbers.go has its node numbers.
+// cluster's log decide which copy counts. It was tested with DRBD 8.4. Version 9 is tested on a stand-in and on metadata
+// that the real drbdmeta wrote, and was tried once by hand with the module 9.2.21. numbers.go has its node numbers.
 //
 // # Why no confirmed write is lost
 //

@@ -11,7 +11,7 @@
 //   - No copy starts unless drbdadm's configuration has the device.
 //   - A disk does not attach until its activity log is applied.
 //
-// With UseNine it plays DRBD 9 instead, from its source alone. That adds these traps:
+// With UseNine it plays DRBD 9 instead, mostly from its source. That adds these traps:
 //
 //   - The metadata keeps the node's number and the peer's. Other numbers fail to attach, and to connect.
 //   - An up-to-date disk that is promoted alone begins its generation only at the first write.

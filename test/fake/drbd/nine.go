@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// UseNine gives both machines version 9 of the module from their next boot. Its behaviour was only read in the source of
-// DRBD 9.2.19, and never seen.
+// UseNine gives both machines version 9 of the module from their next boot. Its behaviour was read in the source of
+// DRBD 9.2.19. The freeze and the generation that begins at a write were also seen with 9.2.21; its refusals were not.
 func (p *Pair) UseNine() { p.do(func() { p.nine = true }) }
 
 // A peering is the part of the kernel's state that only version 9 has.
