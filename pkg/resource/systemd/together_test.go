@@ -2,6 +2,7 @@ package systemd
 
 import (
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -33,7 +34,7 @@ func TestMonitorsShareOneQuery(t *testing.T) {
 				}
 			})
 		}
-		for joined, end := 0, time.Now().Add(time.Minute); joined < len(names) && time.Now().Before(end); time.Sleep(time.Millisecond) {
+		for joined, end := 0, time.Now().Add(time.Minute); joined < len(names) && time.Now().Before(end); runtime.Gosched() {
 			x.mu.Lock()
 			joined = len(q.names)
 			x.mu.Unlock()
