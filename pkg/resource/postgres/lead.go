@@ -22,8 +22,8 @@ const (
 	tick = 250 * time.Millisecond // between queries of the primary
 	// recordEvery is the pause between entries of the confirmed position in the log.
 	recordEvery = 10 * time.Second
-	// stallLimit is how long a standby must have held up writes, if the cluster calls its node silent too. That takes longer
-	// in every profile but the fast one. wal_sender_timeout applies to all other nodes.
+	// stallLimit is how long a standby must have held up writes, if the cluster calls its node silent too, which takes
+	// longer, or if the node has connected anew. wal_sender_timeout applies to all other nodes.
 	stallLimit = 3 * tick / 2
 	// afterNews is the pause before a query that news has brought forward, and enough for a sender to end.
 	afterNews = 20 * time.Millisecond
