@@ -36,14 +36,15 @@ func (t *tx) setDefinition(c *SetDefinition) {
 		t.refuse("changes are staged since %s by %s: sync or undo them first", s.Since.UTC().Format("2006-01-02 15:04"), orSomebody(s.By))
 		return
 	}
-	if why := t.s.unsafeDefinition(c.Definition, c.Keep); why != "" {
+	d := c.Definition.Indexed()
+	if why := t.s.unsafeDefinition(d, c.Keep); why != "" {
 		t.refuse("%s", why)
 		return
 	}
 	if c.Keep {
-		t.keepChanges(c.Definition)
+		t.keepChanges(d)
 	}
-	t.install(c.Definition)
+	t.install(d)
 	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
 	t.event(EventConfiguration, "", "", "definition version %d is active%s", t.s.DefinitionVersion, t.signed())
@@ -96,16 +97,17 @@ func (t *tx) activate(c *Activate) {
 		t.refuse("what is staged was made from version %d of the definition, the newest is %d: undo it", s.Base, t.s.DefinitionVersion)
 		return
 	}
-	if why := t.s.unsafeDefinition(s.Definition, c.Keep); why != "" {
+	d := s.Definition.Indexed()
+	if why := t.s.unsafeDefinition(d, c.Keep); why != "" {
 		t.refuse("%s", why)
 		return
 	}
 	if c.Keep {
-		t.keepChanges(s.Definition)
+		t.keepChanges(d)
 	}
 	t.s.Staged = nil
 	t.s.StagedVersion++
-	t.install(s.Definition)
+	t.install(d)
 	keepOffline(t, c.Offline)
 	t.res.DefinitionVersion = t.s.DefinitionVersion
 	t.event(EventConfiguration, "", "", "definition version %d is active, by a sync%s", t.s.DefinitionVersion, t.signed())
