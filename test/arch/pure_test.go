@@ -14,8 +14,8 @@ func isPure(pkg string) bool {
 }
 
 // pureImports are the standard packages that the core may use.
-var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 io iter maps math math/bits " +
-	"net/netip path reflect regexp slices sort strconv strings time unicode unicode/utf8")
+var pureImports = strings.Fields("bytes cmp encoding/base64 encoding/binary encoding/hex encoding/json errors fmt hash/crc32 hash/fnv crypto/sha256 " +
+	"index/suffixarray io iter maps math math/bits net/netip path reflect regexp slices sort strconv strings time unicode unicode/utf8")
 
 // pureLibraries are pure as well, as long as the functions in forbidden are not called.
 var pureLibraries = []string{"github.com/adhocore/gronx"}

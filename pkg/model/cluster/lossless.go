@@ -19,13 +19,14 @@ func (d *Definition) SafeDefaults(onAIX bool, stored ...*Definition) (notes []st
 	for i := range d.ApplicationControllers {
 		d.ApplicationControllers[i].defaultRepMode(stored)
 	}
+	indexed := d.Indexed()
 	for i := range d.ResourceGroups {
 		g := &d.ResourceGroups[i]
-		if d.defaultWritesReach(g, stored) {
+		if indexed.defaultWritesReach(g, stored) {
 			notes = append(notes, fmt.Sprintf("%s confirms a write once another site has it. To accept any standby: "+
 				"clmgr modify resource_group %[1]s WRITES_REACH=%s", g.Name, WritesReachAny))
 		}
-		if r := d.Replicated(g); r != nil && !r.Synchronous && g.WritesReach == WritesReachOtherSite { // only now is the mode known
+		if r := indexed.Replicated(g); r != nil && !r.Synchronous && g.WritesReach == WritesReachOtherSite { // only now is the mode known
 			problems = append(problems, notSynchronous(fmt.Sprintf("resource_groups[%d].writes_reach", i), g, r))
 		}
 	}

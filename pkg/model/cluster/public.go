@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"fmt"
+	"index/suffixarray"
 	"maps"
 	"reflect"
 	"regexp"
@@ -74,18 +74,15 @@ func eachTextOf(v reflect.Value, class string, f func(*text)) {
 			eachTextOf(v.Index(i), class, f)
 		}
 	case reflect.Struct:
-		t, listed := text{object: v.Addr().Interface(), class: class}, strings.Fields(harmless[v.Type().Name()])
-		if name := v.FieldByName("Name"); name.IsValid() {
-			t.name = name.String()
+		t := text{object: v.Addr().Interface(), class: class}
+		fields := structFields[v.Type()]
+		if at := slices.IndexFunc(fields, func(x field) bool { return x.name == "Name" }); at >= 0 {
+			t.name = v.Field(fields[at].index).String()
 		}
-		for i := range v.NumField() {
-			if !v.Field(i).CanInterface() || v.Field(i).IsZero() {
-				continue
-			}
-			field := v.Type().Field(i)
-			t.field, _, _ = strings.Cut(field.Tag.Get("json"), ",")
-			if t.harmless = slices.Contains(listed, field.Name); !t.visit(v.Field(i), v.Field(i).Set, f) {
-				eachTextOf(v.Field(i), strings.TrimSuffix(t.field, "s"), f)
+		for _, x := range fields {
+			value := v.Field(x.index)
+			if t.field, t.harmless = x.key, x.harmless; !value.IsZero() && !t.visit(value, value.Set, f) {
+				eachTextOf(value, strings.TrimSuffix(t.field, "s"), f)
 			}
 		}
 	}
@@ -164,11 +161,11 @@ func (d *Definition) Public() *Definition {
 
 // PrivateValues returns the values that Public hides, unless they also are a part of what it shows.
 func (d *Definition) PrivateValues() []string {
-	var shown strings.Builder
+	var shown []byte
 	hidden := map[string]bool{}
 	d.eachText(func(t *text) {
 		public := t.public()
-		fmt.Fprintln(&shown, t.key, public)
+		shown = append(shown, t.key+" ["+strings.Join(public, " ")+"]\n"...)
 		if slices.Equal(public, t.words) {
 			return
 		}
@@ -181,7 +178,8 @@ func (d *Definition) PrivateValues() []string {
 			}
 		}
 	})
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(hidden)), func(word string) bool { return strings.Contains(shown.String(), word) })
+	index := suffixarray.New(shown)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(hidden)), func(word string) bool { return word == "" || index.Lookup([]byte(word), 1) != nil })
 }
 
 // stars matches *** in the place of a value or of a part of one, but not within a word.
@@ -194,6 +192,14 @@ func (d *Definition) unhide(stored map[string]text) {
 			t.set(slices.Clone(was.words))
 		}
 	})
+}
+
+// HasStars reports whether Unmask or Starred have anything to do.
+func (d *Definition) HasStars() (found bool) {
+	d.eachText(func(t *text) {
+		found = found || slices.ContainsFunc(t.words, func(word string) bool { return strings.Contains(word, Hidden) })
+	})
+	return found
 }
 
 // privateTexts returns the texts that are not harmless, by their places.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -9,131 +10,164 @@ import (
 // A reference is one place in a definition that names another object.
 type reference struct {
 	class string    // the class of the referenced object
-	path  string    // its location: resource_groups[2].nodes[0]
-	owner string    // the referring object, for display: resource_group app_rg
 	name  *string   // the name itself; a copy for map keys, so writes have no effect
 	list  *[]string // the list that holds the name; nil for a single value or a map key
+	owner referrer
+	key   string // within the owner
+	index int    // within the list
+}
+
+// A referrer is an object that has references.
+type referrer struct {
+	class, name string
+	key         string // of its list in a cluster file
+	index       int    // within that list, or -1 for the settings
+	visit       func(reference)
+}
+
+// path returns the location in a cluster file: resource_groups[2].nodes[0].
+func (r reference) path() string {
+	path := r.owner.key
+	if r.owner.index >= 0 {
+		path += fmt.Sprintf("[%d]", r.owner.index)
+	}
+	if path += "." + r.key; r.list != nil {
+		path += fmt.Sprintf("[%d]", r.index)
+	}
+	return path
+}
+
+func (o referrer) one(class, key string, name *string) {
+	if *name != "" {
+		o.visit(reference{class: class, name: name, owner: o, key: key})
+	}
+}
+
+func (o referrer) all(class, key string, names *[]string) {
+	for i := range *names {
+		o.visit(reference{class, &(*names)[i], names, o, key, i})
+	}
+}
+
+func (o referrer) keys(class, key string, names iter.Seq[string]) {
+	for _, name := range slices.Sorted(names) {
+		o.visit(reference{class: class, name: &name, owner: o, key: key + "." + name})
+	}
 }
 
 // references calls visit for every reference, in the order of the definition. Keys of maps come in alphabetical order.
 func (d *Definition) references(visit func(reference)) {
-	one := func(class, path, owner string, name *string) {
-		if *name != "" {
-			visit(reference{class, path, owner, name, nil})
-		}
-	}
-	all := func(class, path, owner string, names *[]string) {
-		for i := range *names {
-			visit(reference{class, fmt.Sprintf("%s[%d]", path, i), owner, &(*names)[i], names})
-		}
-	}
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
-		for _, k := range slices.Sorted(maps.Keys(n.Addresses)) {
-			key := k
-			visit(reference{"network", fmt.Sprintf("nodes[%d].addresses.%s", i, k), "node " + n.Name, &key, nil})
-		}
-		for _, k := range slices.Sorted(maps.Keys(n.Interfaces)) {
-			key := k
-			visit(reference{"network", fmt.Sprintf("nodes[%d].interfaces.%s", i, k), "node " + n.Name, &key, nil})
-		}
+		o := referrer{"node", n.Name, "nodes", i, visit}
+		o.keys("network", "addresses", maps.Keys(n.Addresses))
+		o.keys("network", "interfaces", maps.Keys(n.Interfaces))
 	}
 	for i := range d.Networks {
 		w := &d.Networks[i]
-		one("service_ip", fmt.Sprintf("networks[%d].source_ip", i), "network "+w.Name, &w.SourceIP)
+		referrer{"network", w.Name, "networks", i, visit}.one("service_ip", "source_ip", &w.SourceIP)
 	}
 	for i := range d.ServiceIPs {
 		s := &d.ServiceIPs[i]
-		one("network", fmt.Sprintf("service_ips[%d].network", i), "service_ip "+s.Name, &s.Network)
-		one("site", fmt.Sprintf("service_ips[%d].site", i), "service_ip "+s.Name, &s.Site)
+		o := referrer{"service_ip", s.Name, "service_ips", i, visit}
+		o.one("network", "network", &s.Network)
+		o.one("site", "site", &s.Site)
 	}
 	for i := range d.PersistentIPs {
 		p := &d.PersistentIPs[i]
-		one("node", fmt.Sprintf("persistent_ips[%d].node", i), "persistent_ip "+p.Name, &p.Node)
-		one("network", fmt.Sprintf("persistent_ips[%d].network", i), "persistent_ip "+p.Name, &p.Network)
+		o := referrer{"persistent_ip", p.Name, "persistent_ips", i, visit}
+		o.one("node", "node", &p.Node)
+		o.one("network", "network", &p.Network)
 	}
 	for i := range d.ApplicationControllers {
 		a := &d.ApplicationControllers[i]
-		all("application_monitor", fmt.Sprintf("application_controllers[%d].monitors", i), "application_controller "+a.Name, &a.Monitors)
+		referrer{"application_controller", a.Name, "application_controllers", i, visit}.all("application_monitor", "monitors", &a.Monitors)
 	}
 	for i := range d.FenceDevices {
 		f := &d.FenceDevices[i]
-		owner := "fence_device " + f.Name
-		all("node", fmt.Sprintf("fence_devices[%d].nodes", i), owner, &f.Nodes)
-		one("site", fmt.Sprintf("fence_devices[%d].site", i), owner, &f.Site)
-		for _, k := range slices.Sorted(maps.Keys(f.Plugs)) {
-			key := k
-			visit(reference{"node", fmt.Sprintf("fence_devices[%d].plugs.%s", i, k), owner, &key, nil})
-		}
+		o := referrer{"fence_device", f.Name, "fence_devices", i, visit}
+		o.all("node", "nodes", &f.Nodes)
+		o.one("site", "site", &f.Site)
+		o.keys("node", "plugs", maps.Keys(f.Plugs))
 	}
 	for i := range d.ResourceGroups {
-		g, p, owner := &d.ResourceGroups[i], fmt.Sprintf("resource_groups[%d]", i), "resource_group "+d.ResourceGroups[i].Name
-		all("node", p+".nodes", owner, &g.Nodes)
-		one("fallback_timer", p+".fallback_at", owner, &g.FallbackAt)
-		all("service_ip", p+".service_ips", owner, &g.ServiceIPs)
-		all("volume_group", p+".volume_groups", owner, &g.VolumeGroups)
-		all("file_system", p+".file_systems", owner, &g.FileSystems)
-		all("raw_disk", p+".raw_disks", owner, &g.RawDisks)
-		all("nfs_export", p+".nfs_exports", owner, &g.NFSExports)
-		all("application_controller", p+".applications", owner, &g.Applications)
-		one("network", p+".network", owner, &g.Network)
-		all("condition", p+".conditions", owner, &g.Conditions)
-		all("mirrored_disk", p+".mirrored_disks", owner, &g.MirroredDisks)
+		g := &d.ResourceGroups[i]
+		o := referrer{"resource_group", g.Name, "resource_groups", i, visit}
+		o.all("node", "nodes", &g.Nodes)
+		o.one("fallback_timer", "fallback_at", &g.FallbackAt)
+		o.all("service_ip", "service_ips", &g.ServiceIPs)
+		o.all("volume_group", "volume_groups", &g.VolumeGroups)
+		o.all("file_system", "file_systems", &g.FileSystems)
+		o.all("raw_disk", "raw_disks", &g.RawDisks)
+		o.all("nfs_export", "nfs_exports", &g.NFSExports)
+		o.all("application_controller", "applications", &g.Applications)
+		o.one("network", "network", &g.Network)
+		o.all("condition", "conditions", &g.Conditions)
+		o.all("mirrored_disk", "mirrored_disks", &g.MirroredDisks)
 	}
 	for i := range d.MirroredDisks {
 		m := &d.MirroredDisks[i]
-		one("network", fmt.Sprintf("mirrored_disks[%d].network", i), "mirrored_disk "+m.Name, &m.Network)
+		referrer{"mirrored_disk", m.Name, "mirrored_disks", i, visit}.one("network", "network", &m.Network)
 	}
 	for i := range d.Repositories {
-		one("site", fmt.Sprintf("repositories[%d].site", i), "repository "+d.Repositories[i].Name, &d.Repositories[i].Site)
+		r := &d.Repositories[i]
+		referrer{"repository", r.Name, "repositories", i, visit}.one("site", "site", &r.Site)
 	}
 	for i := range d.Conditions {
 		c := &d.Conditions[i]
-		one("resource_group", fmt.Sprintf("conditions[%d].group", i), "condition "+c.Name, &c.Group)
-		one("resource_group", fmt.Sprintf("conditions[%d].standby_of", i), "condition "+c.Name, &c.StandbyOf)
+		o := referrer{"condition", c.Name, "conditions", i, visit}
+		o.one("resource_group", "group", &c.Group)
+		o.one("resource_group", "standby_of", &c.StandbyOf)
 	}
 	for i := range d.UserEvents {
-		all("node", fmt.Sprintf("user_events[%d].nodes", i), "user_event "+d.UserEvents[i].Name, &d.UserEvents[i].Nodes)
+		e := &d.UserEvents[i]
+		referrer{"user_event", e.Name, "user_events", i, visit}.all("node", "nodes", &e.Nodes)
 	}
 	for i := range d.Methods {
-		all("node", fmt.Sprintf("methods[%d].nodes", i), "method "+d.Methods[i].Name, &d.Methods[i].Nodes)
-		all("resource_group", fmt.Sprintf("methods[%d].groups", i), "method "+d.Methods[i].Name, &d.Methods[i].Groups)
+		m := &d.Methods[i]
+		o := referrer{"method", m.Name, "methods", i, visit}
+		o.all("node", "nodes", &m.Nodes)
+		o.all("resource_group", "groups", &m.Groups)
 	}
 	for i := range d.FileCollections {
-		f, p := &d.FileCollections[i], fmt.Sprintf("file_collections[%d]", i)
-		all("node", p+".nodes", "file_collection "+f.Name, &f.Nodes)
-		one("node", p+".source", "file_collection "+f.Name, &f.Source)
+		f := &d.FileCollections[i]
+		o := referrer{"file_collection", f.Name, "file_collections", i, visit}
+		o.all("node", "nodes", &f.Nodes)
+		o.one("node", "source", &f.Source)
 	}
 	for i := range d.Stores {
-		all("node", fmt.Sprintf("stores[%d].nodes", i), "store "+d.Stores[i].Name, &d.Stores[i].Nodes)
+		s := &d.Stores[i]
+		referrer{"store", s.Name, "stores", i, visit}.all("node", "nodes", &s.Nodes)
 	}
 	for i := range d.Backups {
-		j, p := &d.Backups[i], fmt.Sprintf("backups[%d]", i)
-		one("store", p+".store", "backup "+j.Name, &j.Store)
-		one("resource_group", p+".resource_group", "backup "+j.Name, &j.ResourceGroup)
-		all("node", p+".nodes", "backup "+j.Name, &j.Nodes)
-		all("volume_group", p+".volume_groups", "backup "+j.Name, &j.VolumeGroups)
+		j := &d.Backups[i]
+		o := referrer{"backup", j.Name, "backups", i, visit}
+		o.one("store", "store", &j.Store)
+		o.one("resource_group", "resource_group", &j.ResourceGroup)
+		o.all("node", "nodes", &j.Nodes)
+		o.all("volume_group", "volume_groups", &j.VolumeGroups)
 	}
 	for i := range d.Waivers {
-		one("node", fmt.Sprintf("waivers[%d].node", i), "waiver "+d.Waivers[i].Name, &d.Waivers[i].Node)
+		w := &d.Waivers[i]
+		referrer{"waiver", w.Name, "waivers", i, visit}.one("node", "node", &w.Node)
 	}
-	all("resource_group", "settings.acquisition_order", "SERIAL_ACQUISITION_ORDER of the cluster", &d.Settings.AcquisitionOrder)
-	all("resource_group", "settings.release_order", "SERIAL_RELEASE_ORDER of the cluster", &d.Settings.ReleaseOrder)
+	referrer{"SERIAL_ACQUISITION_ORDER", "of the cluster", "settings", -1, visit}.all("resource_group", "acquisition_order", &d.Settings.AcquisitionOrder)
+	referrer{"SERIAL_RELEASE_ORDER", "of the cluster", "settings", -1, visit}.all("resource_group", "release_order", &d.Settings.ReleaseOrder)
 	for i := range d.Dependencies {
-		x, p := &d.Dependencies[i], fmt.Sprintf("dependencies[%d]", i)
-		owner := "dependency " + x.Name()
-		one("resource_group", p+".parent", owner, &x.Parent)
-		one("resource_group", p+".child", owner, &x.Child)
-		one("resource_group", p+".start", owner, &x.Start)
-		one("resource_group", p+".stop", owner, &x.Stop)
-		one("resource_group", p+".after", owner, &x.After)
-		all("resource_group", p+".same_node", owner, &x.SameNode)
-		all("resource_group", p+".apart_if_possible", owner, &x.Apart)
-		all("resource_group", p+".same_site", owner, &x.SameSite)
+		x := &d.Dependencies[i]
+		o := referrer{"dependency", x.Name(), "dependencies", i, visit}
+		o.one("resource_group", "parent", &x.Parent)
+		o.one("resource_group", "child", &x.Child)
+		o.one("resource_group", "start", &x.Start)
+		o.one("resource_group", "stop", &x.Stop)
+		o.one("resource_group", "after", &x.After)
+		o.all("resource_group", "same_node", &x.SameNode)
+		o.all("resource_group", "apart_if_possible", &x.Apart)
+		o.all("resource_group", "same_site", &x.SameSite)
 		if t := x.DifferentNodes; t != nil {
-			all("resource_group", p+".different_nodes.high", owner, &t.High)
-			all("resource_group", p+".different_nodes.intermediate", owner, &t.Intermediate)
-			all("resource_group", p+".different_nodes.low", owner, &t.Low)
+			o.all("resource_group", "different_nodes.high", &t.High)
+			o.all("resource_group", "different_nodes.intermediate", &t.Intermediate)
+			o.all("resource_group", "different_nodes.low", &t.Low)
 		}
 	}
 }
@@ -151,8 +185,11 @@ func (d *Definition) UsersByName(class string) map[string][]string {
 func (d *Definition) usersOf(wanted func(reference) bool) map[string][]string {
 	users, listed := map[string][]string{}, map[[2]string]bool{}
 	d.references(func(r reference) {
-		if use := [2]string{*r.name, r.owner}; wanted(r) && !listed[use] {
-			users[*r.name], listed[use] = append(users[*r.name], r.owner), true
+		if !wanted(r) {
+			return
+		}
+		if use := [2]string{*r.name, r.owner.class + " " + r.owner.name}; !listed[use] {
+			users[*r.name], listed[use] = append(users[*r.name], use[1]), true
 		}
 	})
 	return users

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -180,32 +181,33 @@ func (v *validator) cut(list reflect.Value, path string, most int) {
 func listsIn[T any](object *T) iter.Seq2[string, reflect.Value] {
 	return func(yield func(string, reflect.Value) bool) {
 		x := reflect.ValueOf(object).Elem()
-		for i := range x.NumField() {
-			if x.Field(i).Kind() == reflect.Slice && !yield(keyOf(x, i), x.Field(i)) {
+		for _, f := range structFields[x.Type()] {
+			if list := x.Field(f.index); list.Kind() == reflect.Slice && !yield(f.key, list) {
 				return
 			}
 		}
 	}
 }
 
-// keyOf returns the key of a struct's field in a cluster file.
-func keyOf(x reflect.Value, field int) string {
-	key, _, _ := strings.Cut(x.Type().Field(field).Tag.Get("json"), ",")
-	return key
-}
-
 // texts reports values that no configuration needs and that could break a line of a log, a fence agent's input or a mount
 // table: control characters, and more than MaxText bytes.
-func (v *validator) texts() { v.walkTexts("", reflect.ValueOf(v.d).Elem()) }
+func (v *validator) texts() { v.walkTexts(make([]byte, 0, 128), reflect.ValueOf(v.d).Elem()) }
 
-func (v *validator) walkTexts(path string, x reflect.Value) {
+// walkTexts extends the path in place, because it is seldom needed.
+func (v *validator) walkTexts(path []byte, x reflect.Value) {
+	below := func(key string) []byte {
+		if len(path) == 0 || key == "" {
+			return append(path, key...)
+		}
+		return append(append(path, '.'), key...)
+	}
 	switch x.Kind() {
 	case reflect.String:
 		v.text(path, x.String())
 	case reflect.Struct:
-		for i := range x.NumField() {
-			if f := x.Field(i); f.Kind() > reflect.Complex128 && !f.IsZero() { // a number has no text
-				v.walkTexts(joinPath(path, keyOf(x, i)), f)
+		for _, f := range structFields[x.Type()] {
+			if value := x.Field(f.index); !value.IsZero() {
+				v.walkTexts(below(f.key), value)
 			}
 		}
 	case reflect.Pointer:
@@ -214,26 +216,26 @@ func (v *validator) walkTexts(path string, x reflect.Value) {
 		}
 	case reflect.Slice:
 		for i := range x.Len() {
-			v.walkTexts(fmt.Sprintf("%s[%d]", path, i), x.Index(i))
+			v.walkTexts(append(strconv.AppendInt(append(path, '['), int64(i), 10), ']'), x.Index(i))
 		}
 	case reflect.Map:
 		keys := x.MapKeys()
 		sort.Slice(keys, func(i, j int) bool { return keys[i].String() < keys[j].String() })
 		for _, k := range keys {
 			v.text(path, k.String())
-			v.walkTexts(joinPath(path, k.String()), x.MapIndex(k))
+			v.walkTexts(below(k.String()), x.MapIndex(k))
 		}
 	}
 }
 
-func (v *validator) text(path, s string) {
+func (v *validator) text(path []byte, s string) {
 	switch {
 	case len(s) > MaxText:
-		v.add(path, fmt.Sprintf("at most %d", MaxText), "the value has %d bytes", len(s))
+		v.add(string(path), fmt.Sprintf("at most %d", MaxText), "the value has %d bytes", len(s))
 	case !utf8.ValidString(s):
-		v.add(path, "UTF-8", "the value %q is not text", s)
+		v.add(string(path), "UTF-8", "the value %q is not text", s)
 	case strings.ContainsFunc(s, unicode.IsControl):
-		v.add(path, "printable characters on one line", "the value %q has control characters", s)
+		v.add(string(path), "printable characters on one line", "the value %q has control characters", s)
 	}
 }
 
@@ -285,8 +287,8 @@ func (v *validator) namesOf(class, key string, objects reflect.Value) {
 func (v *validator) knownReferences() {
 	v.d.references(func(r reference) {
 		if _, ok := v.known[r.class][*r.name]; !ok {
-			v.add(r.path, v.choice(r.class, *r.name), "no %s %q is defined", r.class, *r.name)
-			if last := &v.problems[len(v.problems)-1]; last.Path == r.path {
+			v.add(r.path(), v.choice(r.class, *r.name), "no %s %q is defined", r.class, *r.name)
+			if last := &v.problems[len(v.problems)-1]; last.Path == r.path() {
 				last.Refers = r.class
 			}
 		}
@@ -332,13 +334,12 @@ func (v *validator) within(path string, t, most time.Duration) {
 func (v *validator) distinct(path string, list []string) {
 	seen := make(map[string]int, len(list))
 	for i, s := range list {
-		at := fmt.Sprintf("%s[%d]", path, i)
 		first, twice := seen[s]
 		switch {
 		case s == "":
-			v.add(at, "a name", "the entry is empty")
+			v.add(fmt.Sprintf("%s[%d]", path, i), "a name", "the entry is empty")
 		case twice:
-			v.add(at, "name each once", "%s is listed twice, first as [%d]", s, first)
+			v.add(fmt.Sprintf("%s[%d]", path, i), "name each once", "%s is listed twice, first as [%d]", s, first)
 		default:
 			seen[s] = i
 		}

@@ -62,8 +62,11 @@ func (v topologyRules) witnesses() {
 		}
 	}
 	v.d.references(func(r reference) {
-		if n := v.node(*r.name); r.class == "node" && n != nil && n.Witness && !v.onlyAbout(r) {
-			v.add(r.path, "one of "+strings.Join(v.d.ServingNodes(), ", "),
+		if r.class != "node" {
+			return
+		}
+		if n := v.node(*r.name); n != nil && n.Witness && !v.onlyAbout(r) {
+			v.add(r.path(), "one of "+strings.Join(v.d.ServingNodes(), ", "),
 				"%s is a witness, which only votes: it holds no group or address, runs no program and is never fenced", n.Name)
 		}
 	})
@@ -81,6 +84,5 @@ func (n *Node) meets(other Node) bool {
 
 // onlyAbout reports whether a reference selects findings or events of a node, and gives it no work.
 func (v topologyRules) onlyAbout(r reference) bool {
-	class, name, _ := strings.Cut(r.owner, " ")
-	return class == "waiver" || class == "method" && v.d.Methods[v.known[class][name]].Type == MethodNotify
+	return r.owner.class == "waiver" || r.owner.class == "method" && v.d.Methods[r.owner.index].Type == MethodNotify
 }
