@@ -100,9 +100,11 @@ func (e *encoder) item(v reflect.Value, indent int) {
 		return
 	}
 	// Only a struct can be spread over several lines.
-	if s, ok := flow(v); ok && (v.Kind() != reflect.Struct || oneLine(v) && len(pad)+2+len(s) <= widest) {
-		e.WriteString(pad + "- " + s + "\n")
-		return
+	if oneLine(v) {
+		if s, ok := flow(v); ok && (v.Kind() != reflect.Struct || len(pad)+2+len(s) <= widest) {
+			e.WriteString(pad + "- " + s + "\n")
+			return
+		}
 	}
 	var inner encoder
 	inner.fields(v, indent+1)
@@ -200,12 +202,18 @@ var (
 	wholeNo   = regexp.MustCompile(`^(0|[1-9][0-9]{0,17})$`)
 )
 
+// isWord spares most names the pattern plainText.
+func isWord(s string) bool {
+	isLetter := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r == '/' }
+	return isLetter(rune(s[0])) && !strings.ContainsFunc(s, func(r rune) bool { return !isLetter(r) && r != '_' && (r < '0' || r > '9') })
+}
+
 // scalar returns s unquoted if it is unambiguous, and in double quotes otherwise.
 func scalar(s string) string {
 	switch strings.ToLower(s) {
 	case "true", "false", "yes", "no", "on", "off", "null", "y", "n", "inf", "nan", "":
 	default:
-		if plainText.MatchString(s) || addresses.MatchString(s) || wholeNo.MatchString(s) {
+		if isWord(s) || plainText.MatchString(s) || addresses.MatchString(s) || wholeNo.MatchString(s) {
 			return s
 		}
 	}

@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"errors"
+	"strings"
 
 	"github.com/goccy/go-yaml/lexer"
 )
@@ -33,16 +34,24 @@ func marked(text string) []byte {
 
 // WithinLimits says why a snapshot or an export is too large to be read again, or returns nil.
 func WithinLimits(written []byte) error {
-	if len(written) < maxTokens/2 { // nearly each token takes a byte
-		return nil
-	}
 	r := newReport("as the cluster writes it")
 	text, ok := screen(r, written)
 	if !ok {
 		return r.err()
 	}
+	// Each word that Holdfast writes begins a line, or follows a mark.
+	if most := 2*countAny(text, ",:[]{}-#") + strings.Count(text, "\n"); most < maxTokens {
+		return nil
+	}
 	if bad := limits(lexer.Tokenize(text)); bad != nil {
 		return errors.New(bad.text)
 	}
 	return nil
+}
+
+func countAny(text, marks string) (count int) {
+	for _, mark := range marks {
+		count += strings.Count(text, string(mark))
+	}
+	return count
 }

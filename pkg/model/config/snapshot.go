@@ -37,6 +37,11 @@ func EncodeSnapshot(s *Snapshot) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.Around(body)
+}
+
+// Around is like EncodeSnapshot, for a caller that has the result of EncodeCluster already.
+func (s *Snapshot) Around(body []byte) ([]byte, error) {
 	if len(s.Description) > MaxDescription {
 		return nil, fmt.Errorf("the description has %d bytes, but at most %d are allowed", len(s.Description), MaxDescription)
 	}

@@ -96,5 +96,5 @@ func (defs *Definitions) admissible(view *state.State, d *cluster.Definition) er
 	if view.Definition != nil && view.Definition.Name != d.Name {
 		return api.Errorf(api.CodeRefused, "a cluster's name cannot be changed: it is %s, the definition says %s", view.Definition.Name, d.Name)
 	}
-	return keepable(d)
+	return defs.fitsSnapshot(d)
 }

@@ -23,7 +23,7 @@ func (defs *Definitions) Show(_ context.Context, _ api.Caller, q api.DefinitionQ
 		d = s.Definition
 		out.Staged, out.StagedBy, out.StagedSince = true, s.By, &s.Since
 	}
-	b, err := config.EncodeCluster(d)
+	b, err := defs.encoded.of(d)
 	out.YAML = string(b)
 	return out, err
 }

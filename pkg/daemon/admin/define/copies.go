@@ -16,7 +16,7 @@ import (
 func copyEffects(view *state.State, d *cluster.Definition) (effects, forgets []string) {
 	d = d.Clone()
 	d.Defaults()
-	sets := copies.Fit(view.Definition, d, func(group string) *copies.Set { return view.Group(group).Copies })
+	sets := copies.Fit(view.Definition, d.Indexed(), func(group string) *copies.Set { return view.Group(group).Copies })
 	for _, name := range view.GroupNames() {
 		was := view.Group(name).Copies
 		if was.IsNew() || len(was.Current) == 0 {

@@ -2,6 +2,7 @@ package define
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/pkg/daemon/advice"
 	"github.com/holdfast-ha/holdfast/pkg/daemon/checks/preflight"
@@ -24,6 +25,8 @@ type Definitions struct {
 	needs     Needs
 	heads     snapshotHeads
 	decoded   proposals
+	encoded   lastEncoded
+	keepable  atomic.Pointer[cluster.Definition] // the last one that fitted into a snapshot
 	preflight *preflight.Preflight
 }
 

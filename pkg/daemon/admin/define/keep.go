@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"reflect"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
@@ -16,8 +17,11 @@ import (
 // An administrator's change replaces a definition only when some node has a snapshot of it. The other nodes write theirs
 // afterwards. The cluster's own changes, such as the switch to a spare repository disk, wait for no snapshot.
 
-// keepable refuses a definition whose snapshot could not be restored.
-func keepable(d *cluster.Definition) error {
+// fitsSnapshot refuses a definition whose snapshot could not be restored.
+func (defs *Definitions) fitsSnapshot(d *cluster.Definition) error {
+	if d = d.Clone(); reflect.DeepEqual(d, defs.keepable.Load()) { // a change follows its plan
+		return nil
+	}
 	longest := strings.Repeat("x", config.MaxDescription)
 	b, err := config.EncodeSnapshot(&config.Snapshot{Name: longest, Description: longest, Cluster: d.Name, By: longest, Definition: d})
 	if err != nil {
@@ -26,6 +30,7 @@ func keepable(d *cluster.Definition) error {
 	if err := config.WithinLimits(b); err != nil {
 		return api.Errorf(api.CodeTooLarge, "nothing was changed, because the definition would be too large to export or restore (%v). Make it smaller", err)
 	}
+	defs.keepable.Store(d)
 	return nil
 }
 
@@ -73,6 +78,6 @@ func (defs *Definitions) has(name string, d *cluster.Definition) bool {
 	if err != nil {
 		return false
 	}
-	body, err := config.EncodeCluster(d)
+	body, err := defs.encoded.of(d)
 	return err == nil && bytes.HasSuffix(kept, body)
 }

@@ -12,6 +12,9 @@ import (
 // otherwise replace the passwords with stars, and restart the applications with those. staged says that d
 // follows on the staged definition, if there is one.
 func keepSecrets(view *state.State, d *cluster.Definition, staged bool) error {
+	if !d.HasStars() {
+		return nil
+	}
 	if staged && view.Staged != nil {
 		d.Unmask(view.Staged.Definition) // the active definition may have the rest
 	}

@@ -51,7 +51,11 @@ func (defs *Definitions) KeepSnapshot(name, description, by string, d *cluster.D
 }
 
 func (defs *Definitions) encode(name, description, by string, d *cluster.Definition, version uint64) ([]byte, error) {
-	return config.EncodeSnapshot(&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by, Definition: d})
+	body, err := defs.encoded.of(d)
+	if err != nil {
+		return nil, err
+	}
+	return (&config.Snapshot{Name: name, Description: description, Cluster: defs.needs.ClusterName, Version: version, Taken: defs.Wall(), By: by}).Around(body)
 }
 
 func (defs *Definitions) storeSnapshot(name string, b []byte) error {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,12 +125,9 @@ func (s *Session) tryEdit(ctx context.Context, what string, change func(*cluster
 	if err := s.checkConcurrentChange(what, last, before); err != nil {
 		return api.Reply{}, nil, err
 	}
-	if err := Problems(d); err != nil {
-		return api.Reply{}, nil, err
-	}
 	text, err := Encode(d)
 	if err != nil {
-		return api.Reply{}, nil, fmt.Errorf("could not write the definition: %w", err)
+		return api.Reply{}, nil, cmp.Or(Problems(d), fmt.Errorf("could not write the definition: %w", err))
 	}
 	if last == nil { // a retry does not ask again
 		if err := s.WeighOverlap(ctx, what, before, d, true); err != nil {
@@ -502,11 +500,14 @@ func (s *Session) Editable(ctx context.Context) (*cluster.Definition, api.Defini
 		}
 		return nil, text, err
 	}
-	d, faults := DecodeStored("the definition", []byte(text.YAML))
-	if len(faults) > 0 {
-		return nil, text, fmt.Errorf("could not read the definition; this clmgr may be older than the daemon: %w", &api.Error{Code: api.CodeInternal, Faults: faults})
+	if s.lastRead == nil || s.lastText != text.YAML {
+		d, faults := DecodeStored("the definition", []byte(text.YAML))
+		if len(faults) > 0 {
+			return nil, text, fmt.Errorf("could not read the definition; this clmgr may be older than the daemon: %w", &api.Error{Code: api.CodeInternal, Faults: faults})
+		}
+		s.lastRead, s.lastText = d, text.YAML
 	}
-	return d, text, nil
+	return s.lastRead.Clone(), text, nil
 }
 
 // isStaged completes a change that awaits a sync, and so has no effect to wait for.

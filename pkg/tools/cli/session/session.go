@@ -102,6 +102,9 @@ type Session struct {
 	Planned func(api.Diff)
 
 	previewed bool // the preview of the next request has been asked for
+	// lastRead spares a command that reads the definition twice the second decoding.
+	lastRead *cluster.Definition
+	lastText string
 }
 
 // Filled returns e with defaults in its empty fields.
