@@ -85,6 +85,7 @@ type Evidence struct {
 	acceptance  *acceptance
 	holder      holder
 	environment environment
+	touched     touches
 	// cleared has the groups whose ports each goroutine has yet to forget.
 	clearedPorts, clearedReach sync.Map
 	// stopTurn is held during a look before a stop.

@@ -3,10 +3,12 @@ package evidence
 import (
 	"context"
 	"maps"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -46,8 +48,32 @@ func stretch(pause time.Duration, groups int) time.Duration {
 	return max(pause, pause*time.Duration(groups)/fullRound)
 }
 
+// touches keeps what the last change of the definition has touched, which each lane asks.
+type touches struct {
+	mu       sync.Mutex
+	old, now *cluster.Definition
+	groups   []string
+}
+
+func (t *touches) between(old, now *cluster.Definition) []string {
+	if old == now {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.old != old || t.now != now {
+		t.old, t.now, t.groups = old, now, nil
+		for i := range now.ResourceGroups {
+			if name := now.ResourceGroups[i].Name; now.Touches(old, name) {
+				t.groups = append(t.groups, name)
+			}
+		}
+	}
+	return t.groups
+}
+
 // scope begins a round.
-func (l *lane) scope(view *state.State) scope {
+func (l *lane) scope(view *state.State, touched *touches) scope {
 	old, d := l.view, view.Definition
 	if l.view = view; old == nil || len(d.ResourceGroups) <= fullRound {
 		l.changed = map[string]time.Time{}
@@ -63,10 +89,8 @@ func (l *lane) scope(view *state.State) scope {
 				}
 			}
 		}
-		for i := range d.ResourceGroups {
-			if name := d.ResourceGroups[i].Name; d.Touches(old.Definition, name) {
-				l.changed[name] = time.Now()
-			}
+		for _, name := range touched.between(old.Definition, d) {
+			l.changed[name] = time.Now()
 		}
 	}
 	due := scope{all: !time.Now().Before(l.nextAll) || d.TouchesAll(old.Definition), changed: map[string]bool{}}
@@ -94,7 +118,7 @@ func (e *Evidence) repeat(ctx context.Context, l *lane, look round) {
 		view, pause := e.View(), time.Second
 		if d := view.Definition; d != nil && d.Node(e.Name()) != nil {
 			l.began.Store(new(time.Now()))
-			due := l.scope(view)
+			due := l.scope(view, &e.touched)
 			asked, waits := look(ctx, view, due)
 			if due.all && !waits {
 				l.ended.Store(true)
