@@ -256,9 +256,10 @@ func (l *Likeness) bySurroundings(in surroundings) Kinship {
 	return most
 }
 
-// Likenesses describes the scope's first processes. mounts are the group's mount points.
-func (r *Runner) Likenesses(s Scope, mounts []string) (list []Likeness) {
-	own := r.own(s)
+// Likenesses describes the scope's first processes. mounts are the group's mount points. A process that is younger
+// than age may be missed.
+func (r *Runner) Likenesses(s Scope, mounts []string, age time.Duration) (list []Likeness) {
+	own := r.ownWithin(s, age)
 	for _, p := range own {
 		if len(list) == maxPrograms || slices.ContainsFunc(own, func(parent listed) bool { return parent.pid == p.parent && !parent.switchesUser() }) ||
 			slices.ContainsFunc(list, func(l Likeness) bool { return l.Line == p.fingerprint() }) {

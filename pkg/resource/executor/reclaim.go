@@ -83,8 +83,10 @@ func (r *Runner) Programs(s Scope, script string) []string {
 	return out
 }
 
-func (r *Runner) own(s Scope) []listed {
-	pids, _ := r.Processes(s)
+func (r *Runner) own(s Scope) []listed { return r.ownWithin(s, 0) }
+
+func (r *Runner) ownWithin(s Scope, age time.Duration) []listed {
+	pids, _ := r.members(search{prefix: r.markerPrefix(s, keptPlace), age: age}, r.scopeCgroups(s))
 	if len(pids) == 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -35,21 +36,34 @@ func (x *Applications) portraitFile(r executor.Resource) string {
 func (x *Applications) portraitOf(r executor.Resource) portrait {
 	var p portrait
 	of := fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q", r.App.StartScript, r.App.StartArgs)))
-	if text, err := os.ReadFile(x.portraitFile(r)); err != nil || json.Unmarshal(text, &p) != nil || p.Of != of {
+	if json.Unmarshal(x.portraitText(r), &p) != nil || p.Of != of {
 		return portrait{Of: of}
 	}
 	return p
+}
+
+// portraitText reads the file only once, because only savePortrait writes it.
+func (x *Applications) portraitText(r executor.Resource) []byte {
+	known, ok := x.portraits.Load(r.Name)
+	if !ok {
+		text, err := os.ReadFile(x.portraitFile(r))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		known, _ = x.portraits.LoadOrStore(r.Name, text)
+	}
+	return known.([]byte)
 }
 
 // savePortrait does not flush the file, because a lost one is learned again.
 func (x *Applications) savePortrait(r executor.Resource, p portrait) error {
 	path := x.portraitFile(r)
 	text, err := json.Marshal(p)
-	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+	if err != nil || slices.Equal(x.portraitText(r), text) {
 		return err
 	}
-	if old, _ := os.ReadFile(path); slices.Equal(old, text) {
-		return nil
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), "new")
 	if err != nil {
@@ -60,8 +74,14 @@ func (x *Applications) savePortrait(r executor.Resource, p portrait) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	if err = os.Rename(f.Name(), path); err == nil {
+		x.portraits.Store(r.Name, text)
+	}
+	return err
 }
+
+// sharedLook is how long one list of the processes serves the applications that were started before it.
+const sharedLook = time.Second
 
 // Remember implements executor.Seeker. What was adopted may have other options, so it is a pattern only in place of one
 // that an edit of the script has outdated.
@@ -74,7 +94,11 @@ func (x *Applications) Remember(r executor.Resource, mounts []string) error {
 	if _, adopted := x.reclaimed.Load(s); adopted && !x.isOutdated(r, rec) || !adopted && rec.Ended == 0 {
 		return nil
 	}
-	now := x.run.Likenesses(s, mounts)
+	var age time.Duration
+	if rec.Ended != 0 && rec.Ended < executor.TicksAgo(2*sharedLook) {
+		age = sharedLook
+	}
+	now := x.run.Likenesses(s, mounts, age)
 	for _, program := range x.Presumed(r) {
 		now = append(now, executor.Likeness{Line: program})
 	}

@@ -53,6 +53,8 @@ type Applications struct {
 	reclaimed sync.Map
 	// inherited holds, by scope, what tells the runner once of the heirs that an earlier daemon has recorded.
 	inherited sync.Map
+	// portraits holds, by application, the text of its portrait.
+	portraits sync.Map
 }
 
 var (
