@@ -208,7 +208,7 @@ func (l *launch) serve(stderr io.Writer) error {
 	defer release()
 	err = daemon.Serve(ctx, daemon.Options{Node: node, NodeFile: file, Version: buildinfo.Version(version), Logger: log.Logger, FlushLog: func() { log.flush(flushLimit) },
 		Metrics: metrics.New(buildinfo.Version(version)), Features: features, FindWorker: worker.Path, NodeFileRefusal: l.refusal, CheckNodeFile: l.reread,
-		Armed: func() bool { return isArmed(node) }, Busy: tightenTimers,
+		Armed: func() bool { return isArmed(node) }, Busy: tightenTimers, Runnable: runnable,
 		Ready: func() {
 			l.ready = true
 			if l.refusal == nil && !node.Witness {

@@ -111,6 +111,8 @@ type Options struct {
 	Abandon func()
 	// Busy is told when several groups begin to start or stop at once, and when that is over. It must not wait, and may be nil.
 	Busy func(bool)
+	// Runnable counts the goroutines of this process that wait for a processor. It may be nil.
+	Runnable func() int
 	// Armed asks the deadman whether it is armed, before this daemon connects to it. Only Serve needs it.
 	Armed func() bool
 	// NodeFileRefusal, if set, is why Node holds the previous daemon's settings and not those of the node file.

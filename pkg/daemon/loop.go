@@ -53,7 +53,7 @@ func (m *member) pace() time.Duration {
 
 // runLoop is the agent's one loop: collect, decide, act, publish. Nothing in it blocks.
 func (m *member) runLoop(ctx context.Context) {
-	m.loop.node.started = m.Now()
+	m.loop.node.started, m.loop.node.throttle.runnable = m.Now(), m.opt.Runnable
 	m.progress.passed(m.Now())
 	m.links.SetQuick(append(heartbeat.Calls(), grants.Method, voters.MethodConfirm, quality.MethodProof, methodLog, base.MethodQuickReport)...)
 	m.links.SetInsistent(quality.MethodProof, methodLog, base.MethodQuickReport)

@@ -10,8 +10,11 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 	"github.com/holdfast-ha/holdfast/pkg/util/syncs"
 )
+
+const longestRest = 100 * time.Millisecond
 
 // WatchLinks reports the state of every network interface, and then each change of carrier, flags or addresses within
 // milliseconds, until the context is done; it then closes the channel. Events carry the state, not the change, so a
@@ -26,9 +29,12 @@ func WatchLinks(ctx context.Context) (<-chan LinkEvent, error) {
 		defer close(out)
 		known := executor.Links{}
 		for {
+			began := time.Now()
 			if all, err := interfaces(); err == nil && !known.Report(ctx, out, linkEvents(all)) {
 				return
 			}
+			// Each address that a takeover adds is a change, and a list of hundreds must not take the processor from the starts.
+			_ = sleep.For(ctx, min(9*time.Since(began), longestRest))
 			select {
 			case <-ctx.Done():
 				return

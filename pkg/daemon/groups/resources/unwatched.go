@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/iostall"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/monitor"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 // The log shows a suspended or unmanaged group as it was handed over. So that the status does not say that it runs
@@ -30,8 +31,10 @@ func (wk *Worker) WatchUnwatched(ctx context.Context) {
 	var due <-chan time.Time
 	lived := map[executor.Scope]bool{}
 	for again := true; ctx.Err() == nil; {
-		news, view := wk.News(), wk.View()
-		if now := wk.unwatched(view); again || !slices.Equal(now, groups) {
+		news, view, began := wk.News(), wk.View(), time.Now()
+		now := wk.unwatched(view)
+		rest := min(9*time.Since(began), time.Second) // while hundreds of groups start, news never ends
+		if again || !slices.Equal(now, groups) {
 			groups, due = now, nil
 			var list []concern.Concern
 			list, lived = wk.glance(ctx, view, groups, lived)
@@ -40,6 +43,7 @@ func (wk *Worker) WatchUnwatched(ctx context.Context) {
 				due = time.After(glanceEvery)
 			}
 		}
+		_ = sleep.For(ctx, rest)
 		select {
 		case <-ctx.Done():
 		case <-news:
