@@ -46,7 +46,7 @@ func (a app) keepAuditing(ctx context.Context, role pgserver.Role, found func(s 
 	var memory *pgserver.Audit
 	var server int
 	var due time.Time
-	for sleep.For(ctx, followTick) == nil {
+	for sleep.For(ctx, sleep.UntilTick(followTick)) == nil {
 		sight, err := a.sight(ctx)
 		if err != nil || sight.Role != role || !sight.Ready || sight.PID == server && time.Now().Before(due) {
 			continue

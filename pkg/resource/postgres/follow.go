@@ -87,8 +87,6 @@ func (x *Applications) Follow(ctx context.Context, r executor.Resource, report f
 }
 
 func (f *follower) keepPassing(ctx context.Context) {
-	ticker := time.NewTicker(followTick)
-	defer ticker.Stop()
 	for ctx.Err() == nil {
 		if err := f.failure(); err != nil { // of a call or a timer beside the tasks
 			panic(err)
@@ -98,7 +96,7 @@ func (f *follower) keepPassing(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-v.Changed:
-		case <-ticker.C:
+		case <-sleep.Tick(followTick):
 		}
 	}
 }

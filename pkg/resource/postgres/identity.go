@@ -73,7 +73,8 @@ func (a app) sameCopy(v replica.View) error {
 	}
 	accept := fmt.Sprintf("clmgr confirm data_loss %s NODE=%s", a.r.Group, v.Self)
 	want, known := a.o.Cluster.Attribute(a.r.Group, v.Self, databaseAttribute)
-	if id := a.dir.SystemID(); known && id != "" && id != want {
+	id := a.dir.SystemID()
+	if known && id != "" && id != want {
 		return fmt.Errorf("%s holds another database than the group last served; put the right one back, or accept this one, "+
 			"as after pg_upgrade: %s", a.dir, accept)
 	}
@@ -82,7 +83,7 @@ func (a app) sameCopy(v replica.View) error {
 		return fmt.Errorf("%s holds an older copy than this node had (checkpoint %s, not %s); put the right one back, or accept this one, "+
 			"as after a restore: %s", a.dir, at, passed, accept)
 	}
-	if a.dir.SystemID() != "" && !a.descends(a.files(), v.Copies.Primary) {
+	if id != "" && !a.descends(a.files(), v.Copies.Primary) {
 		return fmt.Errorf("%s is not part of the data that the group last served; put the right copy back, or accept this one: %s", a.dir, accept)
 	}
 	return nil

@@ -1,11 +1,8 @@
 package pgserver
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/binary"
-	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -15,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/platform/tcpconn"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -27,25 +25,15 @@ func (l Layout) DeafAddress() string {
 	if err1 != nil || err2 != nil || !sight.Ready {
 		return ""
 	}
-	table := "/proc/net/tcp"
-	if address.Is6() {
-		table += "6"
-	}
-	f, err := os.Open(table)
-	if err != nil {
+	list := tcpconn.Kernel().Listeners
+	if list == nil {
 		return ""
 	}
-	defer f.Close()
-	own := ""
-	for word := range slices.Chunk(address.AsSlice(), 4) {
-		own += fmt.Sprintf("%08X", binary.NativeEndian.Uint32(word))
-	}
-	const listens = "0A"
-	wanted := []string{fmt.Sprintf("%s:%04X", own, port), fmt.Sprintf("%0*d:%04X", len(own), 0, port)}
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if fields := strings.Fields(lines.Text()); len(fields) > 3 && fields[3] == listens && slices.Contains(wanted, fields[1]) {
-			return ""
-		}
+	listeners, err := list()
+	if err != nil || slices.ContainsFunc(listeners, func(x tcpconn.Listener) bool { // the server's IPv6 sockets take no IPv4
+		return int(x.At.Port()) == port && x.At.Addr().Is4() == address.Is4() && x.Serves(address)
+	}) {
+		return ""
 	}
 	return address.String()
 }

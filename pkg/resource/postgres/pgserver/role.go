@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -90,8 +91,12 @@ func (d Directory) Look() (Sight, error) {
 // numbers, the state, a time, and the last checkpoint with its beginning and its timeline.
 func (d Directory) control() []byte {
 	const size = 52
-	text, _ := readFile(d.file("global/pg_control"))
-	return append([]byte(text), make([]byte, size)...)[:size]
+	head := make([]byte, size)
+	if f, err := safepath.OpenRegular(d.file("global/pg_control")); err == nil {
+		_, _ = io.ReadFull(f, head)
+		_ = f.Close()
+	}
+	return head
 }
 
 func (d Directory) checkpointTimeline() uint32 { return binary.NativeEndian.Uint32(d.control()[48:]) }
