@@ -150,7 +150,7 @@
 //
 // # Cost
 //
-// With more than 20 groups, all intervals grow in proportion, and a change or a move has only its own groups looked at
+// More than 20 groups take turns, so all intervals grow in proportion. A change or a move has only its own groups looked at
 // early. Nothing is written to the log unless a concern changes. A
 // file is read again only when its inode, size, mode or change time differs. A description travels only when it has
 // changed. At most 24 processes of an application are read, every two minutes or when a port opens. For a group with

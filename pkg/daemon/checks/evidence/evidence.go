@@ -133,7 +133,7 @@ func (e *Evidence) Start() {
 	e.acceptance.open(e.needs.Member)
 	s := &standby{Evidence: e, groups: map[string]*watched{}, shut: map[string]map[uint16]drift.Treatment{}}
 	rounds := []round{e.holderRound, s.round, e.storageRound}
-	e.lanes = []*lane{{}, {wake: e.wakeStandby}, {}}
+	e.lanes = []*lane{{every: holderEvery}, {every: compareEvery, wake: e.wakeStandby}, {every: storageEvery}}
 	for i, round := range rounds {
 		go e.repeat(e.Context(), e.lanes[i], round) // a daemon that stops does not wait for a disk that hangs
 	}

@@ -115,7 +115,7 @@ func (e *Evidence) holderRound(ctx context.Context, view *state.State, due scope
 	}
 	e.askServices(ctx, held)
 	for name, h := range held {
-		if !due.has(name) {
+		if !due.has(name) && h.uses != nil {
 			continue
 		}
 		if rest := leftAlone - time.Since(h.since); rest > 0 {

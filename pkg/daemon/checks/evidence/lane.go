@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// The pauses hold for up to fullRound groups. With more they grow, so that the rounds take the same share of the processor.
+	// A round has up to fullRound groups. More take turns, so that the rounds take the same share of the processor.
 	fullRound = 20
 	// With more, the round after a change or a start waits a little for each.
 	settlePerGroup, longestSettling = 20 * time.Millisecond, 5 * time.Second
@@ -23,26 +23,30 @@ const (
 
 // A lane is one of the goroutines.
 type lane struct {
+	every time.Duration             // between two turns
 	wake  chan struct{}             // ends its pause; may be nil
 	began atomic.Pointer[time.Time] // nil between two rounds
 	ended atomic.Bool               // it has ended a round with nothing left to wait for
 
 	// Only its goroutine uses these.
-	view    *state.State         // of the last round
-	changed map[string]time.Time // when a round has last met a change of each group
-	nextAll time.Time
+	view     *state.State         // of the last round
+	changed  map[string]time.Time // when a round has last met a change of each group
+	next     int                  // the group whose turn is next
+	nextTurn time.Time
 }
 
 // A round looks at the groups that are due. waits means that one of them could not be looked at yet.
 type round func(ctx context.Context, view *state.State, due scope) (pause time.Duration, waits bool)
 
-// A scope has the groups that are due. Between its rounds of all groups, a large cluster looks only at those that have changed.
+// A scope has the groups that are due. In a large cluster, they have changed or it is their turn.
 type scope struct {
-	all     bool
-	changed map[string]bool
+	all    bool
+	some   map[string]bool
+	turn   bool // some are due by their turn
+	passed bool // with these, each group has had its turn
 }
 
-func (s scope) has(group string) bool { return s.all || s.changed[group] }
+func (s scope) has(group string) bool { return s.all || s.some[group] }
 
 func stretch(pause time.Duration, groups int) time.Duration {
 	return max(pause, pause*time.Duration(groups)/fullRound)
@@ -93,22 +97,31 @@ func (l *lane) scope(view *state.State, touched *touches) scope {
 			l.changed[name] = time.Now()
 		}
 	}
-	due := scope{all: !time.Now().Before(l.nextAll) || d.TouchesAll(old.Definition), changed: map[string]bool{}}
+	due := scope{all: d.TouchesAll(old.Definition), some: map[string]bool{}, turn: !time.Now().Before(l.nextTurn)}
 	for name := range l.changed {
-		due.changed[name] = true
+		due.some[name] = true
+	}
+	for i := 0; due.turn && i < fullRound; i++ {
+		l.next %= len(d.ResourceGroups)
+		due.some[d.ResourceGroups[l.next].Name] = true
+		l.next++
+		due.passed = due.passed || l.next == len(d.ResourceGroups)
 	}
 	return due
 }
 
 // pause ends a round, and returns the time until the next.
-func (l *lane) pause(due scope, asked time.Duration) time.Duration {
-	if due.all {
-		l.nextAll = time.Now().Add(stretch(asked, len(l.view.Definition.ResourceGroups)))
+func (l *lane) pause(due scope, asked time.Duration, waits bool) time.Duration {
+	if due.all || due.turn {
+		l.nextTurn = time.Now().Add(l.every)
 	}
-	if len(due.changed) > 0 {
-		return min(time.Until(l.nextAll), stretch(asked, len(due.changed)))
+	switch pause := stretch(asked, len(l.changed)); {
+	case waits: // a first look is owed once, so putting it off saves nothing, and the other nodes keep asking for it
+		return min(pause, max(asked, longestSettling))
+	case due.all || pause > asked:
+		return pause
 	}
-	return time.Until(l.nextAll)
+	return min(asked, time.Until(l.nextTurn))
 }
 
 // repeat runs a round after the pause that the last one has asked for, and soon after a group has started or stopped.
@@ -120,11 +133,11 @@ func (e *Evidence) repeat(ctx context.Context, l *lane, look round) {
 			l.began.Store(new(time.Now()))
 			due := l.scope(view, &e.touched)
 			asked, waits := look(ctx, view, due)
-			if due.all && !waits {
+			if (due.all || due.passed) && !waits {
 				l.ended.Store(true)
 			}
 			l.began.Store(nil)
-			pause = l.pause(due, asked)
+			pause = l.pause(due, asked, waits)
 			e.raise()
 		}
 		e.wait(ctx, l, view, pause)

@@ -31,7 +31,7 @@ const (
 type standby struct {
 	*Evidence
 	groups map[string]*watched
-	full   time.Time // when all groups were last compared
+	full   time.Time // when all groups were last compared, or those whose turn it was
 	// mute has the holders that have not answered in this round.
 	mute map[string]error
 	// shut has, by group, the ports that this node's rules close, with what the holder's rules did.
@@ -77,7 +77,7 @@ func (s *standby) round(ctx context.Context, view *state.State, due scope) (paus
 	maps.DeleteFunc(s.shut, func(name string, _ map[uint16]drift.Treatment) bool { return d.Group(name) == nil })
 	sight, ordered := s.sight(ctx, d), s.takeOrders()
 	all := ordered || due.all && time.Since(s.full) >= compareEvery-compareSoon/2
-	if all {
+	if all || due.turn {
 		s.full = time.Now()
 	}
 	standing, shut, drifted, soon := map[string]*watched{}, map[string]bool{}, map[string]bool{}, false
@@ -96,7 +96,7 @@ func (s *standby) round(ctx context.Context, view *state.State, due scope) (paus
 				w = &watched{holder: holder, generation: inst.Generation, assisted: map[string]answerOf{}}
 				s.groups[g.Name] = w
 			}
-			if standing[g.Name] = w; all || due.changed[g.Name] || w.Version == 0 || w.untold || s.unsettled(k, soonFor) {
+			if standing[g.Name] = w; all || due.some[g.Name] || w.Version == 0 || w.untold || s.unsettled(k, soonFor) {
 				waits = s.compare(sight, d, g.Name, w, ordered) || waits
 			}
 			soon = soon || w.untold || s.unsettled(k, soonFor)

@@ -32,6 +32,13 @@ type stored struct {
 	reports        map[string][]drift.Report // about the settings, by application
 }
 
+func (e *Evidence) owesFirstLook(group string) bool {
+	e.holder.mu.Lock()
+	defer e.holder.mu.Unlock()
+	h := e.holder.groups[group]
+	return h != nil && h.stored.looked.IsZero()
+}
+
 // storageRound looks at what the groups that run here have beside their ports: scripts, storage and assistants. It has a
 // goroutine of its own, so that a slow disk does not delay the look at the ports.
 func (e *Evidence) storageRound(ctx context.Context, view *state.State, due scope) (pause time.Duration, waits bool) {
@@ -40,7 +47,7 @@ func (e *Evidence) storageRound(ctx context.Context, view *state.State, due scop
 	mounts := sync.OnceValues(func() ([]mtab.Mount, error) { return e.readMounts(ctx) })
 	for i := range view.Definition.ResourceGroups {
 		g := &view.Definition.ResourceGroups[i]
-		if !due.has(g.Name) {
+		if !due.has(g.Name) && !e.owesFirstLook(g.Name) && !e.unsettled(key{api.FactStorage, g.Name}, storageEvery) {
 			has[g.Name] = true
 			continue
 		}
