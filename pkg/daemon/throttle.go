@@ -7,48 +7,55 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/model/lease"
 )
 
-// Hundreds of jobs that work at once crowd out the loop, and a node whose loop is late loses its lease. But a job may
-// also just wait for a program, for minutes, and must not hold back others then. So after a first wave they begin in
-// batches, and only a few begin while the processors are busy: each start also gives work to all that watches the groups.
+// Hundreds of jobs that work at once crowd out the loop, and a node whose loop is late loses its lease. Jobs that begin one
+// by one cannot share their looks at processes and addresses, and take three times as long. So they begin in waves, each
+// when the last has ebbed. But a job may also just wait for a program, for minutes, and must not hold back others then. So a
+// wave also begins once the processors have been free for a while, and a few jobs begin in any case.
 const (
-	firstWave  = 64
-	jobBatch   = 4
-	quickBatch = 25 * time.Millisecond
-	slowBatch  = time.Second
+	wave, ebb = 64, 8
+	calmFor   = 500 * time.Millisecond
+	// A trickle of jobs begins at that interval.
+	trickle, trickleEvery = 4, time.Second
 	// crowd is the number of goroutines that may wait for a processor.
 	crowd = 8
 )
 
 // A throttle decides how many starts and planned stops may begin.
 type throttle struct {
-	runnable           func() int // see Options; may be nil
-	batchAt, slowUntil lease.Instant
-	holdsBack          bool // in the last pass
-	leaseLate          bool
+	runnable        func() int    // see Options; may be nil
+	begunAt, busyAt lease.Instant // when jobs last began, and the processors were last busy
+	holdsBack       bool          // in the last pass
+	leaseLate       bool
 }
 
 // passed takes the duration of a pass of the loop.
 func (t *throttle) passed(now lease.Instant, took time.Duration) {
 	if took > slowPass {
-		t.slowUntil = now.Add(slowPass)
+		t.busyAt = now
 	}
 }
 
 // admit returns how many of the wanted jobs may begin beside those that are working.
-func (t *throttle) admit(wanted, working int, now lease.Instant) int {
-	room := max(firstWave-working, 0)
-	if t.holdsBack || t.leaseLate {
-		room = 0
+func (t *throttle) admit(wanted, working int, now lease.Instant) (room int) {
+	if t.holdsBack && t.runnable != nil && t.runnable() > crowd {
+		t.busyAt = now
 	}
-	if since := now.Sub(t.batchAt); wanted > room && (room+working == 0 || since >= slowBatch || since >= quickBatch && !t.crowded(now)) {
-		room, t.batchAt = room+jobBatch, now
+	switch {
+	case t.leaseLate:
+		room = ebb - working
+	case !t.holdsBack, working <= ebb:
+		room = wave - working
+	case now.Sub(max(t.begunAt, t.busyAt)) >= calmFor:
+		room = wave
+	}
+	if now.Sub(t.begunAt) >= trickleEvery {
+		room = max(room, trickle)
+	}
+	if room = min(wanted, max(room, 0)); room > 0 {
+		t.begunAt = now
 	}
 	t.holdsBack = wanted > room
-	return min(wanted, room)
-}
-
-func (t *throttle) crowded(now lease.Instant) bool {
-	return t.leaseLate || now < t.slowUntil || t.runnable != nil && t.runnable() > crowd
+	return room
 }
 
 // throttled returns the actions without the jobs that must wait. The next plan asks for those again.

@@ -15,10 +15,10 @@ func TestThrottleFollowsThePassesAndNeverCloses(t *testing.T) {
 		runnable int
 		begun    int // after five seconds in which no job has ended
 	}{
-		{time.Millisecond, false, crowd, firstWave + 200*jobBatch},
-		{time.Millisecond, false, crowd + 1, firstWave + 5*jobBatch},
-		{2 * slowPass, false, 0, firstWave + 5*jobBatch},
-		{time.Millisecond, true, 0, 5 * jobBatch},
+		{time.Millisecond, false, crowd, 10 * wave},
+		{time.Millisecond, false, crowd + 1, wave + 4*trickle},
+		{2 * slowPass, false, 0, wave + 4*trickle},
+		{time.Millisecond, true, 0, ebb + 4*trickle},
 	} {
 		th := throttle{leaseLate: c.late, runnable: func() int { return c.runnable }}
 		working, began := 0, lease.Instant(time.Hour)
@@ -31,19 +31,19 @@ func TestThrottleFollowsThePassesAndNeverCloses(t *testing.T) {
 		}
 	}
 	var th throttle
-	if got := th.admit(firstWave, 0, 0); got != firstWave || th.holdsBack {
+	if got := th.admit(wave, 0, 0); got != wave || th.holdsBack {
 		t.Errorf("only %d of a few jobs may begin", got)
 	}
 }
 
-func TestJobsThatEndMakeNoRoomForASecondWave(t *testing.T) {
+func TestNextWaveWaitsForTheEbb(t *testing.T) {
 	th, now := throttle{runnable: func() int { return 100 }}, lease.Instant(time.Hour)
 	th.admit(1000, 0, now)
-	if got := th.admit(900, jobBatch, now.Add(slowBatch/2)); got != 0 {
+	if got := th.admit(900, ebb+1, now.Add(calmFor)); got != 0 {
 		t.Errorf("%d jobs begin beside a crowd", got)
 	}
-	if got := th.admit(900, 0, now.Add(slowBatch/2)); got != jobBatch {
-		t.Errorf("%d jobs begin when all have ended", got)
+	if got := th.admit(900, ebb, now.Add(calmFor)); got != wave-ebb {
+		t.Errorf("%d jobs begin at the ebb", got)
 	}
 }
 
