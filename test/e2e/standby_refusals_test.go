@@ -53,10 +53,11 @@ func TestStandbyShowsItsRefusal(t *testing.T) {
 			disconnect := func() {
 				w.sql("select pg_reload_conf(), (select count(pg_terminate_backend(pid)) from pg_stat_replication)")
 			}
-			for method, says := range map[string]string{"reject": "pg_hba.conf rejects", "scram-sha-256": "no password supplied"} {
+			for method, says := range map[string][]string{"reject": {"does not catch up", "pg_hba.conf rejects"},
+				"scram-sha-256": {"whose password the primary does not accept", "no password supplied"}} {
 				w.asPostgres("node1", "sed -i '1i host replication all all "+method+"' main/pg_hba.conf")
 				disconnect()
-				w.checkReports("node1", 1, "does not catch up", says)
+				w.checkReports("node1", 1, says...)
 				w.asPostgres("node1", "sed -i 1d main/pg_hba.conf")
 				disconnect()
 				w.current(2)
