@@ -3,7 +3,7 @@
 //
 // It only listens (fanotify(7) without permission events), so no process ever waits for it, or loses a lease by it.
 // A process may end before its
-// first event is read. It then counts for a start only if its number lies between those of two of that start's processes.
+// first event is read. It then counts for a start only if it was the first, or if its number lies between those of two of that start's processes.
 //
 // # What a start opens
 //

@@ -94,6 +94,7 @@ type start struct {
 	name     string
 	owns     func(Process) bool
 	files    map[string]bool // true if written
+	first    int             // the number of its first process, if that is known
 	packaged int
 	full     bool
 }
@@ -128,6 +129,17 @@ func (w *Watcher) WatchProcesses(name string, owns func(Process) bool, done func
 	w.starts[s] = true
 	go w.record(s, time.Now(), over, done)
 	return sync.OnceFunc(func() { close(over) }), nil
+}
+
+// Forked names the first process of a start, which a short script may end before its first event is read.
+func (w *Watcher) Forked(name string, pid int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for s := range w.starts {
+		if s.name == name {
+			s.first = pid
+		}
+	}
 }
 
 func (w *Watcher) record(s *start, began time.Time, over <-chan struct{}, done func(Record)) {
@@ -173,6 +185,11 @@ func (w *Watcher) adoptEnded(s *start) {
 	if w.ofEnded == 0 {
 		return
 	}
+	if p := w.processes[s.first]; s.first != 0 && p != nil && p.ended != nil {
+		s.adopt(p)
+		p.start, p.ended = s, nil
+		s.full = s.full || len(w.starts) > 1 // its children have ended too, and lie between those of other starts
+	}
 	var between []*seen
 	behindOwn := false
 	for _, pid := range slices.Sorted(maps.Keys(w.processes)) {
@@ -182,12 +199,16 @@ func (w *Watcher) adoptEnded(s *start) {
 			continue
 		}
 		for i := 0; behindOwn && p.start == s && i < len(between); i++ {
-			s.full = s.full || between[i].partly
-			for path, written := range between[i].ended {
-				s.add(path, written)
-			}
+			s.adopt(between[i])
 		}
 		between, behindOwn = nil, p.start == s
+	}
+}
+
+func (s *start) adopt(p *seen) {
+	s.full = s.full || p.partly
+	for path, written := range p.ended {
+		s.add(path, written)
 	}
 }
 

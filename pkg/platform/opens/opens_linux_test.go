@@ -128,6 +128,19 @@ func TestEndedProcessCountsOnlyBetweenTwoOfTheStart(t *testing.T) {
 	}
 }
 
+// When many groups start, the events are read late.
+func TestShortScriptKeepsItsFilesBesideOtherStarts(t *testing.T) {
+	s, other := &start{name: "short", owns: func(Process) bool { return false }, files: map[string]bool{}}, &start{}
+	w := Watcher{stop: func() {}, starts: map[*start]bool{s: true, other: true}, processes: map[int]*seen{}}
+	w.Forked("short", 8)
+	for pid := 7; pid < 10; pid++ {
+		w.add(event{pid: pid, process: func() Process { return Process{} }, path: func() string { return fmt.Sprint("/", pid) }})
+	}
+	if r, _ := w.snapshot(s, time.Time{}); !slices.Equal(r.Read, []string{"/8"}) || !r.Full {
+		t.Errorf("got %+v, want the script's file in a record that may be incomplete", r)
+	}
+}
+
 func TestManyFilesDoNotCrowdOutTheConfiguration(t *testing.T) {
 	s := &start{files: map[string]bool{}}
 	for i := range 20_000 {

@@ -226,6 +226,9 @@ func (r *Runner) run(ctx context.Context, c Command) Outcome {
 		r.discard(a)
 		return Outcome{Exit: -1, Err: err}
 	}
+	if r.watches(c) {
+		r.o.Opens.Forked(scopePath(c.Scope), p.cmd.Process.Pid)
+	}
 	if c.Background {
 		go r.awaitBackground(a, p)
 		r.end(a)

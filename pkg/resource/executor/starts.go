@@ -8,9 +8,11 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/platform/opens"
 )
 
+func (r *Runner) watches(c Command) bool { return r.o.Opens != nil && c.Keep && c.Op == "start" }
+
 // watchStart records what the start of an application opens. The caller calls the result when the command has ended.
 func (r *Runner) watchStart(c Command) (started func()) {
-	if r.o.Opens == nil || !c.Keep || c.Op != "start" {
+	if !r.watches(c) {
 		return func() {}
 	}
 	key := scopePath(c.Scope)
