@@ -414,7 +414,11 @@ func (c *Class) object(d *cluster.Definition, name string) (string, error) {
 	if len(names) == 0 {
 		return "", because(ErrNotFound, "no %s %q is defined", c.Name, cluster.Shortened(name))
 	}
-	return "", because(ErrNotFound, "no %s %q is defined%s; use one of %s", c.Name, cluster.Shortened(name), cluster.DidYouMean(name, names), strings.Join(names, ", "))
+	choice := "use one of " + strings.Join(names, ", ")
+	if len(names) > 20 {
+		choice = "to list them: clmgr query " + c.Name
+	}
+	return "", because(ErrNotFound, "no %s %q is defined%s; %s", c.Name, cluster.Shortened(name), cluster.DidYouMean(name, names), choice)
 }
 
 // NoAttribute returns the error for an attribute that the class does not have. It knows PowerHA's attributes too.

@@ -40,7 +40,7 @@ func TestInvalidStorageIsRefused(t *testing.T) {
 		`the permissions "rw" are not valid`: func(d *Definition) { d.RawDisks[0].Permissions = "rw" },
 		`the owner "a b" is not valid`:       func(d *Definition) { d.RawDisks[0].Owner = "a b" },
 		"(OAAN) cannot hold a raw disk":      func(d *Definition) { d.ResourceGroups[0].Startup = OnlineOnAllAvailable },
-		"raw_disk redo already belongs to group g": func(d *Definition) {
+		"raw_disk redo belongs to group g and to group": func(d *Definition) {
 			d.ResourceGroups = append(d.ResourceGroups, ResourceGroup{Name: "h", Nodes: []string{"n1"}, RawDisks: []string{"redo"}})
 		},
 		`no raw_disk "rodo" is defined`: func(d *Definition) { d.ResourceGroups[0].RawDisks = []string{"rodo"} },

@@ -469,7 +469,8 @@ func (v groupRules) listedOnce(path, class string, list []string, group int) {
 		if !used {
 			v.usedBy[class][name] = group
 		} else if first != group {
-			v.add(fmt.Sprintf("%s[%d]", path, i), "name it in one group only", "%s %s already belongs to group %s", class, name, v.d.ResourceGroups[first].Name)
+			v.add(fmt.Sprintf("%s[%d]", path, i), "name it in one group only", "%s %s belongs to group %s and to group %s", class, name,
+				v.d.ResourceGroups[first].Name, v.d.ResourceGroups[group].Name)
 		}
 	}
 }
