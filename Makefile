@@ -181,10 +181,10 @@ compare: build ## the same faults to Holdfast and to keepalived, for docs/measur
 	@set -o pipefail; $(GO) test ./test/e2e -run '^TestBesideKeepalived$$' -count=1 -v -parallel 6 -timeout 0 -rounds $(or $(ROUNDS),3) | \
 	  tee $(CACHE)/tests/compare.log | sed -n '/^[0-9]* rounds on /,/^The witness had/p' || { echo "It failed: see $(CACHE)/tests/compare.log"; exit 1; }
 
-compare-pacemaker: build ## PostgreSQL with a standby under Holdfast and under Pacemaker, for docs/measurements.md: ROUNDS=n (default 3) of under four minutes; a quiet machine, root
+compare-pacemaker: build ## PostgreSQL with a standby under Holdfast, Pacemaker and Patroni, for docs/measurements.md: ROUNDS=n (default 3) of about ten minutes; a quiet machine, root
 	@mkdir -p $(CACHE)/tests
 	@set -o pipefail; $(GO) test ./test/e2e -run '^TestBesidePacemaker$$' -count=1 -v -timeout 0 -rounds $(or $(ROUNDS),3) | \
-	  tee $(CACHE)/tests/compare-pacemaker.log | sed -n '/^[0-9]* rounds on /,/^Pacemaker ran on/p' || { echo "It failed: see $(CACHE)/tests/compare-pacemaker.log"; exit 1; }
+	  tee $(CACHE)/tests/compare-pacemaker.log | sed -n '/^[0-9]* rounds on /,/^Pacemaker and Patroni ran on/p' || { echo "It failed: see $(CACHE)/tests/compare-pacemaker.log"; exit 1; }
 
 aix-selftest: ## pack tests that are built for AIX, and one script that runs them there, into dist/
 	@GO='$(GO)' ./deploy/package/aix-selftest.sh $(DIST) $(PACKAGE_VERSION)

@@ -30,6 +30,7 @@ missing_tools() {
   tool haproxy haproxy "an address in front of haproxy, and the page on two nodes without a shared disk"
   tool keepalived keepalived "the comparison with keepalived (make compare)"
   tool crm "crmsh corosync pacemaker" "the move from a running Pacemaker"
+  tool patroni "patroni etcd-server python3-etcd" "the comparison with Patroni (make compare-pacemaker)"
   tool ipmi_sim openipmi "fencing of a simulated management board"
   tool ipmitool ipmitool "the same"
   tool gpg gnupg "the signature of a release"

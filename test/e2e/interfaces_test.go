@@ -3,8 +3,10 @@
 package e2e
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
@@ -21,6 +23,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/api"
+	"github.com/holdfast-ha/holdfast/pkg/check/availability"
 	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
@@ -45,14 +48,14 @@ func drawnGroups(r *rand.Rand, count int) string {
 	return "application_controllers:\n" + apps.String() + "resource_groups:\n" + groups.String() + "dependencies:\n" + dependencies.String()
 }
 
-// interfaceCommands has the commands that are timed. Ansible's modules run those with -o json. LONE is a group without
+// interfaceCommands has the commands that are timed. LONE is a group without
 // dependencies, AWAY a node that does not run it, and FILE the cluster's export.
 var interfaceCommands = []string{
 	"clmgr status", "clmgr check", "clmgr -o json check", "clmgr -o json query status", "clRGinfo", "clstat -o", "cldump", "clshowres", "cldisp",
 	"clmgr -v query resource_group", "clmgr -v query application_controller", "clmgr query dependency", "clmgr explain LONE", "clmgr explain g0",
 	"clmgr export", "clmgr verify cluster", "clmgr -o json --plan apply -f FILE", "clmgr -o json apply -f FILE",
 	"clmgr simulate --live crash_node2", "clmgr simulate FILE online_cluster crash_node2",
-	"clmgr query events", "clmgr query timeline", "clmgr query audit", "clmgr view report availability", "clmgr add snapshot kept", "clmgr query snapshot",
+	"clmgr query events", "clmgr query timeline", "clmgr query audit", "clmgr view report availability SINCE=365d", "clmgr add snapshot kept", "clmgr query snapshot",
 	"clmgr --plan offline node node2 MANAGE=move", "clmgr --plan restart resource_group g0", "clmgr --yes move resource_group LONE NODE=AWAY",
 	"clmgr --yes move resource_group LONE NODE=HOME AT=+2h", "clmgr --yes modify resource_group LONE PRIORITY=7",
 }
@@ -66,7 +69,7 @@ type costs struct {
 }
 
 // BenchmarkInterfaces prints the processor time that the client and all daemons spend on each command, call and page, without
-// what the idle daemons use. A change is followed for half a minute. BenchmarkLargeRecord has a year of history.
+// what the idle daemons use. A change is followed for half a minute. Each group has a year of history.
 func BenchmarkInterfaces(b *testing.B) {
 	sayLoad()
 	c, sizes := costs{of: map[string][]time.Duration{}}, ""
@@ -80,6 +83,7 @@ func BenchmarkInterfaces(b *testing.B) {
 				}
 				return ""
 			})
+			w.addYear(count)
 			_ = sleep.For(b.Context(), *settleFor)
 			c.measure(w, fmt.Sprint("g", count/3))
 			sizes += fmt.Sprintf(" %d |", count)
@@ -124,13 +128,14 @@ func (c *costs) measure(w *world, lone string) {
 			argv = append(argv, names.Replace(strings.NewReplacer("crash_", "crash ", "online_", "online ").Replace(word)))
 		}
 		timed(line, func() time.Duration {
-			own := w.processorTime(argv)
+			own := w.processorTime(filepath.Join(*binDir, argv[0]), argv[1:]...)
 			if slices.Contains(argv, "modify") {
 				_ = sleep.For(w.t.Context(), 30*time.Second)
 			}
 			return own
 		})
 	}
+	w.timeAnsible(file, timed)
 	local := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", w.NodePath("node1", "run", "clstrmgrd.sock"))
 	}}}
@@ -158,12 +163,66 @@ func (c *costs) measure(w *world, lone string) {
 	}
 }
 
+// timeAnsible plays the modules whose work depends on the number of groups. ping shows what Ansible itself takes.
+func (w *world) timeAnsible(file string, timed func(string, func() time.Duration)) {
+	if _, err := exec.LookPath("ansible-playbook"); err != nil {
+		w.t.Log("left out: ", err)
+		return
+	}
+	dir := w.t.TempDir()
+	collection, err := filepath.Abs("../../deploy/ansible")
+	check(w.t, err)
+	home, play := filepath.Join(dir, "collections/ansible_collections/holdfast"), filepath.Join(dir, "play.yml")
+	check(w.t, os.MkdirAll(home, 0o755))
+	check(w.t, os.CopyFS(filepath.Join(home, "ha"), os.DirFS(collection)))
+	for _, task := range [][2]string{{"ansible.builtin.ping"}, {"holdfast.ha.facts"},
+		{"holdfast.ha.definition", `cluster: "{{ lookup('ansible.builtin.file', '` + file + `') }}"`}} {
+		check(w.t, os.WriteFile(play, fmt.Appendf(nil, "- {hosts: localhost, gather_facts: false, tasks: [{%s: {%s}}]}\n", task[0], task[1]), 0o644))
+		timed("ansible "+task[0], func() time.Duration { return w.processorTime("ansible-playbook", play) })
+	}
+}
+
+// addYear puts a takeover a month into the record of each group, and lets the daemons read that.
+func (w *world) addYear(groups int) {
+	var year availability.Record
+	const month = 30 * 24 * time.Hour
+	now := availability.MomentOf(time.Now())
+	for g := range groups {
+		for n := range uint32(13) {
+			at := now.Add(-time.Duration(13-n) * month)
+			for _, f := range []availability.Fact{{State: api.SpanSilent, Step: api.PhaseNoticing}, {State: api.SpanOutage, Step: api.PhaseStart}, {State: api.SpanOnline}} {
+				f.Nodes, f.Trust, at = w.nodes[n%3], availability.Led, at.Add(4*time.Second)
+				year.Set(fmt.Sprint("g", g), availability.Point{At: at, Generation: n, Fact: f})
+			}
+		}
+	}
+	var lines []byte
+	for _, track := range year.Changes() {
+		line, err := json.Marshal(map[string]any{"track": track})
+		check(w.t, err)
+		lines = append(append(lines, line...), '\n')
+	}
+	for _, n := range w.nodes {
+		file := w.NodePath(n, "log", "adm/availability.jsonl")
+		check(w.t, w.Pause(w.ctx(), n, "agent"))
+		text, err := os.ReadFile(file)
+		check(w.t, err)
+		check(w.t, os.WriteFile(file, slices.Insert(text, bytes.IndexByte(text, '\n')+1, lines...), 0o600))
+		w.killDaemons(n)
+	}
+	var report api.Availability
+	check(w.t, json.Unmarshal([]byte(w.clmgr("node1", "-o", "json", "view", "report", "availability", "SINCE=365d")), &report))
+	if got := report.Groups[0].Outages; got < 12 {
+		w.t.Fatalf("the record has %d outages of a group", got)
+	}
+}
+
 // processorTime runs a tool against node1 from outside the lab. Status 1 is a warning.
-func (w *world) processorTime(argv []string) time.Duration {
-	cmd := exec.CommandContext(w.t.Context(), filepath.Join(*binDir, argv[0]), argv[1:]...)
-	cmd.Env = append(os.Environ(), api.SocketEnv+"="+w.NodePath("node1", "run", "clstrmgrd.sock"))
-	if out, err := cmd.CombinedOutput(); err != nil && (cmd.ProcessState.ExitCode() != 1 || !slices.Contains(argv, "check")) {
-		w.t.Errorf("%v: %v\n%.600s", argv, err, out)
+func (w *world) processorTime(program string, args ...string) time.Duration {
+	cmd := exec.CommandContext(w.t.Context(), program, args...)
+	cmd.Env = append(os.Environ(), api.SocketEnv+"="+w.NodePath("node1", "run", "clstrmgrd.sock"), "PATH="+*binDir+":"+os.Getenv("PATH"))
+	if out, err := cmd.CombinedOutput(); err != nil && (cmd.ProcessState.ExitCode() != 1 || !slices.Contains(args, "check")) {
+		w.t.Errorf("%v: %v\n%.600s", cmd, err, out)
 	}
 	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }

@@ -22,7 +22,7 @@ type pair struct {
 	await       func(what string, missing func() string)
 	switchOver  func()
 	powerOff    func(node int) // 0 is the primary
-	// provenDead returns when the primary was known to be dead. It is nil for Pacemaker.
+	// provenDead returns when the primary was known to be dead. It is nil for other products.
 	provenDead func() time.Time
 }
 
@@ -36,6 +36,7 @@ type contender struct {
 var contenders = []contender{
 	{"Pacemaker with pgsqlms", false, beginPAF},
 	{"Holdfast with pgsqlms", false, func(t *testing.T) pair { return beginRecipeLab(t, "pgsqlms").pair() }},
+	{"Patroni", true, func(t *testing.T) pair { return beginPatroni(t).pair() }},
 	{"Holdfast with pgsql", true, func(t *testing.T) pair { return beginRecipeLab(t, "pgsql").pair() }},
 }
 
@@ -73,12 +74,13 @@ func TestBesidePacemaker(t *testing.T) {
 	}
 	c := &pairComparison{effects: map[[2]string][]effect{}, lost: map[string]int{}}
 	before := loadAverage()
-	var costs []benchCost
+	var costs []string
 	for range *rounds {
 		for _, who := range contenders {
 			t.Run(who.name, func(t *testing.T) { c.round(t, who) })
 		}
-		t.Run("cost", func(t *testing.T) { costs = append(costs, beginRecipeLab(t, "pgsql").cost()) })
+		t.Run("cost", func(t *testing.T) { costs = append(costs, beginRecipeLab(t, "pgsql").cost().String()) })
+		t.Run("cost of Patroni", func(t *testing.T) { costs = append(costs, beginPatroni(t).cost()) })
 	}
 	figure("\n%d rounds on %d cores. The load was %s before the run, and %s after it.", *rounds, runtime.NumCPU(), before, loadAverage())
 	var columns []string
@@ -96,7 +98,7 @@ func TestBesidePacemaker(t *testing.T) {
 	for _, cost := range costs {
 		figure("%s", cost)
 	}
-	figure("\nPacemaker ran on machines with a systemd each, and Holdfast in labs.")
+	figure("\nPacemaker and Patroni ran on machines with a systemd each, and Holdfast in labs.")
 }
 
 // round gives each fault a new pair, because Pacemaker's old primary needs repairs by hand. The pairs run side by side to

@@ -12,9 +12,12 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/pkg/platform/opens"
 	"github.com/holdfast-ha/holdfast/pkg/tools/lab"
+	"github.com/holdfast-ha/holdfast/pkg/util/sleep"
 )
 
 const benchSeconds = 30
@@ -44,6 +47,7 @@ func (w standbyLab) cost() benchCost {
 	pgbench := "env PGDATABASE=postgres " + w.bin + "/pgbench -h " + service + " -U postgres "
 	w.must(lab.ClientNode, "sh", "-c", pgbench+"-i -q -s 4")
 	w.current(2)
+	_ = sleep.For(w.t.Context(), opens.Longest) // until then, each file that the new servers open is recorded
 	before := w.processorTimes()
 	out := w.must(lab.ClientNode, "bash", "-c", fmt.Sprintf("exec 2>&1; time -p %s -n -c 4 -T %d", pgbench, benchSeconds))
 	after := w.processorTimes()
@@ -52,7 +56,7 @@ func (w standbyLab) cost() benchCost {
 		w.t.Fatalf("pgbench printed no result:\n%s", out)
 	}
 	c := benchCost{daemons: after.daemons - before.daemons, children: after.children - before.children, postgres: after.postgres - before.postgres,
-		pgbench: w.sum(found[2:]), tps: w.sum(found[1:2]), load: loadAverage()}
+		pgbench: sum(w.t, found[2:]), tps: sum(w.t, found[1:2]), load: loadAverage()}
 	c.loss, c.doubt = w.throughputLoss(pgbench)
 	return c
 }
@@ -101,12 +105,12 @@ func (w standbyLab) throughputLoss(pgbench string) (loss, doubt float64) {
 	if e := w.find(since, "copy_stale", ""); e != nil || rates[0] == 0 || rates[len(rates)-1] == 0 {
 		w.t.Fatalf("pgbench did not run with a standby throughout: %v, %v", e, rates)
 	}
-	var without, sum, squares float64
+	var without, total, squares float64
 	for i := 0; i < len(rates); i += 2 {
 		d := rates[i] - rates[i+1]
-		without, sum, squares = without+rates[i], sum+d, squares+d*d
+		without, total, squares = without+rates[i], total+d, squares+d*d
 	}
-	return sum / without, 2 * math.Sqrt(squares-sum*sum/pairs) / without
+	return total / without, 2 * math.Sqrt(squares-total*total/pairs) / without
 }
 
 // processorTimes sums what the processes of both nodes have used so far. A process that has ended counts for its parent.
@@ -160,14 +164,14 @@ func (w standbyLab) eachProcess(nodes []string, visit func(process)) {
 		_, name, _ := strings.Cut(string(stat[:end]), "(")
 		f := strings.Fields(string(stat[end+1:]))
 		pid, _ := strconv.Atoi(filepath.Base(dir))
-		visit(process{pid, name, pid == inits[space], w.sum(f[11:13]) * tick.Seconds(), w.sum(f[13:15]) * tick.Seconds()})
+		visit(process{pid, name, pid == inits[space], sum(w.t, f[11:13]) * tick.Seconds(), sum(w.t, f[13:15]) * tick.Seconds()})
 	}
 }
 
-func (w standbyLab) sum(numbers []string) (sum float64) {
+func sum(t testing.TB, numbers []string) (sum float64) {
 	for _, text := range numbers {
 		n, err := strconv.ParseFloat(text, 64)
-		check(w.t, err)
+		check(t, err)
 		sum += n
 	}
 	return sum
