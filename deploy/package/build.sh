@@ -41,6 +41,8 @@ printf -- '- {semver: %s, date: %s, packager: "%s", changes: [{note: "%s"}]}\n' 
 common() {
     printf '%s\n' "arch: $arch" "platform: linux" "version: $version" "section: admin" "priority: optional" "maintainer: \"$maintainer\"" \
         "vendor: Holdfast" "homepage: https://github.com/holdfast-ha/holdfast"
+    # The default level, 9, takes six times as long, and saves three parts in a hundred.
+    [ "$1" != deb ] || echo 'deb: {compression: "gzip:6"}'
     # Without a fixed buildhost, two builds differ.
     [ "$1" != rpm ] || printf '%s\n' "license: Apache-2.0" "changelog: $work/changelog.yaml" "rpm: {buildhost: holdfast, group: System Environment/Daemons}"
 }
