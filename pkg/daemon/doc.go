@@ -83,9 +83,9 @@
 // # No helper process for children
 //
 // A thread that starts a program from a stalled disk waits in vfork, and the next garbage collection waits for that
-// thread. host.Start uses a plain fork instead, as Go does on AIX. The children stay the daemon's own, so cgroups, exit
-// statuses and adoption need no second process. The unit has no LimitMEMLOCK=: root does not need it, and applications
-// would inherit it.
+// thread, unless the runtime knows that it is in a system call. host.Start tells it so; on AIX, Go uses a plain fork.
+// The children stay the daemon's own, so cgroups, exit statuses and adoption need no second process. The unit has no
+// LimitMEMLOCK=: root does not need it, and applications would inherit it.
 //
 // # A check that waits behind clients
 //

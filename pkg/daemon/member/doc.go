@@ -30,8 +30,8 @@
 //     call has a goroutine of its own, and the caller waits with a time limit.
 //   - The loop, leases, heartbeats and the status touch no file, and take no mutex that a writer of a file holds. Logs
 //     go through a logfile.Queue. Save of pkg/daemon/member stores a file beside the loop, in order.
-//   - Programs start with the runner or host.Start, never with Start, Run or Output of os/exec. On Linux those use
-//     vfork, and a stalled disk then stops every goroutine at the next garbage collection.
+//   - Programs start with the runner or host.Start, never with Start, Run or Output of os/exec. With those, on
+//     Linux, a stalled disk stops every goroutine at the next garbage collection.
 //   - Work on resources takes its time limit from stall.WithTimeout. No lease and no proof may depend on such a limit.
 //
 // # Goroutines that run all the time

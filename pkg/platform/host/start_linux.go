@@ -15,7 +15,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -26,9 +28,8 @@ import (
 // goroutines stopped. A single monitor that starts during a stall would therefore freeze the daemon, and the node would
 // lose its lease.
 //
-// start uses a plain fork, as os/exec does on AIX and for user namespaces. The parent continues immediately and learns
-// of the exec through a pipe. The new process is a direct child of the daemon, in the same cgroup and with the same
-// attributes as with os/exec.
+// start makes the process itself, in a way that leaves the runtime free; see clone. The new process is a direct child of
+// the daemon, in the same cgroup and with the same attributes as with os/exec.
 
 // A launch holds everything that the child needs. It is prepared before the fork, because the child can neither
 // allocate nor grow its stack.
@@ -39,12 +40,15 @@ type launch struct {
 	lastFile        uintptr    // the highest descriptor that may be open, for kernels without close_range
 	setsid, setpgid bool
 	usualPriority   bool // set the nice value to 0
-	clone           cloneArgs
+	intoCgroup      bool
+	args            cloneArgs
 	openFiles       *unix.Rlimit // nil: as in this process
 
 	mask, allSignals uint64
 	action, standard [4]uint64 // the kernel's struct sigaction; the handler comes first
 	errno            uint64
+	pid              atomic.Int32 // the kernel sets it as soon as the child exists
+	stack            childStack
 }
 
 // errorPipe is the descriptor on which the child reports why it cannot execute the program.
@@ -67,58 +71,57 @@ func start(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
 	return err
 }
 
-// forking lets one fork run at a time, as the kernel would. Each keeps a processor of the runtime for milliseconds, so
-// hundreds that are ready to run would delay the goroutines of the lease for seconds.
-var forking sync.Mutex
-
+// forkAndWait returns once the child has executed its program or has failed to, or when it exists and ctx is done.
 func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool) (int, error) {
 	l, err := prepare(cmd)
 	if err != nil {
 		return 0, err
 	}
-	var pipe [2]int
-	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
-		return 0, err
-	}
-	defer unix.Close(pipe[0])
-	l.files[errorPipe] = uintptr(pipe[1])
-	forking.Lock()
-	runtime.LockOSThread() // the signal mask and the nice value belong to the thread
-	l.usualPriority = !favoured && favour() > 0
-	pid, errno := l.fork()
-	runtime.UnlockOSThread()
-	forking.Unlock()
-	runtime.KeepAlive(cmd) // its files
-	_ = unix.Close(pipe[1])
-	if errno != 0 {
-		return 0, errno
-	}
-	if err := awaitExec(ctx, pipe[0]); err != nil {
-		for {
-			if _, waitErr := unix.Wait4(int(pid), nil, 0, nil); waitErr != unix.EINTR {
-				return 0, err
+	defer runtime.KeepAlive(cmd) // its files
+	loaded := make(chan error, 1)
+	go func() { loaded <- l.run(favoured) }()
+	for {
+		select {
+		case err := <-loaded:
+			pid := int(l.pid.Load())
+			for err != nil && pid != 0 {
+				if _, waitErr := unix.Wait4(pid, nil, 0, nil); waitErr != unix.EINTR {
+					break
+				}
+			}
+			return pid, err
+		case <-time.After(50 * time.Millisecond):
+			if pid := l.pid.Load(); pid != 0 && ctx.Err() != nil {
+				return int(pid), nil
 			}
 		}
 	}
-	return int(pid), nil
 }
 
-// awaitExec returns the error that the child reports, or nil once the exec has closed the pipe or ctx is done.
-func awaitExec(ctx context.Context, pipe int) error {
-	const pace = 50 // ms
+// run makes the child, and returns the error that it reports, or nil once its exec has closed the pipe.
+func (l *launch) run(favoured bool) error {
+	var pipe [2]int
+	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
+		return err
+	}
+	defer unix.Close(pipe[0])
+	l.files[errorPipe] = uintptr(pipe[1])
+	runtime.LockOSThread() // the signal mask and the nice value belong to the thread
+	l.usualPriority = !favoured && favour() > 0
+	errno := l.fork()
+	runtime.UnlockOSThread()
+	_ = unix.Close(pipe[1])
+	if errno != 0 {
+		return errno
+	}
+	var report [8]byte
 	for {
-		if n, _ := unix.Poll([]unix.PollFd{{Fd: int32(pipe), Events: unix.POLLIN}}, pace); n > 0 {
-			break
-		}
-		if ctx.Err() != nil {
+		if n, err := unix.Read(pipe[0], report[:]); n == len(report) {
+			return syscall.Errno(binary.NativeEndian.Uint64(report[:]))
+		} else if err != unix.EINTR {
 			return nil
 		}
 	}
-	var report [8]byte
-	if n, _ := unix.Read(pipe, report[:]); n == len(report) {
-		return syscall.Errno(binary.NativeEndian.Uint64(report[:]))
-	}
-	return nil
 }
 
 func prepare(cmd *exec.Cmd) (*launch, error) {
@@ -126,9 +129,7 @@ func prepare(cmd *exec.Cmd) (*launch, error) {
 	if cmd.SysProcAttr != nil {
 		a := *cmd.SysProcAttr
 		l.setsid, l.setpgid = a.Setsid, a.Setpgid
-		if a.UseCgroupFD {
-			l.clone = cloneArgs{flags: unix.CLONE_INTO_CGROUP, exitSignal: uint64(unix.SIGCHLD), cgroup: uint64(a.CgroupFD)}
-		}
+		l.intoCgroup, l.args.cgroup = a.UseCgroupFD, uint64(a.CgroupFD)
 		a.Setsid, a.Setpgid, a.UseCgroupFD, a.CgroupFD = false, false, false, 0
 		if !reflect.ValueOf(a).IsZero() {
 			return nil, fmt.Errorf("the attributes of the process: %w", errors.ErrUnsupported)
@@ -197,35 +198,44 @@ func lastFile() uintptr {
 	return uintptr(max(2*size, 1024)) // the table may grow before the fork
 }
 
-// fork returns in the parent only. Signals are blocked meanwhile, so that no handler of Go runs in the child.
+// fork makes the child. Signals are blocked meanwhile, so that no handler of Go runs in it.
+func (l *launch) fork() syscall.Errno {
+	_, _, errno := syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&l.allSignals)),
+		uintptr(unsafe.Pointer(&l.mask)), 8, 0, 0)
+	if errno != 0 {
+		return errno
+	}
+	// l is on the heap, where nothing moves, and clone keeps it alive.
+	const flags = sharing | unix.CLONE_PARENT_SETTID
+	pid := uintptr(unsafe.Pointer(&l.pid))
+	base, size := l.stack.bounds()
+	switch {
+	case l.intoCgroup:
+		l.args.flags, l.args.exitSignal, l.args.parentTID = flags|unix.CLONE_INTO_CGROUP, uint64(unix.SIGCHLD), uint64(pid)
+		l.args.stack, l.args.stackSize = uint64(base), uint64(size)
+		errno = clone(unix.SYS_CLONE3, uintptr(unsafe.Pointer(&l.args)), unsafe.Sizeof(l.args), 0, l)
+	case runtime.GOARCH == "s390x": // the stack comes before the flags
+		errno = clone(unix.SYS_CLONE, base+size, flags|uintptr(unix.SIGCHLD), pid, l)
+	default:
+		errno = clone(unix.SYS_CLONE, flags|uintptr(unix.SIGCHLD), base+size, pid, l)
+	}
+	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&l.mask)), 0, 8, 0, 0)
+	return errno
+}
+
+// runChild is all that the child does. It does not return.
 //
 //go:nosplit
 //go:norace
-func (l *launch) fork() (pid uintptr, errno syscall.Errno) {
-	_, _, errno = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&l.allSignals)),
-		uintptr(unsafe.Pointer(&l.mask)), 8, 0, 0)
-	if errno != 0 {
-		return 0, errno
-	}
-	switch {
-	case l.clone.flags != 0:
-		pid, _, errno = syscall.RawSyscall6(unix.SYS_CLONE3, uintptr(unsafe.Pointer(&l.clone)), unsafe.Sizeof(l.clone), 0, 0, 0, 0)
-	case runtime.GOARCH == "s390x": // the stack comes before the flags
-		pid, _, errno = syscall.RawSyscall6(unix.SYS_CLONE, 0, uintptr(unix.SIGCHLD), 0, 0, 0, 0)
-	default:
-		pid, _, errno = syscall.RawSyscall6(unix.SYS_CLONE, uintptr(unix.SIGCHLD), 0, 0, 0, 0, 0)
-	}
-	if errno == 0 && pid == 0 {
-		l.errno = uint64(l.exec())
-		_, _, _ = syscall.RawSyscall6(unix.SYS_WRITE, l.files[errorPipe], uintptr(unsafe.Pointer(&l.errno)), 8, 0, 0, 0)
-		_, _, _ = syscall.RawSyscall6(unix.SYS_EXIT_GROUP, 127, 0, 0, 0, 0, 0)
-	}
-	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&l.mask)), 0, 8, 0, 0)
-	return pid, errno
+//go:nocheckptr
+func runChild(l *launch) {
+	l.errno = uint64(l.exec())
+	_, _, _ = syscall.RawSyscall6(unix.SYS_WRITE, l.files[errorPipe], uintptr(unsafe.Pointer(&l.errno)), 8, 0, 0, 0)
+	_, _, _ = syscall.RawSyscall6(unix.SYS_EXIT_GROUP, 127, 0, 0, 0, 0, 0)
 }
 
-// exec runs in the child, which has one thread and a copy of a runtime that does not work. It may call nothing but
-// RawSyscall6, and store no pointer. It returns only if it fails.
+// exec runs in the child, of which the runtime knows nothing. It may call nothing but RawSyscall6, write to nothing
+// but l, and store no pointer. It returns only if it fails.
 //
 //go:nosplit
 //go:norace

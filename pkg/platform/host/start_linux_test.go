@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -11,15 +12,17 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
 )
 
-// A write lease on a file blocks every exec of it, as a stalled disk does. With os/exec the garbage collection below
-// never finishes, and the kernel breaks the lease after 45 s.
-func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
+// stalledProgram returns a program whose every exec blocks, as on a stalled disk, until the file is closed. The file
+// holds a write lease, which the kernel breaks after 45 s.
+func stalledProgram(t *testing.T) (string, *os.File) {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "monitor")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\nexit 7\n"), 0o700); err != nil {
 		t.Fatal(err)
@@ -28,10 +31,16 @@ func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer holder.Close()
+	t.Cleanup(func() { holder.Close() })
 	if _, err := unix.FcntlInt(holder.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
 		t.Skipf("no lease on this file system: %v", err)
 	}
+	return path, holder
+}
+
+// With os/exec the garbage collection below does not finish.
+func TestBlockedExecDoesNotStallGarbageCollection(t *testing.T) {
+	path, holder := stalledProgram(t)
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -109,5 +118,51 @@ func TestStartPiped(t *testing.T) {
 	}
 	if got, err := io.ReadAll(out); errors.Join(err, cmd.Wait()) != nil || string(got) != "hello" {
 		t.Errorf("%q, %v, %v", got, err, cmd.ProcessState)
+	}
+}
+
+// The child works in this process's memory, while the garbage collector scans and moves stacks and signals arrive.
+func TestStartsBesideGarbageCollection(t *testing.T) {
+	var starters, collector sync.WaitGroup
+	ctx, stop := context.WithCancel(t.Context())
+	collector.Go(func() {
+		for ctx.Err() == nil {
+			runtime.GC()
+			_ = unix.Kill(os.Getpid(), unix.SIGURG)
+		}
+	})
+	for starter := range 8 {
+		starters.Go(func() {
+			for n := range 25 {
+				want := fmt.Sprint(starter, "-", n)
+				if got, err := CombinedOutput(ctx, exec.Command("/bin/echo", "-n", want)); err != nil || string(got) != want {
+					t.Errorf("%q, %v; want %q", got, err, want)
+				}
+				if err := Start(ctx, exec.Command("/no/such/program")); !errors.Is(err, fs.ErrNotExist) {
+					t.Errorf("a missing program: %v", err)
+				}
+			}
+		})
+	}
+	starters.Wait()
+	stop()
+	collector.Wait()
+}
+
+// The executor takes the daemon's protection from each child, also from one that still shares the daemon's memory.
+func TestBlockedChildHasItsOwnOOMScore(t *testing.T) {
+	path, _ := stalledProgram(t)
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	cmd := exec.Command(path)
+	if err := Start(over, cmd); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = cmd.Process.Kill(), cmd.Wait() }()
+	if err := os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", cmd.Process.Pid), []byte("987"), 0); err != nil {
+		t.Fatal(err)
+	}
+	if own, err := os.ReadFile("/proc/self/oom_score_adj"); err != nil || string(own) == "987\n" {
+		t.Errorf("this process has the score %q: %v", own, err)
 	}
 }
