@@ -178,7 +178,7 @@ holdfast_cluster:
 // shopState is what a run that touches nothing leaves as it is.
 func (c *controller) shopState() string {
 	c.t.Helper()
-	return c.all[0].shell("set -e; clmgr -cSa CLUSTER_UUID query cluster; clmgr export -o json; clRGinfo -s; clmgr query events TAIL=1000 | grep -c ' rg_'")
+	return c.all[0].shell("set -e; clmgr -cSa CLUSTER_UUID query cluster; clmgr export -o json; clRGinfo -s; clmgr query events TAIL=1000 | grep ' rg_'")
 }
 
 func (c *controller) hasCluster(m *machine) bool {
