@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/goccy/go-yaml/lexer"
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
@@ -89,6 +90,9 @@ func TestRoundTrip(t *testing.T) {
 		text, err := EncodeCluster(d)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if tokens := len(lexer.Tokenize(string(text))); tokens > mostTokens(string(text)) {
+			t.Fatalf("WithinLimits expects at most %d tokens, but there are %d in\n%s", mostTokens(string(text)), tokens, text)
 		}
 		back, err := DecodeCluster("f", text)
 		if err != nil {

@@ -39,8 +39,7 @@ func WithinLimits(written []byte) error {
 	if !ok {
 		return r.err()
 	}
-	// Each word that Holdfast writes begins a line, or follows a mark.
-	if most := 2*countAny(text, ",:[]{}-#") + strings.Count(text, "\n"); most < maxTokens {
+	if mostTokens(text) < maxTokens {
 		return nil
 	}
 	if bad := limits(lexer.Tokenize(text)); bad != nil {
@@ -49,9 +48,11 @@ func WithinLimits(written []byte) error {
 	return nil
 }
 
-func countAny(text, marks string) (count int) {
-	for _, mark := range marks {
-		count += strings.Count(text, string(mark))
+// mostTokens bounds the tokens of a text that Holdfast wrote. Each of its words begins a line, or follows a mark.
+func mostTokens(written string) int {
+	most := strings.Count(written, "\n")
+	for _, mark := range ",:[]{}-#" {
+		most += 2 * strings.Count(written, string(mark))
 	}
-	return count
+	return most
 }
