@@ -179,7 +179,8 @@ func (m *machine) await(what string, missing func() string) {
 	m.t.Helper()
 	w := world{t: m.t}
 	if lacks := w.waitFor(patience, missing); lacks != "" {
-		m.t.Fatalf("%s: wait until %s: after %v: %s\n%s", m.name, what, patience, lacks, m.journal())
+		problems, _ := m.try("clmgr", "check", "-v")
+		m.t.Fatalf("%s: wait until %s: after %v: %s\n%s\n%s", m.name, what, patience, lacks, m.journal(), problems)
 	}
 }
 

@@ -148,7 +148,9 @@ func shutdowns(t *testing.T, all []*machine) {
 	n1.must("useradd", "--create-home", "shop")
 	n1.write("/opt/shop/session", "#!/bin/sh\ntrap 'trap \"\" TERM HUP; echo session >>"+sharedDir+"/order; exit' TERM HUP\nwhile :; do sleep 0.1; done\n")
 	n1.must("su", "-", "shop", "-c", "setsid /opt/shop/session </dev/null >/dev/null 2>&1 &")
-	n1.write("/opt/shop/stop", "#!/bin/sh\nsleep 1\n"+sharedDir+"/cllab app stop --app shop --data "+sharedDir+"/shop && echo group >>"+sharedDir+"/order\n")
+	for _, m := range all { // a difference would keep the group from falling back
+		m.write("/opt/shop/stop", "#!/bin/sh\nsleep 1\n"+sharedDir+"/cllab app stop --app shop --data "+sharedDir+"/shop && echo group >>"+sharedDir+"/order\n")
+	}
 	n1.useNetworkd()
 
 	for _, m := range all {
