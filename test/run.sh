@@ -183,7 +183,7 @@ race_cluster() {
 
 # Before a change lands, the property tests draw the same cases each time, as the simulation does: a failure then comes
 # from that change. make test-all draws new ones.
-case "$*" in quick | ci | race) export RAPID_SEED=${RAPID_SEED:-1} ;; esac
+case "$*" in quick | ci-* | race) export RAPID_SEED=${RAPID_SEED:-1} ;; esac
 
 case "${1:-}" in
 quick)
@@ -199,15 +199,16 @@ quick)
   left_out "the operating system's adapters, long searches and the other lab tests: make test-ci, make test-all"
   ;;
 repeat) repeat "${2:-origin/main}" "${3:-10}" ;;
-ci)
+ci) for part in ci-fake-time ci-adapters ci-lab; do test/run.sh $part; done ;;
+ci-fake-time) tests ci-fake-time -short -timeout 60m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim ;;
+ci-adapters)
   missing_tools
   missing_releases
   make -s build # for test/takeover
-  # In one run, so that the packages that wait share the cores with those that compute.
-  tests ci -short -timeout 30m -skip "$(chosen test/cluster/quick.txt)" ./test/cluster ./test/sim $(packages | grep -E "$machine")
+  tests ci -short -timeout 30m $(packages | grep -E "$machine")
   tests ci-slow -run "$slow|$full" ./pkg/maintenance/archive ./pkg/tools/cli ./pkg/tools/cli/discover ./pkg/model/config ./pkg/util/redact ./pkg/daemon/apiserver ./pkg/tools/webconsole
-  lab ci-lab -run "$(chosen test/e2e/ci.txt)" -skip "$failover"
   ;;
+ci-lab) lab ci-lab -run "$(chosen test/e2e/ci.txt)" -skip "$failover" ;;
 all) # It is long, so it goes on after a failure.
   missing_tools
   missing_releases
