@@ -26,3 +26,5 @@ func (s *childStack) bounds() (base, size uintptr) {
 // os/exec, clone tells the runtime that it is in a system call, so nothing waits for it. l must be on the heap, so do not
 // mark clone as noescape.
 func clone(trap, a1, a2, a3 uintptr, l *launch) syscall.Errno
+
+var _ = runChild // linters do not see the call in the assembly
