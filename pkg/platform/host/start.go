@@ -11,7 +11,7 @@ import (
 )
 
 // Start is like cmd.Start, for a process that must keep running while a disk stalls. The daemon starts every program
-// with it. The program does not inherit the daemon's priority.
+// with it. The program does not inherit the daemon's priority, nor anything that only the calling thread has.
 //
 // The command's standard streams must be files or nil. In its SysProcAttr, only Setsid, Setpgid and the cgroup may be
 // set. The context of exec.CommandContext is ignored. If ctx is done while the program is still loading, Start returns

@@ -59,11 +59,27 @@ type cloneArgs struct {
 	flags, pidfd, childTID, parentTID, exitSignal, stack, stackSize, tls, setTID, setTIDSize, cgroup uint64
 }
 
+// A ThreadSetup gives the calling thread what a child shall inherit from it. undo takes that back, and reports whether it
+// could. If not, or after an error, the thread ends.
+type ThreadSetup func() (undo func() bool, err error)
+
+// StartWith is like Start, but first runs setup on the thread that makes the process.
+func StartWith(ctx context.Context, cmd *exec.Cmd, setup ThreadSetup) error {
+	if why := forbidden.Load(); why != nil {
+		return *why
+	}
+	return startFrom(ctx, cmd, false, setup)
+}
+
 func start(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
+	return startFrom(ctx, cmd, favoured, func() (func() bool, error) { return func() bool { return true }, nil })
+}
+
+func startFrom(ctx context.Context, cmd *exec.Cmd, favoured bool, setup ThreadSetup) error {
 	if cmd.Err != nil {
 		return cmd.Err
 	}
-	pid, err := forkAndWait(ctx, cmd, favoured)
+	pid, err := forkAndWait(ctx, cmd, favoured, setup)
 	if err != nil {
 		return &os.PathError{Op: "fork/exec", Path: cmd.Path, Err: err}
 	}
@@ -72,14 +88,25 @@ func start(ctx context.Context, cmd *exec.Cmd, favoured bool) error {
 }
 
 // forkAndWait returns once the child has executed its program or has failed to, or when it exists and ctx is done.
-func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool) (int, error) {
+func forkAndWait(ctx context.Context, cmd *exec.Cmd, favoured bool, setup ThreadSetup) (int, error) {
 	l, err := prepare(cmd)
 	if err != nil {
 		return 0, err
 	}
 	defer runtime.KeepAlive(cmd) // its files
 	loaded := make(chan error, 1)
-	go func() { loaded <- l.run(favoured) }()
+	go func() { // its thread may sleep for as long as a disk stalls
+		// The signal mask and the nice value belong to the thread too. One that stays locked exits with the goroutine (the
+		// main thread is parked for ever instead), and the runtime makes new threads from one that is never changed.
+		runtime.LockOSThread()
+		undo, err := setup()
+		if err == nil {
+			if err = l.run(favoured); undo() {
+				runtime.UnlockOSThread()
+			}
+		}
+		loaded <- err
+	}()
 	for {
 		select {
 		case err := <-loaded:
@@ -106,10 +133,8 @@ func (l *launch) run(favoured bool) error {
 	}
 	defer unix.Close(pipe[0])
 	l.files[errorPipe] = uintptr(pipe[1])
-	runtime.LockOSThread() // the signal mask and the nice value belong to the thread
 	l.usualPriority = !favoured && favour() > 0
 	errno := l.fork()
-	runtime.UnlockOSThread()
 	_ = unix.Close(pipe[1])
 	if errno != 0 {
 		return errno

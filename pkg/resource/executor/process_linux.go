@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -31,56 +30,32 @@ func startNormally(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
 		defer unix.Close(fd)
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, fd
 	}
-	// A child inherits the policy of the forking thread, which nearly always is the right one already.
-	runtime.LockOSThread()
-	if normal() {
-		defer runtime.UnlockOSThread()
-		return fork(ctx, cmd, g)
-	}
-	runtime.UnlockOSThread()
-	// Otherwise a thread is reset first. Raising it again would need a privilege and could fail, so the goroutine stays
-	// locked to it and the thread exits with the goroutine (the main thread is parked for ever instead). The runtime
-	// creates new threads from one that is never changed.
-	started := make(chan error)
-	go func() {
-		runtime.LockOSThread()
-		changed, err := resetScheduling()
-		changed = resetUmask() || changed
-		if err == nil {
-			err = fork(ctx, cmd, g)
-		}
-		if !changed {
-			runtime.UnlockOSThread()
-		}
-		started <- err
-	}()
-	return <-started
-}
-
-// fork starts the program from the calling thread, which must have the policy and umask intended for the child.
-func fork(ctx context.Context, cmd *exec.Cmd, g *cgroup) error {
-	// Some of the daemon's threads have a larger timer slack, and a child inherits the forking thread's. Set it after
-	// the policy, because a real-time thread has no settable slack. An application's start gets its own slack, which
-	// identifies its descendants; see trace.go.
 	slack := slackFor(cmd.Env)
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, slack, 0, 0, 0)
-	if slack != usualTimerSlack { // this thread's next child belongs to another command
-		defer unix.Prctl(unix.PR_SET_TIMERSLACK, usualTimerSlack, 0, 0, 0) //nolint:errcheck // no thread refuses it
-	}
+	setup := func() (func() bool, error) { return normalThread(slack) }
 	defer raiseCoreLimit()()
-	err := host.Start(ctx, cmd)
+	err := host.StartWith(ctx, cmd, setup)
 	// The kernel predates 5.7, or denies access to that cgroup, so rely on the marker.
 	if g != nil && (errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) || errors.Is(err, unix.E2BIG)) {
 		cmd.SysProcAttr.UseCgroupFD = false
-		err = host.Start(ctx, cmd)
+		err = host.StartWith(ctx, cmd, setup)
 	}
 	return err
 }
 
-// normal reports whether a child that the calling thread forks gets the normal policy and umask.
-func normal() bool {
-	attr, err := unix.SchedGetAttr(0, 0)
-	return err == nil && attr.Policy == unix.SCHED_NORMAL && ownUmask() == usualUmask
+// normalThread is a host.ThreadSetup for the normal policy and umask, which a thread nearly always has already. A change
+// of those is not undone, because raising the policy again needs a privilege and could fail.
+func normalThread(slack uintptr) (undo func() bool, err error) {
+	changed, err := resetScheduling()
+	changed = resetUmask() || changed
+	// Some of the daemon's threads have a larger timer slack. Set it after the policy, because a real-time thread has no
+	// settable slack. An application's start gets its own slack, which identifies its descendants; see trace.go.
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, slack, 0, 0, 0)
+	return func() bool {
+		if slack != usualTimerSlack { // this thread's next child belongs to another command
+			_ = unix.Prctl(unix.PR_SET_TIMERSLACK, usualTimerSlack, 0, 0, 0) // no thread refuses it
+		}
+		return !changed
+	}, err
 }
 
 // usualTimerSlack is the kernel's default, in nanoseconds.
