@@ -152,9 +152,9 @@ race() {
   local all bubbles failed= skip='^TestHostile(Values|Arguments|CommandLines|Files)$' # they only parse, for a quarter of an hour
   [ -n "$1" ] || skip="$slow|Hdisk|^TestSimulationFindsFlaws\$" # these take minutes under the race detector
   all=$($GO list ./pkg/... ./test/sim)
-  # A race costs a node only in what the daemons link.
+  # A race costs a node only in what the daemons link. The adapters that wait for minutes are left to make test-all.
   [ -n "$1" ] || all=$(grep -xFf <($GO list -deps ./cmd/clstrmgrd ./cmd/cldeadman) <<<"$all" |
-    grep -Ev "$sequential|/pkg/(daemon/.*/(backup|cspoc|evidence|inspect|rebuild|update)|resource/(aix|linux|ocf))$")
+    grep -Ev "$sequential|/pkg/(daemon/.*/(backup|cspoc|evidence|inspect|rebuild|update)|resource/(aix|linux|ocf|postgres/pgserver|script|systemd))$")
   bubbles=$($GO list -test -f '{{$p := .ForTest}}{{range .Deps}}{{if eq . "testing/synctest"}}{{$p}}{{"\n"}}{{end}}{{end}}' $all | sort -u | sed '/^$/d')
   tests race-bubbles -race -short -timeout 40m -skip "$skip" -cpu 1 $bubbles || failed=yes
   tests race -race -short -timeout 20m -skip "$skip" $(grep -vxF "$bubbles" <<<"$all") || failed=yes
