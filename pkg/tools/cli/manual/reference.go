@@ -357,9 +357,23 @@ func (r *roff) code(s string) {
 func (r *roff) terms(list [][2]string) {
 	r.fresh = false
 	for _, t := range list {
-		fmt.Fprintln(&r.b, ".TP\n\\fB"+r.escape(t[0])+"\\fR")
-		r.line(t[1])
+		r.entry(t[0], t[1])
 	}
+}
+
+// termWidth is what a terminal of 80 columns leaves for a term.
+const termWidth = 70
+
+// entry writes a term and its description. A long list of choices gets spaces, because roff breaks a line only there.
+func (r *roff) entry(term, description string) {
+	words := strings.Split(term, " ")
+	for i, word := range words {
+		if len(word) > termWidth {
+			words[i] = strings.ReplaceAll(word, "|", " | ")
+		}
+	}
+	fmt.Fprintln(&r.b, ".TP\n\\fB"+r.escape(strings.Join(words, " "))+"\\fR")
+	r.line(description)
 }
 
 // table writes a table as a list, because terminals are narrow. The last column is the description.
@@ -372,7 +386,6 @@ func (r *roff) table(_ []string, rows [][]string) {
 				term = append(term, v)
 			}
 		}
-		fmt.Fprintln(&r.b, ".TP\n\\fB"+r.escape(strings.Join(term, " "))+"\\fR")
-		r.line(c[len(c)-1])
+		r.entry(strings.Join(term, " "), c[len(c)-1])
 	}
 }
