@@ -277,3 +277,20 @@ func TestEarlyLookAtAStartForgetsNoServer(t *testing.T) {
 		t.Errorf("a server that is started by hand has the kinship %v", got)
 	}
 }
+
+// A portrait's file is read only once, so what is kept in memory must follow each change of it.
+func TestLearnedLikenessesHoldBeforeAndAfterARestartOfTheDaemon(t *testing.T) {
+	w := newWorld(t, "", nil)
+	r := w.app(t, "shop", "true", "true")
+	if known := w.x.Likenesses(r); len(known) != 0 {
+		t.Fatalf("before any start: %+v", known)
+	}
+	for _, line := range []string{"first", "second"} {
+		must(t, w.x.Learn(r, []executor.Likeness{{Line: line}}))
+		for _, daemon := range []world{w, worldOf(w.dir, w.run, nil)} {
+			if known := daemon.x.Likenesses(r); len(known) != 1 || known[0].Line != line {
+				t.Errorf("after it has learned %q: %+v", line, known)
+			}
+		}
+	}
+}
