@@ -115,11 +115,36 @@ func serviceAwaited(j *judge) {
 
 // parentDown reports the groups that would serve if their parents did.
 func parentDown(j *judge) {
-	for i := range j.st.Groups {
-		if g := &j.st.Groups[i]; j.services[g.Name].Parent != "" && j.services[g.Name].Is.Down() && g.Wanted != api.GroupOffline {
-			j.found = append(j.found, ProblemOf(problem.ParentDown.About(g.Name).With("parent", j.services[g.Name].Parent)))
+	planned := map[string]bool{}
+	for _, p := range j.found {
+		if p.Code == problem.GroupStarting.Code || p.Code == problem.ServiceAwaited.Code {
+			planned[p.Group] = !j.followsFailure(p.Group)
 		}
 	}
+	var awaitsPlan func(group string) bool
+	awaitsPlan = func(group string) bool {
+		if _, known := planned[group]; !known {
+			parent := j.services[group].Parent
+			planned[group] = parent != "" && awaitsPlan(parent)
+		}
+		return planned[group]
+	}
+	for i := range j.st.Groups {
+		g := &j.st.Groups[i]
+		if s := j.services[g.Name]; s.Parent != "" && s.Is.Down() && g.Wanted != api.GroupOffline {
+			p := ProblemOf(problem.ParentDown.About(g.Name).With("parent", s.Parent))
+			if !awaitsPlan(s.Parent) {
+				p.Severity = api.SeverityError
+			}
+			j.found = append(j.found, p)
+		}
+	}
+}
+
+// isPlannedWork reports whether a problem only says that a service waits for a step that follows no failure.
+func isPlannedWork(p api.Problem) bool {
+	return p.Code == problem.GroupStarting.Code ||
+		p.Severity == api.SeverityWarning && (p.Code == problem.ServiceAwaited.Code || p.Code == problem.ParentDown.Code)
 }
 
 // weighOutage raises a problem that keeps clients from their service. A step that an operator has asked for is a warning,
@@ -132,10 +157,10 @@ func (j *judge) weighOutage(p *api.Problem) {
 		return j.services[group].Is.Down() && j.st.Group(group).Wanted != api.GroupOffline
 	}
 	switch p.Code {
-	case problem.GroupStarting.Code:
+	case problem.GroupStarting.Code, problem.ServiceAwaited.Code:
 		if down(p.Group) {
 			p.Severity = api.SeverityWarning
-			if j.awaitsRecovery(p.Group) {
+			if j.followsFailure(p.Group) {
 				p.Severity = api.SeverityError
 			}
 		}
@@ -154,8 +179,8 @@ func (j *judge) weighOutage(p *api.Problem) {
 	}
 }
 
-// awaitsRecovery reports whether one of a group's parents, or of theirs, is down because of a failure.
-func (j *judge) awaitsRecovery(group string) bool {
+// followsFailure reports whether a group, one of its parents, or one of theirs, is down because of a failure.
+func (j *judge) followsFailure(group string) bool {
 	if j.behindFailure == nil {
 		var failed []string
 		for i := range j.st.Groups {
@@ -164,7 +189,7 @@ func (j *judge) awaitsRecovery(group string) bool {
 			}
 		}
 		j.behindFailure = map[string]bool{}
-		for _, name := range j.st.StoppedWith(failed...) {
+		for _, name := range slices.Concat(failed, j.st.StoppedWith(failed...)) {
 			j.behindFailure[name] = true
 		}
 	}

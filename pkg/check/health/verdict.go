@@ -149,7 +149,7 @@ func headline(v *Verdict, st *api.Status) (Summary, string) {
 		return calm(v, st)
 	}
 	first, more := alarms[0].What, andMore(len(alarms)-1)+v.updating()
-	if !slices.ContainsFunc(alarms, func(p api.Problem) bool { return p.Code != problem.GroupStarting.Code }) {
+	if !slices.ContainsFunc(alarms, func(p api.Problem) bool { return !isPlannedWork(p) }) {
 		return InProgress, first + v.updating() + "; " + numbers(st)
 	}
 	switch v.Severity {
@@ -253,8 +253,8 @@ func isOutage(st *api.Status, p api.Problem) bool {
 		return len(cutOffBy(st, p.Object, p.Node)) > 0
 	}
 	if p.Code != problem.DatabaseUnasked.Code && p.Code != problem.ClientsRefused.Code {
-		return slices.Contains([]string{problem.ApplicationRestarting.Code, problem.ServiceAwaited.Code, problem.ServiceUnreachable.Code,
-			problem.SiteCommandFailed.Code, problem.RouteAwaited.Code}, p.Code)
+		return slices.Contains([]string{problem.ApplicationRestarting.Code, problem.ServiceAwaited.Code, problem.ParentDown.Code,
+			problem.ServiceUnreachable.Code, problem.SiteCommandFailed.Code, problem.RouteAwaited.Code}, p.Code)
 	}
 	return slices.ContainsFunc(st.Groups, func(g api.Group) bool { // a standby serves nobody
 		on := g.On(p.Node)
@@ -287,7 +287,7 @@ type judge struct {
 	also     map[subject][]api.Problem
 	blind    bool
 
-	behindFailure map[string]bool // see awaitsRecovery
+	behindFailure map[string]bool // see followsFailure
 }
 
 func newJudge(st *api.Status) *judge {

@@ -112,11 +112,24 @@ var scenarios = []scenario{
 		"application_restarting", "is being restarted", "clmgr explain app_rg"},
 	{"port that has not answered yet", func(st *api.Status) {
 		st.Groups[0].Instances[0].Service, st.Pending = api.ServiceStarting, []api.PendingStep{{Op: api.StepServe, Group: "app_rg", Node: "node1"}}
-	}, api.SeverityError, "service_awaited", "app_rg was started on node1, but does not serve yet", "clmgr explain app_rg"},
+	}, api.SeverityWarning, "service_awaited", "In progress: app_rg was started on node1, but does not serve yet", "clmgr explain app_rg"},
+	{"port that has not answered since a takeover", func(st *api.Status) {
+		st.Groups[0].Instances[0].Service, st.Pending = api.ServiceStarting, []api.PendingStep{{Op: api.StepServe, Group: "app_rg", Node: "node1"}}
+		st.Groups[0].Recovery = &api.Recovery{Why: "node2 is dead"}
+	}, api.SeverityError, "service_awaited", "Problem: app_rg was started on node1, but does not serve yet", "clmgr explain app_rg"},
 	{"parent that does not serve", func(st *api.Status) {
 		st.Groups[1].Instances[1].Service = api.ServiceFailed
 		st.Dependencies = []api.Dependency{{Kind: api.DependsOnParent, Groups: []string{"db_rg", "app_rg"}}}
 	}, api.SeverityError, "parent_down", "app_rg cannot serve, because its parent db_rg does not", "clmgr explain db_rg"},
+	{"parent that an operator restarts", func(st *api.Status) {
+		st.Groups[1].Instances[1].Service, st.Pending = api.ServiceRestarting, []api.PendingStep{{Op: "restart", Group: "db_rg", Node: "node2"}}
+		st.Dependencies = []api.Dependency{{Kind: api.DependsOnParent, Groups: []string{"db_rg", "app_rg"}}}
+	}, api.SeverityWarning, "parent_down", "In progress: app_rg cannot serve, because its parent db_rg does not", "clmgr explain db_rg"},
+	{"parent that has not answered since a takeover", func(st *api.Status) {
+		st.Groups[1].Instances[1].Service, st.Pending = api.ServiceStarting, []api.PendingStep{{Op: api.StepServe, Group: "db_rg", Node: "node2"}}
+		st.Groups[1].Recovery = &api.Recovery{Why: "node1 is dead"}
+		st.Dependencies = []api.Dependency{{Kind: api.DependsOnParent, Groups: []string{"db_rg", "app_rg"}}}
+	}, api.SeverityError, "service_awaited", "Problem: db_rg was started on node2, but does not serve yet", "clmgr explain db_rg"},
 	{"broken monitor", func(st *api.Status) { st.Groups[0].Applications[0].State = api.AppMonFailed }, api.SeverityWarning, "not_monitored", "is not monitored", "clmgr explain app_rg"},
 	{"address taken away", func(st *api.Status) { st.Groups[0].Resources[0].State = "stopped" }, api.SeverityWarning, "resource_lost", "service ip svc of app_rg is stopped on node1",
 		"clmgr query service_ip svc"},

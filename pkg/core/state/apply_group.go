@@ -200,7 +200,7 @@ func (t *tx) turn(i *Instance, s InstanceState, sentence string) {
 	}
 	i.State, i.Sentence, i.Since = s, bounded(sentence), t.e.Index
 	i.DueTo, i.Cause, i.Failed, i.Retry = "", "", false, false
-	i.Apps, i.Restart, i.Starting, i.Down = nil, nil, false, false
+	i.Apps, i.Restart, i.Starting, i.AfterFailure, i.Down = nil, nil, false, false, false
 }
 
 func (t *tx) report(c *Report) {
@@ -245,7 +245,8 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	switch i.State {
 	case Online:
 		if i.Starting != c.Starting {
-			t.instance(d.Name, c.Node).Starting = c.Starting
+			w := t.instance(d.Name, c.Node)
+			w.Starting, w.AfterFailure = c.Starting, false
 		}
 		return
 	case Unmanaged:
@@ -262,8 +263,8 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	w := t.instance(d.Name, c.Node)
 	w.Outside, w.Again = false, w.Again.served()
 	t.turn(w, Online, i.Sentence)
-	w.Starting = c.Starting
 	g := t.group(d.Name)
+	w.Starting, w.AfterFailure = c.Starting, c.Starting && (len(g.Tried) > 0 || g.Unreleased != "")
 	g.Tried, g.Unreleased = nil, "" // the recovery chain ends
 	g.Copies = g.Copies.Promoted(c.Node)
 	g.retried()

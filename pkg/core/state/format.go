@@ -46,7 +46,7 @@ func isNew(value any) bool {
 			}
 		}
 		return v.LastOrder > 0 || len(v.Orders) > 0 || ClientList(v.Clients).Any(func(c *Client) bool { return len(c.Groups) > 0 }) ||
-			len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.Down || i.Outlived != "" }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
+			len(v.Served) > 0 || v.anyInstance(func(i *Instance) bool { return i.Starting || i.AfterFailure || i.Down || i.Outlived != "" }) || isNew(v.Definition) || v.Staged != nil && isNew(v.Staged.Definition)
 	case *cluster.Definition:
 		return v != nil && (slices.ContainsFunc(v.Methods, func(m cluster.Method) bool {
 			return slices.ContainsFunc(m.Events, func(e string) bool {

@@ -17,13 +17,13 @@ var (
 	ApplicationStopping = ApplicationFailed.variant(Kind{What: "the application {object} of {group} has failed on {node} and is being stopped",
 		Advice: "Wait until it has stopped. To see how far it is", Command: "clmgr explain {group}"})
 
-	ServiceAwaited = declare(Kind{Code: "service_awaited", Severity: Error, Class: "resource_group",
-		Meaning: "A group was started, but a monitor, port or URL has not passed yet.",
+	ServiceAwaited = declare(Kind{Code: "service_awaited", Severity: Warning, Class: "resource_group",
+		Meaning: "A group was started, but a monitor, port or URL has not passed yet. After a failure, that is an error.",
 		What:    "{object} was started on {node}, but does not serve yet",
 		Advice:  "Wait for its monitors. If it does not take this long to start, check its log and where it listens", Command: "clmgr explain {object}"})
 
-	ParentDown = declare(Kind{Code: "parent_down", Severity: Error, Class: "resource_group",
-		Meaning: "A group runs, but its parent does not serve.",
+	ParentDown = declare(Kind{Code: "parent_down", Severity: Warning, Class: "resource_group",
+		Meaning: "A group runs, but its parent does not serve. That is an error, unless planned work on the parent is under way.",
 		What:    "{object} cannot serve, because its parent {parent} does not",
 		Advice:  "Look at the parent", Command: "clmgr explain {parent}"})
 

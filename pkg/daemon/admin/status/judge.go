@@ -47,13 +47,18 @@ func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) strin
 	return api.GroupOffline
 }
 
-// recovery distinguishes a stop or start after a failure from a planned one. It returns nil if the group runs or
-// nothing has failed.
+// recovery distinguishes a stop or start after a failure from a planned one. It returns nil if the group has served
+// since, or nothing has failed.
 func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 	if def.Concurrent() {
 		return concurrentRecovery(def, g)
 	}
-	if _, held := g.Holder(); g.Offline || held != nil && held.State == state.Online {
+	switch _, held := g.Holder(); {
+	case g.Offline:
+		return nil
+	case held != nil && held.AfterFailure:
+		return &api.Recovery{Why: g.LastReason}
+	case held != nil && held.State == state.Online:
 		return nil
 	}
 	for _, node := range slices.Backward(g.Tried) {
