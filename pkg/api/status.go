@@ -301,6 +301,8 @@ type Quorum struct {
 	Command string `json:"command,omitempty"`
 	// Unheard are the nodes with a vote that this node does not hear now. It is known without a leader, too.
 	Unheard []string `json:"unheard,omitempty"`
+	// WithoutLog are the nodes with a vote that run, but cannot cast it, because their state is damaged or its disk hangs.
+	WithoutLog []string `json:"without_log,omitempty"`
 	// RefusedBy are the nodes that do not let this one in: it was removed, or restored from an older copy.
 	RefusedBy []string `json:"refused_by,omitempty"`
 	// Bridge is the member through which alone the other voters reach each other, so its failure is not survived.

@@ -13,6 +13,6 @@ type Loss struct {
 	Group string   `json:"group"`
 	To    []string `json:"to,omitempty"` // where the group would run; empty for nowhere
 	Why   string   `json:"why,omitempty"`
-	// Failing has a sentence for each of the group's conditions that fails where it would go.
+	// Failing has a sentence for each of the group's conditions that fails where it would go, and for an address that may not follow.
 	Failing []string `json:"failing,omitempty"`
 }

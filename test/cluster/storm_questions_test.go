@@ -312,7 +312,7 @@ func (s *storm) forecastOn(asked, member string, room bool) forecast {
 	defer cancel()
 	whatIf, _ := ask(ctx, a, api.CallWhatIf, operator, api.Nothing{}) // empty after an error
 	for _, l := range slices.Concat(whatIf.Losses, whatIf.Restarts) {
-		if l.Node == member && len(l.To) == 1 && slices.Contains(s.setup.groups(), l.Group) {
+		if l.Node == member && len(l.To) == 1 && len(l.Failing) == 0 && slices.Contains(s.setup.groups(), l.Group) {
 			if said := f.next[l.Group]; said != "" && said != l.To[0] {
 				s.find(falseForecast, l.Group, "if %s fails, explain on %s moves %s to %s, and what-if to %s", member, asked, l.Group, said, l.To[0])
 			}

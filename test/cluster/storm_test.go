@@ -25,6 +25,8 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"fence:6053:standby-disk-hangs",
+	"cloud:8982:api-away,leader-restarts",
 	"disk:7034:standby-runs-it-too,holder-without-repository+9.45s,repair+6.3s,power-cut+3.49s,holder-without-repository",
 	"disk:1799510982:holder-stop-fails+6.94s,holder-paused,holder-mute+6.96s,repair,standby-off",
 	"disk:878:holder-cut,repository-reverted",

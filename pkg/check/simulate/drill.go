@@ -21,7 +21,7 @@ type Loss struct {
 	To []string
 	// Why explains why it would go there, or nowhere.
 	Why string
-	// Failing has a sentence for each of the group's conditions that fails where it would go.
+	// Failing has a sentence for each of the group's conditions that fails where it would go, and for an address that may not follow.
 	Failing []string
 	// Stopped says that an operator wants the group offline.
 	Stopped bool
@@ -130,6 +130,9 @@ func (w *world) lossOf(node string, on map[string][]string) ([]Loss, error) {
 		}
 		for _, n := range l.To {
 			l.Failing = append(l.Failing, failing(w.s, g, n)...)
+			if why := st.Concerns.LeavesClients(g, n); why != "" {
+				l.Failing = append(l.Failing, why)
+			}
 		}
 		out = append(out, l)
 	}

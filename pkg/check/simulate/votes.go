@@ -15,7 +15,7 @@ import (
 // Votes says who votes in a cluster. A nil *Votes means that there is always a majority.
 type Votes struct {
 	Nodes []string // the nodes and witnesses with a vote, whether they answer or not
-	// Unheard lists the nodes that do not answer, although the log may not say so yet.
+	// Unheard lists the nodes that cast no vote, although the log has them alive.
 	Unheard []string
 
 	RepositoryVotes, RepositoryAnswers bool
@@ -33,9 +33,9 @@ func VotesOf(st *api.Status) *Votes {
 	if q.Voters == 0 {
 		return nil
 	}
-	v := &Votes{Remedy: q.Risk, Bridge: q.Bridge}
+	v := &Votes{Remedy: q.Risk, Bridge: q.Bridge, Unheard: q.WithoutLog}
 	if !q.Have { // then nobody writes into the log who is silent
-		v.Unheard = q.Unheard
+		v.Unheard = slices.Concat(v.Unheard, q.Unheard)
 	}
 	for i := range st.Nodes {
 		if st.Nodes[i].Voter {

@@ -38,5 +38,5 @@ func TestWhatIfWarnsOfTakeoverByNodeThatFailsCondition(t *testing.T) {
 	br := open(t, proxyShop(), func(b *servertest.Backend) {
 		answers(b, api.CallWhatIf, api.WhatIf{Losses: []api.Loss{{Node: "node1", Group: "db_rg", To: []string{"node2"}, Failing: []string{"condition proxy fails on node2"}}}}, nil)
 	})
-	br.shows("1/what-if", "! db_rg runs on node2, where a condition fails")
+	br.shows("1/what-if", "! db_rg runs on node2, but may not serve there")
 }

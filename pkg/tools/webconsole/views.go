@@ -142,7 +142,7 @@ func (c *console) whatIf(r *http.Request, o *one) (*page, error) {
 			if len(l.To) == 0 {
 				w.Sign, w.State = bad, "runs on no node"
 			} else if len(l.Failing) > 0 {
-				w.Sign, w.State, w.Note = warning, w.State+", where a condition fails", strings.Join(l.Failing, "; ")
+				w.Sign, w.State, w.Note = warning, w.State+", but may not serve there", strings.Join(l.Failing, "; ")
 			}
 			f.Groups = append(f.Groups, w)
 		}

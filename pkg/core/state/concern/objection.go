@@ -75,16 +75,18 @@ func (b Board) Advice() (out Board) {
 }
 
 // Unfit is like Unready, for explanations. It also names every other node while clients could not follow a group there.
-// That is a guess, so no recovery reads it.
 func (b Board) Unfit() func(group, node string) string {
 	unready := b.Unready()
-	return func(group, node string) string {
-		at := slices.IndexFunc(b, func(r Raised) bool { return r.Group == group && r.Node != node && r.Sort() == objection.Anchor })
-		if why := unready(group, node); why != "" || at < 0 {
-			return why
-		}
-		return "its address may not follow it to " + node + ", because the agent fails on " + b[at].Node
+	return func(group, node string) string { return cmp.Or(unready(group, node), b.LeavesClients(group, node)) }
+}
+
+// LeavesClients says why clients might not follow a group to a node, or returns "". That is a guess, so no recovery reads it.
+func (b Board) LeavesClients(group, node string) string {
+	at := slices.IndexFunc(b, func(r Raised) bool { return r.Group == group && r.Node != node && r.Sort() == objection.Anchor })
+	if at < 0 {
+		return ""
 	}
+	return "its address may not follow it to " + node + ", because the agent fails on " + b[at].Node
 }
 
 // Unready returns a function that says why a node could not take a group over, or returns "" if no fact speaks against

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -54,7 +55,7 @@ func (bd *Board) countVotes(view *state.State) *scheduler.VoteCount {
 		v.Alive, v.Bridge = v.Alive-1, "" // no node could take over the volume's vote, whichever fails
 	}
 	for _, s := range bd.Servers() {
-		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() && !bd.lacksLog(view, node) {
+		if node := member.NodeOf(s.ID); s.Voter && !member.IsRepository(s.ID) && view.Node(node).Alive() && !slices.Contains(q.WithoutLog, node) {
 			v.Nodes = append(v.Nodes, node)
 		}
 	}

@@ -166,7 +166,9 @@ func (bd *Board) quorum(view *state.State, c *api.Cluster) api.Quorum {
 			if bd.needs.Volume.Alive(s.ID) {
 				q.Alive++
 			}
-		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() && !bd.lacksLog(view, n.Name) {
+		} else if n := view.Node(member.NodeOf(s.ID)); n.Alive() && bd.lacksLog(view, n.Name) {
+			q.WithoutLog = append(q.WithoutLog, n.Name)
+		} else if n.Alive() {
 			q.Alive++
 		}
 	}

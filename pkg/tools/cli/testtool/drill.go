@@ -34,7 +34,7 @@ type DrillCase struct {
 	// Survives means that the group would run, and no obstacle is known.
 	Survives bool   `json:"survives"`
 	Why      string `json:"why,omitempty"`
-	// Against holds the failing conditions and the verification's findings on the nodes where the group would go.
+	// Against holds what fails, and what the verification has found, on the nodes where the group would go.
 	Against []string `json:"against"`
 	// Stopped says that an operator wants the group offline: there is nothing to survive.
 	Stopped bool `json:"stopped,omitempty"`
