@@ -137,6 +137,16 @@ func niceness() int {
 	return max(0, offset-priority)
 }
 
+// IsInView reports whether a process is a view's keeper, or runs below one. Its namespace then gives way to each unmount.
+func IsInView(pid int) bool {
+	for own := namespaceOf(pid); own != "" && namespaceOf(pid) == own; pid = proc.System.Stat(pid).Parent {
+		if name, _, _ := strings.Cut(proc.System.CommandLine(pid), "\x00"); name == keeperName {
+			return true
+		}
+	}
+	return false
+}
+
 func namespaceOf(pid int) string {
 	name, _ := os.Readlink(proc.System.Path(pid, "ns/mnt")) // a process that has ended has none
 	return name

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,6 +20,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
+	"github.com/holdfast-ha/holdfast/pkg/platform/proc"
+	"github.com/holdfast-ha/holdfast/pkg/platform/sandbox"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor/executortest"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
@@ -325,6 +328,34 @@ func TestMountInOtherNamespaceIsNotReportedStopped(t *testing.T) {
 	_ = cmd.Wait()
 	if res := x.Stop(t.Context(), r); res.Status != executor.Stopped || res.Err != nil {
 		t.Errorf("stop afterwards: %+v", res)
+	}
+}
+
+// Holdfast's own look at an application may be slow, and must not refuse a move meanwhile.
+func TestPrivateViewRetainsNoFileSystem(t *testing.T) {
+	needLoop(t)
+	dir := t.TempDir()
+	r := fileSystem("fs", image(t, dir, "img"), filepath.Join(dir, "mnt"), "ext4", "loop")
+	x := started(t, r)
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() {
+		_, err := sandbox.RunInView(ctx, sandbox.Program{Command: []string{"/bin/sh", "-c", "sleep 600 & exec sleep 600"}})
+		ended <- err
+	}()
+	defer func() { cancel(); <-ended }()
+	waitUntil(t, "the keeper and both programs are in the view", func() bool {
+		pids, _ := proc.System.PIDs()
+		return len(slices.DeleteFunc(pids, func(pid int) bool {
+			mounts, _ := mtab.Read(strconv.Itoa(pid))
+			return mtab.On(r.FileSystem.MountPoint, mounts) == nil || !sandbox.IsInView(pid)
+		})) == 3
+	})
+	if found := x.Retainers(t.Context(), r); len(found) != 0 {
+		t.Errorf("the look before the stop finds %+v", found)
+	}
+	if res := x.Stop(t.Context(), r); res.Status != executor.Stopped || res.Err != nil {
+		t.Errorf("stop beside a view: %+v", res)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/pkg/platform/mtab"
 	"github.com/holdfast-ha/holdfast/pkg/platform/proc"
+	"github.com/holdfast-ha/holdfast/pkg/platform/sandbox"
 	"github.com/holdfast-ha/holdfast/pkg/resource/executor"
 	"github.com/holdfast-ha/holdfast/pkg/resource/linux/blockdev"
 )
@@ -40,15 +41,15 @@ func (n *namespaces) recent() map[string][]mtab.Mount {
 	return n.tables
 }
 
-// Retainers implements executor.Retained. It foretells what lingering would find after the unmount.
+// Retainers implements executor.Retained. It foretells what would outlast the unmount. A private view ends with that.
 func (x *FileSystems) Retainers(ctx context.Context, r executor.Resource) (found []executor.Retainer) {
 	s, err := x.look(ctx, r)
 	if err != nil || len(s.here) == 0 || s.held.Disk.Number == 0 {
 		return nil
 	}
 	for process, theirs := range x.namespaces.recent() {
-		if stays, incidental := s.outlastedIn(theirs); stays {
-			pid, _ := strconv.Atoi(process)
+		pid, _ := strconv.Atoi(process)
+		if stays, incidental := s.outlastedIn(theirs); stays && !sandbox.IsInView(pid) {
 			stat := proc.System.Stat(pid)
 			found = append(found, executor.Retainer{PID: pid, Started: stat.Started, Program: stat.Command, Mount: s.held.Point, Incidental: incidental})
 		}
