@@ -25,6 +25,7 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"database:2586:holder-stop-fails,others-reverted-cut",
 	"fence:6053:standby-disk-hangs",
 	"cloud:8982:api-away,leader-restarts",
 	"disk:7034:standby-runs-it-too,holder-without-repository+9.45s,repair+6.3s,power-cut+3.49s,holder-without-repository",

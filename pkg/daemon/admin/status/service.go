@@ -14,7 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/pkg/core/reconfig"
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
 	"github.com/holdfast-ha/holdfast/pkg/core/state"
+	"github.com/holdfast-ha/holdfast/pkg/core/state/concern"
 	"github.com/holdfast-ha/holdfast/pkg/model/cluster"
+	"github.com/holdfast-ha/holdfast/pkg/model/problem"
 )
 
 // plannedCauses are the reasons for a release that are not a failure.
@@ -180,6 +182,10 @@ func interrupted(view *state.State, def *cluster.ResourceGroup, awaitsParent boo
 			broken = shown.Sentence
 		}
 	}
+	// After a restore, a node may still serve a group that the log does not give it. A boot ends that, and its check is quiet.
+	unconfirmed := slices.IndexFunc(view.Concerns, func(c concern.Raised) bool {
+		return c.Code == problem.StopUnconfirmed.Code && c.Group == def.Name && !c.Quiet && !view.Instance(def.Name, c.Node).Held
+	})
 	idle, r := f.Step == api.PhaseCommit, recovery(def, g)
 	switch {
 	case wanted(view, def, g) == api.GroupOffline, g.Phase == state.PhaseParked && r == nil:
@@ -187,6 +193,8 @@ func interrupted(view *state.State, def *cluster.ResourceGroup, awaitsParent boo
 	case f.Step == api.PhaseFailed && !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Instance(def.Name, node).Down }):
 		f.State = api.SpanUnknown // its clients may still be served
 	case f.Step == api.PhaseFailed:
+	case unconfirmed >= 0:
+		f.State, f.Step, f.Why = api.SpanUnknown, api.PhaseFailed, view.Concerns[unconfirmed].Sentence()
 	case idle && !slices.ContainsFunc(def.Nodes, func(node string) bool { return view.Node(node).Up() }):
 		f.State, f.Step, f.Why = availability.NoNode, api.PhaseNoNode, cmp.Or(g.Freed, "cluster services ran on none of its nodes")
 	case r == nil && (cause == state.CauseParent || idle && awaitsParent):
