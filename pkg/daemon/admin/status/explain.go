@@ -44,7 +44,7 @@ func (bd *Board) explained(view *state.State, group string) scheduler.Explanatio
 // countVotes returns the status's quorum in the form that the planner's explanations need.
 func (bd *Board) countVotes(view *state.State) *scheduler.VoteCount {
 	c := api.Cluster{Leader: bd.Leader(), StaleSeconds: bd.StaleAfter().Seconds()}
-	if at := bd.local.Load().Contact; bd.Term() != nil {
+	if at := bd.local.Load().Contact; bd.leads() {
 		c.AgeSeconds = new(0.0)
 	} else if !at.IsZero() {
 		c.AgeSeconds = new(bd.Wall().Sub(at).Seconds())

@@ -36,7 +36,7 @@ type Served struct {
 func (bd *Board) Served(view *state.State) map[string]Served {
 	now := bd.Wall()
 	bd.missing.of(view, now) // so that the first caller of Status does not start the wait
-	st := bd.described(view, bd.local.Load(), bd.Term() != nil, now, func(*api.Status) {})
+	st := bd.described(view, bd.local.Load(), bd.leads(), now, func(*api.Status) {})
 	if !st.Cluster.Stale() {
 		st.Concerns = problems(bd.Concerns.All(view), bd.Name())
 	}

@@ -27,7 +27,7 @@ import (
 // Status returns the cluster as this node sees it.
 func (bd *Board) Status() api.Status {
 	// Whatever vouches for the view is read first, so that it cannot vouch for an older one.
-	loc, leads := bd.local.Load(), bd.Term() != nil
+	loc, leads := bd.local.Load(), bd.leads()
 	view, now := bd.View(), bd.Wall()
 	s := bd.described(view, loc, leads, now, func(s *api.Status) { bd.expect(view, s.Groups, s.Cluster.Quorum.Have, now) })
 	if view.Definition == nil {
@@ -62,6 +62,10 @@ func (bd *Board) Status() api.Status {
 	putVerdict(&s)
 	return s
 }
+
+// leads reports whether this node's view is the newest. A term alone does not show that: with a hung disk, it outlasts the
+// silence of its majority.
+func (bd *Board) leads() bool { return bd.Term() != nil && bd.Leader() != "" }
 
 // described returns the objects and their states, without any judgement. foretell may add to what the log says of the groups.
 func (bd *Board) described(view *state.State, loc *Local, leads bool, now time.Time, foretell func(*api.Status)) api.Status {
@@ -247,7 +251,7 @@ func (bd *Board) nodeStatus(view *state.State, def *cluster.Node, id int, loc *L
 	if def.Name == bd.Name() {
 		loc.correct(out.Addresses)
 		for i := range out.Networks {
-			if slices.Contains(loc.LostNetworks, out.Networks[i].Name) && loc.Contact.Before(now.Add(-bd.StaleAfter())) && bd.Term() == nil {
+			if slices.Contains(loc.LostNetworks, out.Networks[i].Name) && loc.Contact.Before(now.Add(-bd.StaleAfter())) && !bd.leads() {
 				out.Networks[i].State = api.Down
 			}
 		}
