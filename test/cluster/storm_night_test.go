@@ -243,8 +243,13 @@ func (w *shift) typeOn(node string, p *api.Problem, args ...string) string {
 	}
 	_, announced, _ := strings.Cut(p.Advice, "this interrupts")
 	sick := func(node string) bool { return w.facts.has(node, opMonitor, hungDisk, fullDisk) } // that stops groups by itself
+	shown := a.Status().Concerns
 	for _, g := range w.setup.groups() {
-		if at := w.server(g); at != "" && !strings.Contains(announced, g) && !sick(at) && !sick(w.holder()) {
+		at := w.server(g)
+		retried := slices.ContainsFunc(shown, func(c api.Problem) bool { // the screen says that the node repeats its stop by itself
+			return c.Code == problem.StopUnconfirmed.Code && c.Group == g && c.Node == at
+		})
+		if at != "" && !strings.Contains(announced, g) && !sick(at) && !sick(w.holder()) && !retried {
 			served[g] = at
 		}
 	}
