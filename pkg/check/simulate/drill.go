@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/pkg/core/scheduler"
@@ -30,7 +31,7 @@ type Loss struct {
 }
 
 // Drill simulates the death of each living node of a running cluster in turn, and reports the outcome for each affected
-// group: those on the node, and those that end up elsewhere. It does not change the cluster.
+// group: those on the node, and those that end up elsewhere because of it. It does not change the cluster.
 func Drill(st *state.State, now time.Time, votes *Votes) ([]Loss, error) {
 	all, err := effects(st, now, votes, false)
 	return slices.DeleteFunc(all, func(l Loss) bool { return l.Restarts }), err
@@ -58,20 +59,31 @@ func effects(st *state.State, now time.Time, votes *Votes, failsAgain bool) ([]L
 			out = append(out, l)
 		}
 	}
+	fresh := func() *world {
+		w := liveWorld(st, now)
+		if w.countVotes(votes); failsAgain {
+			w.expectFailures(on)
+		}
+		return w
+	}
+	undisturbed := sync.OnceValue(func() *state.State {
+		w := fresh()
+		w.play(&StepReport{}, func(*world) {})
+		return w.s
+	})
+	movesAnyway := func(l Loss) bool {
+		return !l.Restarts && !slices.Contains(l.On, l.Node) && slices.Equal(l.To, whereIs(undisturbed(), l.Group, true))
+	}
 	for i := range st.Definition.Nodes {
 		node := st.Definition.Nodes[i].Name
 		if n := st.Node(node); n == nil || !n.Alive() {
 			continue
 		}
-		w := liveWorld(st, now)
-		if w.countVotes(votes); failsAgain {
-			w.expectFailures(on)
-		}
-		lost, err := w.lossOf(node, on)
+		lost, err := fresh().lossOf(node, on)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, lost...)
+		out = append(out, slices.DeleteFunc(lost, movesAnyway)...)
 	}
 	return out, nil
 }
