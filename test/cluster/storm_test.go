@@ -25,6 +25,7 @@ var (
 
 // lessons are stories that have failed once. They are played when no flag asks for others.
 var lessons = []string{
+	"disk:1941:unmanage-group,standby-boots-into-cut",
 	"database:2657:holder-hangs,holder-hangs",
 	"fence:4459:holder-stop-fails,others-reverted-cut",
 	"disk:1501:repository-reverted,holder-disk-hangs",

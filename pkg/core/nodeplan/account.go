@@ -37,7 +37,7 @@ func Account(v *state.State, node string, grant *lease.Grant, asked uint64, loca
 	for _, g := range local.Groups {
 		c.Generation = max(c.Generation, g.Tombstone)
 	}
-	if !c.Isolated && !v.Learns(c) {
+	if c.Era == v.Era && !v.Learns(c) { // a request by mail outlasts the cut, until the next grant
 		return nil
 	}
 	return c

@@ -34,6 +34,22 @@ func TestIsolatedNodeNamesAGroupUntilItHasReleasedIt(t *testing.T) {
 	}
 }
 
+// The network is back, and the log has brought the era. The node would repeat its account as fast as it is committed.
+func TestRequestByMailEndsWhenTheLogHasTheAccount(t *testing.T) {
+	n := &state.Node{Incarnation: 1, Unaccounted: &state.Unaccounted{}}
+	v := &state.State{Era: 7, Definition: &cluster.Definition{}, Nodes: map[string]*state.Node{"n1": n}}
+	if Account(v, "n1", nil, 7, LocalView{Incarnation: 1}) == nil {
+		t.Error("it gives no account, although the log waits for one")
+	}
+	n.Unaccounted = nil
+	if got := Account(v, "n1", nil, 7, LocalView{Incarnation: 1}); got != nil {
+		t.Errorf("it repeats %+v", got)
+	}
+	if Account(v, "n1", nil, 8, LocalView{Incarnation: 1}) == nil {
+		t.Error("it gives no account to a newer era, of which its log knows nothing")
+	}
+}
+
 func TestAccountNamesWhatWasStartedAndNotWhatIsSeen(t *testing.T) {
 	v := &state.State{
 		Definition: &cluster.Definition{ResourceGroups: []cluster.ResourceGroup{{Name: "db", Nodes: []string{"n1", "n2"}}}},
