@@ -110,6 +110,7 @@ func (t *tx) appReport(c *AppReport) {
 			fresh.At = old.At // it has not recovered in between
 		}
 		w.Apps[c.Application] = fresh
+		w.AfterFailure = w.AfterFailure || w.Starting && c.Trouble != TroubleUnwatched
 	}
 	if len(w.Apps) == 0 {
 		w.Apps = nil

@@ -246,7 +246,7 @@ func (t *tx) reportOnline(d *cluster.ResourceGroup, c *Report, i *Instance) {
 	case Online:
 		if i.Starting != c.Starting {
 			w := t.instance(d.Name, c.Node)
-			w.Starting, w.AfterFailure = c.Starting, false
+			w.Starting, w.AfterFailure = c.Starting, c.Starting && i.Restart == nil && len(i.Changes) == 0
 		}
 		return
 	case Unmanaged:

@@ -352,7 +352,8 @@ type Instance struct {
 	Failed bool `json:"failed,omitempty"`
 	// Starting means that a monitor has not passed since the last start of its application. It is set only while ONLINE.
 	Starting bool `json:"starting,omitempty"`
-	// AfterFailure means that it is Starting since it became ONLINE at the end of a recovery. Only the status reads it.
+	// AfterFailure means that it is Starting after a takeover, or after a restart that nobody has asked for.
+	// Only the status reads it.
 	AfterFailure bool `json:"after_failure,omitempty"`
 	// Outlived names a parent that has died and was started anew while this instance ran on, so that it must restart.
 	Outlived string `json:"outlived,omitempty"`

@@ -57,7 +57,7 @@ func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
 	case g.Offline:
 		return nil
 	case held != nil && held.AfterFailure:
-		return &api.Recovery{Why: g.LastReason}
+		return &api.Recovery{Why: "it has not served since a failure"}
 	case held != nil && held.State == state.Online:
 		return nil
 	}
