@@ -50,15 +50,13 @@ func wanted(view *state.State, def *cluster.ResourceGroup, g *state.Group) strin
 // recovery distinguishes a stop or start after a failure from a planned one. It returns nil if the group has served
 // since, or nothing has failed.
 func recovery(def *cluster.ResourceGroup, g *state.Group) *api.Recovery {
+	if !g.Offline && slices.ContainsFunc(def.Nodes, func(node string) bool { return g.Instances[node] != nil && g.Instances[node].AfterFailure }) {
+		return &api.Recovery{Why: "it has not served since a failure"}
+	}
 	if def.Concurrent() {
 		return concurrentRecovery(def, g)
 	}
-	switch _, held := g.Holder(); {
-	case g.Offline:
-		return nil
-	case held != nil && held.AfterFailure:
-		return &api.Recovery{Why: "it has not served since a failure"}
-	case held != nil && held.State == state.Online:
+	if _, held := g.Holder(); g.Offline || held != nil && held.State == state.Online {
 		return nil
 	}
 	for _, node := range slices.Backward(g.Tried) {

@@ -38,3 +38,14 @@ func TestSuspendedGroupIsNotKnownToServe(t *testing.T) {
 		t.Errorf("%+v", span)
 	}
 }
+
+func TestWaitAfterAFailureIsARecoveryOnOneNodeAndOnAll(t *testing.T) {
+	for _, def := range []*cluster.ResourceGroup{{Nodes: []string{"n1"}, Startup: "OFAN"}, {Nodes: []string{"n1"}, Startup: "OAAN"}} {
+		for _, failed := range []bool{false, true} {
+			g := &state.Group{Instances: map[string]*state.Instance{"n1": {State: state.Online, Held: true, Starting: true, AfterFailure: failed}}}
+			if got := recovery(def, g); (got != nil) != failed {
+				t.Errorf("%s, after a failure %v: %+v", def.Startup, failed, got)
+			}
+		}
+	}
+}
